@@ -49,6 +49,10 @@ long-abuse:
 long-growth:
     cargo build --release && docs/soak.sh target/release/firstcome 60 target/soak
 
+# Restarts three nodes in turn, twenty times, while buyers order.
+long-restarts:
+    ROUNDS=20 cargo test --workspace --test cli rolling_restart -- --nocapture
+
 # Simulates a thousand seeds.
 long-sim:
     cd jepsen/sim && cargo run -p firstcome-sim -- sweep --seeds 1000..2000 --jobs 2

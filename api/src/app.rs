@@ -1,9 +1,11 @@
 //! What all requests to one node share: the node, its keys, settings, counters and budgets.
 
 use std::sync::Arc;
+use std::time::Instant;
 
 use firstcome_raft::{ClusterStatus, Failure, Node};
 use http::HeaderValue;
+use parking_lot::Mutex;
 
 use crate::budget::Budgets;
 use crate::coalesce::SharedRound;
@@ -30,6 +32,8 @@ pub(crate) struct App {
     pub(crate) passwords: PasswordPool,
     pub(crate) streams: Streams,
     pub(crate) feed: Feed,
+    /// When a slow request was last logged.
+    pub(crate) slow_logged_at: Mutex<Option<Instant>>,
     /// Asks every member how far it is.
     pub(crate) cluster_status: SharedRound<Result<ClusterStatus, Failure>>,
     /// Every route, in the order of the counters.
@@ -55,6 +59,7 @@ impl App {
             passwords: PasswordPool::new(),
             streams: Streams::default(),
             feed: Feed::default(),
+            slow_logged_at: Mutex::default(),
             cluster_status: SharedRound::new(),
             served_by: served_by.unwrap_or(HeaderValue::from_static("unnamed")),
             node,

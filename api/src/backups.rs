@@ -62,7 +62,9 @@ impl Backups {
         }
         let files = Files { dir: dir.into(), node: node.name().to_owned(), keep: *keep };
         let before = files.clone();
-        let age = apart(move || Ok(before.newest_age())).await.ok().flatten().unwrap_or(*every);
+        let age = apart(move || Ok(before.newest_age())).await.ok().flatten();
+        note_backup(node, age, *every);
+        let age = age.unwrap_or(*every);
         // From here on without file times: the clock of this machine or of the disk's may jump.
         let (mut since, mut wait) = (Instant::now(), every.saturating_sub(age));
         loop {
@@ -72,6 +74,7 @@ impl Backups {
                 match save(node, files.clone(), *reserve).await {
                     Ok(file) => {
                         tracing::info!("a backup is in {}", file.display());
+                        note_backup(node, Some(Duration::ZERO), *every);
                         (since, wait) = (Instant::now(), *every);
                     }
                     Err(error) => {
@@ -91,6 +94,17 @@ impl Backups {
         let help = "How long this node has owed a backup; the leader leaves them to the others";
         registry.register("backup_overdue_seconds", help, overdue);
     }
+}
+
+/// Puts the age of this node's newest backup, if it has one, into its report.
+fn note_backup(node: &Node, age: Option<Duration>, every: Duration) {
+    let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
+    let now = node.log_time();
+    let at = age.map(|age| now.plus(-ms(age)));
+    node.note(|notes| {
+        notes.backup_at = at;
+        notes.backup_stale_at = Some(at.unwrap_or(now).plus(ms(every.saturating_mul(2))));
+    });
 }
 
 async fn leads_others(node: &Node) -> bool {

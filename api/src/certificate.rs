@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_domain::Millis;
+use firstcome_raft::Node;
 use parking_lot::RwLock;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::crypto::aws_lc_rs;
@@ -13,6 +15,8 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::server::{ClientHello, ResolvesServerCert};
 use tokio_rustls::rustls::sign::CertifiedKey;
 use tokio_rustls::rustls::{self, ServerConfig};
+use yasna::tags::TAG_UTCTIME;
+use yasna::{ASN1Error, ASN1ErrorKind, ASN1Result};
 
 use crate::keys::{KeyError, read_secret_file};
 
@@ -53,6 +57,8 @@ pub enum CertificateError {
 pub struct Certificate {
     chain_file: PathBuf,
     key_file: PathBuf,
+    /// When the files had last changed before they were first read.
+    loaded: ChangedAt,
     current: RwLock<Arc<CertifiedKey>>,
 }
 
@@ -60,18 +66,21 @@ impl Certificate {
     /// Reads both files, in PEM. The first certificate is that of the node; those that lead to its
     /// authority follow. Only the process may have access to the key.
     pub fn load(chain_file: &Path, key_file: &Path) -> Result<Self, CertificateError> {
+        let loaded = changed_at([chain_file, key_file]);
         let current = RwLock::new(Arc::new(read(chain_file, key_file)?));
         let (chain_file, key_file) = (chain_file.to_owned(), key_file.to_owned());
-        Ok(Self { chain_file, key_file, current })
+        Ok(Self { chain_file, key_file, loaded, current })
     }
 
     /// Reads the files again whenever they change, for as long as the node runs. Files that cannot be
     /// used change nothing: one may have been written before the other.
-    pub async fn keep_current(&self) {
-        let mut seen = self.changed_at();
+    pub async fn keep_current(&self, node: &Node) {
+        let mut seen = self.loaded;
         loop {
+            let expires_at = self.current.read().cert.first().and_then(|own| expires_at(own).ok());
+            node.note(|notes| notes.certificate_expires_at = expires_at);
             tokio::time::sleep(LOOK_PERIOD).await;
-            let now = self.changed_at();
+            let now = changed_at([&self.chain_file, &self.key_file]);
             if now == seen {
                 continue;
             }
@@ -89,12 +98,6 @@ impl Certificate {
         }
     }
 
-    /// Seconds and nanoseconds of the last change of each file, to compare.
-    fn changed_at(&self) -> [Option<(i64, i64)>; 2] {
-        [&self.chain_file, &self.key_file]
-            .map(|path| std::fs::metadata(path).map(|file| (file.ctime(), file.ctime_nsec())).ok())
-    }
-
     /// What speaks TLS 1.2 and 1.3 with clients in its name.
     pub(crate) fn acceptor(self: &Arc<Self>) -> TlsAcceptor {
         let mut config =
@@ -106,6 +109,32 @@ impl Certificate {
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
         TlsAcceptor::from(Arc::new(config))
     }
+}
+
+/// Seconds and nanoseconds of the last change of each file, to compare.
+type ChangedAt = [Option<(i64, i64)>; 2];
+
+fn changed_at(files: [&Path; 2]) -> ChangedAt {
+    files.map(|path| std::fs::metadata(path).map(|file| (file.ctime(), file.ctime_nsec())).ok())
+}
+
+/// `tbsCertificate.validity.notAfter` of a version 3 certificate (RFC 5280, section 4.1).
+fn expires_at(certificate: &[u8]) -> ASN1Result<Millis> {
+    let field = |sequence: &[u8], place| {
+        #[expect(clippy::redundant_closure_for_method_calls, reason = "needed for its lifetimes")]
+        let fields =
+            yasna::parse_der(sequence, |all| all.collect_sequence_of(|one| one.read_der()))?;
+        fields.into_iter().nth(place).ok_or(ASN1Error::new(ASN1ErrorKind::Eof))
+    };
+    let not_after = field(&field(&field(certificate, 0)?, 4)?, 1)?;
+    yasna::parse_der(&not_after, |time| {
+        let at = if time.lookahead_tag()? == TAG_UTCTIME {
+            *time.read_utctime()?.datetime()
+        } else {
+            *time.read_generalized_time()?.datetime()
+        };
+        Ok(Millis::new(at.unix_timestamp() * 1000))
+    })
 }
 
 /// An error with its causes.

@@ -345,23 +345,45 @@ fn respond(
     if !headers.contains_key(header::CACHE_CONTROL) || !is_public {
         headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     }
-    if known.leaves_body {
+    // A client of a drained node connects again, and its load balancer picks another node.
+    if known.leaves_body || app.node.is_drained() {
         headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
     app.options.cors.allow(sent.origin.as_ref(), &mut response);
     let took = sent.since.elapsed();
     app.metrics.count(slot, response.status().as_u16(), code, took);
-    log(app, sent, &response, code, took);
+    log(app, slot, sent, &response, code, took);
     response
 }
 
-fn log(app: &App, sent: &Sent, response: &Response, code: Option<Code>, took: Duration) {
+/// At most one slow request a second is logged: when one is slow, thousands are.
+fn may_log_slow(app: &App) -> bool {
+    let mut last = app.slow_logged_at.lock();
+    let may = last.is_none_or(|at| at.elapsed() >= Duration::from_secs(1));
+    if may {
+        *last = Some(Instant::now());
+    }
+    may
+}
+
+fn log(
+    app: &App,
+    slot: usize,
+    sent: &Sent,
+    response: &Response,
+    code: Option<Code>,
+    took: Duration,
+) {
     let status = response.status().as_u16();
     let code = code.map_or("", Code::as_str);
     let request_id = response.headers().get(REQUEST_ID).and_then(|id| id.to_str().ok());
     let request_id = request_id.unwrap_or_default();
     let traceparent = sent.traceparent.as_ref().and_then(|sent| sent.to_str().ok());
     let (node, method, us) = (app.node.name(), sent.method.as_str(), took.as_micros());
+    if took > app.options.slow_request && may_log_slow(app) {
+        let route = app.specs.get(slot).map(|spec| spec.path);
+        tracing::warn!(request_id, traceparent, method, route, status, code, us, "slow request");
+    }
     if status == 500 {
         tracing::error!(
             node,

@@ -23,6 +23,7 @@
 mod access;
 mod account;
 mod after_restore;
+mod alarm;
 mod api_key;
 mod app;
 mod audit_head;
@@ -68,6 +69,7 @@ mod pressure;
 mod problem;
 mod query;
 mod rate;
+mod recent_log;
 mod refresh;
 mod resource;
 pub mod rfc3339;
@@ -84,6 +86,7 @@ mod token;
 mod webhook;
 
 pub use after_restore::AfterRestore;
+pub use alarm::{RESTART_LOOP_STARTS, log_alarms};
 pub use audit_head::log_audit_head;
 pub use backups::{BackupOptions, Backups};
 pub use certificate::{Certificate, CertificateError};
@@ -108,6 +111,7 @@ pub use payment::{
 };
 pub use problem::CODES;
 pub use rate::{Rate, RateLimits};
+pub use recent_log::keep_log_line;
 pub use serve::{serve, serve_health};
 pub use shop::Shop;
 pub use webhook::{WebhookRunner, WebhookSender};

@@ -1,6 +1,7 @@
 //! Settings of the HTTP side of one node.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::backups::Backups;
 use crate::certificate::Certificate;
@@ -36,6 +37,10 @@ pub struct Faces {
 pub struct ApiOptions {
     /// What this program was built from.
     pub commit: &'static str,
+    /// The settings that differ from their defaults, as `key = value`, for a dump.
+    pub settings: Vec<String>,
+    /// Requests that take longer are logged.
+    pub slow_request: Duration,
     /// Default consistency of reads, except the catalogue lists, which are local.
     pub default_consistency: Consistency,
     /// Offers `POST /v1/bench/noop`, which does everything except propose. Never in production.
@@ -78,6 +83,8 @@ impl Default for ApiOptions {
     fn default() -> Self {
         Self {
             commit: "unknown",
+            settings: Vec::new(),
+            slow_request: Duration::from_secs(1),
             default_consistency: Consistency::Linearizable,
             noop_route: false,
             test_clock: false,

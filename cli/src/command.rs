@@ -2,6 +2,7 @@
 
 mod address;
 mod admin;
+mod alarm;
 mod apikey;
 mod argument;
 mod audit;
@@ -10,8 +11,11 @@ mod bench;
 mod clock;
 mod cluster;
 mod completions;
+mod consent;
 mod customer;
+mod debug;
 mod demo;
+mod doctor;
 mod event;
 mod export;
 mod health;
@@ -21,6 +25,8 @@ mod keys;
 mod login;
 mod logout;
 mod man;
+mod member;
+mod node;
 mod order;
 mod payment;
 mod product;
@@ -29,6 +35,8 @@ mod serve;
 mod session;
 mod settings;
 mod token;
+mod upgrade;
+mod verify;
 mod waitlist;
 mod webhook;
 mod whoami;
@@ -123,6 +131,18 @@ enum Command {
     Clock(clock::Args),
     /// Show a cluster's status and change its members.
     Cluster(cluster::Args),
+    /// Take a node out of service, and back in.
+    Node(node::Args),
+    /// Check a cluster, and show what to do about each problem.
+    Doctor(doctor::Args),
+    /// List what needs an operator.
+    Alarm(alarm::Args),
+    /// Compare the data of all nodes, or check that of a stopped one.
+    Verify(verify::Args),
+    /// Show and finalize a rolling upgrade.
+    Upgrade(upgrade::Args),
+    /// Collect what a bug report needs.
+    Debug(debug::Args),
     /// Check whether a node is ready.
     Health(health::Args),
     /// Save everything to a file, check it, and go on with it.
@@ -173,7 +193,13 @@ impl Cli {
             Command::Export(args) => wait(export::run(args)),
             Command::Settings(args) => wait(settings::run(args, form)),
             Command::Clock(args) => wait(clock::run(args, form)),
-            Command::Cluster(args) => wait(cluster::run(args, form)),
+            Command::Cluster(args) => cluster::run(args, form),
+            Command::Node(args) => wait(node::run(args, form)),
+            Command::Doctor(args) => wait(doctor::run(args, form)),
+            Command::Alarm(args) => wait(alarm::run(args, form)),
+            Command::Verify(args) => wait(verify::run(args, form)),
+            Command::Upgrade(args) => wait(upgrade::run(args, form)),
+            Command::Debug(args) => wait(debug::run(args, form)),
             Command::Health(args) => wait(health::run(args, form)),
             Command::Backup(args) => wait(backup::run(args, json)),
             Command::Inspect(args) => inspect::run(&args, json),

@@ -20,6 +20,6 @@ mod keys;
 mod layers;
 mod origin;
 
-pub use self::address::{open_listener, resolve};
+pub use self::address::{has_port, open_listener, resolve};
 pub use self::layers::{Config, Shown};
 pub use self::origin::Origin;

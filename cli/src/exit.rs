@@ -75,7 +75,7 @@ impl Exit {
         match error {
             StartError::Storage(storage) => Self::of_storage(storage),
             StartError::Listen { .. } => Self::Temporary,
-            StartError::Bootstrap(_) => Self::Identity,
+            StartError::Bootstrap(_) | StartError::Join(_) => Self::Identity,
             StartError::Settings(_) | StartError::Key(_) => Self::Config,
             StartError::Removed => Self::Removed,
             StartError::Failed { code, .. } => Self::of_code(*code),

@@ -54,6 +54,17 @@ where
         mut writer: Writer<'_>,
         event: &Event<'_>,
     ) -> fmt::Result {
+        let mut line = String::new();
+        self.write(&mut line, event)?;
+        if *event.metadata().level() <= tracing::Level::INFO {
+            firstcome_api::keep_log_line(line.trim_end());
+        }
+        writer.write_str(&line)
+    }
+}
+
+impl Line {
+    fn write(&self, writer: &mut impl fmt::Write, event: &Event<'_>) -> fmt::Result {
         let mut fields = Fields::default();
         event.record(&mut fields);
         let ts = rfc3339::format(rfc3339::now_ms());

@@ -4,12 +4,14 @@
 //! before the next one touches anything. The port is bound before the data directory is opened, so
 //! that a second start of the same node reports "port in use".
 //!
-//! Stop: close the REST port, finish in-flight requests, hand over leadership and close the files.
+//! Stop: fail `/readyz` and hand over leadership, serve on for `node.stop_grace`, close the REST port,
+//! finish in-flight requests, and close the files.
 
 mod master_key;
 pub(crate) mod production;
 mod runtimes;
 mod signals;
+mod starts;
 mod systemd;
 
 use std::future::pending;
@@ -23,9 +25,9 @@ use anyhow::Context as _;
 use firstcome_api::{
     ApiOptions, Backups, Certificate, Door, Issuers, KeyUpkeep, Keyring, MailOptions, Mailer,
     MasterKey, Outbox, PaymentRunner, Providers, Reconciler, Shop, WebhookRunner, WebhookSender,
-    log_audit_head,
+    log_alarms, log_audit_head,
 };
-use firstcome_raft::{Node, Options, Peer};
+use firstcome_raft::{Join, Node, Options, Peer};
 use firstcome_storage::DataDir;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -35,18 +37,21 @@ use self::runtimes::Runtimes;
 use self::signals::{Signals, exit_with_parent};
 use crate::client::DEFAULT_URL;
 use crate::config::settings::{NodeEntry, Settings};
-use crate::config::{self, Config, Origin};
+use crate::config::{self, Config, Origin, Shown};
 use crate::credentials;
 use crate::exit::{Exit, Stop};
 use crate::version::VERSION;
 use crate::{output, rfc3339};
 
 /// In-flight requests have this long to finish before the node is closed anyway.
-const DRAIN_LIMIT: Duration = Duration::from_secs(30);
+const DRAIN_LIMIT: Duration = Duration::from_secs(12);
+
+/// A removed node answers in-flight requests for this long: one of them may have asked for the removal.
+const LEAVE_LIMIT: Duration = Duration::from_secs(2);
 
 /// The node has this long to hand over leadership, save a checkpoint and close its files, before
-/// the process exits anyway. Together with [`DRAIN_LIMIT`] less than the 60 s that `deploy/` gives
-/// it before it is killed.
+/// the process exits anyway. Together with [`DRAIN_LIMIT`] and `node.stop_grace` less than the 60 s
+/// that `deploy/` gives it before it is killed.
 const CLOSE_LIMIT: Duration = Duration::from_secs(25);
 
 /// Builders' clocks may differ by this much: a day.
@@ -71,12 +76,12 @@ pub(crate) struct Launch {
 }
 
 /// Runs a node until it is told to stop or fails, and logs why it stopped.
-pub(crate) fn run(config: &Config, launch: Launch) -> anyhow::Result<Exit> {
+pub(crate) fn run(config: &Config, launch: Launch, join: Option<Join>) -> anyhow::Result<Exit> {
     if launch.stop_with_parent {
         std::thread::spawn(exit_with_parent);
     }
     let runtimes = Runtimes::start(&config.settings)?;
-    let ended = runtimes.block_on(serve(config, launch, &runtimes));
+    let ended = runtimes.block_on(serve(config, launch, join, &runtimes));
     runtimes.shutdown();
     match &ended {
         Ok(exit) => tracing::info!(code = exit.code(), "stopped"),
@@ -89,7 +94,12 @@ pub(crate) fn run(config: &Config, launch: Launch) -> anyhow::Result<Exit> {
 }
 
 /// Starts, serves, and stops in order.
-async fn serve(config: &Config, launch: Launch, runtimes: &Runtimes) -> anyhow::Result<Exit> {
+async fn serve(
+    config: &Config,
+    launch: Launch,
+    join: Option<Join>,
+    runtimes: &Runtimes,
+) -> anyhow::Result<Exit> {
     let settings = &config.settings;
     let mut signals = Signals::new()?;
     let shared_key = shared_key(config)?;
@@ -122,12 +132,15 @@ async fn serve(config: &Config, launch: Launch, runtimes: &Runtimes) -> anyhow::
     let api_address = listener.local_addr().context("cannot read the REST address")?;
     let backups = Arc::new(Backups::new(settings.backups()));
     let options = options(launch, config, (api_address, peer_listen), shared_key.as_ref());
+    let options = Options { join, ..options };
     let data_dir = options.data_dir.clone();
     check_clock(launch, &data_dir)?;
     announce(config, api_address, options.peer_listen, &data_dir);
 
     let api = ApiOptions {
         commit: env!("FIRSTCOME_COMMIT"),
+        settings: changed(config).map(|it| format!("{} = {}", it.key, it.value)).collect(),
+        slow_request: settings.slow_request(),
         issuers: Arc::clone(&issuers),
         default_consistency: settings.default_consistency(),
         noop_route: launch.noop_route,
@@ -148,9 +161,6 @@ async fn serve(config: &Config, launch: Launch, runtimes: &Runtimes) -> anyhow::
         ..ApiOptions::default()
     };
     let has_tls = certificate.is_some();
-    if let Some(certificate) = certificate {
-        tokio::spawn(async move { certificate.keep_current().await });
-    }
     let starting = options.starting.clone();
     let waits_for = move || starting.reason();
     let door = Door::new(waits_for.clone());
@@ -172,6 +182,13 @@ async fn serve(config: &Config, launch: Launch, runtimes: &Runtimes) -> anyhow::
         () = signals.next() => return Ok(Exit::Done),
         never = systemd::tell(|| vec![waits_for()]) => match never {},
     };
+    let starts = starts::record(&data_dir, node.log_time());
+    node.note(|notes| notes.starts = starts);
+    if let Some(certificate) = certificate {
+        let node = node.clone();
+        tokio::spawn(async move { certificate.keep_current(&node).await });
+    }
+    tokio::spawn(log_alarms(node.clone()));
     let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;
     let keys = credentials::derive(&master)?;
     let keyring = Keyring::new(node.clone(), &keys);
@@ -194,30 +211,37 @@ async fn serve(config: &Config, launch: Launch, runtimes: &Runtimes) -> anyhow::
     welcome(settings, &format!("{scheme}://{api_address}"));
 
     tokio::select! {
-        () = signals.next() => tracing::info!("stopping: finishing in-flight requests"),
-        wrong = keyring.watch() => {
-            let code = i32::from(Exit::Config.code());
-            tracing::error!(code, "node failed: {wrong}");
-            fail(code)
-        }
-        (code, reason) = node.failed() => {
-            let exit = Exit::of_code(code);
-            if exit == Exit::Removed {
-                // As somebody asked.
-                tracing::info!(code, "stopped: {reason}");
-            } else {
-                tracing::error!(code, advice = exit.advice(), "node failed: {reason}");
+            () = signals.next() => tracing::info!("stopping: finishing in-flight requests"),
+            wrong = keyring.watch() => {
+                let code = i32::from(Exit::Config.code());
+                tracing::error!(code, "node failed: {wrong}");
+                fail(code)
             }
-            fail(code)
-        }
-        ended = &mut serving => {
-            ended.context("the REST server ended")?.context("the REST server ended")?;
-            return Err(Stop::new(Exit::Bug, "the REST server ended by itself").into());
-        }
-        never = systemd::tell(|| keyring.not_ready()) => match never {},
-    }
-    systemd::stopping();
+            (code, reason) = node.failed() => {
+                let exit = Exit::of_code(code);
+                if exit == Exit::Removed {
+                    // As somebody asked.
+                    tracing::info!(code, "stopped: {reason}");
     stop.send_replace(true);
+    drop(tokio::time::timeout(LEAVE_LIMIT, &mut serving).await);
+                } else {
+                    tracing::error!(code, advice = exit.advice(), "node failed: {reason}");
+                }
+                fail(code)
+            }
+            ended = &mut serving => {
+                ended.context("the REST server ended")?.context("the REST server ended")?;
+                return Err(Stop::new(Exit::Bug, "the REST server ended by itself").into());
+            }
+            never = systemd::tell(|| keyring.not_ready()) => match never {},
+        }
+    systemd::stopping();
+    starts::forget(&data_dir);
+    node.drain();
+    tokio::select! {
+        () = tokio::time::sleep(settings.stop_grace()) => stop.send_replace(true),
+        () = signals.next() => return Ok(Exit::Done),
+    };
     // The next leader goes on with what is under way; a mail or an event is sent again.
     let tasks = [sending.abort_handle(), replacing.abort_handle(), auditing.abort_handle()];
     for task in tasks.into_iter().chain([saving.abort_handle()]) {
@@ -337,6 +361,11 @@ fn options(
     options
 }
 
+/// The settings that differ from their defaults.
+fn changed(config: &Config) -> impl Iterator<Item = Shown> {
+    config.show().into_iter().filter(|shown| shown.origin != Origin::Default)
+}
+
 /// Logs the version, addresses and changed settings, so that the log alone explains the node.
 fn announce(config: &Config, api: SocketAddr, peer: Option<SocketAddr>, data_dir: &Path) {
     let settings = &config.settings;
@@ -349,8 +378,7 @@ fn announce(config: &Config, api: SocketAddr, peer: Option<SocketAddr>, data_dir
         data_dir = %data_dir.display(),
         "starting"
     );
-    let changed = config.show().into_iter().filter(|s| s.origin != Origin::Default);
-    for shown in changed {
+    for shown in changed(config) {
         tracing::info!(origin = %shown.origin, "setting {} = {}", shown.key, shown.value);
     }
     for zone in settings.nodes.iter().map(|node| &node.zone).filter(|zone| !zone.is_empty()) {

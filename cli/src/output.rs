@@ -115,6 +115,17 @@ pub(crate) fn field(value: &Value, path: &str) -> String {
     }
 }
 
+/// The elements of an array in a JSON object; none if it is missing.
+pub(crate) fn items<'a>(value: &'a Value, name: &str) -> &'a [Value] {
+    value.get(name).and_then(Value::as_array).map_or(&[], Vec::as_slice)
+}
+
+/// Each text of such an array on a line of its own, after a label.
+pub(crate) fn labeled(label: &str, value: &Value, name: &str) -> String {
+    let texts = items(value, name).iter().filter_map(Value::as_str);
+    texts.flat_map(|text| [label, ": ", text, "\n"]).collect()
+}
+
 /// The id of an object, or those of a list, one a line; `None` for anything without ids.
 pub(crate) fn ids(value: &Value) -> Option<String> {
     let id = |object: &Value| Some(format!("{}\n", object.get("id")?.as_str()?));

@@ -22,6 +22,7 @@ data:
     node.listen.api = "0.0.0.0:8080"
     node.listen.peer = "0.0.0.0:9090"
     node.listen.ops = "0.0.0.0:8081"
+    node.stop_grace = "5s"
     # The ingress speaks TLS to customers.
     tls.insecure = true
     # The networks of your ingress: without them, all customers share one rate limit.

@@ -102,6 +102,15 @@ groups:
           description: The node's log has the code of each attempt, and the table of codes says what to do.
           runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#mail
 
+      - alert: FirstcomeAlarm
+        expr: firstcome_alarm{name=~"hash_mismatch|restart_loop|cert_expiring"} == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has the alarm {{ $labels.name }}."
+          description: firstcome doctor says what to do.
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#alarms
+
       - alert: FirstcomeBackupOld
         expr: min(firstcome_backup_overdue_seconds) > 3600
         for: 5m

@@ -1,4 +1,4 @@
-//! Membership and leadership verbs, carried out by the leader; status and hashes of members.
+//! Membership and leadership verbs, carried out by the leader.
 //!
 //! Every change is conditional on the membership that the leader saw, so two operators cannot
 //! overwrite each other's changes. A node id is never reused.
@@ -18,19 +18,10 @@ use crate::config::TypeConfig;
 use crate::core::Core;
 use crate::network::rpc::CallError;
 use crate::options::{Options, Peer};
-use crate::protocol::{Admin, Contact, ContactReply, Failed, Progress, Request, Response};
-use crate::status::{ClusterStatus, Member, MemberRole, NodeHash};
+use crate::plan::{Change, SYNC_ENTRIES_MAX};
+use crate::protocol::{Admin, Contact, ContactReply, Failed, Request, Response};
+use crate::report::{self, STATUS_MAX};
 use crate::types::{Address, LeaderId, LogId, StoredMembership, Vote};
-use firstcome_domain::Revision;
-
-/// A learner at most this many entries behind counts as in sync.
-const SYNC_ENTRIES_MAX: u64 = 1000;
-
-/// Timeout of one status request to a member.
-const STATUS_MAX: Duration = Duration::from_millis(500);
-
-/// How long a hash request waits until its revision is applied.
-const HASH_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// How long a verb is retried while leadership moves.
 const VERB_MAX: Duration = Duration::from_secs(10);
@@ -102,17 +93,12 @@ pub(crate) async fn carry_out(core: &Arc<Core>, verb: Admin) -> Result<u64, Fail
     let carried = core.members.spawn(async move {
         match verb {
             Admin::Add(address) => add(&task, address.into_raft()).await,
-            Admin::Promote(id) => promote(&task, id).await,
-            Admin::Remove(id) => remove(&task, id).await,
+            Admin::Change(change) => apply(&task, change).await.map(|()| change.member()),
             Admin::Transfer(to) => transfer(&task, to).await,
             Admin::Move { id, api, peer } => relocate(&task, id, api, peer).await,
         }
     });
     carried.await.unwrap_or(Err(Failed::Unknown))
-}
-
-fn membership(core: &Core) -> Arc<StoredMembership> {
-    Arc::clone(&core.leadership.metrics().borrow_watched().membership_config)
 }
 
 /// The members, unless a change is in progress: a second change would be computed from voters
@@ -150,7 +136,7 @@ async fn change(
         Err(openraft::errors::RaftError::APIError(error)) => match error {
             // If the membership is another one by now, the second step failed and may still happen.
             openraft::errors::ClientWriteError::ForwardToLeader(_) => {
-                let unchanged = membership(core).log_id() == seen.log_id();
+                let unchanged = core.membership().log_id() == seen.log_id();
                 Err(if unchanged { Failed::NotLeader } else { Failed::Unknown })
             }
             openraft::errors::ClientWriteError::LogEntryDiscarded(_) => Err(Failed::Unknown),
@@ -176,11 +162,13 @@ pub(crate) async fn finish_change(core: &Arc<Core>) {
     if !core.leadership.is_leader() || !core.leadership.has_quorum() {
         return;
     }
-    let seen = membership(core);
+    let seen = core.membership();
     let stays =
         seen.membership().get_joint_config().last().is_some_and(|half| half.contains(&core.id()));
     let finished = if stays {
-        change(core, &seen, ChangeMembers::AddVoterIds(BTreeSet::new()), false).await
+        // The log does not say whether a voter is being demoted or removed. It stays as a learner,
+        // because a removal can be repeated but not undone.
+        change(core, &seen, ChangeMembers::AddVoterIds(BTreeSet::new()), true).await
     } else {
         // A leader that is being removed steps down; the next leader finishes the change.
         transfer(core, None).await.map(|_| ())
@@ -199,9 +187,12 @@ async fn add(core: &Core, address: Address) -> Result<u64, Failed> {
              that lists it, and with a master key that all nodes share",
         ));
     }
-    let seen = settled(membership(core))?;
+    let seen = settled(core.membership())?;
     if let Some((id, _)) = seen.nodes().find(|(_, node)| node.name == address.name) {
-        return Err(rejected(format!("a member named {} exists: id {id}", address.name)));
+        return Err(rejected(format!(
+            "a member named {} exists: id {id}; remove it first, or use another name",
+            address.name
+        )));
     }
     let peer =
         Peer { name: address.name.clone(), api: address.api.clone(), peer: address.peer.clone() };
@@ -248,7 +239,7 @@ async fn add(core: &Core, address: Address) -> Result<u64, Failed> {
 /// Changes where a member is reached, if it answers there: an address of another node would give it two
 /// votes.
 async fn relocate(core: &Core, id: u64, api: String, peer: String) -> Result<u64, Failed> {
-    let seen = settled(membership(core))?;
+    let seen = settled(core.membership())?;
     let Some(name) = seen.get_node(&id).map(|node| node.name.clone()) else {
         return Err(rejected(format!("there is no member {id}")));
     };
@@ -272,7 +263,7 @@ pub(crate) async fn announce(core: Arc<Core>) {
     let Options { api, peer, .. } = &core.options;
     let mut refused = None;
     while !peer.is_empty() {
-        let seen = membership(&core);
+        let seen = core.membership();
         if let Some(known) = seen.get_node(&core.id()) {
             if (&known.api, &known.peer) == (api, peer) {
                 return;
@@ -315,90 +306,77 @@ fn matched(core: &Core, id: u64) -> Option<u64> {
     replication.get(&id)?.as_ref().map(|log_id| log_id.index)
 }
 
-/// Which of these members answer right now; with `to_lead`, only those fit to lead.
-async fn healthy(core: &Core, seen: &StoredMembership, ids: Vec<u64>, to_lead: bool) -> Vec<u64> {
-    let asked = ids.into_iter().map(|id| async move {
-        let up = id == core.id()
-            || match seen.get_node(&id) {
-                Some(node) => {
-                    let control = core.members.control(id, node);
-                    match control.call(Request::Status, STATUS_MAX).await {
-                        Ok(Response::Status(progress)) => progress.fit_to_lead || !to_lead,
-                        Ok(_) | Err(_) => false,
-                    }
-                }
-                None => false,
-            };
-        up.then_some(id)
-    });
-    join_all(asked).await.into_iter().flatten().collect()
-}
-
-/// Why a member that is not fit to lead is not.
-async fn unfit(core: &Core, seen: &StoredMembership, id: u64) -> String {
-    let asked = match seen.get_node(&id) {
-        Some(node) => core.members.control(id, node).call(Request::Clock, STATUS_MAX).await.ok(),
-        None => None,
+/// Changes the part of a member, if the cluster can afford it as it is now.
+async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), Failed> {
+    let seen = settled(core.membership())?;
+    let status = report::status(core, false).await.map_err(|_| Failed::NoQuorum)?;
+    status.plan(wanted).map_err(Failed::Rejected)?;
+    let (gone, new) = match wanted {
+        Change::Drain(id) => return drain(core, id, true).await,
+        Change::Undrain(id) => return drain(core, id, false).await,
+        Change::Promote(id) => (None, Some(id)),
+        Change::Demote(id) | Change::Remove(id) => (Some(id), None),
+        Change::Replace { old, new } => (Some(old), Some(new)),
     };
-    match asked {
-        Some(Response::Clock { is_disk_low: true, .. }) => {
-            format!("member {id} has less free disk space than disk.low")
+    if gone == Some(core.id()) {
+        if seen.voter_ids().count() == 1 {
+            // Its replacement has to vote before it can take over.
+            change(core, &seen, ChangeMembers::AddVoterIds(new.into_iter().collect()), true)
+                .await?;
         }
-        Some(Response::Clock { now, .. }) => format!(
-            "the clock of member {id} differs from this one by {} ms, and {} ms are allowed",
-            (now - core.clock.wall()).abs(),
-            core.options.clock_max.as_millis()
-        ),
-        _ => format!("member {id} does not answer within {} ms", STATUS_MAX.as_millis()),
-    }
-}
-
-async fn promote(core: &Core, id: u64) -> Result<u64, Failed> {
-    let seen = settled(membership(core))?;
-    if seen.get_node(&id).is_none() {
-        return Err(rejected(format!("there is no member {id}")));
-    }
-    if is_voter(&seen, id) {
-        return Ok(id);
-    }
-    let last = core.leadership.metrics().borrow_watched().last_log_index.unwrap_or(0);
-    let lag = last.saturating_sub(matched(core, id).unwrap_or(0));
-    if lag > SYNC_ENTRIES_MAX || healthy(core, &seen, vec![id], false).await.is_empty() {
-        return Err(rejected(format!(
-            "member {id} is {lag} entries behind or silent; wait until it is in sync"
-        )));
-    }
-    change(core, &seen, ChangeMembers::AddVoterIds(BTreeSet::from([id])), true).await.map(|()| id)
-}
-
-async fn remove(core: &Arc<Core>, id: u64) -> Result<u64, Failed> {
-    let seen = settled(membership(core))?;
-    if seen.get_node(&id).is_none() {
-        return Err(rejected(format!("there is no member {id}")));
-    }
-    if !is_voter(&seen, id) {
-        let change_set = ChangeMembers::RemoveNodes(BTreeSet::from([id]));
-        return change(core, &seen, change_set, false).await.map(|()| id);
-    }
-    let left: Vec<u64> = seen.voter_ids().filter(|voter| *voter != id).collect();
-    let answering = healthy(core, &seen, left.clone(), false).await.len();
-    if left.is_empty() || answering * 2 <= left.len() {
-        return Err(rejected(format!(
-            "only {answering} of the {} voters left answer: no majority",
-            left.len()
-        )));
-    }
-    if id == core.id() {
         transfer(core, None).await?;
         return Err(Failed::NotLeader);
     }
-    let change_set = ChangeMembers::RemoveVoters(BTreeSet::from([id]));
-    change(core, &seen, change_set, false).await.map(|()| id)
+    let retain = matches!(wanted, Change::Promote(_) | Change::Demote(_));
+    let voters: BTreeSet<u64> =
+        seen.voter_ids().filter(|id| Some(*id) != gone).chain(new).collect();
+    let step = match gone {
+        _ if !seen.voter_ids().eq(voters.iter().copied()) => {
+            ChangeMembers::ReplaceAllVoters(voters)
+        }
+        Some(learner) if !retain => ChangeMembers::RemoveNodes([learner].into()),
+        _ => return Ok(()),
+    };
+    change(core, &seen, step, retain).await
+}
+
+/// Tells a member whether it is drained. The leader hands over first.
+async fn drain(core: &Arc<Core>, id: u64, is_drained: bool) -> Result<(), Failed> {
+    if id == core.id() {
+        if is_drained {
+            transfer(core, None).await?;
+        }
+        core.health.set_drained(is_drained);
+        return Ok(());
+    }
+    let answer = core.ask(id, Request::Drain(is_drained), core.options.rpc_timeout).await;
+    if answer == Some(Response::Admin(id)) { Ok(()) } else { Err(Failed::Unknown) }
+}
+
+/// Why a member cannot take over leadership, if it cannot.
+async fn unfit(core: &Core, id: u64) -> Option<String> {
+    let Some(report) = report::of(core, id).await else {
+        return Some(format!("member {id} does not answer within {} ms", STATUS_MAX.as_millis()));
+    };
+    if report.is_drained {
+        Some(format!("member {id} is drained"))
+    } else if report.is_disk_low {
+        let free_mib = report.disk_free_bytes >> 20;
+        Some(format!("member {id} has {free_mib} MiB free on its disk, less than disk.low"))
+    } else if !report.is_clock_fit {
+        Some(format!(
+            "the clock of member {id} differs from the others by {} ms, and {} ms are allowed",
+            report.clock_offset_ms.abs(),
+            core.options.clock_max.as_millis()
+        ))
+    } else {
+        None
+    }
 }
 
 /// Hands leadership over and waits until it has moved.
 pub(crate) async fn transfer(core: &Arc<Core>, to: Option<u64>) -> Result<u64, Failed> {
-    let seen = membership(core);
+    let seen = core.membership();
     if to == Some(core.id()) {
         return Ok(core.id());
     }
@@ -408,17 +386,19 @@ pub(crate) async fn transfer(core: &Arc<Core>, to: Option<u64>) -> Result<u64, F
         return Err(rejected(format!("member {id} is not a voter")));
     }
     let others = seen.voter_ids().filter(|id| to.map_or(*id != core.id(), |to| to == *id));
-    let mut fit = healthy(core, &seen, others.collect(), true).await;
+    let asked = join_all(others.map(|id| async move { (id, unfit(core, id).await) })).await;
+    let mut fit: Vec<u64> =
+        asked.iter().filter(|(_, why)| why.is_none()).map(|(id, _)| *id).collect();
     if to.is_none() {
         // One that is far behind cannot take over, and nothing is decided while it tries.
         let last = core.leadership.metrics().borrow_watched().last_log_index.unwrap_or(0);
         fit.retain(|id| last.saturating_sub(matched(core, *id).unwrap_or(0)) <= SYNC_ENTRIES_MAX);
     }
     let Some(target) = fit.into_iter().max_by_key(|id| matched(core, *id)) else {
-        return Err(rejected(match to {
-            Some(id) => unfit(core, &seen, id).await,
-            None => "no other voter is in sync, with a good clock and room on its disk".to_owned(),
-        }));
+        let why: Vec<String> = asked.into_iter().filter_map(|(_, why)| why).collect();
+        let why =
+            if why.is_empty() { "no other voter is in sync".to_owned() } else { why.join("; ") };
+        return Err(rejected(why));
     };
     core.raft.trigger().transfer_leader(target).await.map_err(|_| Failed::Unknown)?;
     let mut metrics = core.leadership.metrics().clone();
@@ -462,158 +442,9 @@ async fn give_up_transfer(core: &Core) -> Result<(), Failed> {
     core.raft.vote(ask).await.map(drop).map_err(|_| Failed::Unknown)
 }
 
-/// How far this node is.
-pub(crate) fn progress(core: &Core) -> Progress {
-    Progress {
-        applied: core.applied.get(),
-        last: core.leadership.metrics().borrow_watched().last_log_index.unwrap_or(0),
-        fit_to_lead: core.clock.is_fit() && !core.space.is_low(),
-    }
-}
-
-/// The cluster as this node sees it. Unless `local`, asks every member how far it is.
-pub(crate) async fn status(core: &Arc<Core>, local: bool) -> Result<ClusterStatus, Failure> {
-    let seen = membership(core);
-    let own = progress(core);
-    let leader_id = core.leadership.leader();
-    let term = core.leadership.metrics().borrow_watched().current_term;
-    if leader_id.is_none() && !local {
-        return Err(not_executed(FailureReason::NoQuorum));
-    }
-    let asked = join_all(seen.nodes().map(|(id, node)| async move {
-        if *id == core.id() {
-            return (*id, Some(own));
-        }
-        if local {
-            return (*id, None);
-        }
-        let control = core.members.control(*id, node);
-        match control.call(Request::Status, STATUS_MAX).await {
-            Ok(Response::Status(progress)) => (*id, Some(progress)),
-            Ok(_) | Err(_) => (*id, None),
-        }
-    }))
-    .await;
-    let known: BTreeMap<u64, Option<Progress>> = asked.into_iter().collect();
-    let head = known.values().flatten().map(|p| p.last).max().unwrap_or(own.last);
-    let members: Vec<Member> = seen
-        .nodes()
-        .map(|(id, node)| {
-            let progress = known.get(id).copied().flatten();
-            Member {
-                id: *id,
-                name: node.name.clone(),
-                api: node.api.clone(),
-                peer: node.peer.clone(),
-                role: if is_voter(&seen, *id) { MemberRole::Voter } else { MemberRole::Learner },
-                applied: progress.map(|p| p.applied),
-                lag: progress.map(|p| head.saturating_sub(p.applied)),
-                reachable: progress.is_some(),
-            }
-        })
-        .collect();
-    let reachable: BTreeSet<u64> = members.iter().filter(|m| m.reachable).map(|m| m.id).collect();
-    let halves = seen.membership().get_joint_config();
-    let name_of = |id: u64| seen.get_node(&id).map(|node| node.name.clone());
-    Ok(ClusterStatus {
-        cluster_uuid: core.identity.cluster_uuid.clone(),
-        cluster_name: core.options.cluster_name.clone(),
-        node_id: core.id(),
-        node_name: core.identity.name.clone(),
-        leader: leader_id.and_then(name_of),
-        leader_id,
-        term,
-        revision: own.applied,
-        warnings: warnings(core),
-        can_lose: if leader_id.is_some() { can_lose(halves, &reachable) } else { 0 },
-        members,
-    })
-}
-
-/// What an operator should see to, although this node works; empty if there is nothing.
-pub(crate) fn warnings(core: &Core) -> Vec<String> {
-    let mut warnings: Vec<String> = core.options.starting.checking().into_iter().collect();
-    let ahead_ms = core.clock.log_time_ahead_ms();
-    if ahead_ms > 0 {
-        warnings.push(format!(
-            "log time is {} s ahead of the clocks, and stands still until they have caught up: \
-             sales open and end that much early",
-            (ahead_ms + 999) / 1000
-        ));
-    }
-    if core.space.is_low() {
-        let free_mib = core.space.free_bytes() >> 20;
-        warnings.push(format!("the disk of this node is almost full: {free_mib} MiB are free"));
-    }
-    if core.space.is_low_for_majority() {
-        let why = "the disks of a majority are almost full, so nothing new is taken";
-        warnings.push(why.to_owned());
-    }
-    warnings
-}
-
-/// How many voters may fail without losing the majority; of both halves while members change.
-fn can_lose(halves: &[BTreeSet<u64>], reachable: &BTreeSet<u64>) -> u64 {
-    let spare = |half: &BTreeSet<u64>| {
-        half.intersection(reachable).count().saturating_sub(half.len() / 2 + 1) as u64
-    };
-    halves.iter().map(spare).min().unwrap_or(0)
-}
-
-/// This node's hash right after `revision`.
-pub(crate) async fn own_hash(core: &Core, revision: u64) -> Option<u128> {
-    core.wait_named(revision, HASH_WAIT_MAX).await.ok()?;
-    core.state.hash_at(Revision::new(revision)).map(|hash| hash.0)
-}
-
-/// Every member's hash right after `revision`.
-pub(crate) async fn hashes(core: &Arc<Core>, revision: u64) -> Vec<NodeHash> {
-    let seen = membership(core);
-    join_all(seen.nodes().map(|(id, node)| async move {
-        let hash = if *id == core.id() {
-            own_hash(core, revision).await
-        } else {
-            let control = core.members.control(*id, node);
-            let limit = HASH_WAIT_MAX + STATUS_MAX;
-            match control.call(Request::Hash { revision }, limit).await {
-                Ok(Response::Hash(hash)) => hash,
-                Ok(_) | Err(_) => None,
-            }
-        };
-        NodeHash { name: node.name.clone(), hash: hash.map(|h| format!("{h:032x}")) }
-    }))
-    .await
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[track_caller]
-    fn check(halves: &[&[u64]], reachable: &[u64], expected: u64) {
-        let halves: Vec<BTreeSet<u64>> =
-            halves.iter().map(|half| half.iter().copied().collect()).collect();
-        assert_eq!(can_lose(&halves, &reachable.iter().copied().collect()), expected);
-    }
-
-    #[test]
-    fn a_majority_must_be_left() {
-        check(&[&[1, 2, 3]], &[1, 2, 3], 1);
-        check(&[&[1, 2, 3]], &[1, 2], 0);
-        check(&[&[1, 2, 3, 4, 5]], &[1, 2, 3, 4, 5, 6], 2);
-        check(&[&[1, 2]], &[1, 2], 0);
-        check(&[&[1]], &[1], 0);
-        check(&[&[1, 2, 3]], &[1], 0);
-        check(&[], &[1], 0);
-    }
-
-    /// Story: while a third voter joined, the two before it could not do without each other, and
-    /// the status said that one may be lost (found by simulation, seed 1425).
-    #[test]
-    fn while_members_change_both_halves_count() {
-        check(&[&[1, 4], &[1, 4, 5]], &[1, 4, 5], 0);
-        check(&[&[1, 2, 3], &[1, 2, 3, 4, 5]], &[1, 2, 3, 4, 5], 1);
-    }
 
     /// Story: one of three voters was on its way out, and led; asked for another then, it made the
     /// third the only voter and was itself no longer one (found by simulation, seed 1627).

@@ -82,6 +82,9 @@ pub enum StartError {
     /// Bootstrap found nodes that already hold data (76).
     #[error("cannot bootstrap: {0}")]
     Bootstrap(String),
+    /// The cluster does not take this node (76).
+    #[error("cannot join through {0}")]
+    Join(String),
     /// The master key of this node is not that of its peers (78).
     #[error(
         "all nodes of a cluster need the same master key; {0}; copy the key file of one node to all \

@@ -22,9 +22,9 @@ use crate::network::stream;
 use crate::network::{introduce, take_introduction};
 use crate::options::{Options, Peer};
 use crate::protocol::{Channel, Contact, ContactReply, Hello, Welcome};
-use crate::seeded;
 use crate::state_machine::Raft;
 use crate::types::Address;
+use crate::{log_format, seeded};
 
 /// Pause between two rounds of asking all nodes.
 const ROUND_PAUSE: Duration = Duration::from_millis(150);
@@ -218,6 +218,7 @@ async fn answer_only(options: &Options, listener: &mut Listener) -> Result<DataD
             ContactReply::Vacant { name: options.name.clone(), bootstrap: options.bootstrap };
         let reply = |contact: Contact| match contact {
             Contact::Probe => vacant,
+            Contact::Join { .. } => ContactReply::Later,
             Contact::Adopt { .. } => ContactReply::Refused("it forms the cluster itself".into()),
         };
         if let Err(error) = take_contact(listener, reply).await {
@@ -231,7 +232,13 @@ async fn wait_for_adoption(
     options: &Options,
     listener: &mut Listener,
 ) -> Result<DataDir, StartError> {
-    let by = if options.bootstrap { "by the first start" } else { "by `firstcome cluster add`" };
+    let by = if options.bootstrap {
+        "by the first start"
+    } else if options.join.is_some() {
+        "by the cluster that it joins"
+    } else {
+        "by `firstcome cluster add`"
+    };
     tracing::info!(name = options.name, "empty directory: waiting to be made a member {by}");
     options.starting.waits_for(format!("it has no data, and must be made a member {by}"));
     let adopted = async {
@@ -242,6 +249,7 @@ async fn wait_for_adoption(
                     name: options.name.clone(),
                     bootstrap: options.bootstrap,
                 },
+                Contact::Join { .. } => ContactReply::Later,
                 Contact::Adopt { cluster_uuid, incarnation, node_id, name } => {
                     if name != options.name {
                         return ContactReply::Refused(format!("its name is {}", options.name));
@@ -267,7 +275,33 @@ async fn wait_for_adoption(
     tokio::select! {
         dir = adopted => dir,
         wiped = refuse_if_running(options), if options.bootstrap => wiped,
+        refused = ask_to_join(options) => Err(refused),
     }
+}
+
+/// Asks the peers of `options.join` in turn until their leader adopts this node. Returns only if it is
+/// refused.
+async fn ask_to_join(options: &Options) -> StartError {
+    let Options { name, api, peer, cluster_name, join, .. } = options.clone();
+    let question = Contact::Join { cluster_name, address: log_format::Address { name, api, peer } };
+    let peers = join.map(|join| join.peers).unwrap_or_default();
+    for (round, address) in peers.iter().cycle().enumerate() {
+        let peer = Peer { name: String::new(), api: String::new(), peer: address.clone() };
+        let why = match contact(options, &peer, &question).await {
+            Ok(ContactReply::Adopted) => break,
+            Ok(ContactReply::Refused(why)) => return StartError::Join(format!("{address}: {why}")),
+            Ok(_) => "it has no leader".to_owned(),
+            Err(error) => match Stranger::of(&error) {
+                Some(stranger) => return stranger.start_error(address),
+                None => error.to_string(),
+            },
+        };
+        if (round / peers.len()).is_multiple_of(ROUNDS_PER_LINE as usize) {
+            tracing::warn!(address, why, "cannot join through this peer port yet; trying again");
+        }
+        tokio::time::sleep(ROUND_PAUSE * 4).await;
+    }
+    std::future::pending().await
 }
 
 /// A node that lost its disk must not wait for a first start that has already happened.
@@ -284,8 +318,8 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
                 }
                 return Err(StartError::Bootstrap(format!(
                     "{name} already runs cluster {cluster_uuid}, but this directory is empty; if \
-                     its disk was lost, remove the old member and add this node with `firstcome \
-                     cluster add`, started without --bootstrap"
+                     its disk was lost, remove the old member and start this node with \
+                     `firstcome cluster join`"
                 )));
             }
         }

@@ -15,16 +15,19 @@ use crate::applied::AppliedIndex;
 use crate::clock::Clock;
 use crate::counters::Counters;
 use crate::failure::{FailureSlot, exit};
+use crate::health::Health;
 use crate::in_flight::InFlight;
 use crate::leadership::Leadership;
 use crate::log_format;
 use crate::members::Members;
 use crate::options::Options;
 use crate::outage::Outage;
+use crate::protocol::{Request, Response};
 use crate::readers::Readers;
 use crate::space::Space;
 use crate::state_machine::{Raft, meta_of};
 use crate::transfers::Transfers;
+use crate::types::StoredMembership;
 
 /// How far an index may be beyond the log of this node and still be waited for: more entries than a
 /// cluster decides while anybody waits.
@@ -47,6 +50,7 @@ pub(crate) struct Core {
     pub(crate) clock: Clock,
     pub(crate) outage: Outage,
     pub(crate) space: Space,
+    pub(crate) health: Health,
     pub(crate) members: Arc<Members>,
     pub(crate) transfers: Arc<Transfers>,
     pub(crate) counters: Arc<Counters>,
@@ -56,6 +60,17 @@ pub(crate) struct Core {
 impl Core {
     pub(crate) const fn id(&self) -> u64 {
         self.identity.node_id
+    }
+
+    /// The members as of the newest entry in this node's log.
+    pub(crate) fn membership(&self) -> Arc<StoredMembership> {
+        Arc::clone(&self.leadership.metrics().borrow_watched().membership_config)
+    }
+
+    /// Asks another member on its control connection; `None` without a response in time.
+    pub(crate) async fn ask(&self, id: u64, request: Request, limit: Duration) -> Option<Response> {
+        let address = self.leadership.address(id)?;
+        self.members.control(id, &address).call(request, limit).await.ok()
     }
 
     /// Reads rows; if they cannot be read, the process ends.

@@ -8,7 +8,8 @@
 //! [`Application`].
 //!
 //! Reading order: [`node`] (the surface), `propose` (the path of one command), `read_index`,
-//! `timers`, `admin`, `bootstrap`, then the formats (`entry`, `log_format`, `protocol`) and the
+//! `timers`, `report`, `plan`, `admin`, `autopilot`, `bootstrap`,
+//! then the formats (`entry`, `log_format`, `protocol`) and the
 //! adaptors for openraft.
 
 mod admin;
@@ -16,6 +17,7 @@ mod admission;
 mod answer;
 mod application;
 mod applied;
+mod autopilot;
 mod bootstrap;
 mod clock;
 mod command;
@@ -28,6 +30,8 @@ mod failure;
 mod files;
 #[doc(hidden)]
 pub mod fuzz;
+mod hashes;
+mod health;
 mod in_flight;
 mod leadership;
 mod log_format;
@@ -40,10 +44,12 @@ pub mod node;
 pub mod observe;
 pub mod options;
 mod outage;
+mod plan;
 mod propose;
 mod protocol;
 mod read_index;
 mod readers;
+mod report;
 mod restore;
 mod seeded;
 #[cfg(simulation)]
@@ -64,6 +70,7 @@ pub use describe::{EntrySummary, describe_entry};
 pub use failure::storage_exit_code;
 pub use network::tls::PeerKeys;
 pub use node::Node;
-pub use options::{Options, Peer, Starting};
+pub use options::{Join, Options, Peer, Starting};
+pub use plan::{Change, Quorum};
 pub use restore::restore;
-pub use status::{ClusterStatus, Member, MemberRole, NodeHash};
+pub use status::{ClusterStatus, Member, MemberRole, NodeHash, Notes, Report};

@@ -28,6 +28,7 @@ use crate::core::Core;
 use crate::counters::Counters;
 use crate::failure::{FailureSlot, exit};
 use crate::files;
+use crate::health::Health;
 use crate::in_flight::InFlight;
 use crate::leadership::Leadership;
 use crate::log_format;
@@ -40,14 +41,17 @@ use crate::network::stranger::Strangers;
 use crate::network::{Dialer, server};
 use crate::options::Options;
 use crate::outage::Outage;
+use crate::plan::Change;
 use crate::protocol::Admin;
 use crate::readers::Readers;
 use crate::space::Space;
 use crate::state_machine::Raft;
 use crate::state_machine::StateMachine;
-use crate::status::{ClusterStatus, NodeHash};
+use crate::status::{ClusterStatus, NodeHash, Notes};
 use crate::transfers::Transfers;
-use crate::{admin, bootstrap, outage, propose, read_index, space, timers};
+use crate::{
+    admin, autopilot, bootstrap, hashes, outage, propose, read_index, report, space, timers,
+};
 
 /// A running node; cheap to clone.
 #[derive(Clone)]
@@ -130,6 +134,7 @@ impl Node {
             clock,
             outage,
             space: Space::new(options.disk_low_bytes),
+            health: Health::default(),
             dir: Mutex::new(Some(dir)),
             members,
             transfers,
@@ -156,7 +161,13 @@ impl Node {
             tokio::spawn(timers::run_clock(Arc::clone(&core))),
             tokio::spawn(timers::run_watch(Arc::clone(&core))),
             tokio::spawn(admin::announce(Arc::clone(&core))),
+            tokio::spawn(autopilot::lead(Arc::clone(&core))),
+            tokio::spawn(autopilot::watch_disk(Arc::clone(&core))),
+            tokio::spawn(hashes::run(Arc::clone(&core))),
         ];
+        if core.options.join.as_ref().is_some_and(|join| !join.as_learner) {
+            tasks.push(tokio::spawn(autopilot::become_voter(Arc::clone(&core))));
+        }
         if let Some(listener) = listener {
             tasks.push(tokio::spawn(server::run(Arc::clone(&core), listener)));
         }
@@ -237,7 +248,12 @@ impl Node {
 
     /// The cluster as this node sees it; unless `local`, every member is asked how far it is.
     pub async fn cluster(&self, local: bool) -> Result<ClusterStatus, Failure> {
-        admin::status(&self.core, local).await
+        report::status(&self.core, local).await
+    }
+
+    /// Asks every member how it is, also when there is no leader.
+    pub async fn survey(&self) -> ClusterStatus {
+        report::survey(&self.core, false).await
     }
 
     /// The leader's name as known here, cheaply.
@@ -282,7 +298,7 @@ impl Node {
             Some(revision) => revision,
             None => self.linearize().await?,
         };
-        Ok((revision, admin::hashes(&self.core, revision.get()).await))
+        Ok((revision, hashes::all(&self.core, revision.get()).await))
     }
 
     /// What keeps this node from being ready; empty when it is.
@@ -293,7 +309,7 @@ impl Node {
         let committed =
             core.leadership.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
         let mut reasons = Vec::new();
-        if core.admission.is_draining() {
+        if core.admission.is_draining() || core.health.is_drained() {
             reasons.push("draining".to_owned());
         }
         if leader.is_none() {
@@ -313,7 +329,7 @@ impl Node {
 
     /// What an operator should see to, although this node works; empty if there is nothing.
     pub fn warnings(&self) -> Vec<String> {
-        admin::warnings(&self.core)
+        report::warnings(&self.core)
     }
 
     /// Adds the node that listens at `peer` (started with an empty directory and without
@@ -332,14 +348,24 @@ impl Node {
         admin::ask_leader(&self.core, Admin::Move { id, api, peer }).await.map(drop)
     }
 
-    /// Makes a learner in sync a voter.
-    pub async fn promote(&self, id: u64) -> Result<(), Failure> {
-        admin::ask_leader(&self.core, Admin::Promote(id)).await.map(drop)
+    /// Has the leader change a member, unless [`ClusterStatus::plan`] refuses it there.
+    pub async fn change(&self, change: Change) -> Result<(), Failure> {
+        admin::ask_leader(&self.core, Admin::Change(change)).await.map(drop)
     }
 
-    /// Removes a member; its id is never used again.
-    pub async fn remove_member(&self, id: u64) -> Result<(), Failure> {
-        admin::ask_leader(&self.core, Admin::Remove(id)).await.map(drop)
+    /// Drains this node before it stops, whether or not the cluster can spare it.
+    pub fn drain(&self) {
+        self.core.health.set_drained(true);
+    }
+
+    /// Whether clients should go to other nodes.
+    pub fn is_drained(&self) -> bool {
+        self.core.health.is_drained()
+    }
+
+    /// Changes what this node reports on behalf of the program around it.
+    pub fn note(&self, change: impl FnOnce(&mut Notes)) {
+        change(&mut self.core.health.notes.lock());
     }
 
     /// Hands leadership to `to` (default: the most advanced voter) and waits for it.

@@ -21,6 +21,15 @@ pub struct Peer {
     pub peer: String,
 }
 
+/// How a node with an empty directory joins a running cluster.
+#[derive(Clone, Debug)]
+pub struct Join {
+    /// Peer addresses of members, `host:port`; one that answers is enough.
+    pub peers: Vec<String>,
+    /// Whether it stays a learner. Otherwise it becomes a voter once it is in sync.
+    pub as_learner: bool,
+}
+
 /// What a node is waiting for while it starts, for its health checks.
 #[derive(Clone, Debug, Default)]
 pub struct Starting {
@@ -69,6 +78,12 @@ pub struct Options {
     pub peers: Vec<Peer>,
     /// Form a new cluster of `peers` when every directory is empty (a lone node: of itself).
     pub bootstrap: bool,
+    /// Join a running cluster instead of waiting to be added.
+    pub join: Option<Join>,
+    /// How long a node that joins must be in sync before it becomes a voter.
+    pub promote_after: Duration,
+    /// How long a learner may be silent before the leader removes it.
+    pub remove_dead_learner_after: Duration,
     /// Reach a peer elsewhere: name -> `host:port`.
     pub dial: std::collections::BTreeMap<String, String>,
     /// Leader's heartbeat.
@@ -109,6 +124,8 @@ pub struct Options {
     pub verify: bool,
     /// Free bytes below which a disk counts as almost full.
     pub disk_low_bytes: u64,
+    /// Mean duration of syncs above which a disk counts as slow.
+    pub disk_slow: Duration,
     /// Offset from the voters' median above which a clock is not used.
     pub clock_max: Duration,
     /// Added to this node's clock, in ms; for tests of wrong clocks.
@@ -131,6 +148,9 @@ impl Options {
             peer_keys: PeerKeys::default(),
             peers: Vec::new(),
             bootstrap: false,
+            join: None,
+            promote_after: Duration::from_secs(10),
+            remove_dead_learner_after: Duration::from_hours(72),
             dial: std::collections::BTreeMap::new(),
             heartbeat: Duration::from_millis(100),
             election_min: Duration::from_millis(400),
@@ -152,6 +172,7 @@ impl Options {
             retain_entries: 1_000_000,
             verify: false,
             disk_low_bytes: 1 << 30,
+            disk_slow: Duration::from_millis(50),
             clock_max: Duration::from_millis(500),
             clock_offset_ms: 0,
             starting: Starting::default(),

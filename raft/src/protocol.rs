@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::config;
 use crate::log_format::{Address, LogId, Meta, Vote, log_id, raft_log_id};
+use crate::plan::Change;
+use crate::status::Report;
 
 /// The newest peer protocol that this release speaks. Two nodes need one in common.
 pub(crate) const PROTOCOL: u16 = 1;
@@ -137,6 +139,8 @@ pub(crate) enum Request {
         revision: u64,
     },
     Admin(Admin),
+    /// Whether the node that is asked is drained from now on.
+    Drain(bool),
     /// A command, as encoded by the node that took the request. Goes as it is: see
     /// [`crate::network::frame`].
     #[serde(skip)]
@@ -147,8 +151,7 @@ pub(crate) enum Request {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Admin {
     Add(Address),
-    Promote(u64),
-    Remove(u64),
+    Change(Change),
     Transfer(Option<u64>),
     Move { id: u64, api: String, peer: String },
 }
@@ -163,22 +166,13 @@ pub(crate) enum Response {
         now: i64,
         is_disk_low: bool,
     },
-    Status(Progress),
+    Status(Box<Report>),
     Hash(Option<u128>),
     Admin(u64),
     Failed(Failed),
     /// What became of a command. Goes field by field: see [`crate::network::frame`].
     #[serde(skip)]
     Decided(Decided),
-}
-
-/// How far a node is.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Progress {
-    pub(crate) applied: u64,
-    pub(crate) last: u64,
-    /// Whether its clock is right and its disk has room.
-    pub(crate) fit_to_lead: bool,
 }
 
 /// Why a peer did not do it.
@@ -205,6 +199,8 @@ pub(crate) enum Contact {
     Probe,
     /// Become this node of this cluster.
     Adopt { cluster_uuid: String, incarnation: u32, node_id: u64, name: String },
+    /// Have your leader add me. The answer is `Adopted`, `Refused` or `Later`.
+    Join { cluster_name: String, address: Address },
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -223,4 +219,6 @@ pub(crate) enum ContactReply {
     },
     Adopted,
     Refused(String),
+    /// It cannot reach a leader now.
+    Later,
 }

@@ -21,6 +21,7 @@ pub(crate) struct Space {
     /// Bytes below which a disk is almost full.
     low_bytes: u64,
     free_bytes: AtomicU64,
+    state_bytes: AtomicU64,
     is_low: AtomicBool,
     is_low_for_majority: AtomicBool,
 }
@@ -30,6 +31,7 @@ impl Space {
         Self {
             low_bytes,
             free_bytes: AtomicU64::new(u64::MAX),
+            state_bytes: AtomicU64::new(0),
             is_low: AtomicBool::new(false),
             is_low_for_majority: AtomicBool::new(false),
         }
@@ -37,6 +39,10 @@ impl Space {
 
     pub(crate) fn free_bytes(&self) -> u64 {
         self.free_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn state_bytes(&self) -> u64 {
+        self.state_bytes.load(Ordering::Relaxed)
     }
 
     /// Whether the disk of this node is almost full.
@@ -77,17 +83,20 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut has_started = false;
     loop {
         let (disk, dir) = (Arc::clone(&core.options.disk), core.options.data_dir.clone());
-        let enough = core.space.low_bytes;
+        let (enough, state) = (core.space.low_bytes, core.state.clone());
         let measured = files::apart(move || {
             let Some(free) = disk.free_bytes(&dir)? else { return Ok(None) };
             // There is room for the reserve only beyond what is low.
             if has_started && free > enough.saturating_add(reserve::BYTES) {
                 reserve::keep(&*disk, &dir)?;
             }
-            Ok::<_, std::io::Error>(Some(free))
+            Ok::<_, std::io::Error>(Some((free, state.file_bytes())))
         });
         match measured.await {
-            Ok(Ok(Some(free))) => take(&core, free),
+            Ok(Ok(Some((free, state_bytes)))) => {
+                core.space.state_bytes.store(state_bytes, Ordering::Relaxed);
+                take(&core, free);
+            }
             Ok(Err(error)) => tracing::warn!(%error, "cannot see how full the disk is"),
             Ok(Ok(None)) | Err(_) => return,
         }

@@ -1,16 +1,23 @@
 //! What a node knows about its cluster.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use firstcome_domain::Millis;
+use serde::{Deserialize, Serialize};
+
 /// What a member may do.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum MemberRole {
     /// Counts for majorities.
+    #[default]
     Voter,
     /// Follows only.
     Learner,
 }
 
 /// One member.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Member {
     /// Raft id, never reused.
     pub id: u64,
@@ -22,16 +29,76 @@ pub struct Member {
     pub peer: String,
     /// Voter or learner.
     pub role: MemberRole,
-    /// Last revision it applied, as far as known here.
-    pub applied: Option<u64>,
     /// Entries it is behind the leader, as far as known here.
     pub lag: Option<u64>,
-    /// Whether it answered lately, as far as known here.
-    pub reachable: bool,
+    /// How long ago the leader heard from it, if it ever has.
+    pub last_contact: Option<Duration>,
+    /// What it says about itself; `None` if it did not answer or was not asked.
+    pub report: Option<Report>,
+}
+
+impl Member {
+    /// Whether it was asked and answered.
+    pub const fn is_reachable(&self) -> bool {
+        self.report.is_some()
+    }
+}
+
+/// What a member says about itself. Part of the peer protocol.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about one node")]
+pub struct Report {
+    /// The release that it runs.
+    pub release: String,
+    /// The highest feature level that this release knows.
+    pub level_max: u16,
+    /// The last revision that it has applied.
+    pub applied: u64,
+    /// The last index in its log.
+    pub last: u64,
+    /// If it leads: how long ago it heard from each member.
+    pub heard: BTreeMap<u64, Duration>,
+    /// See [`crate::Change::Drain`].
+    pub is_drained: bool,
+    /// Whether its clock is within `clock.max` of the voters' median.
+    pub is_clock_fit: bool,
+    /// Its clock minus that median; 0 until the clocks were compared.
+    pub clock_offset_ms: i64,
+    /// How far log time is ahead of its clock; 0 if it is not.
+    pub log_time_ahead_ms: i64,
+    /// Whether less than `disk.low` is free.
+    pub is_disk_low: bool,
+    /// Room on the disk of its data directory.
+    pub disk_free_bytes: u64,
+    /// Whether `sync_time` is above `disk.slow`.
+    pub is_disk_slow: bool,
+    /// The mean duration of recent syncs of its log; zero until there were enough.
+    pub sync_time: Duration,
+    /// The size of its log.
+    pub log_bytes: u64,
+    /// The size of its state file.
+    pub state_bytes: u64,
+    /// The revision at which a voter had another state hash, if one had at the last comparison.
+    pub differs_at: Option<u64>,
+    /// See [`crate::Node::note`].
+    pub notes: Notes,
+}
+
+/// What the program around a node adds to its report.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Notes {
+    /// When the certificate of its REST API expires.
+    pub certificate_expires_at: Option<Millis>,
+    /// When it made its newest scheduled backup.
+    pub backup_at: Option<Millis>,
+    /// When it will have missed two backups; `None` if it has no schedule.
+    pub backup_stale_at: Option<Millis>,
+    /// Its latest starts since it was last stopped in order.
+    pub starts: Vec<Millis>,
 }
 
 /// The cluster as one node sees it.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ClusterStatus {
     /// The cluster's UUID.
     pub cluster_uuid: String,
@@ -49,6 +116,10 @@ pub struct ClusterStatus {
     pub term: u64,
     /// Last revision applied here.
     pub revision: u64,
+    /// The feature level.
+    pub level: u16,
+    /// Whether the other members were not asked.
+    pub is_local: bool,
     /// Voters that may fail now with a majority left; 0 when not even one. While members change,
     /// a majority of those before and of those after.
     pub can_lose: u64,

@@ -222,9 +222,18 @@ impl Log {
         registry.register("log_entry_bytes", "Bytes of these entries", bytes.clone());
         let help = "Time that the disk took to make a batch of entries durable (fsync)";
         registry.register("log_sync_duration_seconds", help, syncs.clone());
-        let segments = self.shared().index.lock().segments.clone();
-        let size: u64 = segments.iter().map(|segment| segment.size()).sum();
-        registry.register("log_file_bytes", "Size of the files of the log", ConstGauge::new(size));
+        let size = ConstGauge::new(self.file_bytes());
+        registry.register("log_file_bytes", "Size of the files of the log", size);
+    }
+
+    /// The size of all segments.
+    pub fn file_bytes(&self) -> u64 {
+        self.shared().index.lock().segments.iter().map(|segment| segment.size()).sum()
+    }
+
+    /// The durations of all syncs since the start.
+    pub fn syncs(&self) -> &Durations {
+        &self.shared().counters.syncs
     }
 
     /// Queues entries; readable when this returns, durable when `done` is called. An index at or

@@ -35,6 +35,12 @@ impl Durations {
         }
         self.0.sum_us.fetch_add(us, Ordering::Relaxed);
     }
+
+    /// How many durations were counted, and their sum.
+    pub fn total(&self) -> (u64, Duration) {
+        let count = self.0.buckets.iter().map(|bucket| bucket.load(Ordering::Relaxed)).sum();
+        (count, Duration::from_micros(self.0.sum_us.load(Ordering::Relaxed)))
+    }
 }
 
 impl EncodeMetric for Durations {

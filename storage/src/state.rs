@@ -365,6 +365,12 @@ impl State {
         self.shared().head.lock().hash_at(revision)
     }
 
+    /// The size of the state file; 0 if it cannot be read. Waits for the disk.
+    pub fn file_bytes(&self) -> u64 {
+        let shared = self.shared();
+        shared.locked.disk.open_read_only(&shared.path).and_then(|file| file.len()).unwrap_or(0)
+    }
+
     /// Adds what was decided so far, and how large the state is.
     pub fn register_metrics(&self, registry: &mut Registry) {
         let (shared, saved) = (self.shared(), self.checkpointed().revision);
@@ -386,8 +392,7 @@ impl State {
         registry.register("checkpoint_duration_seconds", help, shared.checkpoints.clone());
         let saved = ConstGauge::new(saved.map_or(0, Revision::get));
         registry.register("checkpoint_revision", "Revision of the last checkpoint", saved);
-        let file = shared.locked.disk.open_read_only(&shared.path).and_then(|file| file.len());
-        let size = ConstGauge::new(file.unwrap_or(0));
+        let size = ConstGauge::new(self.file_bytes());
         registry.register("state_file_bytes", "Size of the state file", size);
     }
 

@@ -32,7 +32,7 @@ fn files(folder: &str, endings: &[&str]) -> Vec<PathBuf> {
 fn pages() -> Vec<PathBuf> {
     let at_root = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "jepsen/README.md"];
     let mut pages: Vec<_> = at_root.iter().map(|name| root().join(name)).collect();
-    for folder in ["docs", "docs/adr", "docs/scenarios", "deploy"] {
+    for folder in ["docs", "docs/adr", "docs/runbook", "docs/scenarios", "deploy"] {
         pages.extend(files(folder, &[".md"]));
     }
     pages

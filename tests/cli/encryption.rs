@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use rcgen::CertifiedKey;
+use rcgen::{CertificateParams, KeyPair};
 
 use crate::cluster::until;
 use crate::http::Request;
@@ -15,9 +15,14 @@ const TLS: [&str; 4] = ["--set", "tls.api.cert=node.pem", "--set", "tls.api.key=
 
 /// Writes a certificate for `localhost` and its key.
 fn certify(directory: &Path, chain: &str, key: &str) {
-    let names = vec!["localhost".to_owned()];
-    let CertifiedKey { cert, signing_key } =
-        rcgen::generate_simple_self_signed(names).expect("a certificate");
+    certify_for(36_500, directory, chain, key);
+}
+
+fn certify_for(days: u64, directory: &Path, chain: &str, key: &str) {
+    let mut wanted = CertificateParams::new(["localhost".to_owned()]).expect("a name");
+    wanted.not_after = time::OffsetDateTime::now_utc() + std::time::Duration::from_hours(days * 24);
+    let signing_key = KeyPair::generate().expect("a key");
+    let cert = wanted.self_signed(&signing_key).expect("a certificate");
     std::fs::write(directory.join(key), pem("PRIVATE KEY", &signing_key.serialize_der()))
         .expect("its key");
     let only_owner = std::fs::Permissions::from_mode(0o600);
@@ -28,7 +33,7 @@ fn certify(directory: &Path, chain: &str, key: &str) {
 #[test]
 fn a_node_with_a_certificate_speaks_tls_only_and_follows_its_files() {
     let here = tempfile::tempdir().expect("a directory");
-    certify(here.path(), "node.pem", "node.key");
+    certify_for(13, here.path(), "node.pem", "node.key");
     std::fs::copy(here.path().join("node.pem"), here.path().join("first.pem")).expect("a copy");
     let (_node, address, _log) = serving(firstcome(here.path(), &[SERVE, &TLS].concat()));
     let port = address.rsplit_once(':').expect("a port").1;
@@ -42,12 +47,16 @@ fn a_node_with_a_certificate_speaks_tls_only_and_follows_its_files() {
     assert_eq!(code(&distrusted), 69, "{}", stdout(&distrusted));
     assert!(stderr(&distrusted).contains("--ca FILE"), "{}", stderr(&distrusted));
     assert!(Request::get("/livez").send(&address).is_err(), "it answered without TLS");
+    let doctor = || run(here.path(), &["doctor", "--url", &url, "--ca", "node.pem"]);
+    let warned = doctor();
+    assert!(code(&warned) == 1 && stdout(&warned).contains("cert_expiring"), "{}", stdout(&warned));
 
     certify(here.path(), "node.pem", "node.key");
     until("the new certificate is used", || {
         (code(&create(&["--ca", "node.pem"])) == 0).then_some(())
     });
     assert_eq!(code(&create(&["--ca", "first.pem"])), 69, "the old one is gone");
+    assert_eq!(code(&doctor()), 0, "the alarm has ended");
 }
 
 #[test]

@@ -189,3 +189,47 @@ fn both_releases_agree_until_the_level_is_raised() {
     shop.buy_through(&all);
     shop.agree();
 }
+
+#[test]
+fn an_upgrade_can_be_rolled_back_until_it_is_finalized() {
+    let plain = plain();
+    let mut shop = Shop::new(Cluster::start_programs([&plain; 3], &[]));
+    let roll = |shop: &mut Shop, nodes: &[usize], release: &str| {
+        for &at in nodes {
+            shop.cluster.signal("TERM", &[at]);
+            shop.buy_through(&[(at + 1) % 3, (at + 2) % 3]);
+            assert_eq!(shop.ended(at).0, Some(0));
+            release.clone_into(&mut shop.cluster.nodes[at].program);
+            shop.cluster.restart(&[at]);
+            shop.agree();
+        }
+    };
+    let says = |shop: &Shop, command: &str, exit: i32, text: &str| {
+        let url = format!("--url=http://{}", shop.cluster.api(0));
+        let words: Vec<&str> = command.split(' ').chain([&*url, "--key-file=master.key"]).collect();
+        until(text, || {
+            let output = process::run(shop.cluster.directory(), &words);
+            (code(&output) == exit && stdout(&output).contains(text)).then_some(())
+        });
+    };
+    roll(&mut shop, &[0, 1], OWN);
+    says(&shop, "upgrade finalize", 1, "blocked: n3 still runs");
+    says(&shop, "doctor", 1, "version_skew");
+    let finalize = Request::post("/v1/cluster/upgrade/finalizations", "{}").by(&shop.cluster.admin);
+    assert_eq!(shop.ask(0, finalize).text("code"), "cluster_change_rejected");
+    roll(&mut shop, &[2], OWN);
+    says(&shop, "upgrade finalize --dry-run", 0, "feature level 1\nready");
+
+    roll(&mut shop, &[0, 1, 2], &plain);
+    roll(&mut shop, &[0, 1, 2], OWN);
+    for _twice in 0..2 {
+        says(&shop, "upgrade finalize", 0, "feature level 2\nnothing left");
+    }
+    assert_eq!(shop.note(1, &shop.buy_through(&[0, 1])[0]).status, 201);
+    shop.agree();
+
+    shop.cluster.kill(&[2]);
+    shop.cluster.nodes[2].program = plain;
+    shop.cluster.spawn(2);
+    assert_eq!(shop.ended(2).0, Some(76));
+}

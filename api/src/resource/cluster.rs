@@ -1,11 +1,13 @@
 //! The cluster.
 
-use firstcome_domain::Revision;
-use firstcome_raft::{ClusterStatus, Member, MemberRole, NodeHash};
+use firstcome_domain::{Millis, Revision};
+use firstcome_raft::{ClusterStatus, Member, MemberRole, NodeHash, Quorum};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::words;
+use crate::alarm::{self, Alarm};
+use crate::rfc3339;
 
 /// The cluster as one node sees it.
 #[derive(Serialize, ToSchema)]
@@ -34,10 +36,13 @@ pub(crate) struct ClusterBody {
     can_lose: u64,
     /// What an operator should see to, as the node that responds sees it.
     warnings: Vec<String>,
+    /// What is wrong with the cluster, and with the members that were asked.
+    alarms: Vec<Alarm>,
+    feature_level: u16,
     members: Vec<MemberBody>,
 }
 
-/// One member.
+/// One member. What only the member knows is `null` if it did not respond or was not asked.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Member)]
 pub(crate) struct MemberBody {
@@ -57,11 +62,30 @@ pub(crate) struct MemberBody {
     lag: Option<u64>,
     /// Whether it responded recently.
     reachable: bool,
+    /// How long ago the leader heard from it.
+    last_contact_ms: Option<u64>,
+    /// Whether it fails `/readyz` on purpose.
+    drained: Option<bool>,
+    /// The release that it runs.
+    #[schema(example = "0.1.0")]
+    version: Option<String>,
+    /// The highest feature level that its release knows.
+    feature_level_max: Option<u16>,
+    /// Its clock minus the median of the voters.
+    clock_offset_ms: Option<i64>,
+    disk_free_bytes: Option<u64>,
+    log_bytes: Option<u64>,
+    state_bytes: Option<u64>,
+    /// When it made its newest scheduled backup.
+    backup_at: Option<String>,
+    /// When the certificate of its REST API expires.
+    certificate_expires_at: Option<String>,
 }
 
 impl MemberBody {
     /// Shows a member.
     pub(crate) fn of(member: &Member) -> Self {
+        let report = member.report.as_ref();
         Self {
             id: member.id,
             name: member.name.clone(),
@@ -71,16 +95,28 @@ impl MemberBody {
                 MemberRole::Voter => "voter",
                 MemberRole::Learner => "learner",
             },
-            applied: member.applied,
+            applied: report.map(|it| it.applied),
             lag: member.lag,
-            reachable: member.reachable,
+            reachable: member.is_reachable(),
+            last_contact_ms: member.last_contact.and_then(|ago| ago.as_millis().try_into().ok()),
+            drained: report.map(|it| it.is_drained),
+            version: report.map(|it| it.release.clone()),
+            feature_level_max: report.map(|it| it.level_max),
+            clock_offset_ms: report.map(|it| it.clock_offset_ms),
+            disk_free_bytes: report.map(|it| it.disk_free_bytes).filter(|free| *free < u64::MAX),
+            log_bytes: report.map(|it| it.log_bytes),
+            state_bytes: report.map(|it| it.state_bytes),
+            backup_at: report.and_then(|it| it.notes.backup_at).map(rfc3339::format),
+            certificate_expires_at: report
+                .and_then(|it| it.notes.certificate_expires_at)
+                .map(rfc3339::format),
         }
     }
 }
 
 impl ClusterBody {
     /// Shows the cluster.
-    pub(crate) fn of(status: &ClusterStatus) -> Self {
+    pub(crate) fn of(status: &ClusterStatus, now: Millis) -> Self {
         Self {
             object: "cluster",
             id: status.cluster_uuid.clone(),
@@ -93,7 +129,34 @@ impl ClusterBody {
             revision: status.revision,
             can_lose: status.can_lose,
             warnings: status.warnings.clone(),
+            alarms: alarm::raised(status, now),
+            feature_level: status.level,
             members: status.members.iter().map(MemberBody::of).collect(),
+        }
+    }
+}
+
+/// The voters, counted.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Quorum)]
+pub(crate) struct QuorumBody {
+    voters: usize,
+    /// Voters that respond and are not drained.
+    available: usize,
+    /// Voters that are needed to decide anything.
+    majority: usize,
+    /// How many more may fail.
+    can_lose: usize,
+}
+
+impl From<Quorum> for QuorumBody {
+    fn from(quorum: Quorum) -> Self {
+        let Quorum { voters, available } = quorum;
+        Self {
+            voters,
+            available,
+            majority: quorum.majority(),
+            can_lose: quorum.can_lose().unwrap_or(0),
         }
     }
 }

@@ -1,5 +1,9 @@
 //! The cluster: status for operators, changes for admins. No secrets are shown.
 
+mod diagnosis;
+mod member;
+mod upgrade;
+
 use std::io;
 
 use axum::body::Body;
@@ -7,7 +11,7 @@ use bytes::Bytes;
 use firstcome_domain::Action;
 use firstcome_domain::command::{ClusterChange, ClusterRequest};
 use firstcome_domain::value::Revision;
-use firstcome_raft::{ClusterStatus, MemberRole};
+use firstcome_raft::ClusterStatus;
 use futures_util::stream;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -17,12 +21,10 @@ use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
-use crate::fields::Fields;
 use crate::options::Consistency;
 use crate::problem::{Code, Problem};
 use crate::resource::cluster::{ClusterBody, HashBody, MemberBody};
-use crate::resource::words;
-use crate::spec::{Form, KeyRule, Parameter, Reads, Spec, Success, Verb, parameter, schema_of};
+use crate::spec::{Form, KeyRule, Reads, Spec, Success, parameter, schema_of};
 
 const READ: Spec = Spec {
     tag: "cluster",
@@ -68,44 +70,6 @@ const CHANGE: Spec = Spec {
     codes: &[Code::ClusterChangeRejected, Code::NoQuorum, Code::NodeDraining, Code::Overloaded],
     ..Spec::POST
 };
-const ADD: Spec = Spec {
-    path: "/v1/cluster/members",
-    operation: "add_member",
-    summary: "Adds a node that is waiting to join, as a learner.",
-    body: Some(schema_of::<NewMember>()),
-    body_optional: false,
-    success: Success::One(schema_of::<MemberChangeBody>()),
-    ..CHANGE
-};
-const MEMBER: Parameter = parameter("id", Form::Whole(1, u64::MAX), "ID of the member.");
-const REMOVE: Spec = Spec {
-    verb: Verb::Delete,
-    path: "/v1/cluster/members/{id}",
-    names: &[MEMBER],
-    operation: "remove_member",
-    summary: "Removes a member. Its ID is never used again.",
-    status: 204,
-    ..CHANGE
-};
-const PROMOTE: Spec = Spec {
-    path: "/v1/cluster/members/{id}/promotions",
-    names: &[MEMBER],
-    operation: "promote_member",
-    summary: "Makes a learner that is in sync a voter.",
-    body: Some(schema_of::<EmptyBody>()),
-    success: Success::One(schema_of::<MemberChangeBody>()),
-    ..CHANGE
-};
-const MOVE: Spec = Spec {
-    path: "/v1/cluster/members/{id}/addresses",
-    names: &[MEMBER],
-    operation: "move_member",
-    summary: "Changes where a member is reached. It has to answer there already.",
-    body: Some(schema_of::<NewAddress>()),
-    body_optional: false,
-    success: Success::One(schema_of::<MemberChangeBody>()),
-    ..CHANGE
-};
 const TRANSFER: Spec = Spec {
     path: "/v1/cluster/leader-transfers",
     operation: "transfer_leader",
@@ -135,14 +99,10 @@ const BACKUP: Spec = Spec {
 
 /// Adds the routes of this file.
 pub(super) fn register(routes: Routes) -> Routes {
-    routes
+    upgrade::register(diagnosis::register(member::register(routes)))
         .with(&STATUS, status)
         .with(&MEMBERS, members)
         .with(&HASH, hash)
-        .with(&ADD, add)
-        .with(&REMOVE, remove)
-        .with(&PROMOTE, promote)
-        .with(&MOVE, relocate)
         .with(&TRANSFER, transfer)
         .with(&SNAPSHOT, snapshot)
         .with(&BACKUP, backup)
@@ -158,26 +118,28 @@ async fn cluster(call: &Call) -> Result<ClusterStatus, Problem> {
 
 async fn status(call: Call) -> Result<Answer, Problem> {
     let cluster = cluster(&call).await?;
-    call.shown(&ClusterBody::of(&cluster), Revision::new(cluster.revision))
+    call.shown(&ClusterBody::of(&cluster, call.now()), Revision::new(cluster.revision))
 }
 
-/// All members on one page: clusters are small.
+/// A list that is never longer than one page: clusters are small.
 #[derive(Serialize)]
-struct MembersBody {
+struct WholeList<T> {
     object: &'static str,
-    data: Vec<MemberBody>,
+    data: Vec<T>,
     next_cursor: Option<String>,
 }
 
-async fn members(call: Call) -> Result<Answer, Problem> {
+fn whole_list(call: &Call, data: Vec<impl Serialize>, revision: u64) -> Result<Answer, Problem> {
     let _limit = call.query.limit()?;
     if call.query.get("cursor").is_some() {
-        return Err(Problem::new(Code::CursorInvalid)); // There is only one page.
+        return Err(Problem::new(Code::CursorInvalid));
     }
+    call.shown(&WholeList { object: "list", data, next_cursor: None }, Revision::new(revision))
+}
+
+async fn members(call: Call) -> Result<Answer, Problem> {
     let cluster = cluster(&call).await?;
-    let data = cluster.members.iter().map(MemberBody::of).collect();
-    let body = MembersBody { object: "list", data, next_cursor: None };
-    call.shown(&body, Revision::new(cluster.revision))
+    whole_list(&call, cluster.members.iter().map(MemberBody::of).collect(), cluster.revision)
 }
 
 async fn hash(call: Call) -> Result<Answer, Problem> {
@@ -186,90 +148,13 @@ async fn hash(call: Call) -> Result<Answer, Problem> {
     call.shown(&HashBody::of(revision, nodes), revision)
 }
 
+fn rejected(why: String) -> Problem {
+    Problem::new(Code::ClusterChangeRejected).detail(why)
+}
+
 /// Enters a request into the audit log before it is carried out, so that none is missing there.
 async fn record(call: &Call, request: ClusterRequest) -> Result<(), Problem> {
     call.propose(Action::ClusterChange(ClusterChange { request })).await.map(drop)
-}
-
-/// A node that is waiting to join.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewMember {
-    /// Unique in the cluster.
-    #[schema(min_length = 1, max_length = 64, example = "n4")]
-    name: String,
-    /// Address of its REST API, `host:port`.
-    api: String,
-    /// Address of its peer protocol, `host:port`.
-    peer: String,
-}
-
-/// A member that was added or promoted.
-#[derive(Serialize, ToSchema)]
-#[schema(as = MemberChange)]
-struct MemberChangeBody {
-    /// Always `member`.
-    #[schema(example = "member")]
-    object: &'static str,
-    id: u64,
-    /// `learner` after it was added, `voter` after its promotion.
-    #[schema(value_type = words::MemberRole)]
-    role: &'static str,
-}
-
-async fn add(call: Call) -> Result<Answer, Problem> {
-    let body: NewMember = call.json()?;
-    let mut fields = Fields::default();
-    let name = fields.text("/name", &body.name, 64, false);
-    let api = fields.text("/api", &body.api, 255, false);
-    let peer = fields.text("/peer", &body.peer, 255, false);
-    fields.finish()?;
-    record(&call, ClusterRequest::AddMember { name: name.clone() }).await?;
-    let id = call.app.node.add_member(name, api, peer).await?;
-    let answer =
-        Answer::json(call.route, &MemberChangeBody { object: "member", id, role: "learner" })?;
-    Ok(answer.located("/v1/cluster/members".to_owned()))
-}
-
-async fn remove(call: Call) -> Result<Answer, Problem> {
-    let id: u64 = call.id()?;
-    record(&call, ClusterRequest::RemoveMember(id)).await?;
-    call.app.node.remove_member(id).await?;
-    Answer::json(call.route, &())
-}
-
-async fn promote(call: Call) -> Result<Answer, Problem> {
-    let id: u64 = call.id()?;
-    let EmptyBody {} = call.json()?;
-    record(&call, ClusterRequest::PromoteMember(id)).await?;
-    call.app.node.promote(id).await?;
-    let answer =
-        Answer::json(call.route, &MemberChangeBody { object: "member", id, role: "voter" })?;
-    Ok(answer.located("/v1/cluster/members".to_owned()))
-}
-
-/// Where a member is reached from now on.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewAddress {
-    /// `HOST:PORT` of its REST API.
-    api: String,
-    /// `HOST:PORT` of its peer protocol.
-    peer: String,
-}
-
-async fn relocate(call: Call) -> Result<Answer, Problem> {
-    let id: u64 = call.id()?;
-    let NewAddress { api, peer } = call.json()?;
-    record(&call, ClusterRequest::MoveMember(id)).await?;
-    call.app.node.move_member(id, api, peer).await?;
-    let members = call.app.node.cluster(true).await?.members;
-    let role = match members.iter().find(|member| member.id == id).map(|member| member.role) {
-        Some(MemberRole::Learner) => "learner",
-        _ => "voter",
-    };
-    let answer = Answer::json(call.route, &MemberChangeBody { object: "member", id, role })?;
-    Ok(answer.located("/v1/cluster/members".to_owned()))
 }
 
 /// The next leader.
@@ -320,6 +205,10 @@ async fn snapshot(call: Call) -> Result<Answer, Problem> {
 /// The file is made while the client reads it.
 async fn backup(call: Call) -> Result<Answer, Problem> {
     let place = call.app.streams.enter(call.caller.map(|caller| caller.id), call.address)?;
+    // A backup is needed most when there is no majority to record it.
+    if record(&call, ClusterRequest::Backup(call.app.node.id())).await.is_err() {
+        tracing::warn!(by = %call.caller()?.id, "this backup may be missing from the audit log");
+    }
     let file = call.app.node.backup().await?;
     tracing::info!("a backup is read from this node");
     let parts = stream::try_unfold((file, place), |(mut file, place)| async move {

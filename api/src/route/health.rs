@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 
 use super::routes::Routes;
 use crate::access::Permission;
+use crate::alarm;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::metrics::{process, sales};
@@ -77,7 +78,13 @@ async fn ready(call: Call) -> Result<Answer, Problem> {
 }
 
 async fn metrics(call: Call) -> Result<Answer, Problem> {
+    let text = metrics_text(&call).await?;
+    Ok(Answer::media(call.route, prometheus_text::CONTENT_TYPE, text.into()))
+}
+
+pub(super) async fn metrics_text(call: &Call) -> Result<String, Problem> {
     let (app, now) = (&call.app, call.now());
+    let alarms = alarm::raised(&app.node.cluster(true).await?, now);
     let mut all = Registry::default();
     process::register(&mut all);
     let registry = all.sub_registry_with_prefix("firstcome");
@@ -85,6 +92,7 @@ async fn metrics(call: Call) -> Result<Answer, Problem> {
     registry.register("build", "The release that runs here", build);
     app.node.register_metrics(registry);
     app.metrics.register(registry);
+    alarm::register_metrics(&alarms, registry);
     app.budgets.register_metrics(registry);
     app.streams.register_metrics(registry);
     app.options.backups.register_metrics(registry);
@@ -102,5 +110,5 @@ async fn metrics(call: Call) -> Result<Answer, Problem> {
     })?;
     let mut text = String::new();
     prometheus_text::encode(&mut text, &all).map_err(|_| Problem::new(Code::Internal))?;
-    Ok(Answer::media(call.route, prometheus_text::CONTENT_TYPE, text.into()))
+    Ok(text)
 }

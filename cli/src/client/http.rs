@@ -169,6 +169,11 @@ impl Client {
         Self { limit: self.limit.max(limit), ..self }
     }
 
+    /// Whether a request may go to more than one node.
+    pub(crate) const fn has_failover(&self) -> bool {
+        self.nodes.len() > 1
+    }
+
     /// The URL of the first node, without a slash at its end.
     pub(crate) fn base(&self) -> &str {
         self.nodes.first().map_or("", String::as_str)

@@ -1,5 +1,7 @@
 //! `firstcome bench`: measures purchases per second of one sale, then checks every unit.
 
+mod disk;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -15,6 +17,7 @@ Examples:
   firstcome bench                              starts three nodes; 64 connections, 10 s
   firstcome bench --nodes 1 --ceiling          also measures the node's HTTP ceiling
   firstcome bench --rate 2000                  open loop: 2000 requests per second, regardless of responses
+  firstcome bench disk --data-dir data/n1      is this disk fast enough for a node?
   firstcome bench --through followers --json
   firstcome bench --connections 1 --products 16000 --readers 32
                                                one buyer beside 32 readers per node, in two rounds
@@ -26,7 +29,10 @@ Every request comes from a different buyer with its own token and key. Afterward
 units taken equal orders acknowledged, no buyer is over the limit, and all state hashes are equal;
 otherwise it exits with 1. The load generator shares the CPU with the nodes, so compare ratios
 within one run, not absolute numbers of different runs.")]
+#[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct Args {
+    #[command(subcommand)]
+    part: Option<Part>,
     /// URLs of the nodes of a running cluster; needs its master key.
     #[arg(long, value_delimiter = ',', conflicts_with = "nodes")]
     url: Vec<String>,
@@ -82,6 +88,12 @@ pub(crate) struct Args {
     abuse: bool,
 }
 
+#[derive(clap::Subcommand)]
+enum Part {
+    /// Measure how long a disk takes to make a write durable.
+    Disk(disk::Args),
+}
+
 #[derive(Clone, Copy, ValueEnum)]
 enum Nodes {
     /// Only the leader.
@@ -93,6 +105,9 @@ enum Nodes {
 }
 
 pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
+    if let Some(Part::Disk(args)) = &args.part {
+        return disk::run(args, json);
+    }
     let small = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
     let plan = Plan {
         urls: args.url,

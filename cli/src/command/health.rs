@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::client::{Endpoint, Request, show};
 use crate::exit::Exit;
-use crate::output::{Form, field};
+use crate::output::{Form, field, labeled};
 
 #[derive(clap::Args)]
 #[command(mut_arg("timeout", |timeout| timeout.default_value("3s")))]
@@ -29,7 +29,5 @@ pub(crate) async fn run(args: Args, form: Form) -> anyhow::Result<Exit> {
 }
 
 fn text(health: &Value) -> String {
-    let warnings = health.get("warnings").and_then(Value::as_array).into_iter().flatten();
-    let warnings = warnings.filter_map(Value::as_str).map(|text| format!("warning: {text}\n"));
-    format!("{}\n{}", field(health, "status"), warnings.collect::<String>())
+    format!("{}\n{}", field(health, "status"), labeled("warning", health, "warnings"))
 }

@@ -134,7 +134,7 @@ fn tables(inspection: &Inspection, json: bool) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-fn check(inspection: &Inspection, json: bool) -> anyhow::Result<Exit> {
+pub(super) fn check(inspection: &Inspection, json: bool) -> anyhow::Result<Exit> {
     let revision = inspection.applied().revision.map_or(0, firstcome_domain::Revision::get);
     report(inspection, revision, json)
 }

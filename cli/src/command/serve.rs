@@ -3,9 +3,10 @@
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
 
+use firstcome_raft::Join;
 use serde_json::json;
 
-use crate::config::{Config, Origin};
+use crate::config::{Config, Origin, has_port};
 use crate::exit::{Exit, Stop};
 use crate::node::{self, Launch, production};
 use crate::{logging, output};
@@ -106,8 +107,42 @@ impl NodeArgs {
     }
 }
 
+/// `firstcome cluster join`
+#[derive(clap::Args)]
+pub(super) struct JoinArgs {
+    /// Peer addresses of members, separated by commas [default: the other nodes of the settings file].
+    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
+    peer: Vec<String>,
+    /// Stay a learner: a read replica, or the replacement for a voter.
+    #[arg(long)]
+    learner: bool,
+    #[command(flatten)]
+    serve: Args,
+}
+
 pub(crate) fn run(args: &Args, json: bool) -> anyhow::Result<Exit> {
-    let config = configure(args)?;
+    start(args, &configure(args)?, None, json)
+}
+
+pub(super) fn join(args: &JoinArgs, json: bool) -> anyhow::Result<Exit> {
+    let usage = |why: &str| Err(Stop::new(Exit::Usage, why).into());
+    if args.serve.bootstrap {
+        return usage("--bootstrap forms a new cluster: leave it out to join one");
+    }
+    let config = configure(&args.serve)?;
+    let Some(own) = config.settings.own_entry() else {
+        return usage("a node that joins needs its addresses: pass --config FILE --node NAME");
+    };
+    let others = config.settings.nodes.iter().filter(|node| *node != own);
+    let listed = others.map(|node| node.peer.clone()).collect();
+    let peers = if args.peer.is_empty() { listed } else { args.peer.clone() };
+    if peers.is_empty() || !peers.iter().all(|peer| has_port(peer)) {
+        return usage("pass the peer address of a member: --peer HOST:PORT");
+    }
+    start(&args.serve, &config, Some(Join { peers, as_learner: args.learner }), json)
+}
+
+fn start(args: &Args, config: &Config, join: Option<Join>, json: bool) -> anyhow::Result<Exit> {
     let launch = Launch {
         bootstrap: args.bootstrap,
         noop_route: args.bench_routes,
@@ -118,11 +153,11 @@ pub(crate) fn run(args: &Args, json: bool) -> anyhow::Result<Exit> {
     };
     if !args.print_config {
         // First, so that the message names everything at once.
-        production::check(&config, launch)?;
+        production::check(config, launch)?;
     }
     config.check()?;
     if args.print_config {
-        print(&config, json);
+        print(config, json);
         return Ok(Exit::Done);
     }
     firstcome_fault::listen().map_err(|wrong| Stop::new(Exit::Usage, wrong))?;
@@ -132,7 +167,7 @@ pub(crate) fn run(args: &Args, json: bool) -> anyhow::Result<Exit> {
     #[cfg(feature = "otlp")]
     let _traces = firstcome_api::Traces::start(config.settings.node_name())
         .map_err(|wrong| Stop::config(format!("cannot send traces: {wrong}")))?;
-    node::run(&config, launch)
+    node::run(config, launch, join)
 }
 
 /// Applies the four layers of settings.

@@ -72,7 +72,8 @@ fn invalid(address: &str) -> String {
     format!("invalid address {address:?}: use host:port")
 }
 
-fn has_port(address: &str) -> bool {
+/// Whether an address ends in a port.
+pub fn has_port(address: &str) -> bool {
     address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok())
 }
 

@@ -46,6 +46,9 @@ pub struct Settings {
     listen_peer: String,
     listen_ops: String,
     production: bool,
+    stop_grace: Duration,
+    promote_after: Duration,
+    remove_dead_learner_after: Duration,
     connect: Duration,
     rpc: Duration,
     forward: Duration,
@@ -72,6 +75,7 @@ pub struct Settings {
     api_workers: u64,
     clock_max: Duration,
     disk_low: u64,
+    disk_slow: Duration,
     backups: BackupOptions,
     country: Country,
     cors: Origins,
@@ -81,6 +85,7 @@ pub struct Settings {
     webhook_networks: Vec<IpNet>,
     limits: RateLimits,
     log_level: String,
+    slow_request: Duration,
     log_format: String,
 }
 
@@ -92,6 +97,8 @@ pub(super) struct Setting {
 
 /// More threads than this is a typo.
 const WORKERS_MAX: u64 = 1024;
+/// Supervisors give a node 60 s to stop, and it needs the rest for its requests and files.
+const STOP_GRACE_MAX: Duration = Duration::from_secs(20);
 const MS: Duration = Duration::from_millis(1);
 const LEVELS: &[&str] = &["error", "warn", "info", "debug", "trace"];
 const CONSISTENCIES: &[&str] = &["linearizable", "local"];
@@ -112,6 +119,7 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "node.listen.peer" => Text(listen_peer);
     "node.listen.ops" => Text(listen_ops);
     "node.production" => Flag(production);
+    "node.stop_grace" => Span(stop_grace, Duration::ZERO);
     "network.timeout.connect" => Span(connect, MS);
     "network.timeout.rpc" => Span(rpc, MS);
     "network.timeout.forward" => Span(forward, MS);
@@ -138,6 +146,9 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "runtime.api_workers" => Count(api_workers, 0);
     "clock.max" => Span(clock_max, MS);
     "disk.low" => Bytes(disk_low, 0);
+    "disk.slow" => Span(disk_slow, Duration::ZERO);
+    "autopilot.promote_after" => Span(promote_after, Duration::ZERO);
+    "autopilot.remove_dead_learner_after" => Span(remove_dead_learner_after, Duration::from_secs(1));
     "backup.dir" => Text(backups.dir);
     "backup.every" => Span(backups.every, Duration::from_secs(1));
     "backup.keep" => Count(backups.keep, 1);
@@ -178,6 +189,7 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "limits.loopback" => Flag(limits.loopback);
     "limits.trusted_proxies" => Networks(limits.trusted_proxies);
     "log.level" => Word(log_level, LEVELS);
+    "log.slow_request" => Span(slow_request, Duration::ZERO);
     "log.format" => Word(log_format, FORMATS);
 };
 
@@ -192,10 +204,8 @@ pub(super) const PLANNED: &[&str] = &[
     "clock.warn",
     "disk.low_percent",
     "disk.reserve",
-    "disk.slow",
     "backup.archive_dir",
     "backup.archive_keep",
-    "autopilot",
     "upgrade",
 ];
 
@@ -213,6 +223,9 @@ impl Default for Settings {
             listen_peer: String::new(),
             listen_ops: String::new(),
             production: false,
+            stop_grace: Duration::ZERO,
+            promote_after: node.promote_after,
+            remove_dead_learner_after: node.remove_dead_learner_after,
             connect: node.connect_timeout,
             rpc: node.rpc_timeout,
             forward: node.forward_timeout,
@@ -239,6 +252,7 @@ impl Default for Settings {
             api_workers: 0,
             clock_max: node.clock_max,
             disk_low: node.disk_low_bytes,
+            disk_slow: node.disk_slow,
             country: Country::default(),
             cors: Origins::default(),
             faces: Faces { store: true, console: true },
@@ -248,6 +262,7 @@ impl Default for Settings {
             webhook_networks: Vec::new(),
             limits: RateLimits::default(),
             log_level: "info".to_owned(),
+            slow_request: ApiOptions::default().slow_request,
             log_format: "json".to_owned(),
         }
     }
@@ -293,6 +308,16 @@ impl Settings {
     /// `node.production`
     pub const fn is_production(&self) -> bool {
         self.production
+    }
+
+    /// `node.stop_grace`
+    pub const fn stop_grace(&self) -> Duration {
+        self.stop_grace
+    }
+
+    /// `log.slow_request`
+    pub const fn slow_request(&self) -> Duration {
+        self.slow_request
     }
 
     /// The files of `tls.api.cert` and `tls.api.key`, if clients have to use TLS.
@@ -397,6 +422,12 @@ impl Settings {
                 return Some((key, format!("must be at most {WORKERS_MAX}")));
             }
         }
+        if self.stop_grace > STOP_GRACE_MAX {
+            return Some((
+                "node.stop_grace",
+                format!("must be at most {}", format_duration(STOP_GRACE_MAX)),
+            ));
+        }
         // Two heartbeats and one 20 ms tick must fit into the shortest election timeout, so that
         // a single late heartbeat does not start an election.
         let beats = 2 * self.heartbeat + Duration::from_millis(20);
@@ -431,6 +462,9 @@ impl Settings {
         options.snapshot_interval = self.snapshot_interval;
         options.retain_entries = self.retain_entries;
         options.clock_max = self.clock_max;
+        options.disk_slow = self.disk_slow;
+        options.promote_after = self.promote_after;
+        options.remove_dead_learner_after = self.remove_dead_learner_after;
         options.disk_low_bytes = self.disk_low;
     }
 }

@@ -49,6 +49,16 @@ pub enum ClusterRequest {
     TransferLeader(Option<u64>),
     /// `POST /v1/cluster/members/{id}/addresses`
     MoveMember(u64),
+    /// `POST /v1/cluster/members/{id}/demotions`
+    DemoteMember(u64),
+    /// `POST /v1/cluster/members/{id}/replacements`: the old member, then the new one.
+    ReplaceMember(u64, u64),
+    /// `POST /v1/cluster/members/{id}/drain`
+    DrainMember(u64),
+    /// `DELETE /v1/cluster/members/{id}/drain`
+    UndrainMember(u64),
+    /// `GET /v1/cluster/backup`, from this member.
+    Backup(u64),
 }
 
 /// Enters what staff ask of the cluster, before it is done: members and leadership are not rows.

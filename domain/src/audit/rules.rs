@@ -77,6 +77,11 @@ impl Rule for ClusterChange {
             ClusterRequest::TransferLeader(Some(id)) => format!("transfer leadership to {id}"),
             ClusterRequest::TransferLeader(None) => "transfer leadership".to_owned(),
             ClusterRequest::MoveMember(id) => format!("change the address of member {id}"),
+            ClusterRequest::DemoteMember(id) => format!("demote member {id}"),
+            ClusterRequest::ReplaceMember(old, new) => format!("replace member {old} with {new}"),
+            ClusterRequest::DrainMember(id) => format!("drain member {id}"),
+            ClusterRequest::UndrainMember(id) => format!("undrain member {id}"),
+            ClusterRequest::Backup(id) => format!("download a backup from member {id}"),
         }))
     }
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use firstcome_raft::{ClusterStatus, Failure, FailureReason, MemberRole, Node};
+use firstcome_raft::{Change, ClusterStatus, Failure, FailureReason, MemberRole, Node};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -161,7 +161,7 @@ impl Operator {
                 return true;
             }
             let removed: Option<Result<(), Failure>> =
-                self.ask(at, |node| async move { node.remove_member(id).await }).await;
+                self.ask(at, |node| async move { node.change(Change::Remove(id)).await }).await;
             match removed {
                 Some(Ok(())) => return true,
                 // An earlier try was done, and its answer lost.
@@ -221,7 +221,7 @@ impl Operator {
                     return;
                 }
                 let _: Option<Result<(), Failure>> =
-                    self.ask(at, |node| async move { node.promote(id).await }).await;
+                    self.ask(at, |node| async move { node.change(Change::Promote(id)).await }).await;
                 continue;
             }
             looks += 1;

@@ -16,17 +16,18 @@ use super::greeting::Greeting;
 use super::listener::Listener;
 use super::stream::{Connection, FrameReader, FrameWriter};
 use super::{HELLO_MAX, take_introduction};
+use crate::answer::{Failure, FailureReason};
 use crate::config::{AppendRequest, AppendResult, TypeConfig};
 use crate::core::Core;
 use crate::log_format::{Vote, log_id, raft_log_id};
 use crate::protocol::{
-    Appended, Channel, Contact, ContactReply, Failed, Hello, Request, Response, SnapshotHead,
-    VoteReply, Welcome,
+    Admin, Appended, Channel, Contact, ContactReply, Failed, Hello, Request, Response,
+    SnapshotHead, VoteReply, Welcome,
 };
 use crate::state_machine::Snapshot;
 use crate::state_machine::{SnapshotData, aside};
 use crate::types::LogId;
-use crate::{admin, bootstrap, propose, read_index};
+use crate::{admin, bootstrap, hashes, propose, read_index, report};
 
 /// Appends read from one connection ahead of the log.
 const APPENDS_MAX: usize = 64;
@@ -64,7 +65,7 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
     if hello.channel == Channel::Contact {
         writer.write_within(&Greeting::own(Welcome::Yes), WRITE_MAX).await?;
         let contact: Contact = reader.expect(HELLO_MAX).await?;
-        return writer.write_within(&contact_reply(&core, &contact), WRITE_MAX).await;
+        return writer.write_within(&contact_reply(&core, &contact).await, WRITE_MAX).await;
     }
     let welcome = check(&core, &hello);
     writer.write_within(&Greeting::own(welcome.clone()), WRITE_MAX).await?;
@@ -100,7 +101,7 @@ pub(crate) fn is_removed(core: &Core, id: u64) -> bool {
     })
 }
 
-fn contact_reply(core: &Core, contact: &Contact) -> ContactReply {
+async fn contact_reply(core: &Arc<Core>, contact: &Contact) -> ContactReply {
     let own = &core.identity;
     match contact {
         Contact::Adopt { cluster_uuid, node_id, .. }
@@ -110,6 +111,20 @@ fn contact_reply(core: &Core, contact: &Contact) -> ContactReply {
         }
         Contact::Adopt { .. } => {
             ContactReply::Refused(format!("it already is node {} of a cluster", own.node_id))
+        }
+        Contact::Join { cluster_name, .. } if *cluster_name != core.options.cluster_name => {
+            let own = &core.options.cluster_name;
+            ContactReply::Refused(format!("its cluster.name is {own}, not {cluster_name}"))
+        }
+        Contact::Join { address, .. } => {
+            tracing::info!(name = address.name, peer = address.peer, "a node asks to join");
+            match admin::ask_leader(core, Admin::Add(address.clone())).await {
+                Ok(_) => ContactReply::Adopted,
+                Err(Failure { reason: FailureReason::Rejected(why), .. }) => {
+                    ContactReply::Refused(why)
+                }
+                Err(_) => ContactReply::Later,
+            }
         }
         Contact::Probe => ContactReply::Taken {
             name: own.name.clone(),
@@ -341,8 +356,12 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
         Request::Clock => {
             Response::Clock { now: core.clock.answer(), is_disk_low: core.space.is_low() }
         }
-        Request::Status => Response::Status(admin::progress(core)),
-        Request::Hash { revision } => Response::Hash(admin::own_hash(core, revision).await),
+        Request::Status => Response::Status(Box::new(report::own(core))),
+        Request::Drain(is_drained) => {
+            core.health.set_drained(is_drained);
+            Response::Admin(core.id())
+        }
+        Request::Hash { revision } => Response::Hash(hashes::own(core, revision).await),
         Request::Admin(verb) => match admin::carry_out(core, verb).await {
             Ok(value) => Response::Admin(value),
             Err(failed) => Response::Failed(failed),

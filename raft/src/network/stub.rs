@@ -22,9 +22,9 @@ use crate::clock::Clock;
 use crate::config::AppendRequest;
 use crate::log_format;
 use crate::protocol::{
-    self, Appended, Channel, Contact, ContactReply, Hello, Progress, Request, Response, VoteReply,
-    Welcome,
+    self, Appended, Channel, Contact, ContactReply, Hello, Request, Response, VoteReply, Welcome,
 };
+use crate::status::Report;
 
 /// Longest wait for anything in tests of this crate; a healthy run needs a fraction of it.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
@@ -115,7 +115,7 @@ async fn agree_and_tell(
     if hello.channel == Channel::Contact {
         let reply = match reader.expect(DEADLINE).await? {
             Contact::Probe => ContactReply::Vacant { name: name.to_owned(), bootstrap: true },
-            Contact::Adopt { .. } => ContactReply::Adopted,
+            Contact::Adopt { .. } | Contact::Join { .. } => ContactReply::Adopted,
         };
         return writer.write_within(&reply, DEADLINE).await;
     }
@@ -146,9 +146,11 @@ fn answer(question: Request) -> Response {
         Request::Clock => {
             Response::Clock { now: Clock::new(0, 500).now().get(), is_disk_low: false }
         }
-        Request::Status => Response::Status(Progress { applied: 0, last: 0, fit_to_lead: true }),
-        Request::Hash { .. } => Response::Hash(None),
-        Request::ReadIndex | Request::Propose(_) | Request::Admin(_) => {
+        Request::Status => {
+            Response::Status(Box::new(Report { is_clock_fit: true, ..Report::default() }))
+        }
+        Request::Hash { .. } => Response::Hash(Some(1)),
+        Request::ReadIndex | Request::Propose(_) | Request::Admin(_) | Request::Drain(_) => {
             Response::Failed(protocol::Failed::NotLeader)
         }
     }

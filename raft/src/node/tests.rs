@@ -308,7 +308,7 @@ async fn a_verb_that_waits_for_the_address_of_the_leader_lets_others_go_on() {
     node.core.raft.append_entries(heartbeat).await.unwrap();
     node.core.leadership.heard();
     assert_eq!(node.core.leadership.leader(), Some(9));
-    let mut removing = pin!(node.remove_member(7));
+    let mut removing = pin!(node.change(Change::Remove(7)));
     assert!(futures_util::poll!(&mut removing).is_pending());
     assert_eq!(
         node.core.leadership.leader(),
@@ -353,4 +353,23 @@ async fn a_change_of_voters_that_stands_still_half_done_is_finished() {
     assert!(status.members.iter().all(|member| member.role == crate::MemberRole::Voter));
     node.shutdown().await;
     agreeing.abort();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_whose_hash_differs_from_the_majority_stops() {
+    let folder = tempfile::tempdir().unwrap();
+    let own = stub::own_address();
+    let mut options = stub::options(&folder, &own);
+    options.peers = vec![peer("n1", &own)];
+    // All stubs report the same hash, which no real state has.
+    for name in ["n2", "n3"] {
+        let listener = stub::listener().await;
+        options.peers.push(peer(name, &listener.address()));
+        tokio::spawn(stub::run(name, listener));
+    }
+    let node = Node::start(options, Idle).await.unwrap();
+    decides(&node).await;
+    let (code, reason) = tokio::time::timeout(DEADLINE * 2, node.failed()).await.unwrap();
+    assert!(code == 65 && reason.contains("state hash"), "{code}: {reason}");
+    node.shutdown().await;
 }

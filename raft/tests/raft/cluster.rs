@@ -164,7 +164,7 @@ impl Cluster {
         eventually("every member is where the settings have it", || async {
             let status = self.running().first()?.cluster(false).await.ok()?;
             let at = |name: &str| self.peers.iter().find(|p| p.name == name).map(|p| &p.peer);
-            let is_there = |m: &Member| m.reachable && Some(&m.peer) == at(&m.name);
+            let is_there = |m: &Member| m.is_reachable() && Some(&m.peer) == at(&m.name);
             status.members.iter().all(is_there).then_some(())
         })
         .await;

@@ -1,8 +1,9 @@
 //! Growing, shrinking, handing over.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::Duration;
 
-use firstcome_raft::{FailureReason, MemberRole, Node, StartError};
+use firstcome_raft::{Change, FailureReason, Join, MemberRole, Node, StartError};
 use firstcome_storage::Error;
 use futures_util::future::join_all;
 
@@ -41,15 +42,17 @@ async fn a_new_node_catches_up_by_snapshot_and_becomes_a_voter() {
     assert_eq!(id, 4);
     let newcomer = joining.await.expect("no panic").expect("a node");
     cluster.nodes.push(Some(newcomer.clone()));
-    eventually("the newcomer can be promoted", || async { cluster.node(1).promote(id).await.ok() })
-        .await;
+    eventually("the newcomer can be promoted", || async {
+        cluster.node(1).change(Change::Promote(id)).await.ok()
+    })
+    .await;
     newcomer.linearize().await.expect("a leader");
     assert_eq!(accounts(&newcomer).held, 20);
     insist(&newcomer, order(99)).await;
     cluster.assert_equal_hashes().await;
     let status = newcomer.cluster(false).await.expect("a status");
     assert_eq!(status.members.len(), 4);
-    assert!(status.members.iter().all(|m| m.role == MemberRole::Voter && m.reachable));
+    assert!(status.members.iter().all(|m| m.role == MemberRole::Voter && m.is_reachable()));
     assert_eq!(status.can_lose, 1);
 }
 
@@ -60,7 +63,7 @@ async fn a_removed_node_stops_and_stays_out() {
     let leader = cluster.leader().await;
     let gone = (leader + 1) % 3;
     let id = gone as u64 + 1;
-    cluster.node(leader).remove_member(id).await.expect("removed");
+    cluster.node(leader).change(Change::Remove(id)).await.expect("removed");
     let (code, reason) = cluster.node(gone).failed().await;
     assert_eq!(code, 77, "{reason}");
     cluster.stop(gone).await;
@@ -74,7 +77,7 @@ async fn a_removed_node_stops_and_stays_out() {
     .await;
     assert!(matches!(again, Some(StartError::Removed)), "{again:?}");
     insist(&cluster.node(leader), order(1)).await;
-    let failure = cluster.node(leader).remove_member(id).await.expect_err("gone already");
+    let failure = cluster.node(leader).change(Change::Remove(id)).await.expect_err("gone already");
     assert!(matches!(failure.reason, FailureReason::Rejected(_)), "{failure:?}");
 }
 
@@ -146,7 +149,7 @@ async fn removing_below_a_majority_is_refused() {
     cluster.stop((leader + 1) % 3).await;
     let id = ((leader + 2) % 3) as u64 + 1;
     let failure = eventually("the leader notices the silent voter", || async {
-        cluster.node(leader).remove_member(id).await.err()
+        cluster.node(leader).change(Change::Remove(id)).await.err()
     })
     .await;
     assert!(matches!(failure.reason, FailureReason::Rejected(_)), "{failure:?}");
@@ -183,4 +186,76 @@ async fn nodes_that_moved_say_where_they_are() {
     cluster.settled().await;
     open_sale(&cluster.node(0), 1).await;
     cluster.assert_equal_hashes().await;
+}
+
+/// Starts a new node that joins through a dead address and then the first node.
+async fn join(cluster: &mut Cluster, as_learner: bool) -> Node {
+    let (mut options, _) = cluster.newcomer();
+    let peers = vec!["127.0.0.1:1".to_owned(), options.peers[0].peer.clone()];
+    options.join = Some(Join { peers, as_learner });
+    options.promote_after = Duration::ZERO;
+    let node = Node::start(options, Shop).await.expect("it joins");
+    cluster.nodes.push(Some(node.clone()));
+    node
+}
+
+/// Waits until a node knows these voters and learners, by id.
+async fn has_members(node: &Node, voters: &[u64], learners: &[u64]) {
+    eventually(&format!("voters {voters:?} and learners {learners:?}"), || async {
+        let members = node.cluster(false).await.ok()?.members;
+        let ids = |role| members.iter().filter(move |m| m.role == role).map(|m| &m.id);
+        (ids(MemberRole::Voter).eq(voters) && ids(MemberRole::Learner).eq(learners)).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_joins_becomes_a_voter_and_a_demoted_leader_still_serves() {
+    let mut cluster = Cluster::start(1, |_| ()).await;
+    let first = cluster.node(0);
+    open_sale(&first, 5).await;
+    join(&mut cluster, true).await;
+    let voter = join(&mut cluster, false).await;
+    has_members(&voter, &[1, 3], &[2]).await;
+    eventually("a demotion", || async { first.change(Change::Demote(1)).await.ok() }).await;
+    has_members(&first, &[3], &[1, 2]).await;
+    insist(&first, order(1)).await;
+    cluster.assert_equal_hashes().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_only_voter_can_be_replaced() {
+    let mut cluster = Cluster::start(1, |_| ()).await;
+    open_sale(&cluster.node(0), 5).await;
+    let new = join(&mut cluster, true).await;
+    let replace = Change::Replace { old: 1, new: 2 };
+    eventually("a replacement", || async { new.change(replace).await.ok() }).await;
+    has_members(&new, &[2], &[]).await;
+    insist(&new, order(1)).await;
+    assert_eq!(accounts(&new).held, 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_does_not_join_another_cluster_or_under_a_used_name() {
+    let mut cluster = Cluster::start(1, |_| ()).await;
+    for (cluster_name, why) in [("staging", "not staging"), ("firstcome", "named n1 exists")] {
+        let (mut options, _) = cluster.newcomer();
+        options.join = Some(Join { peers: vec![options.peers[0].peer.clone()], as_learner: false });
+        (options.name, options.cluster_name) = ("n1".to_owned(), cluster_name.to_owned());
+        let refused = Node::start(options, Shop).await.err().expect("a refusal");
+        assert!(refused.to_string().contains(why), "{refused}");
+    }
+    has_members(&cluster.node(0), &[1], &[]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_dead_learner_is_removed_but_a_dead_voter_is_not() {
+    let mut cluster =
+        Cluster::start(3, |options| options.remove_dead_learner_after = Duration::from_secs(4))
+            .await;
+    cluster.stop(2).await;
+    let learner = join(&mut cluster, true).await;
+    has_members(&learner, &[1, 2, 3], &[4]).await;
+    cluster.stop(3).await;
+    has_members(&cluster.node(0), &[1, 2, 3], &[]).await;
 }

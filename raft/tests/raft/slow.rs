@@ -159,3 +159,20 @@ async fn a_snapshot_that_takes_long_to_check_is_not_thrown_away() {
     DELAYS[behind].store(0, Ordering::Relaxed);
     cluster.assert_equal_hashes().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_leader_with_a_slow_disk_hands_over() {
+    static DELAYS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];
+    let cluster = Cluster::start(3, |options| slow_down(options, &DELAYS)).await;
+    let slow = cluster.leader().await;
+    let node = cluster.node(slow);
+    open_sale(&node, 1_000_000).await;
+    DELAYS[slow].store(100, Ordering::Relaxed);
+    let buyers = AtomicU64::new(0);
+    eventually("it reports its disk, and another node leads", || async {
+        insist(&node, order(buyers.fetch_add(1, Ordering::Relaxed).into())).await;
+        let report = node.survey().await.members.remove(slow).report?;
+        (report.is_disk_slow && cluster.leader().await != slow).then_some(())
+    })
+    .await;
+}

@@ -1,0 +1,266 @@
+//! Changes of members, and what each would do to the majority.
+
+use std::num::NonZeroU64;
+
+use firstcome_domain::command::ClusterRequest;
+use firstcome_raft::{Change, MemberRole};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{CHANGE, READ, record, rejected};
+use crate::body::EmptyBody;
+use crate::call::{Answer, Call};
+use crate::fields::Fields;
+use crate::problem::{Code, Problem};
+use crate::query;
+use crate::resource::cluster::QuorumBody;
+use crate::resource::words;
+use crate::route::routes::Routes;
+use crate::spec::{Form, Parameter, Reads, Spec, Success, Verb, parameter, schema_of};
+
+const ADD: Spec = Spec {
+    path: "/v1/cluster/members",
+    operation: "add_member",
+    summary: "Adds a node that is waiting to join, as a learner.",
+    body: Some(schema_of::<NewMember>()),
+    body_optional: false,
+    success: Success::One(schema_of::<MemberChangeBody>()),
+    ..CHANGE
+};
+const MEMBER: Parameter = parameter("id", Form::Whole(1, u64::MAX), "ID of the member.");
+const REMOVE: Spec = Spec {
+    verb: Verb::Delete,
+    path: "/v1/cluster/members/{id}",
+    names: &[MEMBER],
+    operation: "remove_member",
+    summary: "Removes a member. Its ID is never used again.",
+    status: 204,
+    ..CHANGE
+};
+const PROMOTE: Spec = Spec {
+    path: "/v1/cluster/members/{id}/promotions",
+    names: &[MEMBER],
+    operation: "promote_member",
+    summary: "Makes a learner that is in sync a voter.",
+    body: Some(schema_of::<EmptyBody>()),
+    success: Success::One(schema_of::<MemberChangeBody>()),
+    ..CHANGE
+};
+const MOVE: Spec = Spec {
+    path: "/v1/cluster/members/{id}/addresses",
+    names: &[MEMBER],
+    operation: "move_member",
+    summary: "Changes where a member is reached. It has to answer there already.",
+    body: Some(schema_of::<NewAddress>()),
+    body_optional: false,
+    success: Success::One(schema_of::<MemberChangeBody>()),
+    ..CHANGE
+};
+const DEMOTE: Spec = Spec {
+    path: "/v1/cluster/members/{id}/demotions",
+    operation: "demote_member",
+    summary: "Makes a voter a learner: it still serves requests, but does not count for a majority.",
+    ..PROMOTE
+};
+const REPLACE: Spec = Spec {
+    path: "/v1/cluster/members/{id}/replacements",
+    operation: "replace_member",
+    summary: "Removes a voter and promotes a learner, in one change.",
+    body: Some(schema_of::<Replacement>()),
+    body_optional: false,
+    ..PROMOTE
+};
+const DRAIN: Spec = Spec {
+    path: "/v1/cluster/members/{id}/drain",
+    operation: "drain_member",
+    summary: "Prepares a member for a stop: it fails `/readyz` and hands leadership over.",
+    ..PROMOTE
+};
+const UNDRAIN: Spec = Spec {
+    path: DRAIN.path,
+    operation: "undrain_member",
+    summary: "Makes a drained member ready again.",
+    ..REMOVE
+};
+const CHANGES: &[&str] = &["promote", "demote", "remove", "replace", "drain", "undrain"];
+const PLAN: Spec = Spec {
+    path: "/v1/cluster/members/{id}/plans/{change}",
+    names: &[MEMBER, parameter("change", Form::Words(CHANGES), "What would be done.")],
+    query: &[parameter("with", Form::Whole(1, u64::MAX), "For `replace`: ID of the learner.")],
+    operation: "plan_member_change",
+    summary: "A dry run: counts the voters before and after a change, or refuses it.",
+    reads: Reads::None,
+    success: Success::One(schema_of::<PlanBody>()),
+    codes: &[Code::ClusterChangeRejected, Code::NoQuorum],
+    ..READ
+};
+
+/// Adds the routes of this file.
+pub(super) fn register(routes: Routes) -> Routes {
+    routes
+        .with(&ADD, add)
+        .with(&REMOVE, remove)
+        .with(&PROMOTE, promote)
+        .with(&DEMOTE, demote)
+        .with(&REPLACE, replace)
+        .with(&DRAIN, drain)
+        .with(&UNDRAIN, undrain)
+        .with(&MOVE, relocate)
+        .with(&PLAN, plan)
+}
+
+/// A node that is waiting to join.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewMember {
+    /// Unique in the cluster.
+    #[schema(min_length = 1, max_length = 64, example = "n4")]
+    name: String,
+    /// Address of its REST API, `host:port`.
+    api: String,
+    /// Address of its peer protocol, `host:port`.
+    peer: String,
+}
+
+/// A member that was added or changed.
+#[derive(Serialize, ToSchema)]
+#[schema(as = MemberChange)]
+struct MemberChangeBody {
+    /// Always `member`.
+    #[schema(example = "member")]
+    object: &'static str,
+    id: u64,
+    #[schema(value_type = words::MemberRole)]
+    role: &'static str,
+}
+
+async fn add(call: Call) -> Result<Answer, Problem> {
+    let body: NewMember = call.json()?;
+    let mut fields = Fields::default();
+    let name = fields.text("/name", &body.name, 64, false);
+    let api = fields.text("/api", &body.api, 255, false);
+    let peer = fields.text("/peer", &body.peer, 255, false);
+    fields.finish()?;
+    record(&call, ClusterRequest::AddMember { name: name.clone() }).await?;
+    let id = call.app.node.add_member(name, api, peer).await?;
+    changed(&call, id, "learner")
+}
+
+fn changed(call: &Call, id: u64, role: &'static str) -> Result<Answer, Problem> {
+    let answer = Answer::json(call.route, &MemberChangeBody { object: "member", id, role })?;
+    Ok(answer.located("/v1/cluster/members".to_owned()))
+}
+
+async fn role_of(call: &Call, id: u64) -> Result<&'static str, Problem> {
+    let members = call.app.node.cluster(true).await?.members;
+    let learns = members.iter().any(|it| it.id == id && it.role == MemberRole::Learner);
+    Ok(if learns { "learner" } else { "voter" })
+}
+
+/// Records a change, then carries it out.
+async fn apply(call: &Call, change: Change) -> Result<(), Problem> {
+    let request = match change {
+        Change::Promote(id) => ClusterRequest::PromoteMember(id),
+        Change::Demote(id) => ClusterRequest::DemoteMember(id),
+        Change::Remove(id) => ClusterRequest::RemoveMember(id),
+        Change::Replace { old, new } => ClusterRequest::ReplaceMember(old, new),
+        Change::Drain(id) => ClusterRequest::DrainMember(id),
+        Change::Undrain(id) => ClusterRequest::UndrainMember(id),
+    };
+    record(call, request).await?;
+    Ok(call.app.node.change(change).await?)
+}
+
+async fn remove(call: Call) -> Result<Answer, Problem> {
+    apply(&call, Change::Remove(call.id()?)).await?;
+    Answer::json(call.route, &())
+}
+
+async fn promote(call: Call) -> Result<Answer, Problem> {
+    let (id, EmptyBody {}) = (call.id()?, call.json()?);
+    apply(&call, Change::Promote(id)).await?;
+    changed(&call, id, "voter")
+}
+
+async fn demote(call: Call) -> Result<Answer, Problem> {
+    let (id, EmptyBody {}) = (call.id()?, call.json()?);
+    apply(&call, Change::Demote(id)).await?;
+    changed(&call, id, "learner")
+}
+
+/// The member that takes a voter's place.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "with": 4 }))]
+struct Replacement {
+    /// ID of a learner that is in sync.
+    with: u64,
+}
+
+async fn replace(call: Call) -> Result<Answer, Problem> {
+    let (old, Replacement { with: new }) = (call.id()?, call.json()?);
+    apply(&call, Change::Replace { old, new }).await?;
+    changed(&call, new, "voter")
+}
+
+async fn drain(call: Call) -> Result<Answer, Problem> {
+    let (id, EmptyBody {}) = (call.id()?, call.json()?);
+    apply(&call, Change::Drain(id)).await?;
+    changed(&call, id, role_of(&call, id).await?)
+}
+
+async fn undrain(call: Call) -> Result<Answer, Problem> {
+    apply(&call, Change::Undrain(call.id()?)).await?;
+    Answer::json(call.route, &())
+}
+
+/// What a change of a member would do.
+#[derive(Serialize, ToSchema)]
+#[schema(as = MemberPlan)]
+struct PlanBody {
+    /// Always `member_plan`.
+    #[schema(example = "member_plan")]
+    object: &'static str,
+    before: QuorumBody,
+    after: QuorumBody,
+}
+
+async fn plan(call: Call) -> Result<Answer, Problem> {
+    let (id, with) = (call.id()?, call.query.typed::<NonZeroU64>("with", "the ID of a member")?);
+    let change = match call.inner_id.as_str() {
+        "promote" => Change::Promote(id),
+        "demote" => Change::Demote(id),
+        "remove" => Change::Remove(id),
+        "replace" => {
+            let missing = || query::wrong("with", "required", "must be the ID of the learner");
+            Change::Replace { old: id, new: with.ok_or_else(missing)?.get() }
+        }
+        "drain" => Change::Drain(id),
+        "undrain" => Change::Undrain(id),
+        _ => return Err(Problem::new(Code::NotFound)),
+    };
+    let cluster = call.app.cluster_status.run(call.app.node.cluster(false)).await?;
+    let after = cluster.plan(change).map_err(rejected)?.into();
+    Answer::json(
+        call.route,
+        &PlanBody { object: "member_plan", before: cluster.quorum().into(), after },
+    )
+}
+
+/// Where a member is reached from now on.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewAddress {
+    /// `HOST:PORT` of its REST API.
+    api: String,
+    /// `HOST:PORT` of its peer protocol.
+    peer: String,
+}
+
+async fn relocate(call: Call) -> Result<Answer, Problem> {
+    let id: u64 = call.id()?;
+    let NewAddress { api, peer } = call.json()?;
+    record(&call, ClusterRequest::MoveMember(id)).await?;
+    call.app.node.move_member(id, api, peer).await?;
+    changed(&call, id, role_of(&call, id).await?)
+}

@@ -1,0 +1,99 @@
+//! The last step of a rolling upgrade: raising the feature level once every member knows the next one.
+
+use firstcome_domain::Action;
+use firstcome_domain::command::FeatureLevelRaise;
+use firstcome_domain::kernel::version::RELEASE;
+use firstcome_raft::ClusterStatus;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::{CHANGE, READ, rejected};
+use crate::body::EmptyBody;
+use crate::call::{Answer, Call};
+use crate::problem::{Code, Problem};
+use crate::resource::cluster::MemberBody;
+use crate::route::routes::Routes;
+use crate::spec::{Reads, Spec, Success, schema_of};
+
+const STATUS: Spec = Spec {
+    path: "/v1/cluster/upgrade",
+    operation: "get_upgrade",
+    summary: "Returns the feature level, the release of each member, and what blocks a finalization.",
+    reads: Reads::None,
+    success: Success::One(schema_of::<UpgradeBody>()),
+    codes: &[Code::NoQuorum],
+    ..READ
+};
+const FINALIZE: Spec = Spec {
+    path: "/v1/cluster/upgrade/finalizations",
+    operation: "finalize_upgrade",
+    summary: "Raises the feature level to the highest one. Earlier releases cannot run afterwards.",
+    body: Some(schema_of::<EmptyBody>()),
+    success: STATUS.success,
+    ..CHANGE
+};
+
+/// Adds the routes of this file.
+pub(super) fn register(routes: Routes) -> Routes {
+    routes.with(&STATUS, status).with(&FINALIZE, finalize)
+}
+
+/// How far an upgrade is.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Upgrade)]
+struct UpgradeBody {
+    /// Always `upgrade`.
+    #[schema(example = "upgrade")]
+    object: &'static str,
+    /// The level that the cluster uses.
+    feature_level: u16,
+    /// The highest level that any member knows.
+    feature_level_max: u16,
+    /// Why the upgrade cannot be finalized yet, one sentence for each member.
+    blockers: Vec<String>,
+    members: Vec<MemberBody>,
+}
+
+impl UpgradeBody {
+    fn of(cluster: &ClusterStatus) -> Self {
+        let known = cluster.members.iter().filter_map(|it| Some(it.report.as_ref()?.level_max));
+        let target = known.max().unwrap_or(cluster.level);
+        let blockers = cluster.members.iter().filter_map(|member| match &member.report {
+            None => Some(format!("{} does not answer: start it or remove it", member.name)),
+            Some(report) if report.level_max < target => {
+                Some(format!("{} still runs {}: upgrade it", member.name, report.release))
+            }
+            Some(_) => None,
+        });
+        Self {
+            object: "upgrade",
+            feature_level: cluster.level,
+            feature_level_max: target,
+            blockers: blockers.collect(),
+            members: cluster.members.iter().map(MemberBody::of).collect(),
+        }
+    }
+}
+
+async fn current(call: &Call) -> Result<UpgradeBody, Problem> {
+    call.app.node.linearize().await?;
+    Ok(UpgradeBody::of(&call.app.node.cluster(false).await?))
+}
+
+async fn status(call: Call) -> Result<Answer, Problem> {
+    Answer::json(call.route, &current(&call).await?)
+}
+
+async fn finalize(call: Call) -> Result<Answer, Problem> {
+    let EmptyBody {} = call.json()?;
+    let mut upgrade = current(&call).await?;
+    if !upgrade.blockers.is_empty() {
+        return Err(rejected(upgrade.blockers.join("; ")));
+    }
+    while upgrade.feature_level < upgrade.feature_level_max {
+        upgrade.feature_level += 1;
+        let raise = FeatureLevelRaise { to: upgrade.feature_level, release: RELEASE.to_owned() };
+        call.propose(Action::FeatureLevelRaise(raise)).await?;
+    }
+    Ok(Answer::json(call.route, &upgrade)?.located(STATUS.path.to_owned()))
+}

@@ -1,0 +1,71 @@
+//! `firstcome bench disk`: writes as the log does, into space that is allocated, and times the syncs.
+
+use std::io::{self, Write as _};
+use std::os::unix::fs::FileExt as _;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use firstcome_raft::Options;
+use hdrhistogram::Histogram;
+use serde_json::json;
+
+use crate::exit::{Exit, Stop};
+use crate::output;
+
+const BLOCK_BYTES: usize = 4096;
+const FILE_BYTES: usize = 16 << 20;
+
+#[derive(clap::Args)]
+pub(super) struct Args {
+    /// A directory on that disk. It needs 16 MiB of room, and nothing is left in it.
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    data_dir: PathBuf,
+    /// Seconds to measure.
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3600))]
+    seconds: u64,
+}
+
+pub(super) fn run(args: &Args, json: bool) -> anyhow::Result<Exit> {
+    let times = measure(args).map_err(|error| {
+        Stop::new(Exit::Io, format!("cannot write in {}: {error}", args.data_dir.display()))
+    })?;
+    let (syncs, [p50, p99, p999]) =
+        (times.len(), [0.5, 0.99, 0.999].map(|it| times.value_at_quantile(it)));
+    let election_min = Duration::from_micros(p999) * 10;
+    let is_fast = election_min <= Options::new("", PathBuf::new()).election_min;
+    if json {
+        output::json(&json!({
+            "object": "disk_bench", "syncs": syncs, "p50_us": p50, "p99_us": p99, "p999_us": p999,
+            "fast_enough": is_fast,
+        }));
+        return Ok(Exit::Done);
+    }
+    let [p50, p99, p999] = [p50, p99, p999].map(Duration::from_micros);
+    output::line(&format!("{syncs} syncs: p50 {p50:.1?}, p99 {p99:.1?}, p99.9 {p999:.1?}"));
+    output::line(&if is_fast {
+        "fast enough for the default raft.election_min".to_owned()
+    } else {
+        let ms = election_min.as_millis();
+        format!("warning: use a faster disk, or at least {ms}ms for raft.election_min")
+    });
+    Ok(Exit::Done)
+}
+
+/// The microseconds of each write with its sync.
+fn measure(args: &Args) -> io::Result<Histogram<u64>> {
+    let mut file = tempfile::tempfile_in(&args.data_dir)?;
+    file.write_all(&vec![0; FILE_BYTES])?;
+    file.sync_all()?;
+    let mut times = Histogram::new(3).map_err(io::Error::other)?;
+    let end = Instant::now() + Duration::from_secs(args.seconds);
+    let offsets = (0..FILE_BYTES as u64).step_by(BLOCK_BYTES).cycle();
+    for offset in offsets.take_while(|_| Instant::now() < end) {
+        let block: [u8; BLOCK_BYTES] = rand::random();
+        let began = Instant::now();
+        file.write_all_at(&block, offset)?;
+        file.sync_data()?;
+        let took = began.elapsed().as_micros().try_into().unwrap_or(u64::MAX);
+        times.record(took).map_err(io::Error::other)?;
+    }
+    Ok(times)
+}

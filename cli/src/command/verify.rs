@@ -1,0 +1,92 @@
+//! `firstcome verify ...`: checks data, and says the result with its exit code.
+
+use std::path::PathBuf;
+
+use firstcome_domain::Role;
+use firstcome_storage::inspect::Inspection;
+use serde_json::Value;
+
+use super::inspect;
+use crate::client::{Remote, Request, print};
+use crate::exit::{Exit, Stop};
+use crate::output::{Form, field, items, table};
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome verify hash --url http://127.0.0.1:8081
+  firstcome verify local --data-dir data/n1
+
+Exit codes: 0 all is well, 1 a member could not be compared, 65 the data differs or is damaged.")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    remote: Remote,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(clap::Subcommand)]
+enum Verb {
+    /// Compare the state hashes of all members at one revision.
+    Hash {
+        /// Revision to compare at [default: the latest].
+        #[arg(long)]
+        revision: Option<u64>,
+    },
+    /// Check the files, the hash and all invariants of a stopped node.
+    Local {
+        /// The node's data directory.
+        #[arg(long, value_name = "DIR", default_value = "data")]
+        data_dir: PathBuf,
+    },
+}
+
+pub(crate) async fn run(args: Args, form: Form) -> anyhow::Result<Exit> {
+    match args.verb {
+        Verb::Local { data_dir } => inspect::check(&Inspection::open(&data_dir)?, form.is_json()),
+        Verb::Hash { revision } => {
+            let client = args.remote.client(Role::Operator)?;
+            let response = client.send(Request::get(&hash_path(revision))).await?;
+            let exit = print(&response, form, hashes)?;
+            compare(items(&response.body, "nodes"))?;
+            Ok(exit)
+        }
+    }
+}
+
+pub(super) fn hash_path(revision: Option<u64>) -> String {
+    let query = revision.map(|revision| format!("?revision={revision}")).unwrap_or_default();
+    format!("/v1/cluster/hash{query}")
+}
+
+pub(super) fn hashes(response: &Value) -> String {
+    let row = |node: &Value| vec![field(node, "name"), field(node, "hash")];
+    let rows: Vec<_> = items(response, "nodes").iter().map(row).collect();
+    format!("revision {}\n{}", field(response, "revision"), table(&["NODE", "HASH"], &rows))
+}
+
+fn compare(nodes: &[Value]) -> Result<(), Stop> {
+    let mut hashes: Vec<&str> = nodes.iter().filter_map(|node| node["hash"].as_str()).collect();
+    hashes.dedup();
+    if hashes.len() > 1 {
+        return Err(Stop::new(Exit::Corrupt, "the hashes differ: docs/runbook/damaged-data.md"));
+    }
+    let Some(silent) = nodes.iter().find(|node| node["hash"].is_null()) else { return Ok(()) };
+    let why = format!("{} does not answer, or does not have that revision", field(silent, "name"));
+    Err(Stop::new(Exit::Refused, why))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_difference_counts_even_if_a_member_is_silent() {
+        let exit = |hashes: [Option<&str>; 3]| {
+            compare(&hashes.map(|hash| serde_json::json!({"hash": hash}))).err().map(|it| it.exit)
+        };
+        assert_eq!(exit([Some("a"); 3]), None);
+        assert_eq!(exit([Some("a"), None, Some("a")]), Some(Exit::Refused));
+        assert_eq!(exit([Some("a"), None, Some("b")]), Some(Exit::Corrupt));
+    }
+}

@@ -1,0 +1,88 @@
+//! Compares the state hashes of members, on request and every few seconds.
+//!
+//! Hashes differ only after a bug or undetected damage. A node that differs from a majority of the
+//! voters stops, so that no client reads its rows. Without such a majority nobody knows who is right,
+//! and the nodes only report the difference.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::Revision;
+use futures_util::future::join_all;
+
+use crate::core::Core;
+use crate::failure::exit;
+use crate::protocol::{Request, Response};
+use crate::report::STATUS_MAX;
+use crate::status::NodeHash;
+
+/// How long a hash request waits until its revision is applied.
+const WAIT_MAX: Duration = Duration::from_secs(2);
+
+/// How often a node compares its hash with those of the voters.
+const PERIOD: Duration = Duration::from_secs(5);
+
+/// This node's hash right after `revision`.
+pub(crate) async fn own(core: &Core, revision: u64) -> Option<u128> {
+    core.wait_named(revision, WAIT_MAX).await.ok()?;
+    core.state.hash_at(Revision::new(revision)).map(|hash| hash.0)
+}
+
+async fn of(core: &Core, id: u64, revision: u64) -> Option<u128> {
+    if id == core.id() {
+        return own(core, revision).await;
+    }
+    match core.ask(id, Request::Hash { revision }, WAIT_MAX + STATUS_MAX).await? {
+        Response::Hash(hash) => hash,
+        _ => None,
+    }
+}
+
+/// Every member's hash right after `revision`.
+pub(crate) async fn all(core: &Core, revision: u64) -> Vec<NodeHash> {
+    let seen = core.membership();
+    join_all(seen.nodes().map(|(id, node)| async move {
+        let hash = of(core, *id, revision).await;
+        NodeHash { name: node.name.clone(), hash: hash.map(|hash| format!("{hash:032x}")) }
+    }))
+    .await
+}
+
+/// Compares for as long as the node runs.
+pub(crate) async fn run(core: Arc<Core>) {
+    loop {
+        tokio::time::sleep(PERIOD).await;
+        let revision = core.applied.get();
+        let Some(own) = own(&core, revision).await else { continue };
+        let seen = core.membership();
+        let voters = join_all(seen.voter_ids().map(|id| of(&core, id, revision))).await;
+        if is_outvoted(own, &voters) {
+            let why = format!(
+                "the state hash of this node differs from that of the majority at revision {revision}"
+            );
+            return core.failure.set(exit::CORRUPT, why);
+        }
+        let differs = voters.iter().flatten().any(|hash| *hash != own);
+        core.health.set_differs_at(differs.then_some(revision));
+    }
+}
+
+/// Whether a majority of the voters agrees on another hash. `None` is a voter that did not answer.
+fn is_outvoted(own: u128, voters: &[Option<u128>]) -> bool {
+    let count = |hash: &u128| voters.iter().flatten().filter(|other| *other == hash).count();
+    voters.iter().flatten().any(|hash| *hash != own && count(hash) * 2 > voters.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_majority_that_agrees_outvotes_a_node() {
+        assert!(is_outvoted(1, &[Some(1), Some(2), Some(2)]));
+        assert!(!is_outvoted(2, &[Some(1), Some(2), Some(2)]));
+        assert!(!is_outvoted(1, &[Some(1), Some(2), Some(3)]));
+        assert!(!is_outvoted(1, &[Some(1), Some(2)]));
+        assert!(!is_outvoted(1, &[Some(1), Some(2), Some(2), None, None]));
+    }
+}

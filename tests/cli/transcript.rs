@@ -1,0 +1,96 @@
+//! Runs the commands of a page, and compares what they print with the page.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::path::Path;
+use std::process::{ChildStdin, ChildStdout, Command, Stdio};
+
+use crate::process::{OWN, Running, program};
+
+/// Comes after the output of each command.
+const END: &str = "-- end of output --";
+
+/// A command of the page.
+#[derive(Default)]
+pub(crate) struct Step {
+    /// It runs in the first terminal, and goes on.
+    pub(crate) is_node: bool,
+    pub(crate) command: String,
+    pub(crate) printed: String,
+}
+
+/// The commands in the `console` blocks of a page, each behind a `$`, or a `>` that continues it.
+pub(crate) fn steps(page: &str) -> Vec<Step> {
+    let (mut steps, mut inside) = (Vec::<Step>::new(), None);
+    for line in page.lines() {
+        if let Some(language) = line.strip_prefix("```") {
+            inside = language.starts_with("console").then_some(language.ends_with("node"));
+        } else if let Some(is_node) = inside {
+            if let Some(command) = line.strip_prefix("$ ") {
+                steps.push(Step { is_node, command: command.to_owned(), ..Step::default() });
+                continue;
+            }
+            let step = steps.last_mut().expect("a command before its output");
+            match line.strip_prefix("> ") {
+                Some(more) => step.command.extend(["\n", more]),
+                None => step.printed.extend([line, "\n"]),
+            }
+        }
+    }
+    steps
+}
+
+/// Whether a text is as the page says, where `...` stands for anything.
+fn fits(printed: &str, page: &str) -> bool {
+    let Some((start, rest)) = page.split_once("...") else { return printed == page };
+    let ends_in = |after: &str| after.char_indices().any(|(at, _)| fits(&after[at..], rest));
+    printed.strip_prefix(start).is_some_and(|after| rest.is_empty() || ends_in(after))
+}
+
+/// A terminal.
+pub(crate) struct Shell {
+    _bash: Running,
+    input: ChildStdin,
+    output: BufReader<ChildStdout>,
+}
+
+impl Shell {
+    pub(crate) fn open(directory: &Path) -> Self {
+        // No page takes as long: a command that hangs ends with its shell.
+        let mut bash = terminal("timeout", directory);
+        bash.args(["300", "bash"]);
+        let mut bash = bash.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("bash");
+        let input = bash.stdin.take().expect("its input");
+        let output = BufReader::new(bash.stdout.take().expect("its output"));
+        Self { _bash: Running(bash), input, output }
+    }
+
+    /// Runs a command, which must print what the page says.
+    pub(crate) fn check(&mut self, command: &str, page: &str) {
+        let seen = self.run(command);
+        assert!(
+            fits(seen.trim_end(), page.trim_end()),
+            "$ {command}\n{seen}\n-- the page says:\n{page}"
+        );
+    }
+
+    /// Runs a command, and returns what it has printed, errors too.
+    pub(crate) fn run(&mut self, command: &str) -> String {
+        writeln!(self.input, "{{ {command}\n}} 2>&1 </dev/null; echo; echo '{END}'")
+            .expect("bash reads");
+        let mut printed = String::new();
+        while self.output.read_line(&mut printed).expect("text") > 0 {
+            if let Some(printed) = printed.strip_suffix(&format!("\n{END}\n")) {
+                return printed.to_owned();
+            }
+        }
+        panic!("bash has ended in {command}: {printed}");
+    }
+}
+
+/// A program that finds `firstcome` on its `PATH`.
+pub(crate) fn terminal(name: &str, directory: &Path) -> Command {
+    let own = Path::new(OWN).parent().expect("a directory").display();
+    let mut command = program(name, directory, &[]);
+    command.env("PATH", format!("{own}:{}", std::env::var("PATH").unwrap_or_default()));
+    command
+}
