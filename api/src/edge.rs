@@ -262,13 +262,23 @@ async fn authenticate(
         let public = route.permission.is_public();
         return if public { Ok(None) } else { Err(Problem::new(Code::TokenMissing)) };
     };
-    if app.options.production && matches!(bearer, Bearer::Tool { .. }) && route.operation != SETUP {
+    if app.options.production
+        && matches!(bearer, Bearer::Tool { .. })
+        && !takes_master_key(app, route)
+    {
         let detail =
             "This cluster is in production and takes no tokens of `firstcome token`: log in.";
         return Err(Problem::new(Code::TokenInvalid).detail(detail));
     }
     let from = || Some(app.limits.client(peer?, headers));
     identity::permitted(route, identity::caller(app, bearer, from).await?).map(Some)
+}
+
+/// Whether a node in production takes a token of `firstcome token`: for the first admin, and to look at
+/// a cluster that has no leader, where nobody can log in.
+fn takes_master_key(app: &App, route: &Spec) -> bool {
+    route.operation == SETUP
+        || (route.permission == Permission::ClusterRead && app.node.leader_name().is_none())
 }
 
 /// Whom the token of a request stands for, if it has one.

@@ -146,8 +146,7 @@ pub(crate) enum Success {
     Media(&'static str),
 }
 
-/// The operation that makes the first admin: the only one that takes tokens of `firstcome token` in
-/// production.
+/// The operation that makes the first admin: it takes tokens of `firstcome token` even in production.
 pub(crate) const SETUP: &str = "create_first_admin";
 
 /// One route.

@@ -45,6 +45,8 @@ pub(crate) fn serving(mut command: Command) -> (Running, String, JoinHandle<Vec<
 
 /// Stops a node with SIGTERM; returns its exit code.
 pub(crate) fn terminate(mut node: Running) -> i32 {
+    // `wait` would close it, and a node with --stop-with-parent would exit at once.
+    let _stdin = node.0.stdin.take();
     let id = node.0.id().to_string();
     let sent = Command::new("kill").args(["-TERM", &id]).status().expect("kill runs");
     assert!(sent.success());

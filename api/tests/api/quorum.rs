@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
-use firstcome_api::{MasterKey, Shop};
+use firstcome_api::{ApiOptions, MasterKey, Shop};
 use firstcome_raft::{Node, Options, Peer};
 use serde_json::json;
 
@@ -20,7 +20,8 @@ async fn without_a_majority_writes_are_503_and_local_reads_answer() {
         .into_iter()
         .map(|name| Peer { name: name.to_owned(), api: free_address(), peer: free_address() })
         .collect();
-    let keys = MasterKey::generate().unwrap().peer_keys();
+    let master = MasterKey::generate().unwrap();
+    let keys = master.peer_keys();
     let start = |at: usize| {
         let me = peers[at].clone();
         let mut options = Options::new(&me.name, dir.path().join(&me.name));
@@ -34,9 +35,13 @@ async fn without_a_majority_writes_are_503_and_local_reads_answer() {
     };
     let (one, two) = tokio::join!(start(0), start(1));
     let (one, two) = (one.unwrap(), two.unwrap());
-    let site = Site::over(one, dir).await;
+    let site = Site::serving_with(one.clone(), &master, dir, ApiOptions::default()).await;
     site.led().await;
     let sale = site.sale(5, 5).await;
+    let strict = ApiOptions { production: true, ..ApiOptions::default() };
+    let strict = Site::serving_with(one, &master, tempfile::tempdir().unwrap(), strict).await;
+    let by_master_key = |path| strict.get(path).token(&strict.admin()).send();
+    by_master_key("/v1/cluster/diagnosis").await.is_problem(401, "token_invalid");
     two.shutdown().await;
     // The first failure may have to wait for the timeout of an in-flight commit.
     let lost = tokio::time::timeout(Duration::from_secs(30), async {
@@ -64,4 +69,11 @@ async fn without_a_majority_writes_are_503_and_local_reads_answer() {
     let cluster = cluster.send().await.is(200);
     assert_eq!(cluster["can_lose"], json!(0));
     site.get("/livez").send().await.is(200);
+
+    // Nobody can log in now, so the master key may look at the cluster even in production.
+    let noticed = tokio::time::timeout(Duration::from_secs(30), async {
+        while by_master_key("/v1/cluster/diagnosis").await.status != 200 {}
+    });
+    noticed.await.expect("a diagnosis");
+    by_master_key("/v1/cluster/backup").await.is_problem(401, "token_invalid");
 }
