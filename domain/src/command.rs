@@ -39,6 +39,7 @@ pub use crate::payment::command::{
 };
 pub use crate::product::command::{ProductCreate, ProductSetStatus, ProductUpdate};
 pub use crate::reconciliation::command::{ReconciliationReport, ReconciliationRequest};
+pub use crate::restore::command::{EffectsHold, EffectsRelease, RestoreSource};
 pub use crate::sale::command::{
     Allotment, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
 };
@@ -240,6 +241,8 @@ macro_rules! list_commands {
     66 ApiKeyRevoke,
     67 OrderCreateFor,
     70 EffectReport,
+    71 EffectsHold,
+    72 EffectsRelease,
     80 OrderReveal,
     81 UserReveal,
     90 PaymentSelect,

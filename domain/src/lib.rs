@@ -71,6 +71,7 @@ pub mod order;
 pub mod payment;
 pub mod product;
 pub mod reconciliation;
+pub mod restore;
 pub mod sale;
 pub mod session;
 pub mod settings;

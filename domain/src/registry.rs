@@ -27,6 +27,7 @@ use crate::order::row::{
 };
 use crate::product::row::{Product, ProductsByName, ProductsByTicket, ProductsOffered};
 use crate::reconciliation::row::{Reconciliation, ReconciliationsWanted};
+use crate::restore::row::Restored;
 use crate::sale::row::{Sale, SalesByClosed, SalesByProduct, SalesByTicket};
 use crate::session::row::{IssuedByUser, LoginsByUser, Session, SessionsByEnd};
 use crate::settings::row::Settings;
@@ -216,14 +217,15 @@ macro_rules! rows {
 rows! {
     Settings, Product, Sale, Pool, Order, Usage, Journal, Retention, FeatureLevel, User, Session,
     EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
-    AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation
+    AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
+    Restored
 }
 #[cfg(feature = "next")]
 rows! {
     Settings, Product, Sale, Pool, Order, Usage, Journal, Retention, FeatureLevel, User, Session,
     EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
-    OrderNote
+    Restored, OrderNote
 }
 
 /// Lists the kinds of rows that have due times.

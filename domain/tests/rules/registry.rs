@@ -66,6 +66,7 @@ fn one_of_each() -> Memory {
     shop.done(Actor::Anyone, open_session(1, 1, 1));
     shop.done(ADMIN, Action::ClockAdvance(ClockAdvance { by_ms: 1 }));
     shop.done(ADMIN, reconcile(0));
+    shop.done(ADMIN, Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }));
     let issue = SessionIssue { id: SessionId::new(9), user: UserId::new(83), life_ms: 1 };
     shop.done(ADMIN, Action::SessionIssue(issue));
     shop.done(

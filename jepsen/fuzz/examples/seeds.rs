@@ -10,18 +10,18 @@ use bytes::Bytes;
 use firstcome_domain::command::{
     Action, Actor, AddressAdd, AddressExport, AddressRemove, AddressUpdate, Adjustment,
     AdminBootstrap, Allotment, ApiKeyCreate, ApiKeyRevoke, Attempt, ClockAdvance, ClusterChange,
-    ClusterKeyAdd, ClusterKeysStep, ClusterRequest, Command, EffectReport, EmailCodeConfirm,
-    EmailCodeRequest, Extended, FeatureLevelRaise, KeyringCreate, LoginFail, MasterCheck,
-    MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, OrderConfirm, OrderCreate,
-    OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund, OrderReturn, OrderReveal, OrderShip,
-    OutageEnd, PasswordChange, PasswordReset, PaymentBegin, PaymentLook, PaymentResolve,
-    PaymentSelect, Permission, ProductSetStatus, ProductUpdate, ReconciliationReport,
-    ReconciliationRequest, RekeyedUser, Resolution, ReturnReceive, Role, RoundEnd, SaleCreate,
-    SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen, SessionRotate, SettingsUpdate,
-    Settlement, ShipTo, Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate,
-    UsersRekey, WaitlistJoin, WaitlistLeave, WantedLine, WebhookCreate, WebhookRemove,
-    WebhookReplay, WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate, WishlistClear,
-    WishlistOrder, WishlistRemove, WishlistSet,
+    ClusterKeyAdd, ClusterKeysStep, ClusterRequest, Command, EffectReport, EffectsHold,
+    EffectsRelease, EmailCodeConfirm, EmailCodeRequest, Extended, FeatureLevelRaise, KeyringCreate,
+    LoginFail, MasterCheck, MasterVersionActivate, MasterVersionAdd, MasterVersionRetire,
+    OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund, OrderReturn,
+    OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset, PaymentBegin, PaymentLook,
+    PaymentResolve, PaymentSelect, Permission, ProductSetStatus, ProductUpdate,
+    ReconciliationReport, ReconciliationRequest, RekeyedUser, Resolution, RestoreSource,
+    ReturnReceive, Role, RoundEnd, SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue,
+    SessionOpen, SessionRotate, SettingsUpdate, Settlement, ShipTo, Tick, UserErase, UserManage,
+    UserReveal, UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave, WantedLine,
+    WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest,
+    WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;
@@ -491,6 +491,8 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
         ("issue_session_for_centuries", staff, issue(i64::MAX)),
         ("create_api_key", staff, Action::ApiKeyCreate(api_key)),
         ("advance_the_clock", staff, Action::ClockAdvance(ClockAdvance { by_ms: 1_000 })),
+        ("hold_effects", staff, Action::EffectsHold(EffectsHold { source: RestoreSource::Backup })),
+        ("release_effects", staff, Action::EffectsRelease(EffectsRelease { is_forced: true })),
         ("reconcile", staff, Action::ReconciliationRequest(reconcile)),
         ("reconciled", node, Action::ReconciliationReport(reconciled)),
         ("order_for_a_customer", staff, Action::OrderCreateFor(order_for)),
@@ -611,6 +613,7 @@ fn snapshots() -> std::io::Result<()> {
         "webhook",
         "reconcile",
         "advance_the_clock",
+        "hold_effects",
     ];
     let people = about_people().into_iter().chain(about_webhooks());
     let people = people.filter(|(name, ..)| wanted.contains(name));

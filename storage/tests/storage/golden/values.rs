@@ -10,19 +10,19 @@ use firstcome_domain::cluster::FeatureLevel;
 use firstcome_domain::command::{
     Action, AddressAdd, AddressExport, AddressRemove, AddressUpdate, Adjustment, AdminBootstrap,
     Allotment, ApiKeyCreate, ApiKeyRevoke, Attempt, ClockAdvance, ClusterChange, ClusterKeyAdd,
-    ClusterKeysStep, ClusterRequest, EffectReport, EmailCodeConfirm, EmailCodeRequest, Extended,
-    FeatureLevelRaise, KeyringCreate, LoginFail, MasterCheck, MasterVersionActivate,
-    MasterVersionAdd, MasterVersionRetire, Newcomer, OrderCancel, OrderConfirm, OrderCreate,
-    OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund, OrderReturn, OrderReveal, OrderShip,
-    OutageEnd, PasswordChange, PasswordReset, PaymentBegin, PaymentLook, PaymentResolve,
-    PaymentSelect, PaymentSettle, Permission, ProductCreate, ProductSetStatus, ProductUpdate,
-    ReconciliationReport, ReconciliationRequest, RekeyedUser, Resolution, ReturnReceive, RoundEnd,
-    SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate, Scopes, SessionClose,
-    SessionIssue, SessionOpen, SessionRotate, SettingsUpdate, Settlement, ShipTo, StockAdjust,
-    Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate, UsersRekey, WaitlistJoin,
-    WaitlistLeave, WantedLine, WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport,
-    WebhookRotate, WebhookTest, WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove,
-    WishlistSet,
+    ClusterKeysStep, ClusterRequest, EffectReport, EffectsHold, EffectsRelease, EmailCodeConfirm,
+    EmailCodeRequest, Extended, FeatureLevelRaise, KeyringCreate, LoginFail, MasterCheck,
+    MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, Newcomer, OrderCancel,
+    OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund, OrderReturn,
+    OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset, PaymentBegin, PaymentLook,
+    PaymentResolve, PaymentSelect, PaymentSettle, Permission, ProductCreate, ProductSetStatus,
+    ProductUpdate, ReconciliationReport, ReconciliationRequest, RekeyedUser, Resolution,
+    RestoreSource, ReturnReceive, RoundEnd, SaleAllot, SaleClose, SaleCreate, SalePause,
+    SaleResume, SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen, SessionRotate,
+    SettingsUpdate, Settlement, ShipTo, StockAdjust, Tick, UserErase, UserManage, UserReveal,
+    UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave, WantedLine, WebhookCreate,
+    WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate,
+    WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::effect::{Effect, Mail, Notice, PaymentCall, Work};
 use firstcome_domain::email_code::row::Proof;
@@ -50,6 +50,7 @@ use firstcome_domain::product::Product;
 use firstcome_domain::receipt::{OutcomeBytes, Receipt, ReceiptKey, Scope};
 use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
 use firstcome_domain::registry::Declared;
+use firstcome_domain::restore::Restored;
 use firstcome_domain::sale::{Disclosure, Phase, Sale};
 use firstcome_domain::session::Session;
 use firstcome_domain::session::row::SessionKind;
@@ -744,6 +745,8 @@ fn people() -> Vec<Action> {
             orders: "addresses of orders status=paid".into(),
             reason: Sealed(vec![30; 30]),
         }),
+        Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }),
+        Action::EffectsRelease(EffectsRelease { is_forced: true }),
     ]
 }
 
@@ -951,6 +954,7 @@ pub(super) fn all() -> Values {
     add_row(all, &webhook());
     add_row(all, &webhook_progress());
     add_row(all, &reconciliation());
+    add_row(all, &Restored { to: Millis::new(44), row: row() });
     for status in Status::ALL {
         add(all, format!("orders.{}", status.as_str()), &Order { status, ..order() });
     }

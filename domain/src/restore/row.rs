@@ -1,0 +1,34 @@
+//! Effects are held for as long as this row exists.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::{Millis, RowStamp};
+use crate::kernel::version::Versioned;
+
+/// The one row.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Restored {
+    /// What happened after this log time may be missing.
+    pub to: Millis,
+    /// Version and stamps.
+    pub row: RowStamp,
+}
+
+impl Versioned for Restored {}
+
+impl Row for Restored {
+    const TABLE: TableId = TableId(78);
+    const NAME: &'static str = "restored";
+    type Key = ();
+
+    fn key(&self) {}
+
+    fn stamp(&self) -> Option<RowStamp> {
+        Some(self.row)
+    }
+
+    fn set_stamp(&mut self, stamp: RowStamp) {
+        self.row = stamp;
+    }
+}

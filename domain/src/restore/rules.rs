@@ -1,0 +1,40 @@
+//! Both commands can be repeated.
+
+use super::command::{EffectsHold, EffectsRelease, RestoreSource};
+use super::row::Restored;
+use crate::draft::Draft;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::value::RowStamp;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::view::View;
+
+impl Rule for EffectsHold {
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        // An earlier loss that nobody has dealt with still counts.
+        let to = draft.get::<Restored>(()).map_or(draft.now(), |earlier| earlier.to);
+        draft.put(Restored { to, row: RowStamp::default() });
+        let note = match self.source {
+            RestoreSource::Backup => "restored from a backup",
+            RestoreSource::Survivor => "recovered without a majority",
+        };
+        Ok(Done::Noted(note.to_owned()))
+    }
+}
+
+impl Rule for EffectsRelease {
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::ClusterAdmin)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        draft.delete::<Restored>(());
+        let how = if self.is_forced { " by force" } else { "" };
+        Ok(Done::Noted(format!("clear alarm restored{how}")))
+    }
+}
