@@ -1,31 +1,35 @@
-//! Backups on a schedule: `backup.dir`.
+//! Backups on a schedule, to `backup.dir` or to the bucket of `backup.s3`.
 //!
 //! Each follower makes its own, so that they go on when one node is gone. The leader has purchases to
 //! decide and leaves backups to the others, unless it is alone.
 
-use std::fs::{self, File};
-use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::PathBuf;
+mod bucket;
+mod directory;
+
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
+use std::{fmt, io};
 
+use firstcome_domain::Millis;
 use firstcome_raft::Node;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 
+use self::bucket::Bucket;
+pub use self::bucket::BucketOptions;
+use self::directory::Directory;
 use crate::rfc3339;
 
-/// Length of a time such as `2026-12-23T09-30-00.000Z`.
-const TIME_BYTES: usize = 24;
-/// Longest pause until the next look at the directory.
+/// Longest pause until the next look at whether a backup is due.
 const LOOK_PERIOD: Duration = Duration::from_mins(1);
 
 /// Where backups go, and how many there are.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BackupOptions {
-    /// The directory; empty: there are none.
+    /// The directory, or empty.
     pub dir: String,
+    /// A bucket instead of a directory.
+    pub s3: BucketOptions,
     /// Time from one backup of a node to its next.
     pub every: Duration,
     /// Number of backups that are kept of each node.
@@ -36,7 +40,13 @@ pub struct BackupOptions {
 
 impl Default for BackupOptions {
     fn default() -> Self {
-        Self { dir: String::new(), every: Duration::from_hours(1), keep: 48, reserve: 0 }
+        Self {
+            dir: String::new(),
+            s3: BucketOptions::default(),
+            every: Duration::from_hours(1),
+            keep: 48,
+            reserve: 0,
+        }
     }
 }
 
@@ -44,41 +54,47 @@ impl Default for BackupOptions {
 #[derive(Debug, Default)]
 pub struct Backups {
     options: BackupOptions,
+    store: Option<Store>,
     /// How long the next one was overdue at the last look.
     overdue_seconds: AtomicU64,
 }
 
 impl Backups {
-    /// Backups with these options, from [`Backups::run`] on.
-    pub fn new(options: BackupOptions) -> Self {
-        Self { options, ..Self::default() }
+    /// Backups with these options, from [`Backups::run`] on. Fails with the setting to correct.
+    pub fn new(options: BackupOptions) -> Result<Self, String> {
+        let store = match (options.dir.as_str(), Bucket::new(&options.s3)?) {
+            ("", bucket) => bucket.map(|bucket| Store::Bucket(Box::new(bucket))),
+            (dir, None) => Some(Store::Directory(Directory::new(dir, options.reserve))),
+            (_, Some(_)) => return Err("backup.dir: set either this or backup.s3, not both".into()),
+        };
+        Ok(Self { options, store, ..Self::default() })
     }
 
-    /// Makes a backup whenever it is time. Returns at once if there is no directory, and never otherwise.
+    /// Makes a backup whenever it is time. Returns at once if they are off, and never otherwise.
     pub async fn run(&self, node: &Node) {
-        let BackupOptions { dir, every, keep, reserve } = &self.options;
-        if dir.is_empty() {
-            return;
-        }
-        let files = Files { dir: dir.into(), node: node.name().to_owned(), keep: *keep };
-        let before = files.clone();
-        let age = apart(move || Ok(before.newest_age())).await.ok().flatten();
+        let Some(store) = &self.store else { return };
+        let BackupOptions { every, keep, .. } = &self.options;
+        let known = store.list(node.name()).await.unwrap_or_default();
+        let age = newest_age(&known, node.log_time());
         note_backup(node, age, *every);
         let age = age.unwrap_or(*every);
-        // From here on without file times: the clock of this machine or of the disk's may jump.
+        // From here on by the monotonic clock: the others may jump.
         let (mut since, mut wait) = (Instant::now(), every.saturating_sub(age));
         loop {
             let overdue = since.elapsed().checked_sub(wait);
             self.overdue_seconds.store(overdue.unwrap_or_default().as_secs(), Ordering::Relaxed);
             if overdue.is_some() && !leads_others(node).await {
-                match save(node, files.clone(), *reserve).await {
-                    Ok(file) => {
-                        tracing::info!("a backup is in {}", file.display());
+                match store.save(node).await {
+                    Ok(name) => {
+                        tracing::info!("a backup is in {store}: {name}");
+                        if let Err(error) = store.prune(node.name(), &name, *keep).await {
+                            tracing::warn!(%error, "cannot remove old backups from {store}");
+                        }
                         note_backup(node, Some(Duration::ZERO), *every);
                         (since, wait) = (Instant::now(), *every);
                     }
                     Err(error) => {
-                        tracing::error!(%error, "cannot make a backup in {dir}");
+                        tracing::error!(%error, "cannot make a backup in {store}");
                         // Each attempt reads everything.
                         tokio::time::sleep(*every / 10).await;
                     }
@@ -111,36 +127,76 @@ async fn leads_others(node: &Node) -> bool {
     node.leads() && node.cluster(true).await.is_ok_and(|cluster| cluster.members.len() > 1)
 }
 
-/// Writes a backup, whole or not at all, and removes those that are too many.
-async fn save(node: &Node, files: Files, reserve: u64) -> io::Result<PathBuf> {
-    let mut backup = node.backup().await.map_err(io::Error::other)?;
-    // Sorts by time, and has no colon, which some file systems refuse.
-    let time = rfc3339::format(node.log_time()).replace(':', "-");
-    apart(move || {
-        fs::create_dir_all(&files.dir)?;
-        // Always the same name: what a crash left is written over.
-        let part = files.dir.join(format!("{}.part", files.node));
-        let mut write = || {
-            let mut options = File::options();
-            let mut file =
-                options.write(true).create(true).truncate(true).mode(0o600).open(&part)?;
-            while let Some(bytes) = backup.next_part().map_err(io::Error::other)? {
-                let disk = rustix::fs::statvfs(&files.dir)?;
-                if disk.f_bavail.saturating_mul(disk.f_frsize) < reserve {
-                    return Err(io::Error::other("less than disk.low is free there"));
-                }
-                file.write_all(&bytes)?;
-            }
-            file.sync_all()
+/// Where backups are kept, as `NODE.TIME.backup`.
+#[derive(Debug)]
+enum Store {
+    Directory(Directory),
+    Bucket(Box<Bucket>),
+}
+
+impl Store {
+    /// Writes a backup, whole or not at all, and returns its name.
+    async fn save(&self, node: &Node) -> io::Result<String> {
+        let backup = node.backup().await.map_err(io::Error::other)?;
+        let name = name_of(node.name(), node.log_time());
+        match self {
+            Self::Directory(directory) => directory.put(node.name(), &name, backup).await?,
+            Self::Bucket(bucket) => bucket.put(&name, backup).await?,
+        }
+        Ok(name)
+    }
+
+    /// The times of a node's backups, oldest first.
+    async fn list(&self, node: &str) -> io::Result<Vec<Millis>> {
+        let names = match self {
+            Self::Directory(directory) => directory.list().await?,
+            Self::Bucket(bucket) => bucket.list(node).await?,
         };
-        write().inspect_err(|_| drop(fs::remove_file(&part)))?;
-        let file = files.dir.join(format!("{}.{time}.backup", files.node));
-        fs::rename(&part, &file)?;
-        File::open(&files.dir)?.sync_all()?;
-        files.prune()?;
-        Ok(file)
-    })
-    .await
+        let mut times: Vec<Millis> = names.iter().filter_map(|name| time_of(node, name)).collect();
+        times.sort();
+        Ok(times)
+    }
+
+    /// Leaves `keep` backups of a node. `saved` is among them, whatever times the others claim.
+    async fn prune(&self, node: &str, saved: &str, keep: u64) -> io::Result<()> {
+        let newest_first = self.list(node).await?.into_iter().rev().map(|time| name_of(node, time));
+        let others = usize::try_from(keep.saturating_sub(1)).unwrap_or(usize::MAX);
+        let surplus: Vec<String> = newest_first.filter(|name| name != saved).skip(others).collect();
+        for name in surplus {
+            match self {
+                Self::Directory(directory) => directory.remove(&name).await?,
+                Self::Bucket(bucket) => bucket.remove(&name).await?,
+            }
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Store {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Directory(directory) => write!(f, "{}", directory.path.display()),
+            Self::Bucket(bucket) => write!(f, "{bucket:?}"),
+        }
+    }
+}
+
+/// Sorts by time, and has no colon, which some file systems refuse.
+fn name_of(node: &str, time: Millis) -> String {
+    format!("{node}.{}.backup", rfc3339::format(time).replace(':', "-"))
+}
+
+/// `None` unless it names a backup of this node.
+fn time_of(node: &str, name: &str) -> Option<Millis> {
+    let time = name.strip_prefix(node)?.strip_prefix('.')?.strip_suffix(".backup")?;
+    let (day, clock) = time.split_once('T')?;
+    let time = rfc3339::parse(&format!("{day}T{}", clock.replace('-', ":")))?;
+    (name_of(node, time) == name).then_some(time)
+}
+
+/// `None` if there is none, or if its time is in the future.
+fn newest_age(times: &[Millis], now: Millis) -> Option<Duration> {
+    u64::try_from(now.get() - times.last()?.get()).ok().map(Duration::from_millis)
 }
 
 /// Runs work that waits for a disk, which may be far away.
@@ -150,73 +206,29 @@ async fn apart<T: Send + 'static>(
     tokio::task::spawn_blocking(work).await.map_err(io::Error::other)?
 }
 
-/// The backups of one node: `NODE.TIME.backup`.
-#[derive(Clone)]
-struct Files {
-    dir: PathBuf,
-    node: String,
-    keep: u64,
-}
-
-impl Files {
-    /// All of them, oldest first.
-    fn all(&self) -> io::Result<Vec<PathBuf>> {
-        let mut found = Vec::new();
-        for entry in fs::read_dir(&self.dir)? {
-            let entry = entry?;
-            let name = entry.file_name();
-            let time =
-                name.to_str().and_then(|name| name.strip_prefix(&self.node)?.strip_prefix('.'));
-            let time = time.and_then(|time| time.strip_suffix(".backup"));
-            // The name of another node may begin like this one.
-            if time.is_some_and(|time| time.len() == TIME_BYTES) {
-                found.push(entry.path());
-            }
-        }
-        found.sort();
-        Ok(found)
-    }
-
-    /// `None` if there is none, or if its age cannot be told, as when its time is in the future.
-    fn newest_age(&self) -> Option<Duration> {
-        let newest = self.all().ok()?.pop()?;
-        fs::metadata(newest).ok()?.modified().ok()?.elapsed().ok()
-    }
-
-    fn prune(&self) -> io::Result<()> {
-        let mut all = self.all()?;
-        let keep = usize::try_from(self.keep).unwrap_or(usize::MAX);
-        all.truncate(all.len().saturating_sub(keep));
-        all.iter().try_for_each(fs::remove_file)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn only_the_oldest_backups_of_this_node_are_removed() {
+    #[tokio::test]
+    async fn only_the_oldest_backups_of_this_node_are_removed() {
         let here = tempfile::tempdir().unwrap();
         let others = ["n1.eu.2026-01-01T00-00-00.000Z.backup", "n1.part", "n10.backup"];
-        let own = |day| format!("n1.2026-01-0{day}T00-00-00.000Z.backup");
+        let own = |ms| name_of("n1", Millis::new(ms));
         for name in others.map(str::to_owned).into_iter().chain((1..=4).map(own)) {
-            fs::write(here.path().join(name), "").unwrap();
+            std::fs::write(here.path().join(name), "").unwrap();
         }
-        let files = Files { dir: here.path().to_owned(), node: "n1".to_owned(), keep: 2 };
-        files.prune().unwrap();
-        assert_eq!(files.all().unwrap(), [3, 4].map(|day| here.path().join(own(day))));
+        let store = Store::Directory(Directory::new(here.path(), 0));
+        store.prune("n1", &own(4), 2).await.unwrap();
+        assert_eq!(store.list("n1").await.unwrap(), [3, 4].map(Millis::new));
+        store.prune("n1", &own(3), 1).await.unwrap();
+        assert_eq!(store.list("n1").await.unwrap(), [Millis::new(3)], "the clock went back");
         assert!(others.iter().all(|name| here.path().join(name).exists()));
     }
 
     #[test]
     fn a_backup_with_a_time_in_the_future_does_not_put_off_the_next() {
-        let here = tempfile::tempdir().unwrap();
-        let files = Files { dir: here.path().to_owned(), node: "n1".to_owned(), keep: 2 };
-        let file = File::create(here.path().join("n1.2026-01-01T00-00-00.000Z.backup")).unwrap();
-        assert!(files.newest_age().is_some());
-        let now = file.metadata().unwrap().modified().unwrap();
-        file.set_modified(now + Duration::from_hours(24)).unwrap();
-        assert_eq!(files.newest_age(), None);
+        let age_at = |now| newest_age(&[Millis::new(5)], Millis::new(now));
+        assert_eq!([7, 4].map(age_at), [Some(Duration::from_millis(2)), None]);
     }
 }

@@ -88,7 +88,7 @@ mod webhook;
 pub use after_restore::AfterRestore;
 pub use alarm::{RESTART_LOOP_STARTS, log_alarms};
 pub use audit_head::log_audit_head;
-pub use backups::{BackupOptions, Backups};
+pub use backups::{BackupOptions, Backups, BucketOptions};
 pub use certificate::{Certificate, CertificateError};
 pub use country::{Country, NoCountry};
 pub use door::Door;

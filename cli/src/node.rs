@@ -130,7 +130,7 @@ async fn serve(
     };
     let listener = listen("node.listen.api", api_listen).await?;
     let api_address = listener.local_addr().context("cannot read the REST address")?;
-    let backups = Arc::new(Backups::new(settings.backups()));
+    let backups = Arc::new(Backups::new(settings.backups()).map_err(Stop::config)?);
     let options = options(launch, config, (api_address, peer_listen), shared_key.as_ref());
     let options = Options { join, ..options };
     let data_dir = options.data_dir.clone();

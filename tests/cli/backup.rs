@@ -12,7 +12,7 @@ use crate::process::{code, run, stderr, stdout};
 const FILE: &str = "shop.backup";
 
 /// Runs a verb of `backup`; its exit code and all it printed.
-fn backup(directory: &Path, arguments: &[&str]) -> (i32, String) {
+pub(crate) fn backup(directory: &Path, arguments: &[&str]) -> (i32, String) {
     let output = run(directory, &[&["backup"], arguments].concat());
     (code(&output), stdout(&output) + &stderr(&output))
 }
@@ -117,10 +117,12 @@ fn a_damaged_backup_is_refused_and_leaves_nothing_behind() {
         bytes
     };
     let middle = whole.len() - 100;
-    for bytes in [whole[..middle].to_vec(), flipped(0), flipped(middle), Vec::new()] {
+    let uuid = whole.windows(4).position(|word| word == b"uuid").expect("its head") + 10;
+    let cuts = [0, uuid, middle, whole.len() - 1].map(|at| whole[..at].to_vec());
+    for bytes in cuts.into_iter().chain([0, uuid, middle].map(flipped)) {
         std::fs::write(here.path().join("bad"), &bytes).expect("a file");
         let (exit, shown) = backup(here.path(), &["restore", "bad", "--data-dir", "new"]);
-        assert!([65, 74].contains(&exit), "{exit}: {shown}");
+        assert_eq!(exit, 65, "{shown}");
         assert!(!here.path().join("new").exists(), "{shown}");
     }
 }

@@ -3,6 +3,7 @@
 mod accounts;
 mod backup;
 mod browser;
+mod bucket;
 mod cluster;
 mod command_line;
 mod deploy;

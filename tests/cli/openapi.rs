@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::http::{Request, Response};
 use crate::node::development_node;
 use crate::process::{Running, code, run, stderr, stdout};
-use crate::tools::{not_run, succeeds};
+use crate::tools::{from_pypi, not_run, succeeds};
 
 const PASSWORD: &str = "correct horse battery";
 
@@ -143,16 +143,6 @@ fn never_found(address: &str) -> Vec<String> {
     assert!(seen.len() > 80, "{seen:?}");
     let only_404 = |statuses: &BTreeSet<String>| statuses.iter().eq(["404"]);
     seen.into_iter().filter(|(_, statuses)| only_404(statuses)).map(|(route, _)| route).collect()
-}
-
-/// Installs packages from `PyPI` in `venv`.
-fn from_pypi(here: &Path, packages: &[&str]) -> Result<(), &'static str> {
-    if !succeeds(here, "python3", &["-m", "venv", "venv"]) {
-        return Err("python3 with venv is missing");
-    }
-    let install = ["-m", "pip", "install", "--quiet", "--retries=0"];
-    let is_done = succeeds(here, "venv/bin/python", &[&install, packages].concat());
-    if is_done { Ok(()) } else { Err("pip cannot install it") }
 }
 
 /// Installs packages of npm in `node_modules`.

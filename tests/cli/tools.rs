@@ -23,3 +23,13 @@ pub(crate) fn not_run(what: &str, why: &str) {
 pub(crate) fn pem(label: &str, der: &[u8]) -> String {
     format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", STANDARD.encode(der))
 }
+
+/// Installs packages from `PyPI` in `venv`.
+pub(crate) fn from_pypi(here: &Path, packages: &[&str]) -> Result<(), &'static str> {
+    if !succeeds(here, "python3", &["-m", "venv", "venv"]) {
+        return Err("python3 with venv is missing");
+    }
+    let install = ["-m", "pip", "install", "--quiet", "--retries=0"];
+    let is_done = succeeds(here, "venv/bin/python", &[&install, packages].concat());
+    if is_done { Ok(()) } else { Err("pip cannot install it") }
+}

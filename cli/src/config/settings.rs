@@ -11,7 +11,7 @@ use firstcome_api::{
     ApiOptions, BackupOptions, Consistency, Country, Faces, IssuerOptions, MailOptions, Origins,
     PaymentOptions, RateLimits,
 };
-use firstcome_raft::Options;
+use firstcome_raft::{Options};
 use ipnet::IpNet;
 
 use super::field::Field;
@@ -152,6 +152,10 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "backup.dir" => Text(backups.dir);
     "backup.every" => Span(backups.every, Duration::from_secs(1));
     "backup.keep" => Count(backups.keep, 1);
+    "backup.s3.url" => Text(backups.s3.url);
+    "backup.s3.region" => Text(backups.s3.region);
+    "backup.s3.key_id" => Text(backups.s3.key_id);
+    "backup.s3.secret_file" => Text(backups.s3.secret_file);
     "accounts.country" => Country(country);
     "cors.origins" => Parsed(cors);
     "faces.store" => Flag(faces.store);
@@ -204,8 +208,6 @@ pub(super) const PLANNED: &[&str] = &[
     "clock.warn",
     "disk.low_percent",
     "disk.reserve",
-    "backup.archive_dir",
-    "backup.archive_keep",
     "upgrade",
 ];
 
