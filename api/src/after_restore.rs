@@ -1,13 +1,17 @@
-//! What has to be decided in a shop that was restored from a backup, before it serves anybody.
+//! What has to be decided in a shop that was restored or recovered, before it serves anybody.
 
-use firstcome_domain::command::{ApiKeyRevoke, ProductSetStatus, SalePause, SessionClose};
+use firstcome_domain::command::{
+    ApiKeyRevoke, EffectsHold, ProductSetStatus, RestoreSource, SalePause, SessionClose,
+};
 use firstcome_domain::product::Product;
+use firstcome_domain::restore::Restored;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::session::Session;
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::{
     Action, Actor, ApiKeyId, Command, ProductId, Role, SaleId, SessionId, UserId, View as _,
 };
+use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
 
 /// How many rows are looked at in one step.
@@ -16,9 +20,12 @@ const STEP_ROWS: usize = 256;
 const STAFF: Actor = Actor::User { id: UserId::new(0), role: Role::Admin };
 
 /// Sessions and API keys end, because some may have ended after the backup. Open sales pause, and
-/// products with units in general stock are withdrawn, because more may have been sold.
-#[derive(Clone, Copy, Debug, Default)]
+/// products with units in general stock are withdrawn, because more may have been sold. Effects are
+/// held, because they may have been carried out or called off.
+#[derive(Clone, Copy, Debug)]
 pub struct AfterRestore {
+    /// `None` once it is decided.
+    hold: Option<EffectsHold>,
     /// From where on there may be something to do; `None` when all are through.
     sales: Next,
     products: Next,
@@ -41,8 +48,20 @@ impl Next {
 }
 
 impl AfterRestore {
+    /// For rows that came from this source.
+    pub fn new(source: RestoreSource) -> Self {
+        Self {
+            hold: Some(EffectsHold { source }),
+            sales: Next::default(),
+            products: Next::default(),
+        }
+    }
+
     /// The next commands; none at the end.
     pub fn next(&mut self, rows: &ReadView) -> Vec<Command> {
+        if let Some(hold) = self.hold.take() {
+            return vec![by_staff(Action::EffectsHold(hold))];
+        }
         let ended: Vec<Command> = rows
             .rows::<Session>(SessionId::new(0), STEP_ROWS)
             .iter()
@@ -87,6 +106,11 @@ impl AfterRestore {
         }
         Vec::new()
     }
+}
+
+/// Whether this node should send mail, deliver webhooks and move money now.
+pub(crate) fn runs_effects(node: &Node) -> bool {
+    node.leads() && matches!(node.read(|rows| rows.get::<Restored>(())), Ok(None))
 }
 
 const fn by_staff(action: Action) -> Command {

@@ -17,6 +17,7 @@ use futures_util::StreamExt as _;
 use parking_lot::Mutex;
 
 use crate::account::Opened;
+use crate::after_restore::runs_effects;
 use crate::breaker::wait_ms;
 use crate::keyring::Keyring;
 use crate::keys::Keys;
@@ -103,7 +104,7 @@ impl Outbox {
     /// Sends mail for as long as the node runs. Never returns.
     pub async fn run(&self) {
         loop {
-            if self.node.leads() && matches!(self.keyring.follow(), Ok(true)) {
+            if runs_effects(&self.node) && matches!(self.keyring.follow(), Ok(true)) {
                 self.send_due().await;
             }
             tokio::time::sleep(PERIOD).await;

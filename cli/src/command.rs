@@ -30,6 +30,7 @@ mod node;
 mod order;
 mod payment;
 mod product;
+mod recover;
 mod sale;
 mod serve;
 mod session;
@@ -147,6 +148,8 @@ enum Command {
     Health(health::Args),
     /// Save everything to a file, check it, and go on with it.
     Backup(backup::Args),
+    /// Continue with one node after a majority is lost for good.
+    Recover(recover::Args),
     /// Inspect the data directory of a stopped node.
     Inspect(inspect::Args),
     /// Sell out on three real nodes with the leader killed, and check every unit.
@@ -202,6 +205,7 @@ impl Cli {
             Command::Debug(args) => wait(debug::run(args, form)),
             Command::Health(args) => wait(health::run(args, form)),
             Command::Backup(args) => wait(backup::run(args, json)),
+            Command::Recover(args) => recover::run(args, json),
             Command::Inspect(args) => inspect::run(&args, json),
             Command::Demo(args) => wait(demo::run(args, json)),
             Command::Bench(args) => wait(bench::run(args, json)),

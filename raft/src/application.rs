@@ -48,6 +48,11 @@ pub trait Application: Send + Sync + 'static {
         0
     }
 
+    /// The log time that a restore or a recovery went back to, until an operator has dealt with it.
+    fn restored_to(&self, _rows: &ReadView) -> Option<Millis> {
+        None
+    }
+
     /// What the leader should propose before anything else when there was no majority from `since`
     /// until `now`. Also asked while there is one, to know whether it would matter.
     fn after_outage(&self, _rows: &ReadView, _since: Millis, _now: Millis) -> Option<Command> {

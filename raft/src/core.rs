@@ -12,6 +12,7 @@ use crate::admission::Admission;
 use crate::answer::{Failure, FailureReason, not_executed};
 use crate::application::Application;
 use crate::applied::AppliedIndex;
+use crate::archiver::Archiver;
 use crate::clock::Clock;
 use crate::counters::Counters;
 use crate::failure::{FailureSlot, exit};
@@ -50,6 +51,7 @@ pub(crate) struct Core {
     pub(crate) clock: Clock,
     pub(crate) outage: Outage,
     pub(crate) space: Space,
+    pub(crate) archiver: Archiver,
     pub(crate) health: Health,
     pub(crate) members: Arc<Members>,
     pub(crate) transfers: Arc<Transfers>,

@@ -23,6 +23,7 @@ use crate::admission::Admission;
 use crate::answer::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::application::Application;
 use crate::applied::AppliedIndex;
+use crate::archiver::{self, Archiver};
 use crate::clock::Clock;
 use crate::core::Core;
 use crate::counters::Counters;
@@ -135,6 +136,7 @@ impl Node {
             outage,
             space: Space::new(options.disk_low_bytes),
             health: Health::default(),
+            archiver: Archiver::default(),
             dir: Mutex::new(Some(dir)),
             members,
             transfers,
@@ -167,6 +169,9 @@ impl Node {
         ];
         if core.options.join.as_ref().is_some_and(|join| !join.as_learner) {
             tasks.push(tokio::spawn(autopilot::become_voter(Arc::clone(&core))));
+        }
+        if !core.options.archive.dir.is_empty() {
+            tasks.push(tokio::spawn(archiver::run(Arc::clone(&core))));
         }
         if let Some(listener) = listener {
             tasks.push(tokio::spawn(server::run(Arc::clone(&core), listener)));
@@ -477,6 +482,12 @@ fn check_identity(dir: &DataDir, options: &Options) -> Result<Identity, StartErr
         return Err(StartError::Storage(firstcome_storage::Error::Foreign {
             path: options.data_dir.clone(),
             detail: "restoring a backup was cut short here: empty it, and restore again".to_owned(),
+        }));
+    }
+    if identity.state == IdentityState::Recovering {
+        return Err(StartError::Storage(firstcome_storage::Error::Foreign {
+            path: options.data_dir.clone(),
+            detail: "`firstcome recover apply` was interrupted: run it again".to_owned(),
         }));
     }
     if identity.name != options.name {

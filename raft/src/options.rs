@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use firstcome_storage::{Disk, PageCheck, system_disk};
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
 use crate::network::tls::PeerKeys;
 
 /// A configured node: first contact and bootstrap only; afterwards membership lives in the log.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Peer {
     /// Label, unique in the cluster.
     pub name: String,
@@ -52,6 +53,26 @@ impl Starting {
     pub(crate) fn checking(&self) -> Option<String> {
         let (read, all) = self.pages.progress()?;
         Some(format!("it has checked {} of {} MiB of its files", read >> 20, all >> 20))
+    }
+}
+
+/// The archive of the committed log.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ArchiveOptions {
+    /// The directory; empty: there is no archive.
+    pub dir: String,
+    /// Time between two files.
+    pub every: Duration,
+    /// How long files are kept.
+    pub keep: Duration,
+    /// Size of the log beyond which the purge no longer waits for the archive.
+    pub backlog_bytes: u64,
+}
+
+impl Default for ArchiveOptions {
+    fn default() -> Self {
+        let (every, keep) = (Duration::from_mins(1), Duration::from_hours(14 * 24));
+        Self { dir: String::new(), every, keep, backlog_bytes: 4 << 30 }
     }
 }
 
@@ -120,6 +141,8 @@ pub struct Options {
     pub snapshot_interval: Duration,
     /// Entries kept behind the mark when purging.
     pub retain_entries: u64,
+    /// Where entries go before they are purged.
+    pub archive: ArchiveOptions,
     /// Check every page of the state before the node works, also if it was closed in order.
     pub verify: bool,
     /// Free bytes below which a disk counts as almost full.
@@ -170,6 +193,7 @@ impl Options {
             snapshot_entries: 250_000,
             snapshot_interval: Duration::from_mins(5),
             retain_entries: 1_000_000,
+            archive: ArchiveOptions::default(),
             verify: false,
             disk_low_bytes: 1 << 30,
             disk_slow: Duration::from_millis(50),

@@ -53,6 +53,8 @@ pub(crate) enum Welcome {
     No(String),
     /// The dialler was removed from the cluster; closes.
     Removed,
+    /// The cluster was recovered without the dialler; closes.
+    Superseded,
 }
 
 /// The head of an append; its entries follow as they are stored. None: a heartbeat.

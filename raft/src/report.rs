@@ -42,6 +42,7 @@ pub(crate) fn own(core: &Core) -> Report {
         log_bytes: core.log.file_bytes(),
         state_bytes: core.space.state_bytes(),
         differs_at: core.health.differs_at(),
+        archive_trouble: core.archiver.trouble(),
         notes: core.health.notes.lock().clone(),
     }
 }
@@ -103,6 +104,7 @@ pub(crate) async fn survey(core: &Core, local: bool) -> ClusterStatus {
         revision,
         level: core.state.level().0,
         is_local: local,
+        restored_to: core.read(|rows| core.application.restored_to(rows)).ok().flatten(),
         warnings: warnings(core),
         can_lose: if leader_id.is_some() { can_lose(halves, &reachable) } else { 0 },
         members,

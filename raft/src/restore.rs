@@ -1,110 +1,131 @@
-//! A backup becomes the directory of a node that goes on alone.
-//!
-//! It is a new incarnation of the same cluster: nodes of those before are turned away, and their
-//! members are not members here. Incarnations and revisions follow the clock, so that no two restores
-//! have them in common, and what clients know of entries after the backup lies in the past.
+//! A backup, and the archived log after it, become the directory of a node that goes on alone.
 
-use std::collections::BTreeMap;
-use std::io::Read;
 use std::path::Path;
 
-use bytes::Bytes;
-use firstcome_domain::{Command, Millis, Revision, Stamp};
+use firstcome_domain::{Command, Millis};
+use firstcome_storage::archive::Archive;
 use firstcome_storage::backup::Backup;
 use firstcome_storage::dir::{self, IdentityState};
-use firstcome_storage::log::Mark;
 use firstcome_storage::query::ReadView;
-use firstcome_storage::state::{Applied, Committed};
-use firstcome_storage::{DataDir, Error, Identity, Log, LogOptions, State, StateOptions, codec};
+use firstcome_storage::state::Applied;
+use firstcome_storage::{DataDir, Error, Identity};
 
-use crate::clock;
-use crate::log_format::{self, LogId, Meta};
+use crate::entry::Entry;
+use crate::offline::{self, Offline};
 use crate::options::Peer;
-use crate::state_machine::meta_of;
-use crate::types;
+use crate::types::Payload;
 
-/// Revisions begin at this many for each second since 1970: no cluster decides as many.
-const REVISIONS_PER_SECOND: u64 = 1_000_000;
+/// How far the archive is replayed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Target {
+    /// All of it.
+    End,
+    /// Up to and including this revision.
+    Revision(u64),
+    /// Up to and including this log time.
+    Time(Millis),
+}
 
-/// Makes a directory at `dir` for the node `own`, from a backup. `follow_up` gives the commands that
-/// have to be decided before anybody is served, some at a time, and none at the end.
+/// Why there is no restored node. A restore never settles for less than it was asked for.
+#[derive(Debug, thiserror::Error)]
+pub enum RestoreError {
+    /// A file cannot be read or written.
+    #[error(transparent)]
+    Storage(#[from] Error),
+    /// The target lies before the backup.
+    #[error("the backup was taken after that point: use an older backup")]
+    BackupTooNew,
+    /// The archive ends at this revision, and nothing in it shows that the target is reached.
+    #[error(
+        "the archive ends at revision {0}, before that point: wait until the nodes have archived \
+         more, or pass --to-revision {0}"
+    )]
+    ArchiveEnds(u64),
+    /// No node has archived the revisions between these two.
+    #[error(
+        "the archive has a gap between revisions {0} and {1}: add the folders of the other nodes, \
+         use a later backup, or pass --to-revision {0}"
+    )]
+    Gap(u64, u64),
+    /// Replay up to this revision gave other rows than the cluster had.
+    #[error(
+        "the state hash at revision {0} is not the archived one: try the release that the cluster \
+         ran, or the backup and the archive of another node"
+    )]
+    HashDiffers(u64),
+}
+
+/// Makes a directory at `dir` for the node `own`, and returns the point that its data is from.
+/// `follow_up` gives the commands that have to be decided before anybody is served, some at a time,
+/// and none at the end.
 pub fn restore(
-    mut backup: Backup<impl Read>,
+    backup: Backup,
+    archive: Option<(Archive, Target)>,
     dir: &Path,
     own: &Peer,
-    mut follow_up: impl FnMut(&ReadView) -> Vec<Command>,
-) -> Result<Applied, Error> {
-    let head = backup.head().clone();
-    let seconds = u64::try_from(clock::wall_ms()).unwrap_or_default() / 1000;
+    follow_up: impl FnMut(&ReadView) -> Vec<Command>,
+) -> Result<Applied, RestoreError> {
+    let head = backup.head();
+    let time = Some(Millis::new(head.log_time_ms));
+    if archive.as_ref().is_some_and(|(_, target)| target.is_before(head.revision, time)) {
+        return Err(RestoreError::BackupTooNew);
+    }
     let identity = Identity {
         format: dir::FORMAT,
-        cluster_uuid: head.cluster_uuid,
-        incarnation: u32::try_from(seconds)
-            .unwrap_or(u32::MAX)
-            .max(head.incarnation.saturating_add(1)),
+        cluster_uuid: head.cluster_uuid.clone(),
+        incarnation: head.incarnation,
         node_id: head.next_node_id,
         name: own.name.clone(),
         state: IdentityState::Restoring,
     };
-    let mut dir = DataDir::create(dir, &identity)?;
-    let log = Log::open_inline(&dir, LogOptions::default())?;
-    let state = State::open_inline(&dir, StateOptions::default(), log.clone())?;
-    let unreadable = |error| Error::Io { path: "the backup".into(), source: error };
-    let mut writer = state.receive()?;
-    while let Some(chunk) = backup.next_chunk().map_err(unreadable)? {
-        writer.write_chunk(&chunk)?;
+    let node = Offline::open(DataDir::create(dir, &identity)?)?;
+    backup.install(&node.state)?;
+    if let Some((archive, target)) = archive {
+        replay(&node, &archive, target)?;
     }
-    let applied = state.install(writer)?;
+    let reached = node.state.applied();
+    node.relaunch(own, follow_up)?;
+    Ok(reached)
+}
 
-    let meta = meta_of(&applied)?;
-    let leader_id =
-        types::LeaderId { term: meta.last.map_or(0, LogId::term) + 1, node_id: identity.node_id };
-    let mut index = (meta.last.map_or(0, LogId::index) + 1).max(seconds * REVISIONS_PER_SECOND);
-    let members = BTreeMap::from([(identity.node_id, address(own))]);
-    let members = types::Membership::new(vec![[identity.node_id].into()], members)
-        .map_err(|error| Error::Invariant(error.to_string()))?;
-    let members = types::StoredMembership::new(Some(types::LogId { leader_id, index }), members);
-    let mut apply = |commands: Vec<Option<Command>>| {
-        let first = index;
-        let entries: Vec<Committed> = (first..)
-            .zip(commands)
-            .map(|(index, command)| {
-                let stamp = Stamp { revision: Revision::new(index), now: Millis::default() };
-                Committed { stamp, command }
-            })
-            .collect();
-        index = first + u64::try_from(entries.len()).unwrap_or_default();
-        let last = types::LogId { leader_id, index: index - 1 };
-        let meta = Meta::new(Some(&last), &members, identity.node_id);
-        state.apply(&entries, codec::encode(&meta).into())?;
-        Ok::<_, Error>(last)
-    };
-    // What Raft would have written itself: who the members are.
-    let mut last = apply(vec![None])?;
+fn replay(node: &Offline, archive: &Archive, target: Target) -> Result<(), RestoreError> {
     loop {
-        let commands = state.read(&mut follow_up)?;
-        if commands.is_empty() {
-            break;
+        let next = node.next_revision();
+        if target.is_before(next, None) {
+            return Ok(());
         }
-        last = apply(commands.into_iter().map(Some).collect())?;
+        let Some(batch) = archive.read(next)? else {
+            let reached = next.saturating_sub(1);
+            return match archive.resumes_after(next) {
+                Some(resumes) => Err(RestoreError::Gap(reached, resumes)),
+                None if target == Target::End => Ok(()),
+                None => Err(RestoreError::ArchiveEnds(reached)),
+            };
+        };
+        let mut entries = offline::decode(batch.entries)?;
+        let is_late = |entry: &Entry| target.is_before(entry.log_id.index, time_of(entry));
+        if let Some(late) = entries.iter().position(is_late) {
+            entries.truncate(late);
+            return Ok(node.replay(&entries)?);
+        }
+        node.replay(&entries)?;
+        if batch.hash.is_some_and(|hash| hash != node.state.applied().hash) {
+            return Err(RestoreError::HashDiffers(node.next_revision() - 1));
+        }
     }
-    let restored = state.applied();
-    log.save_vote(
-        encoded(&log_format::Vote::from(&types::Vote { leader_id, committed: false })),
-        Box::new(|_| ()),
-    );
-    log.purge(Mark { index: last.index, bytes: encoded(&LogId::from(&last)) }, Box::new(|_| ()));
-    log.wait_durable()?;
-    state.close()?;
-    log.close();
-    dir.set_identity(Identity { state: IdentityState::Active, ..identity })?;
-    Ok(restored)
 }
 
-fn encoded(value: &impl serde::Serialize) -> Bytes {
-    codec::encode(value).into()
+impl Target {
+    fn is_before(self, revision: u64, time: Option<Millis>) -> bool {
+        match self {
+            Self::End => false,
+            Self::Revision(last) => last < revision,
+            Self::Time(last) => time.is_some_and(|time| last < time),
+        }
+    }
 }
 
-fn address(own: &Peer) -> types::Address {
-    types::Address { name: own.name.clone(), api: own.api.clone(), peer: own.peer.clone() }
+fn time_of(entry: &Entry) -> Option<Millis> {
+    let Payload::Normal(proposal) = &entry.payload else { return None };
+    Some(Millis::new(proposal.now))
 }

@@ -80,6 +80,8 @@ pub struct Report {
     pub state_bytes: u64,
     /// The revision at which a voter had another state hash, if one had at the last comparison.
     pub differs_at: Option<u64>,
+    /// Why it cannot archive its log.
+    pub archive_trouble: Option<String>,
     /// See [`crate::Node::note`].
     pub notes: Notes,
 }
@@ -120,6 +122,8 @@ pub struct ClusterStatus {
     pub level: u16,
     /// Whether the other members were not asked.
     pub is_local: bool,
+    /// See [`crate::Application::restored_to`].
+    pub restored_to: Option<Millis>,
     /// Voters that may fail now with a majority left; 0 when not even one. While members change,
     /// a majority of those before and of those after.
     pub can_lose: u64,

@@ -16,7 +16,7 @@ use crate::network::server::is_removed;
 use crate::network::stranger::Stranger;
 use crate::propose;
 use crate::protocol::{Failed, Request, Response};
-use crate::{admin, log_format};
+use crate::{admin, archiver, log_format};
 
 /// How often the leader asks whether something is due, which is how late due work may be.
 const DUE_PERIOD: Duration = Duration::from_millis(20);
@@ -98,11 +98,12 @@ pub(crate) async fn run_snapshots(core: Arc<Core>) {
 }
 
 /// Asks Raft for a new mark, and to purge up to the last durable checkpoint, but not to the mark
-/// before that is made. Keeps the retained entries and those that receivers of snapshots read next.
+/// before that is made. Keeps the retained entries, those that are not archived yet, and those that
+/// receivers of snapshots read next.
 pub(crate) async fn mark_and_purge(core: &Core) -> Result<(), ()> {
     core.raft.trigger().snapshot().await.map_err(drop)?;
     let saved = core.state.checkpointed().revision.map_or(0, firstcome_domain::Revision::get);
-    let upto = saved.saturating_sub(core.options.retain_entries);
+    let upto = archiver::purgeable(core, saved.saturating_sub(core.options.retain_entries));
     let upto = {
         let metrics = core.leadership.metrics().borrow_watched();
         let matched = |id| {

@@ -1,30 +1,34 @@
 //! A backup: everything at one revision, in one file.
 //!
 //! ```text
-//! "firstcome backup\n" | head length u32 | head, as JSON | parts | 0 u32
+//! "firstcome backup\n" | head length u32 | head, as JSON | its xxh3 u64 | parts | 0 u32
 //! part    length u32 | a chunk of a snapshot, compressed with zstd
 //! ```
 //!
 //! Numbers are little endian. The head is JSON so that any release can say what the file is; the
 //! chunks carry checksums, row counts and the state hash: see [`crate::snapshot`].
 
-use std::io::{self, Read};
+use std::fs::File;
+use std::io::{self, BufReader, Read};
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::codec::RELEASE;
 use crate::dir::Identity;
 use crate::error::Error;
 use crate::snapshot::SnapshotReader;
+use crate::state::{Applied, State};
 
-/// The format that this release writes and reads.
-const FORMAT: u32 = 1;
+/// The format that this release writes. It also reads format 1, whose head has no checksum.
+const FORMAT: u32 = 2;
 const MAGIC: &[u8; 17] = b"firstcome backup\n";
 const HEAD_BYTES_MAX: u32 = 64 << 10;
 /// A chunk has about 1 MiB, and more only if one row has.
 const CHUNK_BYTES_MAX: u32 = 64 << 20;
 /// Fast, and small enough.
-const ZSTD_LEVEL: i32 = 3;
+pub(crate) const ZSTD_LEVEL: i32 = 3;
 
 /// What a backup says about itself.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -35,7 +39,7 @@ pub struct Head {
     pub release: String,
     /// The cluster it is of.
     pub cluster_uuid: String,
-    /// How often that cluster was restored.
+    /// Changes when that cluster is restored or recovered.
     pub incarnation: u32,
     /// The node that wrote it.
     pub node: String,
@@ -81,7 +85,8 @@ impl BackupWriter {
         }
         if let Some(head) = self.head.take() {
             let head = serde_json::to_vec(&head).map_err(|e| Error::Invariant(e.to_string()))?;
-            return Ok(Some([&MAGIC[..], &with_length(&head)].concat()));
+            let sum = xxh3_64(&head).to_le_bytes();
+            return Ok(Some([&MAGIC[..], &with_length(&head), &sum].concat()));
         }
         let Some(chunk) = self.rows.next_chunk()? else {
             self.has_ended = true;
@@ -93,45 +98,39 @@ impl BackupWriter {
     }
 }
 
-fn with_length(bytes: &[u8]) -> Vec<u8> {
+pub(crate) fn with_length(bytes: &[u8]) -> Vec<u8> {
     let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
     [&length.to_le_bytes()[..], bytes].concat()
 }
 
-/// A backup that is read.
-pub struct Backup<R> {
+/// A backup that is read. Every error about its content names the file.
+pub struct Backup {
     head: Head,
-    input: R,
+    input: Input,
 }
 
-fn damaged(what: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, what.to_owned())
-}
-
-fn cut_short(error: io::Error) -> io::Error {
-    if error.kind() == io::ErrorKind::UnexpectedEof { damaged("it is cut short") } else { error }
-}
-
-impl<R: Read> Backup<R> {
+impl Backup {
     /// Reads the head. Refuses what is no backup, and one of a later format.
-    pub fn open(mut input: R) -> io::Result<Self> {
-        let mut magic = [0; MAGIC.len()];
-        if input.read_exact(&mut magic).is_err() || magic != *MAGIC {
-            return Err(damaged("it is not a backup of firstcome"));
+    pub fn open(path: &Path) -> Result<Self, Error> {
+        let file = File::open(path).map_err(|error| Error::io(path, error))?;
+        let mut input = Input { path: path.to_owned(), file: BufReader::new(file) };
+        if input.array()? != *MAGIC {
+            return Err(Error::corrupt(path, "it does not begin like a firstcome backup"));
         }
-        let head = take(&mut input, HEAD_BYTES_MAX)?;
-        let head: serde_json::Value =
-            serde_json::from_slice(&head).map_err(|_| damaged("its head is damaged"))?;
+        let bytes = input.part(HEAD_BYTES_MAX)?;
+        let unreadable = |_| Error::corrupt(path, "its head cannot be read");
+        let head: serde_json::Value = serde_json::from_slice(&bytes).map_err(unreadable)?;
         // The format comes first: another one may have other fields.
         let format = head.get("format").and_then(serde_json::Value::as_u64);
-        if format != Some(u64::from(FORMAT)) {
-            let release = head.get("release").and_then(serde_json::Value::as_str).unwrap_or("?");
-            return Err(damaged(&format!(
-                "release {release} wrote it in another format than release {RELEASE} reads"
-            )));
+        if format != Some(1) && input.array()? != xxh3_64(&bytes).to_le_bytes() {
+            return Err(Error::corrupt(path, "the checksum of its head does not match"));
         }
-        let head = serde_json::from_value(head).map_err(|_| damaged("its head is damaged"))?;
-        Ok(Self { head, input })
+        if format > Some(u64::from(FORMAT)) {
+            let release = head.get("release").and_then(serde_json::Value::as_str).unwrap_or("?");
+            let detail = format!("release {RELEASE} cannot read its format: use release {release}");
+            return Err(Error::Foreign { path: path.to_owned(), detail });
+        }
+        Ok(Self { head: serde_json::from_value(head).map_err(unreadable)?, input })
     }
 
     /// What it says about itself.
@@ -139,26 +138,52 @@ impl<R: Read> Backup<R> {
         &self.head
     }
 
-    /// The next chunk of the snapshot; `None` at the end.
-    pub fn next_chunk(&mut self) -> io::Result<Option<Vec<u8>>> {
-        let packed = take(&mut self.input, CHUNK_BYTES_MAX)?;
-        if packed.is_empty() {
-            return Ok(None);
+    /// Checks all its rows, and replaces those of `state` with them.
+    pub fn install(mut self, state: &State) -> Result<Applied, Error> {
+        let path = self.input.path.clone();
+        // The receiver would blame the file that it builds.
+        let blame = |error| match error {
+            Error::Corrupt { detail, .. } => Error::corrupt(&path, detail),
+            other => other,
+        };
+        let mut writer = state.receive()?;
+        loop {
+            let packed = self.input.part(CHUNK_BYTES_MAX)?;
+            if packed.is_empty() {
+                return state.install(writer).map_err(blame);
+            }
+            let chunk = zstd::bulk::decompress(&packed, CHUNK_BYTES_MAX as usize)
+                .map_err(|_| Error::corrupt(&path, "a part cannot be decompressed"))?;
+            writer.write_chunk(&chunk).map_err(blame)?;
         }
-        let chunk = zstd::bulk::decompress(&packed, CHUNK_BYTES_MAX as usize);
-        chunk.map(Some).map_err(|_| damaged("a part of it is damaged"))
     }
 }
 
-/// Takes a length, and as many bytes.
-fn take(input: &mut impl Read, most: u32) -> io::Result<Vec<u8>> {
-    let mut length = [0; 4];
-    input.read_exact(&mut length).map_err(cut_short)?;
-    let length = u32::from_le_bytes(length);
-    if length > most {
-        return Err(damaged("a part of it is damaged"));
+struct Input {
+    path: PathBuf,
+    file: BufReader<File>,
+}
+
+impl Input {
+    /// Takes a length, and as many bytes.
+    fn part(&mut self, bytes_max: u32) -> Result<Vec<u8>, Error> {
+        let length = u32::from_le_bytes(self.array()?);
+        if length > bytes_max {
+            return Err(Error::corrupt(&self.path, "a part has an impossible length"));
+        }
+        let mut bytes = vec![0; length as usize];
+        self.fill(&mut bytes).map(|()| bytes)
     }
-    let mut bytes = Vec::new();
-    input.take(u64::from(length)).read_to_end(&mut bytes)?;
-    if bytes.len() == length as usize { Ok(bytes) } else { Err(damaged("it is cut short")) }
+
+    fn array<const N: usize>(&mut self) -> Result<[u8; N], Error> {
+        let mut bytes = [0; N];
+        self.fill(&mut bytes).map(|()| bytes)
+    }
+
+    fn fill(&mut self, bytes: &mut [u8]) -> Result<(), Error> {
+        self.file.read_exact(bytes).map_err(|error| match error.kind() {
+            io::ErrorKind::UnexpectedEof => Error::corrupt(&self.path, "it is cut short"),
+            _ => Error::io(&self.path, error),
+        })
+    }
 }

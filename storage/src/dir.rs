@@ -67,7 +67,7 @@ pub struct Identity {
     pub node_id: u64,
     /// Label.
     pub name: String,
-    /// `active` or `removed`.
+    /// Whether the node may run.
     pub state: IdentityState,
 }
 
@@ -81,6 +81,8 @@ pub enum IdentityState {
     Removed,
     /// A backup is being restored here; if it still says so at a start, that was cut short.
     Restoring,
+    /// `recover apply` is at work here, or was interrupted and must be run again.
+    Recovering,
 }
 
 /// What the log, the state and the directory handle share; the lock goes with the last of them.

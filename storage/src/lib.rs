@@ -14,6 +14,7 @@
 //! tables and indexes there are is the registry's business (`table`). All of it stands on [`disk`],
 //! which the cargo feature `sim` replaces by one in memory that loses what was not synced.
 
+pub mod archive;
 pub mod backup;
 pub mod codec;
 pub mod dir;

@@ -123,6 +123,8 @@ fn a_damaged_backup_is_refused_and_leaves_nothing_behind() {
         std::fs::write(here.path().join("bad"), &bytes).expect("a file");
         let (exit, shown) = backup(here.path(), &["restore", "bad", "--data-dir", "new"]);
         assert_eq!(exit, 65, "{shown}");
+        assert!(shown.starts_with("error: bad is damaged: "), "{shown}");
+        assert!(shown.contains("use another copy"), "{shown}");
         assert!(!here.path().join("new").exists(), "{shown}");
     }
 }

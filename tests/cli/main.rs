@@ -24,6 +24,7 @@ mod node;
 mod openapi;
 mod process;
 mod reads;
+mod recover;
 mod runbook;
 mod scenarios;
 mod sessions;

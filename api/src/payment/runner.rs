@@ -23,6 +23,7 @@ use futures_util::stream::FuturesUnordered;
 
 use super::http::ANSWER_TIME;
 use super::{CallError, Failure, Observed, Providers, Question, sandbox};
+use crate::after_restore::runs_effects;
 use crate::breaker::{Attempt as Admitted, Verdict, wait_ms};
 use crate::keyring::Keyring;
 use crate::keys::Keys;
@@ -92,7 +93,7 @@ impl PaymentRunner {
 
     /// Calls that are due, those that are being made included.
     fn due(&self) -> Vec<Arc<Effect>> {
-        if !self.node.leads() {
+        if !runs_effects(&self.node) {
             return Vec::new();
         }
         let now = self.node.log_time();

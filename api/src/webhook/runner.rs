@@ -27,6 +27,7 @@ use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
 
 use super::{Attempt, Endpoint, Message, WebhookSender, delivery};
+use crate::after_restore::runs_effects;
 use crate::breaker::wait_ms;
 use crate::keyring::Keyring;
 use crate::keys::Keys;
@@ -118,7 +119,7 @@ impl WebhookRunner {
 
     /// Webhooks that may be told something now, those that are being told included.
     fn due(&self) -> Vec<(Arc<Webhook>, Arc<WebhookProgress>)> {
-        if !self.node.leads() || !matches!(self.keyring.follow(), Ok(true)) {
+        if !runs_effects(&self.node) || !matches!(self.keyring.follow(), Ok(true)) {
             return Vec::new();
         }
         let now = self.node.log_time();
@@ -134,13 +135,14 @@ impl WebhookRunner {
         due.unwrap_or_default()
     }
 
-    /// Whether this node still leads, and nobody changed the webhook or had events sent again.
+    /// Whether this node may still send, and nobody changed the webhook or had events sent again.
     fn is_current(&self, webhook: &Webhook, progress: &WebhookProgress) -> bool {
         let id = webhook.id;
         let rows = self.node.read(|rows| {
             Some((rows.get::<Webhook>(id)?.row, rows.get::<WebhookProgress>(id)?.row))
         });
-        self.node.leads() && matches!(rows, Ok(Some(rows)) if rows == (webhook.row, progress.row))
+        runs_effects(&self.node)
+            && matches!(rows, Ok(Some(rows)) if rows == (webhook.row, progress.row))
     }
 
     /// Sends the events behind the position of a webhook until there are no more, one fails, or it is

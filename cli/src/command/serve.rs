@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
 
-use firstcome_raft::Join;
+use firstcome_raft::{Join, Peer};
 use serde_json::json;
 
 use crate::config::{Config, Origin, has_port};
@@ -76,6 +76,20 @@ pub(super) struct NodeArgs {
 }
 
 impl NodeArgs {
+    /// Its data directory and its addresses, for commands that work while it is stopped.
+    pub(super) fn locate(&self) -> anyhow::Result<(PathBuf, Peer)> {
+        let mut config = self.begin()?;
+        config.read_variables(std::env::vars())?;
+        self.finish(&mut config)?;
+        self.check(&config)?;
+        let settings = &config.settings;
+        let (api, peer) = match settings.own_entry() {
+            Some(own) => (own.api.clone(), own.peer.clone()),
+            None => (settings.api_listen().to_owned(), String::new()),
+        };
+        Ok((settings.data_dir(), Peer { name: settings.node_name().to_owned(), api, peer }))
+    }
+
     /// The lowest layers of its settings: defaults and file.
     pub(super) fn begin(&self) -> anyhow::Result<Config> {
         let mut config = Config::default();

@@ -11,7 +11,7 @@ use firstcome_api::{
     ApiOptions, BackupOptions, Consistency, Country, Faces, IssuerOptions, MailOptions, Origins,
     PaymentOptions, RateLimits,
 };
-use firstcome_raft::{Options};
+use firstcome_raft::{ArchiveOptions, Options};
 use ipnet::IpNet;
 
 use super::field::Field;
@@ -77,6 +77,7 @@ pub struct Settings {
     disk_low: u64,
     disk_slow: Duration,
     backups: BackupOptions,
+    archive: ArchiveOptions,
     country: Country,
     cors: Origins,
     faces: Faces,
@@ -156,6 +157,10 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "backup.s3.region" => Text(backups.s3.region);
     "backup.s3.key_id" => Text(backups.s3.key_id);
     "backup.s3.secret_file" => Text(backups.s3.secret_file);
+    "backup.archive_dir" => Text(archive.dir);
+    "backup.archive_every" => Span(archive.every, Duration::from_millis(100));
+    "backup.archive_keep" => Span(archive.keep, Duration::from_secs(1));
+    "backup.archive_backlog" => Bytes(archive.backlog_bytes, 0);
     "accounts.country" => Country(country);
     "cors.origins" => Parsed(cors);
     "faces.store" => Flag(faces.store);
@@ -260,6 +265,7 @@ impl Default for Settings {
             faces: Faces { store: true, console: true },
             payments: PaymentOptions::default(),
             backups: BackupOptions::default(),
+            archive: node.archive,
             mail: MailOptions::default(),
             webhook_networks: Vec::new(),
             limits: RateLimits::default(),
@@ -463,6 +469,7 @@ impl Settings {
         options.snapshot_entries = self.snapshot_entries;
         options.snapshot_interval = self.snapshot_interval;
         options.retain_entries = self.retain_entries;
+        options.archive.clone_from(&self.archive);
         options.clock_max = self.clock_max;
         options.disk_slow = self.disk_slow;
         options.promote_after = self.promote_after;

@@ -104,6 +104,14 @@ impl Dialer {
                 Ok((reader, writer))
             }
             Welcome::No(reason) => Err(io::Error::new(io::ErrorKind::ConnectionRefused, reason)),
+            Welcome::Superseded => {
+                let why = format!(
+                    "the cluster was recovered on {name} without this node: move its data directory \
+                     away, and run `firstcome cluster join`"
+                );
+                self.failure.set(exit::IDENTITY, why.clone());
+                Err(io::Error::new(io::ErrorKind::ConnectionRefused, why))
+            }
             Welcome::Removed => {
                 self.failure.set(exit::REMOVED, format!("{name} says this node was removed"));
                 Err(io::Error::new(io::ErrorKind::ConnectionRefused, "removed from the cluster"))

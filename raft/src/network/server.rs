@@ -85,6 +85,11 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
 
 fn check(core: &Core, hello: &Hello) -> Welcome {
     let own = &core.identity;
+    // Nodes that were given up must stop: together they could elect a leader and sell again.
+    let is_for_this_node = hello.cluster_uuid == own.cluster_uuid && hello.to == own.node_id;
+    if is_for_this_node && hello.incarnation < own.incarnation {
+        return Welcome::Superseded;
+    }
     if hello.cluster_uuid != own.cluster_uuid || hello.incarnation != own.incarnation {
         return Welcome::No(format!("this is cluster {}", own.cluster_uuid));
     }

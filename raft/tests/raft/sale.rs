@@ -143,7 +143,8 @@ async fn a_backup_soon_after_a_start_has_everything() {
     let node = cluster.node(2);
     let seen = eventually("a leader", || async { node.linearize().await.ok() }).await;
     let head = node.backup().await.expect("a backup").next_part().expect("readable rows");
-    let head = head.expect("a part");
-    let backup = Backup::open(&head[..]).expect("a backup");
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, head.expect("a part")).expect("room");
+    let backup = Backup::open(file.path()).expect("a backup");
     assert!(backup.head().revision >= seen.get(), "{:?}, but {seen} was applied", backup.head());
 }

@@ -1,0 +1,218 @@
+//! `firstcome recover ...`: one stopped node becomes the cluster, after a majority is lost for good.
+
+use std::net::{TcpStream, ToSocketAddrs as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Context as _;
+use firstcome_api::AfterRestore;
+use firstcome_domain::command::RestoreSource;
+use firstcome_raft::{Peer, Survivor};
+use firstcome_storage::dir::IdentityState;
+use firstcome_storage::inspect::Inspection;
+use firstcome_storage::{DataDir, Error};
+use serde_json::json;
+
+use super::backup::restore::NEXT_STEPS;
+use super::serve::NodeArgs;
+use crate::exit::{Exit, Stop};
+use crate::{output, rfc3339};
+
+/// A member that takes longer to accept a connection counts as gone.
+const CONNECT_TIME: Duration = Duration::from_secs(2);
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome recover plan --config cluster.toml --node n1 --save n1.json     on each survivor
+  firstcome recover plan n1.json n2.json                                    picks one of them
+  firstcome recover apply n1.json n2.json --config cluster.toml --node n1   on that one
+
+Stop all survivors first. A single survivor needs no files. Confirmed orders can be lost, so do not
+recover while a majority may still return: see docs/runbook/majority-lost.md.")]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(clap::Subcommand)]
+enum Verb {
+    /// Show which survivor should continue, and what may be lost. Changes nothing.
+    Plan {
+        /// Compare these files from --save, instead of reading a data directory.
+        #[arg(value_name = "FILE", conflicts_with_all = ["save", "config", "data_dir"])]
+        files: Vec<PathBuf>,
+        /// Write this node's facts to a file, to compare them with those of other survivors.
+        #[arg(long, value_name = "FILE")]
+        save: Option<PathBuf>,
+        #[command(flatten)]
+        node: NodeArgs,
+    },
+    /// Make this node the only member of the cluster. Cannot be undone.
+    Apply {
+        /// The files that `recover plan --save` wrote on the survivors.
+        #[arg(value_name = "FILE")]
+        files: Vec<PathBuf>,
+        #[command(flatten)]
+        node: NodeArgs,
+        /// Run all checks, and change nothing.
+        #[arg(long)]
+        dry_run: bool,
+        /// Do not ask for the node's name as confirmation.
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+pub(crate) fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
+    match args.verb {
+        Verb::Plan { files, save, node } => {
+            let mut survivors = load(&files)?;
+            if files.is_empty() {
+                let own = examine(&node.locate()?.0)?;
+                if let Some(file) = save {
+                    std::fs::write(&file, serde_json::to_vec_pretty(&own)?)
+                        .with_context(|| format!("cannot write {}", file.display()))?;
+                }
+                survivors.push(own);
+            }
+            Plan::of(survivors)?.show(json);
+        }
+        Verb::Apply { files, node, dry_run, yes } => {
+            let (dir, own) = node.locate()?;
+            let found = examine(&dir)?;
+            let name = &found.identity.name;
+            if *name != own.name {
+                let dir = dir.display();
+                return Err(refused(format!(
+                    "{dir} is of {name}: pass --config FILE --node {name}"
+                )));
+            }
+            let plan = Plan::for_node(&found, load(&files)?)?;
+            if dry_run {
+                plan.show(json);
+                return Ok(Exit::Done);
+            }
+            output::note(&plan.text());
+            if !yes && output::ask(&format!("Type {name} to continue: "))? != *name {
+                return Err(refused("not confirmed: nothing was changed"));
+            }
+            apply(&dir, &own, &found, json)?;
+        }
+    }
+    Ok(Exit::Done)
+}
+
+fn apply(dir: &Path, own: &Peer, planned: &Survivor, json: bool) -> anyhow::Result<()> {
+    // The question may have waited for a long time.
+    if examine(dir)? != *planned {
+        return Err(refused("the data directory has changed meanwhile: plan again"));
+    }
+    let mut after = AfterRestore::new(RestoreSource::Survivor);
+    firstcome_raft::recover(DataDir::open(dir)?, own, |rows| after.next(rows))
+        .context("the recovery is not finished: fix the cause, and run it again")?;
+    if json {
+        output::json(&json!({"object": "recovery", "node": own.name, "revision": planned.last}));
+    } else {
+        output::line(&format!("{} is now the only member.\n{NEXT_STEPS}", own.name));
+    }
+    Ok(())
+}
+
+struct Plan {
+    survivors: Vec<Survivor>,
+    chosen: Survivor,
+}
+
+impl Plan {
+    fn of(survivors: Vec<Survivor>) -> anyhow::Result<Self> {
+        let chosen = Survivor::choose(&survivors).map_err(|why| refused(why.to_string()))?.clone();
+        Ok(Self { survivors, chosen })
+    }
+
+    /// Fails unless `own` is the one to continue, and all other members are silent.
+    fn for_node(own: &Survivor, mut survivors: Vec<Survivor>) -> anyhow::Result<Self> {
+        if own.identity.state == IdentityState::Recovering {
+            // It passed these checks before it was interrupted, and there is no way back.
+            return Ok(Self { survivors: vec![own.clone()], chosen: own.clone() });
+        }
+        survivors.retain(|saved| saved.identity != own.identity);
+        survivors.push(own.clone());
+        let plan = Self::of(survivors)?;
+        if plan.chosen != *own {
+            let name = &plan.chosen.identity.name;
+            return Err(refused(format!("the plan picks {name}: run this command there")));
+        }
+        let mut others = own.members.iter().filter(|(id, _)| **id != own.identity.node_id);
+        if let Some((_, Peer { name, peer, .. })) = others.find(|(_, it)| is_listening(&it.peer)) {
+            return Err(refused(format!(
+                "{name} still answers at {peer}: stop it, and include it in the plan if it has data"
+            )));
+        }
+        Ok(plan)
+    }
+
+    fn lost(&self) -> Vec<&str> {
+        let is_lost = |id| self.survivors.iter().all(|it| it.identity.node_id != id);
+        let lost = self.chosen.members.iter().filter(|(id, _)| is_lost(**id));
+        lost.map(|(_, member)| member.name.as_str()).collect()
+    }
+
+    fn show(&self, json: bool) {
+        if !json {
+            return output::line(&self.text());
+        }
+        output::json(&json!({
+            "object": "recovery_plan", "node": self.chosen.identity.name,
+            "revision": self.chosen.last, "log_time": rfc3339::format(self.chosen.log_time_ms),
+            "lost_members": self.lost(), "survivors": self.survivors,
+        }));
+    }
+
+    fn text(&self) -> String {
+        let row = |it: &Survivor| {
+            let numbers = [it.term, it.last, it.committed, it.applied].map(|n| n.to_string());
+            [it.identity.name.clone()].into_iter().chain(numbers).collect()
+        };
+        let rows: Vec<Vec<String>> = self.survivors.iter().map(row).collect();
+        let table = output::table(&["SURVIVOR", "TERM", "LAST", "COMMITTED", "APPLIED"], &rows);
+        let Survivor { identity, last, committed, log_time_ms, .. } = &self.chosen;
+        format!(
+            "{table}\n\
+             continues:    {}\n\
+             given up:     {}\n\
+             kept:         its whole log, up to revision {last}; entries after {committed} may be \
+             unconfirmed\n\
+             may be lost:  whatever the others confirmed without it, from about {}",
+            identity.name,
+            self.lost().join(", "),
+            rfc3339::format(*log_time_ms),
+        )
+    }
+}
+
+fn examine(dir: &Path) -> anyhow::Result<Survivor> {
+    match Inspection::open(dir) {
+        Err(error @ Error::InUse { .. }) => Err(error).context("stop the node first"),
+        opened => Ok(Survivor::read(&opened?)?),
+    }
+}
+
+fn load(files: &[PathBuf]) -> anyhow::Result<Vec<Survivor>> {
+    let one = |file: &PathBuf| {
+        let name = file.display();
+        let bytes = std::fs::read(file).with_context(|| format!("cannot read {name}"))?;
+        serde_json::from_slice(&bytes)
+            .map_err(|_| refused(format!("{name} is not a file from `recover plan --save`")))
+    };
+    files.iter().map(one).collect()
+}
+
+fn is_listening(address: &str) -> bool {
+    let mut addresses = address.to_socket_addrs().into_iter().flatten();
+    addresses.any(|address| TcpStream::connect_timeout(&address, CONNECT_TIME).is_ok())
+}
+
+fn refused(why: impl Into<String>) -> anyhow::Error {
+    Stop::new(Exit::Refused, why).into()
+}

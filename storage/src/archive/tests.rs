@@ -1,0 +1,68 @@
+//! The archive with gaps, damage and age.
+
+use std::fs;
+
+use super::*;
+use crate::dir::IdentityState;
+
+/// A node that has archived these ranges, each at the time of its last revision.
+fn node(dir: &Path, name: &str, incarnation: u32, ranges: &[(u32, u32)]) -> ArchiveWriter {
+    let (cluster_uuid, name, state) = ("c".to_owned(), name.to_owned(), IdentityState::Active);
+    let identity = Identity { format: 1, cluster_uuid, incarnation, node_id: 1, name, state };
+    let writer = ArchiveWriter::new(dir, &identity, 0);
+    assert_eq!(writer.resume().unwrap(), None);
+    for &(first, last) in ranges {
+        let entry = |index: u32| Entry { index: index.into(), bytes: index.to_string().into() };
+        let entries = (first..=last).map(entry).collect();
+        let batch = Batch { entries, hash: Some(StateHash(u128::MAX)) };
+        writer.write(&batch, Millis::new(last.into())).unwrap();
+    }
+    writer
+}
+
+fn read(dir: &Path, revision: u64) -> Result<Vec<Bytes>, Error> {
+    let batch = Archive::open(dir, "c", 1)?.unwrap().read(revision)?;
+    Ok(batch.into_iter().flat_map(|batch| batch.entries).map(|entry| entry.bytes).collect())
+}
+
+#[test]
+fn a_gap_is_filled_by_another_node_but_not_by_another_incarnation() {
+    let here = tempfile::tempdir().unwrap();
+    node(here.path(), "n1", 1, &[(1, 2), (6, 7)]);
+    node(here.path(), "n1", 10, &[(1, 9)]);
+    assert!(read(here.path(), 3).unwrap().is_empty());
+    let archive = Archive::open(here.path(), "c", 1).unwrap().unwrap();
+    assert_eq!([3, 8].map(|missing| archive.resumes_after(missing)), [Some(6), None]);
+    node(here.path(), "n2", 1, &[(2, 5)]);
+    assert_eq!(read(here.path(), 3).unwrap(), ["3", "4", "5"]);
+}
+
+#[test]
+fn every_cut_and_every_flipped_byte_is_noticed_and_a_sound_copy_is_used() {
+    let here = tempfile::tempdir().unwrap();
+    let file = |writer: ArchiveWriter| files(&writer.folder).unwrap().remove(0).path;
+    let own = file(node(here.path(), "n1", 1, &[(1, 2)]));
+    let whole = fs::read(&own).unwrap();
+    let is_refused = |bytes: &[u8]| {
+        fs::write(&own, bytes).unwrap();
+        matches!(read(here.path(), 1), Err(Error::Corrupt { path, .. }) if path == own)
+    };
+    for at in 0..whole.len() {
+        let mut flipped = whole.clone();
+        flipped[at] ^= 1;
+        assert!(is_refused(&flipped) && is_refused(&whole[..at]), "byte {at}");
+    }
+    assert!(is_refused(&fs::read(file(node(here.path(), "n1", 2, &[(1, 2)]))).unwrap()));
+    node(here.path(), "n2", 1, &[(1, 2)]);
+    assert_eq!(read(here.path(), 1).unwrap(), ["1", "2"]);
+}
+
+#[test]
+fn old_files_are_removed_but_never_the_newest() {
+    let here = tempfile::tempdir().unwrap();
+    let writer = node(here.path(), "n1", 1, &[(1, 2), (3, 4), (5, 6)]);
+    writer.prune(Millis::new(4)).unwrap();
+    assert_eq!([1, 3].map(|from| read(here.path(), from).unwrap().len()), [0, 2]);
+    writer.prune(Millis::MAX).unwrap();
+    assert_eq!(writer.resume().unwrap(), Some(6));
+}
