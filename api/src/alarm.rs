@@ -71,6 +71,14 @@ const CHECKS: &[Check] = &[
         remedy: "Find the odd node with `firstcome verify hash`: docs/runbook/damaged-data.md",
     },
     Check {
+        name: "restored",
+        test: Test::Cluster(|cluster, _| {
+            let to = rfc3339::format(cluster.restored_to?);
+            Some(format!("changes after {to} may be missing; payments, mail and webhooks are held"))
+        }),
+        remedy: "Reconcile, then run `firstcome alarm clear restored`: docs/runbook/wrong-data.md",
+    },
+    Check {
         name: "member_down",
         test: Test::Member(|member| {
             (!member.is_reachable()).then(|| format!("no response at {}", member.peer))
@@ -135,6 +143,11 @@ const CHECKS: &[Check] = &[
             (knows && now > stale_at).then(|| "no node has made the last two backups".to_owned())
         }),
         remedy: "Look for \"cannot make a backup\" in the logs of the followers.",
+    },
+    Check {
+        name: "archive_stale",
+        test: Test::Report(|report, _| report.archive_trouble.clone()),
+        remedy: "Repair backup.archive_dir on that machine, then take a backup.",
     },
     Check {
         name: "cert_expiring",

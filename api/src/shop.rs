@@ -3,6 +3,7 @@
 use firstcome_domain::command::{OutageEnd, Tick};
 use firstcome_domain::extension::later;
 use firstcome_domain::journal::retention;
+use firstcome_domain::restore::Restored;
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::{
     Action, Actor, Command, Done, Millis, Outcome, View as _, adds_rows, early_refusal, expiry,
@@ -49,6 +50,10 @@ impl Application for Shop {
 
     fn ahead_ms(&self, rows: &ReadView) -> i64 {
         rows.get::<TestClock>(()).map_or(0, |clock| clock.ahead_ms)
+    }
+
+    fn restored_to(&self, rows: &ReadView) -> Option<Millis> {
+        rows.get::<Restored>(()).map(|restored| restored.to)
     }
 
     /// Nobody can pay without a majority.

@@ -15,10 +15,11 @@ use firstcome_domain::outcome::Refusal;
 use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::reconciliation::row::{FINDINGS_MAX, ReconciliationsWanted};
 use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
+use firstcome_domain::restore::Restored;
 use firstcome_domain::value::Money;
 use firstcome_domain::{Action, Actor, Command, Millis, Outcome, View as _};
 use firstcome_raft::{Failure as NodeFailure, Node};
-use firstcome_storage::query::{Direction, OrderFilter};
+use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
 use super::{CallError, Charge, Providers};
 use crate::rfc3339;
@@ -31,6 +32,8 @@ const PAUSE: Duration = Duration::from_mins(1);
 const SETTLED_MS: i64 = 60 * 60 * 1_000;
 /// Days back that are compared by themselves, if that was missed.
 const DAYS_BACK: u32 = 7;
+/// Days back that are compared after a restore. A backup of an empty shop has the log time 1970.
+const RESTORED_DAYS_MAX: u32 = 366;
 /// Days that staff may ask for at once; others wait.
 const WANTED_MAX: usize = 100;
 /// Orders that are read at once.
@@ -93,8 +96,22 @@ impl Reconciler {
         }
     }
 
-    /// Days to compare now: those that staff asked for, and then those that are over and have no
-    /// report, newest first.
+    /// The days from a restored point until `now` that were not compared since the restore.
+    pub(crate) fn owed_after_restore(rows: &ReadView, provider: Provider, now: Millis) -> Vec<u32> {
+        let Some(restored) = rows.get::<Restored>(()) else { return Vec::new() };
+        let is_owed = |day: &u32| {
+            let row = rows.get::<Reconciliation>((*day, provider.number()));
+            let report = row.as_ref().and_then(|row| row.report.as_ref());
+            report.is_none_or(|report| report.begun_at < restored.row.updated.now)
+        };
+        let today = Reconciliation::day_of(now);
+        let first =
+            Reconciliation::day_of(restored.to).max(today.saturating_sub(RESTORED_DAYS_MAX));
+        (first..=today).filter(is_owed).take(WANTED_MAX).collect()
+    }
+
+    /// Days to compare now: those that staff asked for, those since a restore, and then those that
+    /// are over and have no report, newest first.
     fn due(&self, provider: Provider) -> Result<Vec<u32>, NodeFailure> {
         if !self.node.leads() || !self.providers.offers(provider) {
             return Ok(Vec::new());
@@ -104,6 +121,9 @@ impl Reconciler {
             let wanted =
                 rows.scan::<ReconciliationsWanted>((number, 0), (number, u32::MAX), WANTED_MAX);
             let mut days: Vec<u32> = wanted.into_iter().map(|(_, day)| day).collect();
+            let mut owed = Self::owed_after_restore(rows, provider, now);
+            owed.retain(|day| !days.contains(day));
+            days.extend(owed);
             let first = rows.orders(OrderFilter::default(), Direction::Up, None, 1).items;
             let Some(first) = first.first().map(|order| Reconciliation::day_of(order.ticket.now))
             else {

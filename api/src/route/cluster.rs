@@ -2,6 +2,7 @@
 
 mod diagnosis;
 mod member;
+mod restored;
 mod upgrade;
 
 use std::io;
@@ -99,6 +100,7 @@ const BACKUP: Spec = Spec {
 
 /// Adds the routes of this file.
 pub(super) fn register(routes: Routes) -> Routes {
+    let routes = restored::register(routes);
     upgrade::register(diagnosis::register(member::register(routes)))
         .with(&STATUS, status)
         .with(&MEMBERS, members)

@@ -22,6 +22,7 @@ mod protocol;
 mod provider;
 mod quorum;
 mod reconciliation;
+mod restored;
 mod site;
 mod staff;
 mod strangers;

@@ -22,11 +22,17 @@ pub(crate) async fn morning(payments: Providers) -> (Site, u32) {
     let payments = Arc::new(payments);
     let options = ApiOptions { payments, test_clock: true, ..ApiOptions::default() };
     let site = Site::start_with(options).await;
+    let day = next_morning(&site).await;
+    (site, day)
+}
+
+/// Moves log time to the start of the next day, and gives that day.
+pub(crate) async fn next_morning(site: &Site) -> u32 {
     let now = site.node.log_time();
     let day = Reconciliation::day_of(now) + 1;
     let left_ms = Reconciliation::start_of(day).get() - now.get();
-    advance(&site, u32::try_from(left_ms / 1000).unwrap() + 1).await;
-    (site, day)
+    advance(site, u32::try_from(left_ms / 1000).unwrap() + 1).await;
+    day
 }
 
 /// When a day begins, in seconds since 1970.

@@ -25,7 +25,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// A request that the receiver got.
 #[derive(Clone, Debug)]
-struct Got {
+pub(crate) struct Got {
     headers: HashMap<String, String>,
     body: String,
 }
@@ -51,7 +51,7 @@ impl Got {
 }
 
 /// The shop's own server.
-struct Receiver {
+pub(crate) struct Receiver {
     address: SocketAddr,
     /// The status line and more of its head; nothing to hang.
     answer: Arc<Mutex<&'static str>>,
@@ -59,7 +59,7 @@ struct Receiver {
 }
 
 impl Receiver {
-    async fn start(answer: &'static str) -> Self {
+    pub(crate) async fn start(answer: &'static str) -> Self {
         Self::over(TcpListener::bind("127.0.0.1:0").await.unwrap(), answer)
     }
 
@@ -76,7 +76,7 @@ impl Receiver {
         receiver
     }
 
-    fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("http://{}/events?shop=1", self.address)
     }
 
@@ -85,7 +85,7 @@ impl Receiver {
     }
 
     /// Waits until `count` requests have arrived.
-    async fn got(&self, count: usize) -> Vec<Got> {
+    pub(crate) async fn got(&self, count: usize) -> Vec<Got> {
         let enough = async {
             while self.got.lock().len() < count {
                 tokio::time::sleep(Duration::from_millis(5)).await;
@@ -130,12 +130,12 @@ async fn serve(stream: TcpStream, answer: Arc<Mutex<&'static str>>, all: Arc<Mut
 }
 
 /// Lets nodes send to this machine.
-fn options() -> ApiOptions {
+pub(crate) fn options() -> ApiOptions {
     let sender = WebhookSender::new(vec!["127.0.0.0/8".parse().unwrap()]);
     ApiOptions { webhooks: Arc::new(sender), test_clock: true, ..ApiOptions::default() }
 }
 
-async fn create(site: &Site, url: &str, events: &[&str]) -> Value {
+pub(crate) async fn create(site: &Site, url: &str, events: &[&str]) -> Value {
     let body = json!({ "url": url, "events": events });
     site.post(HOOKS).token(&site.operator()).json(&body).send().await.is(201)
 }

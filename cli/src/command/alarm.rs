@@ -2,15 +2,17 @@
 
 use firstcome_domain::Role;
 
+use super::consent::Consent;
 use super::doctor::alarms;
 use crate::client::{Remote, Request, show};
 use crate::exit::Exit;
-use crate::output::{Form, items};
+use crate::output::{Form, field, items};
 
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
-  firstcome alarm list")]
+  firstcome alarm list
+  firstcome alarm clear restored      after a restore: lets payments, mail and webhooks go out")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -22,11 +24,38 @@ pub(crate) struct Args {
 enum Verb {
     /// List the alarms of the cluster and its members, the most urgent first.
     List,
+    /// End an alarm that does not end by itself.
+    Clear {
+        /// The alarm. All others end with their cause.
+        #[arg(value_parser = ["restored"])]
+        name: String,
+        /// Do not wait until payments are reconciled with their providers.
+        #[arg(long)]
+        force: bool,
+        #[command(flatten)]
+        consent: Consent,
+    },
 }
 
 pub(crate) async fn run(args: Args, form: Form) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
+        Verb::Clear { consent, .. } if consent.dry_run => {
+            let request = Request::get("/v1/cluster/alarms");
+            show(&client, request, form, |list| {
+                let is_raised =
+                    items(list, "data").iter().any(|it| field(it, "name") == "restored");
+                let what = if is_raised { "payments, mail and webhooks" } else { "nothing" };
+                format!("would release {what}\n")
+            })
+            .await
+        }
+        Verb::Clear { name, force, consent } => {
+            consent.confirm("Release the payments, mail and webhooks that are held?")?;
+            let path = format!("/v1/cluster/alarms/{name}?force={force}");
+            let done = "payments, mail and webhooks are released\n";
+            show(&client, Request::delete(&path, None), form, |_| done.to_owned()).await
+        }
         Verb::List => {
             let request = Request::get("/v1/cluster/alarms");
             show(&client, request, form, |list| alarms(items(list, "data"))).await

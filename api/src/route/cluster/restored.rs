@@ -1,0 +1,59 @@
+//! The one alarm that an operator ends by hand.
+
+use firstcome_domain::Action;
+use firstcome_domain::command::EffectsRelease;
+use firstcome_domain::payment::Provider;
+
+use crate::access::Permission;
+use crate::budget::Budget;
+use crate::call::{Answer, Call};
+use crate::payment::{Reconciler, day_text};
+use crate::problem::{Code, Problem};
+use crate::route::routes::Routes;
+use crate::spec::{Form, IfMatch, Spec, parameter};
+
+const CLEAR: Spec = Spec {
+    path: "/v1/cluster/alarms/restored",
+    operation: "clear_restored_alarm",
+    tag: "cluster",
+    summary: "Releases the payments, mail and webhooks that are held after a restore or a recovery.",
+    permission: Permission::ClusterAdmin,
+    budget: Budget::Admin,
+    if_match: IfMatch::Unused,
+    query: &[parameter("force", Form::Flag, "Do not wait until payments are reconciled.")],
+    codes: &[Code::ClusterChangeRejected],
+    ..Spec::DELETE
+};
+
+/// Adds the routes of this file.
+pub(super) fn register(routes: Routes) -> Routes {
+    routes.with(&CLEAR, clear)
+}
+
+async fn clear(call: Call) -> Result<Answer, Problem> {
+    let is_forced = call.query.typed("force", "true or false")?.unwrap_or(false);
+    if !is_forced {
+        require_reconciled(&call).await?;
+    }
+    let reply = call.propose(Action::EffectsRelease(EffectsRelease { is_forced })).await?;
+    call.wrote(&(), &reply)
+}
+
+/// Not a rule of `decide`, which does not know the providers that nodes are set up for.
+async fn require_reconciled(call: &Call) -> Result<(), Problem> {
+    let (providers, now) = (&call.app.options.payments, call.now());
+    for provider in [Provider::Toss, Provider::Stripe] {
+        if !providers.offers(provider) {
+            continue;
+        }
+        let owed = call.read_current(|rows| Reconciler::owed_after_restore(rows, provider, now));
+        if let Some(day) = owed.await?.value.first() {
+            let (provider, day) = (provider.as_str(), day_text(*day));
+            return Err(Problem::new(Code::ClusterChangeRejected).detail(format!(
+                "the payments of {day} are not reconciled with {provider} yet: try again soon, or \
+                 force it if the leader's log says that {provider} does not answer"
+            )));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,70 @@
+//! A restored shop leaves the outside world alone until an admin releases it.
+
+use std::sync::Arc;
+
+use firstcome_api::{ApiOptions, Providers};
+use firstcome_domain::command::{EffectsHold, RestoreSource};
+use firstcome_domain::{Action, Actor, Command, Role, UserId};
+use serde_json::json;
+
+use crate::provider::Provider;
+use crate::reconciliation::{next_morning, reconcile, report, text};
+use crate::site::{Reply, Site};
+use crate::toss::{becomes, cancel, choose, pay, read};
+use crate::webhooks::{self, Receiver};
+
+async fn hold(site: &Site) {
+    let actor = Actor::User { id: UserId::new(0), role: Role::Admin };
+    let action = Action::EffectsHold(EffectsHold { source: RestoreSource::Backup });
+    site.node.propose(Command { actor, receipt: None, newcomer: None, action }).await.unwrap();
+}
+
+async fn clear(site: &Site, token: &str, force: bool) -> Reply {
+    let path = format!("/v1/cluster/alarms/restored?force={force}");
+    site.ask("DELETE", &path).token(token).send().await
+}
+
+#[tokio::test]
+async fn refunds_mail_and_webhooks_wait_until_the_alarm_is_cleared() {
+    let toss = Provider::toss().await;
+    let payments = Arc::new(Providers::new(&toss.options()).unwrap());
+    let site = Site::start_with(ApiOptions { payments, ..webhooks::options() }).await;
+    let day = next_morning(&site).await;
+    let receiver = Receiver::start("200 OK").await;
+    webhooks::create(&site, &receiver.url(), &["order.canceled"]).await;
+    let order = site.order(1, "o", &site.sale(3, 1).await, 1).send().await.is(201);
+    let payment = choose(&site, &order, "c").await;
+    pay(&site, &toss, &payment, "p").await.is(200);
+
+    hold(&site).await;
+    cancel(&site, &order).await;
+    let code = json!({ "email": "kim@example.com" });
+    site.post("/v1/auth/email-verifications").json(&code).send().await.is(202);
+    // The first report comes unasked. Between two of them, every runner has several turns.
+    report(&site, day).await;
+    reconcile(&site, &text(day), "toss").send().await.is(201);
+    report(&site, day).await;
+    let is_refunded = read(&site, &payment).await["status"] == "refunded";
+    assert_eq!((is_refunded, site.mails().len(), receiver.got(0).await.len()), (false, 0, 0));
+
+    assert_eq!(clear(&site, &site.operator(), false).await.status, 403);
+    for _ in 0..2 {
+        assert_eq!(clear(&site, &site.admin(), false).await.status, 204);
+    }
+    becomes(&site, &payment, "refunded").await;
+    site.mailed(|_| Some(())).await;
+    receiver.got(1).await;
+}
+
+#[tokio::test]
+async fn without_reconciliation_only_force_clears_the_alarm() {
+    let toss = Provider::toss().await;
+    let mut unreachable = toss.options();
+    unreachable.toss.url = "http://127.0.0.1:1".parse().unwrap();
+    let payments = Arc::new(Providers::new(&unreachable).unwrap());
+    let site = Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await;
+    hold(&site).await;
+    clear(&site, &site.admin(), false).await.is_problem(409, "cluster_change_rejected");
+    assert_eq!(clear(&site, &site.admin(), true).await.status, 204);
+    assert_eq!(site.node.survey().await.restored_to, None);
+}
