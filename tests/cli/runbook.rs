@@ -52,11 +52,13 @@ pages! {
     node_down,
     disk_lost,
     no_leader,
+    majority_lost,
     disk_low,
     leader_changes,
     damaged_data,
     clock_skew,
     restart_loop,
+    wrong_data,
     maintenance,
 }
 

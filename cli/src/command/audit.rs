@@ -76,9 +76,9 @@ pub(crate) async fn run(args: Args, form: Form) -> anyhow::Result<Exit> {
 }
 
 fn list(answer: &Value) -> String {
-    let names = ["seq", "at", "actor_id", "action", "target", "reason"];
+    let names = ["seq", "revision", "at", "actor_id", "action", "target", "reason"];
     let rows: Vec<_> = rows(answer).map(|o| names.map(|name| field(o, name)).to_vec()).collect();
-    table(&["SEQ", "AT", "ACTOR", "ACTION", "TARGET", "REASON"], &rows) + &more(answer)
+    table(&["SEQ", "REVISION", "AT", "ACTOR", "ACTION", "TARGET", "REASON"], &rows) + &more(answer)
 }
 
 /// An entry that the log once ended with.
