@@ -424,7 +424,7 @@ pub(crate) async fn transfer(core: &Arc<Core>, to: Option<u64>) -> Result<u64, F
 }
 
 /// Not the id of a member: those start at 1.
-const NOBODY: u64 = 0;
+pub(crate) const NOBODY: u64 = 0;
 
 /// Ends a leadership transfer that its target accepted but did not carry out.
 ///

@@ -7,6 +7,7 @@ use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver;
 use openraft::type_config::alias::WatchReceiverOf;
 use parking_lot::Mutex;
+use tokio::sync::Notify;
 
 use crate::config::{Metrics, ServerMetrics, TypeConfig};
 use crate::state_machine::Raft;
@@ -29,6 +30,8 @@ pub(crate) struct Leadership {
     heard_leader: Mutex<Option<Instant>>,
     /// Since when openraft has not answered a heartbeat, because the log writes nothing.
     log_stuck: Mutex<Option<Instant>>,
+    /// Notified when an append connection of a leader ends.
+    pub(crate) disconnected: Notify,
 }
 
 /// A log that has written nothing for this long is on a disk that hangs, and its node is no use to a
@@ -46,6 +49,7 @@ impl Leadership {
             voters: AtomicUsize::new(usize::MAX),
             heard_leader: Mutex::new(None),
             log_stuck: Mutex::new(None),
+            disconnected: Notify::new(),
         }
     }
 

@@ -26,6 +26,7 @@ mod core;
 mod counters;
 mod describe;
 mod entry;
+mod failover;
 mod failure;
 mod files;
 #[doc(hidden)]

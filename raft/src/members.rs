@@ -50,6 +50,12 @@ impl Members {
         Some(forward)
     }
 
+    /// Whether a new connection to a member is refused, as opposed to accepted or left unanswered.
+    pub(crate) async fn refuses(&self, id: u64, address: &Address) -> bool {
+        let opened = self.dialer.open(id, &address.name, &address.peer, Channel::Control).await;
+        opened.is_err_and(|error| error.kind() == std::io::ErrorKind::ConnectionRefused)
+    }
+
     /// Takes where the members are now, for connections that are opened from now on.
     pub(crate) fn locate<'m>(&self, members: impl Iterator<Item = (&'m u64, &'m Address)>) {
         self.dialer.addresses.update(members);

@@ -50,7 +50,8 @@ use crate::state_machine::StateMachine;
 use crate::status::{ClusterStatus, NodeHash, Notes};
 use crate::transfers::Transfers;
 use crate::{
-    admin, autopilot, bootstrap, hashes, outage, propose, read_index, report, space, timers,
+    admin, autopilot, bootstrap, failover, hashes, outage, propose, read_index, report, space,
+    timers,
 };
 
 /// A running node; cheap to clone.
@@ -163,6 +164,7 @@ impl Node {
             tokio::spawn(admin::announce(Arc::clone(&core))),
             tokio::spawn(autopilot::lead(Arc::clone(&core))),
             tokio::spawn(autopilot::watch_disk(Arc::clone(&core))),
+            tokio::spawn(failover::run(Arc::clone(&core))),
             tokio::spawn(hashes::run(Arc::clone(&core))),
         ];
         if core.options.join.as_ref().is_some_and(|join| !join.as_learner) {

@@ -327,3 +327,19 @@ fn a_removed_node_ends_without_an_error() {
     let log = std::fs::read_to_string(&cluster.nodes[at].log).expect("a log");
     assert!(log.contains("was removed") && !log.contains("\"level\":\"error\""), "{log}");
 }
+
+#[test]
+fn followers_do_not_wait_for_the_lease_of_a_leader_that_was_killed() {
+    let mut cluster = Cluster::start(&[]);
+    let leader = cluster.leader();
+    let followers = [(leader + 1) % 3, (leader + 2) % 3];
+    for at in followers {
+        cluster.kill(&[at]);
+        let patient = ["election_min=1h", "election_max=2h", "heartbeat=2s"];
+        cluster.nodes[at].extra = patient.map(|setting| format!("--set=raft.{setting}")).to_vec();
+        cluster.restart(&[at]);
+    }
+    assert_eq!(cluster.leader(), leader);
+    cluster.kill(&[leader]);
+    until("another node leads", || cluster.leader_seen_by(followers[0]).filter(|at| *at != leader));
+}

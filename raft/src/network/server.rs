@@ -74,7 +74,11 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
         return Ok(());
     }
     match hello.channel {
-        Channel::Append => serve_append(&core, reader, writer).await,
+        Channel::Append => {
+            let ended = serve_append(&core, reader, writer).await;
+            core.leadership.disconnected.notify_one();
+            ended
+        }
         Channel::Control | Channel::Forward => {
             serve_questions(&core, hello.from, reader, writer).await
         }
