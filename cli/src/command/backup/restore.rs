@@ -24,7 +24,7 @@ pub(crate) const NEXT_STEPS: &str = "\
 Everybody is logged out, and API keys are revoked. Open sales are paused, and products with general
 stock are withdrawn. Payments, mail and webhooks are held. Next:
   1. Start this node, and take a new backup.
-  2. On the other machines, with empty data directories: firstcome cluster join
+  2. On the other machines, one by one, with empty data directories: firstcome cluster join
   3. Compare with your payment provider, and correct the stock: firstcome payment reconcile
   4. firstcome alarm clear restored
   5. firstcome sale resume, firstcome product offer";
