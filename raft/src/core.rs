@@ -7,12 +7,14 @@ use firstcome_storage::query::ReadView;
 use firstcome_storage::{DataDir, Identity, Log, State};
 use openraft::async_runtime::WatchReceiver as _;
 use parking_lot::Mutex;
+use tokio::sync::mpsc;
 
 use crate::admission::Admission;
 use crate::answer::{Failure, FailureReason, not_executed};
 use crate::application::Application;
 use crate::applied::AppliedIndex;
 use crate::archiver::Archiver;
+use crate::batches::Queued;
 use crate::clock::Clock;
 use crate::counters::Counters;
 use crate::failure::{FailureSlot, exit};
@@ -40,6 +42,7 @@ pub(crate) struct Core {
     /// Holds the directory's lock for as long as the node lives.
     pub(crate) dir: Mutex<Option<DataDir>>,
     pub(crate) raft: Raft,
+    pub(crate) proposals: mpsc::Sender<Queued>,
     pub(crate) log: Log,
     pub(crate) state: State,
     pub(crate) applied: Arc<AppliedIndex>,

@@ -19,6 +19,7 @@ mod application;
 mod applied;
 mod archiver;
 mod autopilot;
+mod batches;
 mod bootstrap;
 mod clock;
 mod command;

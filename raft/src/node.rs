@@ -51,8 +51,8 @@ use crate::state_machine::StateMachine;
 use crate::status::{ClusterStatus, NodeHash, Notes};
 use crate::transfers::Transfers;
 use crate::{
-    admin, autopilot, bootstrap, failover, hashes, outage, propose, read_index, report, space,
-    timers,
+    admin, autopilot, batches, bootstrap, failover, hashes, outage, propose, read_index, report,
+    space, timers,
 };
 
 /// A running node; cheap to clone.
@@ -128,6 +128,7 @@ impl Node {
             },
         )?;
         let (readers, queue) = Readers::new();
+        let (proposals, proposed) = tokio::sync::mpsc::channel(batches::QUEUE_MAX);
         let clock_max = i64::try_from(options.clock_max.as_millis()).unwrap_or(i64::MAX);
         let clock = Clock::new(options.clock_offset_ms, clock_max);
         let outage = Outage::new(QuorumNote::of(&dir), state.applied().now, clock.wall());
@@ -146,6 +147,7 @@ impl Node {
             admission: Arc::new(Admission::new(options.admission_queue)),
             in_flight: InFlight::default(),
             readers,
+            proposals,
             counters,
             identity,
             raft,
@@ -155,6 +157,7 @@ impl Node {
             application,
         });
         let mut tasks = vec![
+            tokio::spawn(batches::run(core.raft.clone(), proposed)),
             tokio::spawn(read_index::run(Arc::clone(&core), queue)),
             tokio::spawn(outage::run(Arc::clone(&core))),
             tokio::spawn(space::run(Arc::clone(&core))),

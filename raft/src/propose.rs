@@ -18,7 +18,7 @@ use tokio::sync::oneshot;
 use crate::answer::{Failure, FailureReason, Reply, not_executed, outcome_unknown};
 use crate::application::EarlyAnswer;
 use crate::command;
-use crate::config::{Callback, WriteError, WriteResult};
+use crate::config::{WriteError, WriteResult};
 use crate::core::Core;
 use crate::in_flight::Copy;
 use crate::network::rpc::CallError;
@@ -201,7 +201,7 @@ async fn append(
 }
 
 /// Stamps a command and hands it to this node's log; `answer` is called with the result. Returns
-/// as soon as openraft has it. If openraft stops, `answer` is dropped and the result is unknown.
+/// as soon as it is queued. If openraft stops, `answer` is dropped and the result is unknown.
 async fn append_now(
     core: &Arc<Core>,
     command: Bytes,
@@ -215,9 +215,8 @@ async fn append_now(
     }
     // Apply clamps, so a stamp behind the last one cannot turn log time back.
     let proposal = Proposal { now: core.clock.now().get(), command };
-    let responder: Callback<WriteResult> = Callback::new(move |result| answer(decided(result)));
     core.counters.stages.proposed();
-    drop(core.raft.client_write_ff(proposal, Some(responder)).await);
+    drop(core.proposals.send((proposal, Box::new(|result| answer(decided(result))))).await);
 }
 
 fn decided(result: WriteResult) -> Result<Decided, Failed> {
