@@ -37,6 +37,8 @@ use crate::token::Bearer;
 use crate::{body, idempotency, identity, pages, token};
 
 const URI_BYTES_MAX: usize = 8 * 1024;
+/// Header fields of most responses.
+const HEADERS_USUAL: usize = 12;
 const REQUEST_ID_BYTES_MAX: usize = 128;
 /// Maximum wait for `Min-Revision`.
 const MIN_REVISION_WAIT: Duration = Duration::from_secs(2);
@@ -68,7 +70,8 @@ pub(crate) async fn serve(
     let (path_id, inner_id) = (ids.next(), ids.next());
     let shared = Arc::clone(&app);
     let mut known = Known::default();
-    let work = async {
+    // Boxed, because this future is large and would be copied by each one that wraps it.
+    let work = Box::pin(async {
         let ids = (path_id.unwrap_or_default(), inner_id.unwrap_or_default());
         let (takes_body, bytes_max) = (route.verb != Verb::Get, route.body_bytes_max);
         let size = if takes_body { body::size(&body, bytes_max) } else { Ok(0) };
@@ -88,7 +91,7 @@ pub(crate) async fn serve(
         known.leaves_body = false;
         call.body = read;
         handler(call).await
-    };
+    });
     let guarded = AssertUnwindSafe(tokio::time::timeout(route.time_max, work)).catch_unwind();
     let result = match guarded.await {
         Ok(Ok(result)) => result,
@@ -227,7 +230,7 @@ async fn admit<'a>(
     let key = idempotency::header(&parts.headers, route.key)?;
     wait_min_revision(app, route, caller.is_some(), &parts.headers).await?;
     if !has_keyring && route.verb != Verb::Get {
-        app.keyring.ensure().await?;
+        Box::pin(app.keyring.ensure()).await?;
     }
     // First, because waiting for it must not keep a place from others.
     let room = app.budgets.room(body_size, caller.is_some()).await?;
@@ -434,6 +437,7 @@ fn success(app: &App, sent: &Sent, known: &Known<'_>, answer: Answer) -> Result<
     let mut response = Response::new(Body::empty());
     *response.status_mut() = answer.status;
     let headers = response.headers_mut();
+    headers.reserve(HEADERS_USUAL);
     if answer.status != StatusCode::NO_CONTENT {
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(answer.media));
     }
@@ -478,6 +482,7 @@ fn failure(app: &App, sent: &Sent, problem: &Problem, request_id: HeaderValue) -
     let mut response = Response::new(Body::from(document));
     *response.status_mut() = problem.status();
     let headers = response.headers_mut();
+    headers.reserve(HEADERS_USUAL);
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
     let language = if sent.in_korean { "ko" } else { "en" };
     headers.insert(header::CONTENT_LANGUAGE, HeaderValue::from_static(language));

@@ -27,10 +27,19 @@ pub fn try_format(at: Millis) -> Option<String> {
     let at = OffsetDateTime::from_unix_timestamp_nanos(nanos).ok()?;
     let (year, month, day) = at.to_calendar_date();
     let (hour, minute, second, milli) = at.to_hms_milli();
-    let month = u8::from(month);
-    (0..=9999).contains(&year).then(|| {
-        format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z")
-    })
+    let year = u16::try_from(year).ok().filter(|year| *year <= 9999)?;
+    let [month, day, hour, minute, second] =
+        [month.into(), day, hour, minute, second].map(u16::from);
+    // Not `format!`, which is slow with padding: every order has three times.
+    let mut text = b"0000-00-00T00:00:00.000Z".to_vec();
+    let fields = text.split_mut(|byte| *byte != b'0');
+    for (digits, mut number) in fields.zip([year, month, day, hour, minute, second, milli]) {
+        for digit in digits.iter_mut().rev() {
+            *digit += (number % 10) as u8;
+            number /= 10;
+        }
+    }
+    String::from_utf8(text).ok()
 }
 
 /// Reads any RFC 3339 time from 1970 to 9999. Digits below a millisecond are dropped.

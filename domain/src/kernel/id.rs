@@ -25,13 +25,14 @@ pub struct InvalidId {
     pub prefix: &'static str,
 }
 
-fn encode(bits: u128, out: &mut impl fmt::Write) -> fmt::Result {
-    for group in (0..26u32).rev() {
-        let low = bits.checked_shr(group.saturating_mul(5)).unwrap_or(0);
-        let index = usize::try_from(low & 31).unwrap_or(0);
-        out.write_char(char::from(ALPHABET.get(index).copied().unwrap_or(b'0')))?;
+fn encode(mut bits: u128, out: &mut impl fmt::Write) -> fmt::Result {
+    let mut text = [0; ENCODED_CHARS];
+    for letter in text.iter_mut().rev() {
+        let index = usize::try_from(bits & 31).unwrap_or(0);
+        *letter = ALPHABET.get(index).copied().unwrap_or(b'0');
+        bits >>= 5;
     }
-    Ok(())
+    out.write_str(str::from_utf8(&text).map_err(|_| fmt::Error)?)
 }
 
 fn decode(text: &str) -> Option<u128> {
@@ -40,7 +41,7 @@ fn decode(text: &str) -> Option<u128> {
     }
     let mut bits: u128 = 0;
     for (place, byte) in text.bytes().enumerate() {
-        let value = ALPHABET.iter().position(|letter| *letter == byte)?;
+        let value = ALPHABET.binary_search(&byte).ok()?;
         if place == 0 && value > 7 {
             return None; // 26 groups are 130 bits; the top two must be zero.
         }
