@@ -19,8 +19,6 @@ const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
 /// This many starts within [`RESTART_WINDOW_MS`], with no orderly stop between them, are a loop.
 pub const RESTART_LOOP_STARTS: usize = 3;
 const RESTART_WINDOW_MS: i64 = 10 * 60_000;
-/// More entries than a healthy member is behind at full load.
-const LAG_MAX: u64 = 10_000;
 /// How often a node looks for alarms to log.
 const LOG_PERIOD: Duration = Duration::from_secs(5);
 
@@ -88,7 +86,7 @@ const CHECKS: &[Check] = &[
     Check {
         name: "member_behind",
         test: Test::Member(|member| {
-            member.lag.filter(|lag| *lag > LAG_MAX).map(|lag| format!("{lag} entries behind"))
+            member.lag.filter(|_| member.is_behind()).map(|lag| format!("{lag} entries behind"))
         }),
         remedy: "Wait if the number falls. If not, read its log, and check its disk and network.",
     },

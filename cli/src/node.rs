@@ -210,38 +210,42 @@ async fn serve(
     let scheme = if has_tls { "https" } else { "http" };
     welcome(settings, &format!("{scheme}://{api_address}"));
 
-    tokio::select! {
-            () = signals.next() => tracing::info!("stopping: finishing in-flight requests"),
-            wrong = keyring.watch() => {
-                let code = i32::from(Exit::Config.code());
-                tracing::error!(code, "node failed: {wrong}");
-                fail(code)
-            }
-            (code, reason) = node.failed() => {
-                let exit = Exit::of_code(code);
-                if exit == Exit::Removed {
-                    // As somebody asked.
-                    tracing::info!(code, "stopped: {reason}");
-    stop.send_replace(true);
-    drop(tokio::time::timeout(LEAVE_LIMIT, &mut serving).await);
-                } else {
-                    tracing::error!(code, advice = exit.advice(), "node failed: {reason}");
-                }
-                fail(code)
-            }
-            ended = &mut serving => {
-                ended.context("the REST server ended")?.context("the REST server ended")?;
-                return Err(Stop::new(Exit::Bug, "the REST server ended by itself").into());
-            }
-            never = systemd::tell(|| keyring.not_ready()) => match never {},
-        }
-    systemd::stopping();
-    starts::forget(&data_dir);
-    node.drain();
-    tokio::select! {
-        () = tokio::time::sleep(settings.stop_grace()) => stop.send_replace(true),
-        () = signals.next() => return Ok(Exit::Done),
+    let asked_to_stop = async {
+        signals.next().await;
+        tracing::info!("stopping: finishing in-flight requests");
+        systemd::stopping();
+        starts::forget(&data_dir);
+        node.drain();
+        tokio::time::timeout(settings.stop_grace(), signals.next()).await.is_ok()
     };
+    tokio::select! {
+        is_asked_twice = asked_to_stop => if is_asked_twice {
+            return Ok(Exit::Done);
+        },
+        wrong = keyring.watch() => {
+            let code = i32::from(Exit::Config.code());
+            tracing::error!(code, "node failed: {wrong}");
+            fail(code)
+        }
+        (code, reason) = node.failed() => {
+            let exit = Exit::of_code(code);
+            if exit == Exit::Removed {
+                // As somebody asked.
+                tracing::info!(code, "stopped: {reason}");
+                stop.send_replace(true);
+                drop(tokio::time::timeout(LEAVE_LIMIT, &mut serving).await);
+            } else {
+                tracing::error!(code, advice = exit.advice(), "node failed: {reason}");
+            }
+            fail(code)
+        }
+        ended = &mut serving => {
+            ended.context("the REST server ended")?.context("the REST server ended")?;
+            return Err(Stop::new(Exit::Bug, "the REST server ended by itself").into());
+        }
+        never = systemd::tell(|| keyring.not_ready()) => match never {},
+    }
+    stop.send_replace(true);
     // The next leader goes on with what is under way; a mail or an event is sent again.
     let tasks = [sending.abort_handle(), replacing.abort_handle(), auditing.abort_handle()];
     for task in tasks.into_iter().chain([saving.abort_handle()]) {

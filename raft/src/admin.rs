@@ -26,6 +26,9 @@ use crate::types::{Address, LeaderId, LogId, StoredMembership, Vote};
 /// How long a verb is retried while leadership moves.
 const VERB_MAX: Duration = Duration::from_secs(10);
 
+/// The one refusal that passes by itself.
+pub(crate) const BUSY: &str = "another change of voters is under way; ask again";
+
 fn rejected(reason: impl Into<String>) -> Failed {
     Failed::Rejected(reason.into())
 }
@@ -105,7 +108,7 @@ pub(crate) async fn carry_out(core: &Arc<Core>, verb: Admin) -> Result<u64, Fail
 /// that are on their way out, perhaps including the leader.
 fn settled(seen: Arc<StoredMembership>) -> Result<Arc<StoredMembership>, Failed> {
     if seen.membership().get_joint_config().len() > 1 {
-        return Err(rejected("another change of voters is under way; ask again"));
+        return Err(rejected(BUSY));
     }
     Ok(seen)
 }
@@ -187,13 +190,18 @@ async fn add(core: &Core, address: Address) -> Result<u64, Failed> {
              that lists it, and with a master key that all nodes share",
         ));
     }
-    let seen = settled(core.membership())?;
-    if let Some((id, _)) = seen.nodes().find(|(_, node)| node.name == address.name) {
-        return Err(rejected(format!(
-            "a member named {} exists: id {id}; remove it first, or use another name",
-            address.name
-        )));
-    }
+    let _turn = core.changing.try_lock().map_err(|_| rejected(BUSY))?;
+    let mut seen = settled(core.membership())?;
+    // A learner of this name and address whose directory is empty is left from an interrupted attempt.
+    let namesake = match seen.nodes().find(|(_, node)| node.name == address.name) {
+        Some((id, node)) if is_voter(&seen, *id) || node.peer != address.peer => {
+            return Err(rejected(format!(
+                "a member named {} exists: id {id}; remove it first, or use another name",
+                address.name
+            )));
+        }
+        found => found.map(|(id, _)| *id),
+    };
     let peer =
         Peer { name: address.name.clone(), api: address.api.clone(), peer: address.peer.clone() };
     match bootstrap::contact(&core.options, &peer, &Contact::Probe).await {
@@ -208,6 +216,10 @@ async fn add(core: &Core, address: Address) -> Result<u64, Failed> {
         Err(error) => {
             return Err(rejected(format!("no node answers at {}: {error}", peer.peer)));
         }
+    }
+    if let Some(id) = namesake {
+        change(core, &seen, ChangeMembers::RemoveNodes([id].into()), false).await?;
+        seen = core.membership();
     }
     // The ids of former members are known only once their entries are applied.
     let seen_index = seen.log_id().as_ref().map_or(0, |id| id.index);
@@ -308,6 +320,7 @@ fn matched(core: &Core, id: u64) -> Option<u64> {
 
 /// Changes the part of a member, if the cluster can afford it as it is now.
 async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), Failed> {
+    let _turn = core.changing.try_lock().map_err(|_| rejected(BUSY))?;
     let seen = settled(core.membership())?;
     let status = report::status(core, false).await.map_err(|_| Failed::NoQuorum)?;
     status.plan(wanted).map_err(Failed::Rejected)?;
@@ -319,12 +332,16 @@ async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), Failed> {
         Change::Replace { old, new } => (Some(old), Some(new)),
     };
     if gone == Some(core.id()) {
-        if seen.voter_ids().count() == 1 {
+        if let Some(new) = new.filter(|_| seen.voter_ids().count() == 1) {
             // Its replacement has to vote before it can take over.
-            change(core, &seen, ChangeMembers::AddVoterIds(new.into_iter().collect()), true)
-                .await?;
+            if let Some(why) = unfit(core, new).await {
+                return Err(rejected(why));
+            }
+            change(core, &seen, ChangeMembers::AddVoterIds([new].into()), true).await?;
+            transfer(core, None).await.map_err(|_| Failed::Unknown)?;
+        } else {
+            transfer(core, None).await?;
         }
-        transfer(core, None).await?;
         return Err(Failed::NotLeader);
     }
     let retain = matches!(wanted, Change::Promote(_) | Change::Demote(_));

@@ -92,6 +92,11 @@ pub(crate) async fn run(core: Arc<Core>) {
 /// Archives everything that is applied.
 fn catch_up(core: &Core, writer: &ArchiveWriter) -> Result<(), Error> {
     let mut archived = writer.resume()?;
+    if archived.is_none() && core.archiver.0.lock().archived > 0 {
+        tracing::error!(
+            "the archive of this node has vanished: check its disk, and take a backup now"
+        );
+    }
     core.archiver.reach(archived.unwrap_or(0));
     let applied = core.state.applied();
     let Some(end) = meta_of(&applied)?.last else { return Ok(()) };

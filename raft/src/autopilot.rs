@@ -18,6 +18,8 @@ const PERIOD: Duration = Duration::from_millis(500);
 /// a short stall does not move leadership.
 const SYNCS_MIN: u32 = 20;
 const SYNC_WINDOW: Duration = Duration::from_secs(5);
+/// An idle node forgets the speed of its disk after this long, so that an alarm can end.
+const SYNC_MEMORY: Duration = Duration::from_mins(1);
 
 /// Makes this node a voter once it has been in sync for `promote_after` without a break.
 pub(crate) async fn become_voter(core: Arc<Core>) {
@@ -75,15 +77,19 @@ async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64,
 /// least twice as fast, so leadership stays where it is when all disks are slow.
 pub(crate) async fn watch_disk(core: Arc<Core>) {
     let (mut count_before, mut sum_before) = core.log.syncs().total();
+    let mut measured_at = Instant::now();
     loop {
         tokio::time::sleep(SYNC_WINDOW).await;
         let (count, sum) = core.log.syncs().total();
         let syncs = u32::try_from(count - count_before).unwrap_or(u32::MAX);
         if syncs < SYNCS_MIN {
+            if measured_at.elapsed() > SYNC_MEMORY {
+                core.health.set_sync_time(Duration::ZERO);
+            }
             continue;
         }
         let mean = sum.saturating_sub(sum_before) / syncs;
-        (count_before, sum_before) = (count, sum);
+        (count_before, sum_before, measured_at) = (count, sum, Instant::now());
         core.health.set_sync_time(mean);
         if mean <= core.options.disk_slow || !core.leadership.is_leader() {
             continue;

@@ -290,7 +290,7 @@ async fn ask_to_join(options: &Options) -> StartError {
         let why = match contact(options, &peer, &question).await {
             Ok(ContactReply::Adopted) => break,
             Ok(ContactReply::Refused(why)) => return StartError::Join(format!("{address}: {why}")),
-            Ok(_) => "it has no leader".to_owned(),
+            Ok(_) => "it has no leader, or is busy with another change".to_owned(),
             Err(error) => match Stranger::of(&error) {
                 Some(stranger) => return stranger.start_error(address),
                 None => error.to_string(),

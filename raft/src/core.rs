@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_storage::dir::IdentityState;
 use firstcome_storage::query::ReadView;
 use firstcome_storage::{DataDir, Identity, Log, State};
 use openraft::async_runtime::WatchReceiver as _;
@@ -56,6 +57,8 @@ pub(crate) struct Core {
     pub(crate) space: Space,
     pub(crate) archiver: Archiver,
     pub(crate) health: Health,
+    /// Held by the leader from counting the members until it has changed them.
+    pub(crate) changing: tokio::sync::Mutex<()>,
     pub(crate) members: Arc<Members>,
     pub(crate) transfers: Arc<Transfers>,
     pub(crate) counters: Arc<Counters>,
@@ -94,6 +97,15 @@ impl Core {
             self.failure.set_storage(&error);
             not_executed(FailureReason::Draining)
         })
+    }
+
+    /// Notes in `node.json` why this node must not start again.
+    pub(crate) fn keep_out(&self, state: IdentityState) {
+        if let Some(dir) = self.dir.lock().as_mut()
+            && let Err(error) = dir.set_identity(Identity { state, ..self.identity.clone() })
+        {
+            tracing::error!(%error, ?state, "cannot change the state in node.json");
+        }
     }
 
     pub(crate) fn fatal(&self, reason: impl Into<String>) {

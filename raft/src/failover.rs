@@ -37,6 +37,7 @@ async fn check(core: &Core) -> Option<()> {
         return None;
     }
     tracing::info!(leader, "the leader's port is closed: not waiting for its lease");
+    core.leadership.give_up();
     // A transfer to another node ends the lease of this vote, and does nothing else.
     drop(core.raft.handle_transfer_leader(TransferLeaderRequest::new(vote, NOBODY, None)).await);
     // The others need a moment to find out too. Taking turns avoids a split vote.

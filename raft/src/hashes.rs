@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_domain::Revision;
+use firstcome_storage::dir::IdentityState;
 use futures_util::future::join_all;
 
 use crate::core::Core;
@@ -60,10 +61,14 @@ pub(crate) async fn run(core: Arc<Core>) {
             let why = format!(
                 "the state hash of this node differs from that of the majority at revision {revision}"
             );
+            // Not every supervisor knows that it must not start the node again.
+            core.keep_out(IdentityState::Diverged);
             return core.failure.set(exit::CORRUPT, why);
         }
         let differs = voters.iter().flatten().any(|hash| *hash != own);
-        core.health.set_differs_at(differs.then_some(revision));
+        if differs || voters.iter().all(Option::is_some) {
+            core.health.set_differs_at(differs.then_some(revision));
+        }
     }
 }
 

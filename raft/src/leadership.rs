@@ -30,6 +30,8 @@ pub(crate) struct Leadership {
     heard_leader: Mutex<Option<Instant>>,
     /// Since when openraft has not answered a heartbeat, because the log writes nothing.
     log_stuck: Mutex<Option<Instant>>,
+    /// When this node last took its leader for dead.
+    gave_up: Mutex<Option<Instant>>,
     /// Notified when an append connection of a leader ends.
     pub(crate) disconnected: Notify,
 }
@@ -49,6 +51,7 @@ impl Leadership {
             voters: AtomicUsize::new(usize::MAX),
             heard_leader: Mutex::new(None),
             log_stuck: Mutex::new(None),
+            gave_up: Mutex::new(None),
             disconnected: Notify::new(),
         }
     }
@@ -66,6 +69,20 @@ impl Leadership {
     /// Notes that an append or heartbeat of the leader was accepted.
     pub(crate) fn heard(&self) {
         *self.heard_leader.lock() = Some(Instant::now());
+    }
+
+    /// Notes that this node has ended the lease of its leader.
+    pub(crate) fn give_up(&self) {
+        *self.gave_up.lock() = Some(Instant::now());
+    }
+
+    /// Whether a leader was heard since then, and lately. openraft does not renew a lease that was
+    /// ended, so this stands in for it.
+    pub(crate) fn is_back(&self) -> bool {
+        let (gave_up, heard) = (*self.gave_up.lock(), *self.heard_leader.lock());
+        gave_up.zip(heard).is_some_and(|(gave_up, heard)| {
+            heard > gave_up && heard.elapsed() < self.silence_max / 2
+        })
     }
 
     /// Notes that the log has written something.

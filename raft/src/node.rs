@@ -138,6 +138,7 @@ impl Node {
             outage,
             space: Space::new(options.disk_low_bytes),
             health: Health::default(),
+            changing: tokio::sync::Mutex::default(),
             archiver: Archiver::default(),
             dir: Mutex::new(Some(dir)),
             members,
@@ -451,13 +452,8 @@ impl Node {
     /// A node that was removed from its cluster says so in `node.json` first, and stays out.
     pub async fn failed(&self) -> (i32, String) {
         let (code, reason) = self.core.failure.wait().await;
-        if code == exit::REMOVED
-            && let Some(dir) = self.core.dir.lock().as_mut()
-        {
-            let identity = Identity { state: IdentityState::Removed, ..dir.identity().clone() };
-            if let Err(error) = dir.set_identity(identity) {
-                tracing::error!(%error, "cannot note the removal in node.json");
-            }
+        if code == exit::REMOVED {
+            self.core.keep_out(IdentityState::Removed);
         }
         (code, reason)
     }
@@ -482,6 +478,10 @@ fn check_identity(dir: &DataDir, options: &Options) -> Result<Identity, StartErr
     let identity = dir.identity().clone();
     if identity.state == IdentityState::Removed {
         return Err(StartError::Removed);
+    }
+    if identity.state == IdentityState::Diverged {
+        let reason = "the state of this node was found to differ from the majority's".to_owned();
+        return Err(StartError::Failed { code: exit::CORRUPT, reason });
     }
     if identity.state == IdentityState::Restoring {
         return Err(StartError::Storage(firstcome_storage::Error::Foreign {

@@ -50,7 +50,7 @@ impl Change {
 pub struct Quorum {
     /// All of them.
     pub voters: usize,
-    /// Those that answer and are not drained: a drained one is about to be stopped.
+    /// Those that answer, keep up and are not drained: a drained one is about to be stopped.
     pub available: usize,
 }
 
@@ -102,7 +102,12 @@ impl ClusterStatus {
             _ => {}
         }
         let (before, after) = (self.quorum(), self.count(Some(change)));
-        let is_harmless = after == before || matches!(change, Change::Undrain(_));
+        let is_harmless = match change {
+            Change::Undrain(_) => true,
+            // Even if it is drained already: success says that it may be stopped.
+            Change::Drain(_) => member.role == MemberRole::Learner,
+            _ => after == before,
+        };
         if after.can_lose().is_none() && !is_harmless {
             return Err(format!("this would leave no majority: {after}"));
         }
@@ -138,7 +143,7 @@ impl ClusterStatus {
         let available = voters.clone().filter(|member| match change {
             Some(Drain(id)) if id == member.id => false,
             Some(Undrain(id)) if id == member.id => true,
-            _ => member.report.as_ref().is_some_and(|report| !report.is_drained),
+            _ => !member.is_behind() && member.report.as_ref().is_some_and(|it| !it.is_drained),
         });
         Quorum { voters: voters.count(), available: available.count() }
     }
@@ -150,8 +155,8 @@ mod tests {
     use super::*;
     use crate::status::Report;
 
-    /// Members from id 1 on, which leads: `V` is a voter, `D` a drained one, `x` a dead one; `L` is a
-    /// learner, `b` one that is behind.
+    /// Members from id 1 on, which leads: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
+    /// slow one; `L` is a learner, `b` one that is behind.
     #[track_caller]
     fn check(members: &str, change: Change, expected: &str) {
         let members = (1..).zip(members.chars()).map(|(id, kind)| Member {
@@ -163,6 +168,7 @@ mod tests {
                 is_drained: kind == 'D',
                 ..Report::default()
             }),
+            lag: (kind == 's').then_some(10_001),
             ..Member::default()
         });
         let status = ClusterStatus {
@@ -185,6 +191,8 @@ mod tests {
         check("VVV", Drain(1), "2 of 3");
         check("VVD", Drain(2), refused);
         check("VVD", Drain(3), "2 of 3");
+        check("VDx", Drain(2), refused);
+        check("VVs", Drain(2), refused);
         check("VDxL", Remove(4), "1 of 3");
         check("DDx", Undrain(1), "1 of 3");
     }

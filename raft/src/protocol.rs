@@ -221,6 +221,6 @@ pub(crate) enum ContactReply {
     },
     Adopted,
     Refused(String),
-    /// It cannot reach a leader now.
+    /// It has no leader, or the leader is busy with another change.
     Later,
 }

@@ -127,8 +127,8 @@ pub enum Unrecoverable {
     OtherHistory(String, String),
     /// This one may not run.
     #[error(
-        "{0} was removed, or its restore or recovery was interrupted: leave it out, or repeat the \
-         interrupted command"
+        "{0} was removed, has diverged, or its restore or recovery was interrupted: leave it out, or \
+         repeat the interrupted command"
     )]
     Inactive(String),
     /// They can elect a leader.

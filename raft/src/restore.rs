@@ -50,7 +50,7 @@ pub enum RestoreError {
     /// Replay up to this revision gave other rows than the cluster had.
     #[error(
         "the state hash at revision {0} is not the archived one: try the release that the cluster \
-         ran, or the backup and the archive of another node"
+         ran, and leave out the backups and the archive folder of any node that was damaged"
     )]
     HashDiffers(u64),
 }

@@ -37,7 +37,15 @@ pub struct Member {
     pub report: Option<Report>,
 }
 
+/// More entries than a healthy member is behind at full load.
+const LAG_MAX: u64 = 10_000;
+
 impl Member {
+    /// Whether it has to catch up before the cluster can rely on it.
+    pub fn is_behind(&self) -> bool {
+        self.lag.is_some_and(|lag| lag > LAG_MAX)
+    }
+
     /// Whether it was asked and answered.
     pub const fn is_reachable(&self) -> bool {
         self.report.is_some()

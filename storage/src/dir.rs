@@ -83,6 +83,8 @@ pub enum IdentityState {
     Restoring,
     /// `recover apply` is at work here, or was interrupted and must be run again.
     Recovering,
+    /// Its state hash differed from the majority's; must stay out (65).
+    Diverged,
 }
 
 /// What the log, the state and the directory handle share; the lock goes with the last of them.

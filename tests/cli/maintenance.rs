@@ -13,7 +13,7 @@ use crate::process::{code, firstcome, run, stderr, stdout};
 /// time before. `ROUNDS=20` makes it a long run.
 #[test]
 fn no_connection_fails_in_a_rolling_restart() {
-    let grace: &[&str] = &["--set=node.stop_grace=3s"];
+    let grace: &[&str] = &["--set=node.stop_grace=5s"];
     let mut cluster = Cluster::start(&[(0, grace), (1, grace), (2, grace)]);
     let sale = cluster.sale(1_000_000, "2026-01-01T00:00:00Z");
     let (order, directory) = (one_unit(&sale), cluster.directory().to_owned());

@@ -141,7 +141,7 @@ impl ClusterBody {
 #[schema(as = Quorum)]
 pub(crate) struct QuorumBody {
     voters: usize,
-    /// Voters that respond and are not drained.
+    /// Voters that respond, keep up and are not drained.
     available: usize,
     /// Voters that are needed to decide anything.
     majority: usize,

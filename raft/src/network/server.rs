@@ -129,7 +129,7 @@ async fn contact_reply(core: &Arc<Core>, contact: &Contact) -> ContactReply {
             tracing::info!(name = address.name, peer = address.peer, "a node asks to join");
             match admin::ask_leader(core, Admin::Add(address.clone())).await {
                 Ok(_) => ContactReply::Adopted,
-                Err(Failure { reason: FailureReason::Rejected(why), .. }) => {
+                Err(Failure { reason: FailureReason::Rejected(why), .. }) if why != admin::BUSY => {
                     ContactReply::Refused(why)
                 }
                 Err(_) => ContactReply::Later,
@@ -335,6 +335,7 @@ fn take_questions(
 
 async fn answer(core: &Arc<Core>, request: Request) -> Response {
     match request {
+        Request::Vote(r) if r.pre && core.leadership.is_back() => Response::Failed(Failed::Unknown),
         Request::Vote(r) => {
             let mut rpc = VoteRequest::new(r.vote.into_raft(), raft_log_id(r.last));
             rpc.leadership_transfer = r.transfer;

@@ -371,5 +371,7 @@ async fn a_node_whose_hash_differs_from_the_majority_stops() {
     decides(&node).await;
     let (code, reason) = tokio::time::timeout(DEADLINE * 2, node.failed()).await.unwrap();
     assert!(code == 65 && reason.contains("state hash"), "{code}: {reason}");
+    let again = check_identity(node.core.dir.lock().as_ref().unwrap(), &node.core.options);
+    assert!(matches!(again, Err(StartError::Failed { code: 65, .. })), "{again:?}");
     node.shutdown().await;
 }

@@ -229,7 +229,11 @@ async fn the_only_voter_can_be_replaced() {
     open_sale(&cluster.node(0), 5).await;
     let new = join(&mut cluster, true).await;
     let replace = Change::Replace { old: 1, new: 2 };
-    eventually("a replacement", || async { new.change(replace).await.ok() }).await;
+    eventually("a replacement", || async {
+        drop(new.change(replace).await);
+        (new.survey().await.members.iter().map(|it| it.id).eq([2])).then_some(())
+    })
+    .await;
     has_members(&new, &[2], &[]).await;
     insist(&new, order(1)).await;
     assert_eq!(accounts(&new).held, 1);
@@ -258,4 +262,17 @@ async fn a_dead_learner_is_removed_but_a_dead_voter_is_not() {
     has_members(&learner, &[1, 2, 3], &[4]).await;
     cluster.stop(3).await;
     has_members(&cluster.node(0), &[1, 2, 3], &[]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_learner_without_its_identity_joins_again_under_a_new_id() {
+    let mut cluster = Cluster::start(1, |_| ()).await;
+    join(&mut cluster, true).await;
+    cluster.stop(1).await;
+    let mut options = cluster.options(1);
+    options.data_dir.set_extension("empty");
+    options.bootstrap = false;
+    options.join = Some(Join { peers: vec![options.peers[0].peer.clone()], as_learner: true });
+    let again = eventually("it joins", || async { Node::start(options.clone(), Shop).await.ok() });
+    has_members(&again.await, &[1], &[3]).await;
 }
