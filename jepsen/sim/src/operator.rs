@@ -220,8 +220,9 @@ impl Operator {
                     self.trace.event("operator", &format!("n{} votes as member {id}", at + 1));
                     return;
                 }
-                let _: Option<Result<(), Failure>> =
-                    self.ask(at, |node| async move { node.change(Change::Promote(id)).await }).await;
+                let _: Option<Result<(), Failure>> = self
+                    .ask(at, |node| async move { node.change(Change::Promote(id)).await })
+                    .await;
                 continue;
             }
             looks += 1;
