@@ -159,11 +159,6 @@ impl Site {
         site
     }
 
-    /// Serves an existing node.
-    pub(crate) async fn over(node: Node, dir: TempDir) -> Self {
-        Self::serving(node, dir, ApiOptions::default()).await
-    }
-
     /// Serves the node of a site once more, with other keys: as if it had started again.
     pub(crate) async fn with_keys(&self, master: &MasterKey) -> Self {
         self.watching.abort();
