@@ -45,6 +45,11 @@ impl EventBody {
         self.r#type
     }
 
+    /// Whether it is about this order or its payment.
+    pub(crate) fn is_about(&self, order: &str) -> bool {
+        self.data["order_id"] == order
+    }
+
     /// Shows the events of one log entry, each with its offset.
     pub(crate) fn all(entry: &Journal, rows: &impl View) -> impl Iterator<Item = (u32, Self)> {
         let offsets = (0_u16..).zip(&entry.facts);

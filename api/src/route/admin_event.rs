@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_domain::event::EventPosition;
+use firstcome_domain::id::OrderId;
 use firstcome_domain::value::Revision;
 use firstcome_storage::query::{Page, ReadView};
 
@@ -25,11 +26,18 @@ const LIST: Spec = Spec {
     summary: "Lists events in log order, without gaps. With `Accept: text/event-stream`, streams them as they happen: behind `Last-Event-ID` or `after`, or from now on.",
     permission: Permission::EventsRead,
     budget: Budget::Admin,
-    query: &[parameter(
-        "after",
-        Form::Pattern("^[0-9]{1,19}(:[0-9]{1,9})?$"),
-        "`REVISION:OFFSET` of the last event you read, or `REVISION` for all of its events.",
-    )],
+    query: &[
+        parameter(
+            "after",
+            Form::Pattern("^[0-9]{1,19}(:[0-9]{1,9})?$"),
+            "`REVISION:OFFSET` of the last event you read, or `REVISION` for all of its events.",
+        ),
+        parameter(
+            "order_id",
+            Form::Id("order"),
+            "Only events of this order; not for streams. A page may be empty and still have a next one.",
+        ),
+    ],
     success: Success::List(schema_of::<EventBody>()),
     codes: &[Code::CursorExpired],
     ..Spec::GET
@@ -78,6 +86,24 @@ fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> Unread
     Unread { items, next, removed_until: view.events_removed_until() }
 }
 
+/// Events that one request looks through for those of an order.
+const SEARCHED_MAX: usize = 2000;
+
+fn unread_of(
+    order: OrderId,
+    view: &ReadView,
+    after: Option<EventPosition>,
+    limit: usize,
+) -> Unread {
+    let (mut found, order) = (unread(view, after, SEARCHED_MAX), order.to_string());
+    found.items.retain(|(_, event)| event.is_about(&order));
+    if found.items.len() > limit {
+        found.items.truncate(limit);
+        found.next = found.items.last().map(|(place, _)| *place);
+    }
+    found
+}
+
 /// Events that retention has removed cannot be read any more.
 fn require_kept(after: Option<EventPosition>, unread: &Unread) -> Result<(), Problem> {
     let removed_until = unread.removed_until;
@@ -89,16 +115,25 @@ fn require_kept(after: Option<EventPosition>, unread: &Unread) -> Result<(), Pro
 
 async fn list(call: Call) -> Result<Answer, Problem> {
     let PageRequest { list, after: cursor, limit, .. } =
-        call.page_of(ListName::new("events"), &["after"])?;
+        call.page_of(ListName::new("events"), &["after", "order_id"])?;
     // A cursor was made for this `after`, and is already behind it.
     let after = match (cursor, call.query.get("after")) {
         (None, Some(text)) => Some(place(text)?),
         (cursor, _) => cursor,
     };
+    let order: Option<OrderId> = call.query.typed("order_id", "the ID of an order")?;
     if call.wants_stream() {
+        if order.is_some() {
+            return Err(wrong("order_id", "invalid", "cannot be used with a stream"));
+        }
         return follow(&call, after).await;
     }
-    let read = call.read(|view| unread(view, after, limit)).await?;
+    let read = call
+        .read(|view| match order {
+            Some(order) => unread_of(order, view, after, limit),
+            None => unread(view, after, limit),
+        })
+        .await?;
     require_kept(after, &read.value).map_err(|problem| problem.at(read.revision))?;
     let Unread { items, next, .. } = read.value;
     let items: Vec<_> = items.into_iter().map(|(_, body)| body).collect();
