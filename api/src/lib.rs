@@ -26,6 +26,7 @@ mod after_restore;
 mod alarm;
 mod api_key;
 mod app;
+mod audit_entry;
 mod audit_head;
 mod backups;
 mod body;
@@ -87,6 +88,7 @@ mod webhook;
 
 pub use after_restore::AfterRestore;
 pub use alarm::{RESTART_LOOP_STARTS, log_alarms};
+pub use audit_entry::read_audit_entry;
 pub use audit_head::log_audit_head;
 pub use backups::{BackupOptions, Backups};
 pub use certificate::{Certificate, CertificateError};

@@ -3,10 +3,8 @@
 use std::str::FromStr;
 
 use clap::Subcommand;
-use firstcome_api::rfc3339;
-use firstcome_domain::audit::AuditEntry;
-use firstcome_domain::value::Sealed;
-use firstcome_domain::{Revision, Role, Stamp};
+use firstcome_api::read_audit_entry;
+use firstcome_domain::Role;
 use serde_json::{Value, json};
 
 use crate::client::{Remote, Request, more, page, rows, show};
@@ -120,7 +118,7 @@ impl Chain {
             return;
         }
         let wanted = self.entries.saturating_add(1);
-        let Some(entry) = read(shown) else {
+        let Some(entry) = read_audit_entry(shown) else {
             self.broken = Some(format!("entry {wanted} cannot be read"));
             return;
         };
@@ -165,30 +163,6 @@ impl Chain {
     }
 }
 
-/// An entry as the API shows it.
-fn read(shown: &Value) -> Option<AuditEntry> {
-    let text = |name| shown.get(name).and_then(Value::as_str);
-    let number = |name| shown.get(name).and_then(Value::as_u64);
-    let reason = match text("reason_sealed") {
-        Some(sealed) => Some(Sealed(bytes(sealed)?)),
-        None => None,
-    };
-    Some(AuditEntry {
-        seq: number("seq")?,
-        stamp: Stamp {
-            revision: Revision::new(number("revision")?),
-            now: rfc3339::parse(text("at")?)?,
-        },
-        actor: text("actor_id")?.parse().ok()?,
-        api_key: text("api_key_id").map(str::parse).transpose().ok()?,
-        action: text("action")?.to_owned(),
-        target: text("target")?.to_owned(),
-        reason,
-        previous: bytes(text("previous")?)?.try_into().ok()?,
-        hash: bytes(text("hash")?)?.try_into().ok()?,
-    })
-}
-
 /// Reads hex.
 fn bytes(text: &str) -> Option<Vec<u8>> {
     if !text.len().is_multiple_of(2) || !text.is_ascii() {
@@ -200,7 +174,10 @@ fn bytes(text: &str) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    use firstcome_domain::{ApiKeyId, Millis, UserId};
+    use firstcome_api::rfc3339;
+    use firstcome_domain::audit::AuditEntry;
+    use firstcome_domain::value::Sealed;
+    use firstcome_domain::{ApiKeyId, Millis, Revision, Stamp, UserId};
 
     use super::*;
 
@@ -264,7 +241,7 @@ mod tests {
         assert_eq!(judged_with(head(3), &others).1.as_deref(), Some("entry 4 is missing"));
         assert_eq!(judged_with(head(0), &[]).1.as_deref(), Some("entry 1 is missing"));
         others.truncate(1);
-        let mut first = read(&others[0]).expect("an entry");
+        let mut first = read_audit_entry(&others[0]).expect("an entry");
         first.target = "sal_z".to_owned();
         others[0]["target"] = json!("sal_z");
         others[0]["hash"] = json!(hex(&first.chained()));
