@@ -2,7 +2,9 @@
 // all the same.
 
 const all = (selector, from = document) => [...from.querySelectorAll(selector)];
-const enable = (selector) => all(selector).forEach((button) => (button.disabled = false));
+const pause = (ms) => new Promise((done) => setTimeout(done, ms));
+const parse = async (answer) => new DOMParser().parseFromString(await answer.text(), "text/html");
+const setOffline = (isOffline) => (document.querySelector("#offline").hidden = !isOffline);
 
 // A form is on its way: the page must not load anything that would cut it off.
 let isSending = false;
@@ -10,14 +12,18 @@ const loadAgain = () => isSending || location.reload();
 
 // The cluster decides when a sale opens, so its clock counts and not that of this device.
 let ahead = 0;
+let isClockSet = false;
 
 async function setClock() {
   const sent = Date.now();
   const answer = await fetch("/v1/time");
-  if (!answer.ok) return;
+  if (!answer.ok) throw new Error(answer.statusText);
   const { now } = await answer.json();
   ahead = Date.parse(now) - (sent + Date.now()) / 2;
+  isClockSet = true;
 }
+
+const keepClock = () => setClock().catch(() => pause(1000 + Math.random() * 2000).then(keepClock));
 
 function left(ms) {
   const seconds = Math.max(0, Math.ceil(ms / 1000));
@@ -29,17 +35,29 @@ function left(ms) {
 
 const msUntil = (clock) => Date.parse(clock.dataset.until) - Date.now() - ahead;
 
+const [toMinutes, toSeconds] = ["short", "medium"].map(
+  (timeStyle) => new Intl.DateTimeFormat(document.documentElement.lang, { dateStyle: "medium", timeStyle, hourCycle: "h23" }),
+);
+
 function show() {
-  const words = new Intl.DateTimeFormat(document.documentElement.lang, { dateStyle: "medium", timeStyle: "short" });
   for (const clock of all("[data-until]")) clock.textContent = left(msUntil(clock));
-  for (const time of all("time")) time.textContent = words.format(new Date(time.dateTime));
+  for (const time of all("time")) time.textContent = (time.matches(".exact") ? toSeconds : toMinutes).format(new Date(time.dateTime));
+}
+
+// The button stays where it is: somebody is about to press it.
+function openSale() {
+  for (const button of all("[data-opens]")) button.disabled = isSending;
+  for (const opening of all(".opening")) opening.remove();
+  for (const standing of all(".standing")) standing.hidden = false;
 }
 
 function tick() {
   show();
   const clock = document.querySelector(".opening [data-until]");
   const ms = clock ? msUntil(clock) : 1000;
-  if (ms <= 0) enable("[data-opens]");
+  if (ms <= 0 && isClockSet) openSale();
+  // An order whose time is up no longer says that it is held.
+  if (all(".won [data-until]").some((clock) => msUntil(clock) < -2000) && isClockSet && performance.now() > 5000) return loadAgain();
   setTimeout(tick, ms > 0 ? ms % 1000 || 1000 : 1000);
 }
 
@@ -62,74 +80,116 @@ function showStock(stock) {
 // at listens.
 let events;
 
-function watch(page) {
+function watch() {
+  const page = document.querySelector("[data-sale]");
   events?.close();
-  if (document.hidden || isSending) return;
-  events = new EventSource(`/v1/sales/${page.dataset.sale}/events`);
+  if (!page || document.hidden || isSending) return;
+  events = new EventSource(`/v1/sales/${page.dataset.sale}/events?consistency=local`);
   const changed = ({ data }) => {
     const { state, stock, opens_at } = JSON.parse(data);
     showStock(stock);
-    const opens = page.dataset.state === "scheduled" && state === "open";
-    const isPutOff = state === "scheduled" && opens_at !== page.dataset.opensAt;
-    if (state === page.dataset.state && !isPutOff) return;
-    Object.assign(page.dataset, { state, opensAt: opens_at });
-    // The button is there already, and somebody may be about to press it.
-    if (opens) enable("[data-opens]");
-    // Everybody sees this at the same instant.
-    else setTimeout(loadAgain, 300 + Math.random() * 1500);
+    if (page.dataset.state === "scheduled" && state === "open") {
+      page.dataset.state = state;
+      openSale();
+    } else if (state !== page.dataset.state || (state === "scheduled" && opens_at !== page.dataset.opensAt)) {
+      events.close();
+      renewSale(page);
+    }
   };
   for (const name of ["stock.changed", "sale.opened", "sale.sold_out", "sale.available_again", "sale.paused", "sale.resumed", "sale.updated", "sale.closed"]) {
     events.addEventListener(name, changed);
   }
   events.onerror = ({ target }) => {
-    if (target.readyState === EventSource.CLOSED) setTimeout(watch, 5000 + Math.random() * 5000, page);
+    if (target.readyState === EventSource.CLOSED) setTimeout(watch, 5000 + Math.random() * 5000);
   };
 }
 
-// The console asks for its page once a second, and takes over the parts that have changed.
-const rates = [];
-const shown = [];
+// A new stream begins with the state of the sale, so a page that came from a cache is renewed once more.
+async function renewSale(page) {
+  // Everybody sees a change at the same instant.
+  await pause(300 + Math.random() * 1500);
+  const now = (await fetch(location.href).then(parse).catch(() => {}))?.querySelector("[data-sale]");
+  if (now && !isSending) page.replaceWith(now);
+  show();
+  watch();
+}
 
-function showRate(before, after) {
-  const figure = document.querySelector(".rate");
-  if (!figure || before === undefined) return;
-  rates.push(Math.max(0, after - before));
-  if (rates.length > 120) rates.shift();
-  const most = Math.max(...rates, 1);
-  const points = rates.map((rate, at) => `${at + 120 - rates.length} ${23 - (22 * rate) / most}`);
-  figure.querySelector("path").setAttribute("d", `M${points.join("L")}`);
-  figure.querySelector("output").textContent = rates.at(-1);
-  figure.hidden = false;
+// A page with `data-live` parts asks for itself, and takes over those that have changed. A part with
+// forms in it has a value there, and is left alone while that stays the same.
+const versionOf = (part) => part.dataset.live || part.outerHTML;
+const versions = all("[data-live]").map(versionOf);
+
+function takeOver(page) {
+  const parts = all("[data-live]", page);
+  all("[data-live]").forEach((part, at) => {
+    const now = parts[at];
+    if (!now || !part.isConnected || versions[at] === versionOf(now)) return;
+    versions[at] = versionOf(now);
+    const focused = part.querySelector("a:focus");
+    part.replaceWith(now);
+    all("a", now).find((link) => link.href === focused?.href)?.focus({ preventScroll: true });
+  });
+  show();
+  dispatchEvent(new Event("refreshed"));
 }
 
 async function follow() {
-  try {
-    const answer = document.hidden ? undefined : await fetch(location.href);
-    if (answer?.redirected) return loadAgain();
-    if (answer?.ok) {
-      const parts = all("[data-live]", new DOMParser().parseFromString(await answer.text(), "text/html"));
-      all("[data-live]").forEach((part, at) => {
-        const now = parts[at];
-        if (!now) return;
-        showRate(part.dataset.gone, now.dataset.gone);
-        if (shown[at] === now.outerHTML) return;
-        shown[at] = now.outerHTML;
-        part.replaceWith(now);
-      });
-      show();
+  while (document.querySelector("[data-live]")) {
+    await pause(1000 * (document.querySelector("[data-every]")?.dataset.every ?? 1));
+    if (document.hidden || isSending) continue;
+    try {
+      const answer = await fetch(location.href, { signal: AbortSignal.timeout(10_000) });
+      if (answer.redirected) return loadAgain();
+      setOffline(!answer.ok);
+      if (answer.ok) takeOver(await parse(answer));
+    } catch {
+      setOffline(true);
     }
-  } catch {
-    // This node does not answer. It may come back.
   }
-  setTimeout(follow, 1000);
+}
+
+// Sends an order until the outcome is known. It has the same key each time, so it counts once.
+async function order(form) {
+  const body = new URLSearchParams(new FormData(form));
+  for (let tries = 1; ; tries++) {
+    try {
+      const answer = await fetch(form.action, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
+      if (answer.status < 500 && answer.status !== 429) return showOutcome(answer, await parse(answer));
+    } catch {
+      // The connection broke, before or after the decision.
+    }
+    setOffline(true);
+    await pause(Math.min(tries, 4) * (500 + Math.random() * 500));
+  }
+}
+
+function showOutcome(answer, page) {
+  const main = page.querySelector("main");
+  if (!main) return location.reload();
+  history.replaceState("swapped", "");
+  history.pushState("swapped", "", answer.redirected ? answer.url : location.href);
+  document.title = page.title;
+  document.querySelector("main").replaceWith(main);
+  main.focus();
+  scrollTo(0, 0);
+  isSending = false;
+  setOffline(false);
+  show();
+  if (!isClockSet && main.querySelector("[data-until]")) keepClock();
 }
 
 // A second click would do no harm, but nobody should wonder whether it did.
-addEventListener("submit", ({ target }) => {
-  isSending = target.method === "post";
+addEventListener("submit", (event) => {
+  const form = event.target;
+  if (form.matches(".buy")) {
+    event.preventDefault();
+    if (!isSending) order(form);
+  }
+  isSending = form.method === "post";
   events?.close();
-  setTimeout(() => all("button", target).forEach((button) => (button.disabled = true)));
+  setTimeout(() => all("button", form).forEach((button) => (button.disabled = true)));
 });
+addEventListener("popstate", ({ state }) => state === "swapped" && location.reload());
 // A page that the browser kept shows an old sale, and has the form of an old order.
 addEventListener("pageshow", ({ persisted }) => {
   const [{ type } = {}] = performance.getEntriesByType("navigation");
@@ -140,12 +200,7 @@ for (const form of all("form[data-again]")) setTimeout(() => form.requestSubmit(
 for (const text of all("p[data-again]")) setTimeout(loadAgain, text.dataset.again * 1000);
 
 tick();
-if (document.querySelector("[data-until]")) setClock().catch(() => {});
-const opening = document.querySelector(".opening [data-until]");
-if (opening) renewBefore(opening);
-const page = document.querySelector("[data-sale]");
-if (page) {
-  watch(page);
-  addEventListener("visibilitychange", () => watch(page));
-}
-if (document.querySelector("[data-live]")) setTimeout(follow, 1000);
+if (document.querySelector("[data-until]")) keepClock().then(() => all(".opening [data-until]").forEach(renewBefore));
+watch();
+addEventListener("visibilitychange", watch);
+follow();

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use serde_json::{Value, json};
 
 use super::look::{self, field, optional_field, refusal};
-use super::model::{Address, List, Login, Place, Problem, Proof, User};
+use super::model::{Address, List, Login, Place, Problem, Product, Proof, Sale, User};
 use super::purchase::address_lines;
 use super::visit::{Trouble, Visit};
 use super::{Page, Shown};
@@ -70,7 +70,7 @@ pub(super) async fn renew(v: &Visit) -> Result<Page, Trouble> {
 
 pub(super) async fn log_out(v: &Visit) -> Result<Page, Trouble> {
     v.log_out().await;
-    Ok(Page::Moved("/".to_owned()))
+    Ok(Page::Moved(v.next()))
 }
 
 /// The first step of signing up: an address that a code is mailed to.
@@ -201,6 +201,10 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Trou
     let user: User = v.own("/v1/me").await?;
     let addresses: List<Address> = v.own("/v1/me/addresses").await?;
     let places: List<Place> = v.own("/v1/me/waitlist-entries").await?;
+    let mut rows = Vec::new();
+    for place in &places.data {
+        rows.push(place_row(v, place, &awaited(v, place).await.unwrap_or_default()));
+    }
     let body = html! {
         h1 { (v.say("Account", "내 계정")) }
         p { (user.name.unwrap_or_default()) " " (user.email.unwrap_or_default()) }
@@ -208,7 +212,7 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Trou
         @if !places.data.is_empty() {
             section #places {
                 h2 { (v.say("Waitlist", "대기 목록")) }
-                ul.rows { @for place in &places.data { li { (place_row(v, place)) } } }
+                ul.rows { @for row in rows { li { (row) } } }
             }
         }
         section #address {
@@ -230,11 +234,21 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Trou
     Ok(Page::own(v.say("Account", "내 계정"), body))
 }
 
-fn place_row(v: &Visit, place: &Place) -> Markup {
+/// The name of what a place in the line is for.
+async fn awaited(v: &Visit, place: &Place) -> Option<String> {
+    if let Some(id) = &place.sale_id {
+        return Some(v.nearby::<Sale>(&format!("/v1/sales/{id}")).await.ok()?.title);
+    }
+    let path = format!("/v1/products/{}", place.product_id.as_ref()?);
+    Some(v.nearby::<Product>(&path).await.ok()?.name)
+}
+
+fn place_row(v: &Visit, place: &Place, name: &str) -> Markup {
     let target = place.sale_id.as_ref().or(place.product_id.as_ref());
     html! {
-        a href=(look::page_of(target.map_or("", String::as_str))) { "× " (place.quantity) }
+        a href=(look::page_of(target.map_or("", String::as_str))) { span { (name) " × " (place.quantity) } }
         @match (place.position, &place.order_id) {
+            (Some(0), _) => span { (v.say("You are next", "다음 차례입니다")) },
             (Some(ahead), _) => span {
                 (ahead) @if !place.position_exact { "+" } (v.say(" ahead of you", "명이 앞에 있습니다"))
             },

@@ -25,7 +25,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, Trouble> {
     let path = format!("/v1/products?limit=24{}{}", query.unwrap_or_default(), v.cursor());
     let products: List<Product> = v.public(&path).await?;
     let body = html! {
-        @if is_first { h1.hidden { (v.shop_name) } }
+        h1.hidden { (v.shop_name) }
         @if !sales.is_empty() {
             section {
                 h2 { (v.say("Limited sales", "한정 판매")) }
@@ -93,8 +93,8 @@ fn picture(url: Option<&str>, name: &str) -> Markup {
 
 /// One sale: its clock, its stock, and the button.
 pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, Trouble> {
-    let sale: Sale = v.public(&format!("/v1/sales/{}", look::escaped(id))).await?;
-    let product: Product = v.public(&format!("/v1/products/{}", sale.product_id)).await?;
+    let sale: Sale = v.nearby(&format!("/v1/sales/{}", look::escaped(id))).await?;
+    let product: Product = v.nearby(&format!("/v1/products/{}", sale.product_id)).await?;
     let is_scheduled = sale.state == "scheduled";
     let body = html! {
         article.product data-sale=(sale.id) data-state=(sale.state) data-opens-at=(sale.opens_at) {
@@ -105,9 +105,8 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, Trouble> {
                 p.price { (money(v, &sale.price)) }
                 @if is_scheduled {
                     p.opening { (v.say("Opens in ", "시작까지 ")) (countdown(&sale.opens_at)) }
-                } @else {
-                    p { (state(v, &sale.state)) " " (stock(v, &sale.stock)) }
                 }
+                p.standing hidden[is_scheduled] { (state(v, if is_scheduled { "open" } else { &sale.state })) " " (stock(v, &sale.stock)) }
                 @match sale.state.as_str() {
                     "scheduled" | "open" => {
                         (buy_form(v, &sale.id, sale.per_customer_limit, is_scheduled))
@@ -140,17 +139,18 @@ fn state(v: &Visit, state: &str) -> Markup {
 
 /// One product with its general stock.
 pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, Trouble> {
-    let product: Product = v.public(&format!("/v1/products/{}", look::escaped(id))).await?;
+    let product: Product = v.nearby(&format!("/v1/products/{}", look::escaped(id))).await?;
     let body = html! {
         article.product {
             (picture(product.image_url.as_deref(), &product.name))
-            div {
+            div data-live=(product.status) {
                 h1 { (product.name) }
                 p.price { (money(v, &product.price)) }
                 @for sale in &product.sales {
-                    p { a.button href={ "/sales/" (sale.id) } { (sale.title) } }
+                    p.won { (v.say("Limited sale: ", "한정 판매: "))
+                        a href={ "/sales/" (sale.id) } { (sale.title) ", " (money(v, &sale.price)) } }
                 }
-                p { (stock(v, &product.stock)) }
+                p data-live data-every="5" { (stock(v, &product.stock)) }
                 @match product.status.as_str() {
                     "available" => {
                         (buy_form(v, &product.id, 10, false))

@@ -1,7 +1,4 @@
-//! What all pages have in common: the frame around them, money, times, forms and files.
-
-use std::fmt::Write as _;
-use std::sync::LazyLock;
+//! What all pages have in common: the frame around them, money, times and forms.
 
 use axum::body::Body;
 use axum::response::Response;
@@ -9,11 +6,11 @@ use bytes::Bytes;
 use firstcome_domain::kernel::currency::currencies;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use maud::{DOCTYPE, Markup, html};
-use xxhash_rust::xxh3::xxh3_64;
 
-use super::Shown;
 use super::model::{Money, Problem, Stock};
 use super::visit::Visit;
+use super::words::word;
+use super::{Shown, assets, console};
 use crate::negotiate::Wishes;
 
 /// Only files of this site, no script inside a page, and no page inside that of another site.
@@ -22,45 +19,10 @@ pub(crate) const POLICY: &str = "default-src 'none'; script-src 'self'; style-sr
                       img-src 'self' data: https: http:; connect-src 'self'; form-action 'self'; \
                       base-uri 'none'; frame-ancestors 'none'";
 
-/// A file that pages load. Its name changes with its content, so that browsers keep it for good.
-pub(super) struct Asset {
-    name: String,
-    media: &'static str,
-    text: &'static str,
-}
-
-static STYLE: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("css", "text/css; charset=utf-8", include_str!("../../text/shop.css"))
-});
-static SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("js", "text/javascript; charset=utf-8", include_str!("../../text/shop.js"))
-});
-
-impl Asset {
-    fn new(ending: &str, media: &'static str, text: &'static str) -> Self {
-        Self { name: format!("shop-{:016x}.{ending}", xxh3_64(text.as_bytes())), media, text }
-    }
-
-    pub(super) fn named(name: &str) -> Option<&'static Self> {
-        [&*STYLE, &*SCRIPT].into_iter().find(|asset| asset.name == name)
-    }
-
-    pub(super) fn response(&self, wishes: &Wishes) -> Response {
-        let mut response = Response::new(Body::empty());
-        let headers = response.headers_mut();
-        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(self.media));
-        let always = HeaderValue::from_static("public, max-age=31536000, immutable");
-        headers.insert(header::CACHE_CONTROL, always);
-        headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-        let body = wishes.grant(&mut response, Bytes::from_static(self.text.as_bytes()));
-        *response.body_mut() = Body::from(body);
-        response
-    }
-}
-
 /// The whole page as text.
 pub(super) fn document(v: &Visit, shown: &Shown) -> Bytes {
     let language = v.say("en", "ko");
+    let is_console = v.path().starts_with("/console");
     let page = html! {
         (DOCTYPE)
         html lang=(language) {
@@ -70,8 +32,12 @@ pub(super) fn document(v: &Visit, shown: &Shown) -> Bytes {
                 meta name="color-scheme" content="light dark";
                 title { (shown.title) " · " (v.shop_name) }
                 link rel="icon" href="data:,";
-                link rel="stylesheet" href={ "/assets/" (STYLE.name) };
-                script type="module" src={ "/assets/" (SCRIPT.name) } {}
+                link rel="stylesheet" href=(assets::path("shop.css"));
+                script type="module" src=(assets::path("shop.js")) {}
+                @if is_console {
+                    link rel="stylesheet" href=(assets::path("console.css"));
+                    script type="module" src=(assets::path("charts.js")) {}
+                }
                 @if let Some(seconds) = shown.again_seconds {
                     noscript { meta http-equiv="refresh" content=(seconds); }
                 }
@@ -79,40 +45,43 @@ pub(super) fn document(v: &Visit, shown: &Shown) -> Bytes {
             body {
                 a.skip href="#main" { (v.say("Skip to the content", "본문으로 건너뛰기")) }
                 header.top {
-                    a.brand href="/" { (v.shop_name) }
-                    (navigation(v))
+                    a.brand href=(v.home()) { (v.shop_name) }
+                    @if is_console { (console_navigation(v)) } @else { (shop_navigation(v)) }
+                    p #offline role="status" hidden { (v.say("No answer yet. Trying again…", "응답이 없어 다시 시도하고 있습니다…")) }
                 }
-                main #main { (shown.body) }
+                main #main tabindex="-1" { (shown.body) }
             }
         }
     };
     Bytes::from(page.into_string())
 }
 
-fn navigation(v: &Visit) -> Markup {
-    let is_staff = v.path().starts_with("/console");
-    let links = if is_staff {
-        [
-            ("/console", v.say("Sales", "판매")),
-            ("/console/products", v.say("Products", "상품")),
-            ("/console/orders", v.say("Orders", "주문")),
-            ("/console/cluster", v.say("Cluster", "클러스터")),
-        ]
-        .to_vec()
-    } else {
-        [
-            ("/wishlist", v.say("Wishlist", "위시리스트")),
-            ("/orders", v.say("My orders", "내 주문")),
-            ("/account", v.say("Account", "내 계정")),
-        ]
-        .to_vec()
-    };
-    let name = if is_staff { v.say("Console", "콘솔") } else { v.say("Shop", "쇼핑몰") };
+fn shop_navigation(v: &Visit) -> Markup {
+    let links = [
+        ("/wishlist", v.say("Wishlist", "위시리스트")),
+        ("/orders", v.say("My orders", "내 주문")),
+        ("/account", v.say("Account", "내 계정")),
+    ];
     html! {
-        nav aria-label=(name) {
+        nav aria-label=(v.say("Shop", "쇼핑몰")) {
             @for (path, label) in links {
                 a href=(path) aria-current=[(path == v.path()).then_some("page")] { (label) }
             }
+        }
+    }
+}
+
+fn console_navigation(v: &Visit) -> Markup {
+    let current = v.path().split('/').nth(2).unwrap_or("sales");
+    html! {
+        nav aria-label=(v.say("Console", "콘솔")) {
+            @for name in console::SECTIONS {
+                a href={ "/console/" (name) } aria-current=[(name == current).then_some("page")] { (word(v, name)) }
+            }
+        }
+        form method="post" action="/logout" {
+            (hidden("next", "/console"))
+            button.quiet { (v.say("Log out", "로그아웃")) }
         }
     }
 }
@@ -159,6 +128,14 @@ fn protect(v: &Visit, headers: &mut HeaderMap) {
     v.set_cookies(headers);
 }
 
+/// Lets a page load the form of a payment provider, which may open the window of a bank.
+pub(super) fn admit_provider(headers: &mut HeaderMap, policy: &'static str) {
+    headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
+    headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("strict-origin"));
+    headers
+        .insert("cross-origin-opener-policy", HeaderValue::from_static("same-origin-allow-popups"));
+}
+
 /// Text as part of an address.
 pub(super) fn escaped(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
@@ -166,11 +143,27 @@ pub(super) fn escaped(text: &str) -> String {
 
 /// A new key for a form, so that it counts once however often it is sent.
 pub(super) fn key() -> Markup {
-    html! { input type="hidden" name="key" value=(format!("{:032x}", rand::random::<u128>())); }
+    hidden("key", &new_key())
+}
+
+pub(super) fn new_key() -> String {
+    format!("{:032x}", rand::random::<u128>())
+}
+
+pub(super) fn hidden(name: &str, value: &str) -> Markup {
+    html! { input type="hidden" name=(name) value=(value); }
 }
 
 /// An amount with its currency, as people write it: `15,000 KRW`, `12.50 EUR`, `15,000원`.
 pub(super) fn money(v: &Visit, money: &Money) -> String {
+    match money.currency.as_str() {
+        "KRW" if v.is_korean => format!("{}원", amount(money)),
+        currency => format!("{} {currency}", amount(money)),
+    }
+}
+
+/// The same without the currency.
+pub(super) fn amount(money: &Money) -> String {
     let Money { amount, currency } = money;
     let places = currencies().find(|(code, _)| code == currency).map_or(0, |(_, places)| places);
     let digits = format!("{:0width$}", amount.unsigned_abs(), width = usize::from(places) + 1);
@@ -186,11 +179,6 @@ pub(super) fn money(v: &Visit, money: &Money) -> String {
         text.push('.');
         text.push_str(rest);
     }
-    if v.is_korean && currency == "KRW" {
-        text.push('원');
-    } else if write!(text, " {currency}").is_err() {
-        tracing::error!("a string cannot be written to");
-    }
     text
 }
 
@@ -198,6 +186,12 @@ pub(super) fn money(v: &Visit, money: &Money) -> String {
 pub(super) fn time(at: &str) -> Markup {
     let plain = at.get(..16).unwrap_or(at).replace('T', " ");
     html! { time datetime=(at) { (plain) " UTC" } }
+}
+
+/// The same to the second.
+pub(super) fn exact_time(at: &str) -> Markup {
+    let plain = at.get(..19).unwrap_or(at).replace('T', " ");
+    html! { time.exact datetime=(at) { (plain) " UTC" } }
 }
 
 /// Time that is left until an instant, which the script counts down.
@@ -241,7 +235,7 @@ pub(super) fn refusal(problem: Option<&Problem>) -> Markup {
         @if let Some(problem) = problem {
             div.refused role="alert" {
                 strong { (problem.title) }
-                @if let Some(detail) = &problem.detail { p { (detail) } }
+                @if let (Some(detail), []) = (&problem.detail, &*problem.errors) { p { (detail) } }
                 (errors(problem))
             }
         }

@@ -5,17 +5,22 @@
 //! Everything works with links and forms; the script adds countdowns and live stock.
 //!
 //! Reading order: [`visit`] (who asks, and what the API answers), `look` (what all pages have in
-//! common), then the pages: `catalogue`, `purchase`, `account`, and those of staff: `console`.
+//! common), then the pages: `catalogue`, `purchase`, `checkout`, `account`, and those of staff:
+//! `console`.
 
 mod account;
+mod assets;
 mod catalogue;
+mod checkout;
 mod console;
 mod cookies;
 mod look;
 mod model;
 mod purchase;
 mod recent;
+mod trouble;
 mod visit;
+mod words;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,12 +30,11 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::any;
-use http::{HeaderValue, Method, Request, StatusCode, header};
+use http::{Method, Request, StatusCode};
 use maud::Markup;
 
 use crate::negotiate::Wishes;
 use crate::options::Faces;
-use look::Asset;
 pub(crate) use look::POLICY;
 use recent::Recent;
 use visit::{Trouble, Visit};
@@ -65,6 +69,8 @@ pub(crate) struct Shown {
     pub(crate) again_seconds: Option<u32>,
     /// The same for everyone: it may be kept for a second.
     pub(crate) is_public: bool,
+    /// The content security policy of a page with the form of a payment provider.
+    pub(crate) policy: Option<&'static str>,
 }
 
 impl Page {
@@ -87,6 +93,7 @@ impl Shown {
             body,
             again_seconds: None,
             is_public: false,
+            policy: None,
         }
     }
 }
@@ -112,8 +119,8 @@ pub(crate) fn with_pages(api: Router, faces: Faces, shop_name: &str) -> Router {
 
 async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Response {
     let wishes = Wishes::of(request.method(), request.headers());
-    if let Some(asset) = request.uri().path().strip_prefix("/assets/") {
-        return Asset::named(asset).map_or_else(missing_asset, |asset| asset.response(&wishes));
+    if request.uri().path().starts_with("/assets/") {
+        return assets::response(request.uri().path(), &wishes);
     }
     let visit = match Visit::begin(pages.api.clone(), &pages.shop_name, request).await {
         Ok(visit) => visit,
@@ -132,16 +139,13 @@ async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Respo
             if let Some(key) = visit.recent_key().filter(|_| keeps) {
                 pages.recent.put(key, text.clone());
             }
-            look::response(&visit, &wishes, shown.status, text, keeps)
+            let mut response = look::response(&visit, &wishes, shown.status, text, keeps);
+            if let Some(policy) = shown.policy {
+                look::admit_provider(response.headers_mut(), policy);
+            }
+            response
         }
     }
-}
-
-fn missing_asset() -> Response {
-    let mut response = Response::new(Body::empty());
-    *response.status_mut() = StatusCode::NOT_FOUND;
-    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    response
 }
 
 /// Every page and form.
@@ -157,7 +161,10 @@ async fn page(v: &Visit) -> Result<Page, Trouble> {
         (false, ["orders"]) => purchase::list(v).await,
         (true, ["orders"]) => purchase::buy(v).await,
         (false, ["orders", id]) => purchase::show(v, id).await,
-        (true, ["orders", id, "payments"]) => purchase::pay(v, id).await,
+        (true, ["orders", id, "payments"]) => checkout::choose(v, id).await,
+        (false, ["orders", id, "checkout"]) => checkout::show(v, id).await,
+        (false, ["orders", id, "confirmations", key]) => Ok(checkout::returned(v, id, key)),
+        (true, ["orders", id, "confirmations"]) => checkout::confirm(v, id).await,
         (true, ["orders", id, step @ ("cancellations" | "returns" | "receptions")]) => {
             purchase::step(v, id, step).await
         }
@@ -182,7 +189,7 @@ async fn page(v: &Visit) -> Result<Page, Trouble> {
         (true, ["password"]) => account::forgotten(v).await,
         (false, ["password", token]) => Ok(account::reset_page(v, token, None)),
         (true, ["password", token]) => account::reset(v, token).await,
-        (_, ["console", rest @ ..]) => console::page(v, rest, is_form).await,
+        (_, ["console", rest @ ..]) => Box::pin(console::page(v, rest, is_form)).await,
         _ => Err(Trouble::NoPage),
     }
 }

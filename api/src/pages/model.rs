@@ -34,6 +34,7 @@ pub(super) struct Sale {
     pub(super) opens_at: String,
     pub(super) closes_at: Option<String>,
     pub(super) per_customer_limit: u32,
+    pub(super) paused: bool,
     pub(super) state: String,
     pub(super) waitlist: bool,
     pub(super) stock: Stock,
@@ -67,6 +68,8 @@ pub(super) struct Order {
     pub(super) reason: Option<String>,
     pub(super) address: Option<Address>,
     pub(super) ticket: u64,
+    /// The log entry that last changed it.
+    pub(super) revision: u64,
 }
 
 #[derive(Deserialize)]
@@ -84,6 +87,16 @@ pub(super) struct Payment {
     pub(super) status: String,
     pub(super) attempts: u32,
     pub(super) captures: Vec<Capture>,
+    pub(super) provider: Option<String>,
+    pub(super) checkout: Option<Checkout>,
+}
+
+/// What the script of a payment provider needs.
+#[derive(Deserialize)]
+pub(super) struct Checkout {
+    pub(super) client_key: String,
+    pub(super) client_secret: Option<String>,
+    pub(super) provider_order_id: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -173,39 +186,6 @@ pub(super) struct Revealed {
     pub(super) address: Option<Address>,
 }
 
-#[derive(Deserialize)]
-pub(super) struct Cluster {
-    pub(super) name: String,
-    pub(super) leader: Option<String>,
-    pub(super) can_lose: u64,
-    pub(super) warnings: Vec<String>,
-    pub(super) members: Vec<Member>,
-}
-
-#[derive(Deserialize)]
-pub(super) struct Member {
-    pub(super) id: u64,
-    pub(super) name: String,
-    pub(super) api: String,
-    pub(super) role: String,
-    pub(super) lag: Option<u64>,
-    pub(super) reachable: bool,
-}
-
-#[derive(Deserialize)]
-pub(super) struct Effects {
-    pub(super) data: Vec<Effect>,
-}
-
-/// A mail or a payment that is under way.
-#[derive(Deserialize)]
-pub(super) struct Effect {
-    pub(super) kind: String,
-    pub(super) subject: String,
-    pub(super) state: String,
-    pub(super) attempts: u32,
-}
-
 /// A problem document. The API has put its texts into the visitor's language.
 #[derive(Deserialize)]
 pub(super) struct Problem {
@@ -218,6 +198,7 @@ pub(super) struct Problem {
     #[serde(default)]
     pub(super) errors: Vec<FieldError>,
     pub(super) order_id: Option<String>,
+    pub(super) ticket: Option<u64>,
     waitlist_url: Option<String>,
     sale_id: Option<String>,
     product_id: Option<String>,
@@ -251,6 +232,7 @@ impl Problem {
             retryable: false,
             errors: vec![FieldError { pointer: format!("/{name}"), detail }],
             order_id: None,
+            ticket: None,
             waitlist_url: None,
             sale_id: None,
             product_id: None,

@@ -1,4 +1,4 @@
-//! From the button to the parcel: orders, payment, the wishlist and the line.
+//! From the button to the parcel: orders, the wishlist and the line.
 
 use http::Method;
 use maud::{Markup, html};
@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use super::look::{self, countdown, money, time};
 use super::model::{self, Address, List, Order, Place, Wish};
 use super::visit::{Trouble, Visit};
-use super::{Page, Shown};
+use super::words::badge;
+use super::{Page, Shown, checkout};
 
 /// While a payment is being looked up, its page is loaded again this often.
 const AGAIN_SECONDS: u32 = 3;
@@ -71,9 +72,9 @@ pub(super) async fn list(v: &Visit) -> Result<Page, Trouble> {
             @for order in &orders.data {
                 li { a href={ "/orders/" (order.id) } {
                     span { @for line in &order.lines { (line.name) " × " (line.quantity) " " } }
+                    strong { (money(v, &order.total)) }
                     span.hint { (time(&order.placed_at)) }
                     span.state.{ "is-" (order.status) } { (status(v, order)) }
-                    strong { (money(v, &order.total)) }
                 } }
             }
         }
@@ -118,12 +119,12 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, Trouble> {
         h1 { (status(v, &order)) }
         @if is_payable {
             div.won {
-                p { strong { (v.say("You got it.", "구매에 성공했습니다.")) } " "
-                    (v.say("Your ticket is number ", "접수 번호: ")) (order.ticket) "." }
+                p { strong { (v.say("You got it.", "구매에 성공했습니다.")) } }
+                p { (v.say("Your ticket is number ", "접수 번호: ")) (order.ticket) }
                 @if let Some(pay_by) = &order.pay_by {
                     p { (v.say("It is held for you for ", "결제까지 남은 시간: ")) (countdown(pay_by)) }
                 }
-                (payment_forms(v, &order, &methods))
+                (checkout::choices(v, &order, &methods))
             }
         }
         @if is_asked {
@@ -169,43 +170,10 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, Trouble> {
                 }
             }
         }
-        p.hint { (v.say("Order ", "주문 번호 ")) (order.id) ", " (time(&order.placed_at)) }
+        p.hint { (v.say("Order ", "주문 번호 ")) (order.id) br; (time(&order.placed_at)) }
     };
     let again_seconds = is_asked.then_some(AGAIN_SECONDS);
     Ok(Page::Shown(Shown { again_seconds, ..Shown::new(status(v, &order), body) }))
-}
-
-fn payment_forms(v: &Visit, order: &Order, methods: &[model::Method]) -> Markup {
-    let has_sandbox = methods.iter().any(|method| method.available && method.provider == "sandbox");
-    let button = |token: &str, label: &str, class: &str| {
-        html! {
-            form method="post" action={ "/orders/" (order.id) "/payments" } {
-                (look::key())
-                input type="hidden" name="token" value=(token);
-                input type="hidden" name="next" value={ "/orders/" (order.id) };
-                button class=(class) { (label) }
-            }
-        }
-    };
-    html! {
-        @if order.payment.attempts > 0 {
-            p.refused role="alert" { (v.say(
-                "The last payment was declined. You can try again.",
-                "결제가 거절되었습니다. 다시 시도할 수 있습니다.",
-            )) }
-        }
-        @if has_sandbox {
-            div.steps {
-                (button("ok", v.say("Pay (test, no money moves)", "결제하기 (테스트)"), "big"))
-                (button("declined", v.say("Try a declined card", "거절되는 카드로 시험"), "quiet"))
-            }
-        } @else {
-            p { (v.say(
-                "The shop will tell you how to pay.",
-                "결제 방법은 쇼핑몰에서 안내해 드립니다.",
-            )) }
-        }
-    }
 }
 
 fn refunds(v: &Visit, order: &Order) -> Markup {
@@ -232,27 +200,6 @@ pub(super) fn address_lines(address: &Address) -> Markup {
             @if !place.is_empty() { br; (place.join(" ")) }
         }
     }
-}
-
-/// Pays with the sandbox.
-pub(super) async fn pay(v: &Visit, id: &str) -> Result<Page, Trouble> {
-    let id = look::escaped(id);
-    let (key, token) = (v.entered("key"), v.entered("token"));
-    let (path, chosen) = (format!("/v1/orders/{id}/payments"), format!("{key}-chosen"));
-    let method = json!({ "provider": "sandbox", "token": token });
-    let payment: model::Payment = v.act(Method::POST, &path, Some(&chosen), &method).await?;
-    let order: Order = v.own(&format!("/v1/orders/{id}")).await?;
-    let path = format!("/v1/payments/{}/confirmations", payment.id);
-    let amount = json!({ "amount": order.total.amount });
-    let paid: Result<Value, _> = v.act(Method::POST, &path, Some(key), &amount).await;
-    match paid {
-        // The page of the order says what became of it.
-        Err(Trouble::Refused(problem))
-            if ["payment_declined", "outcome_unknown"].contains(&problem.code.as_str()) => {}
-        Err(trouble) => return Err(trouble),
-        Ok(_) => {}
-    }
-    Ok(Page::Moved(format!("/orders/{id}")))
 }
 
 /// Cancels, returns or confirms an order.
@@ -295,7 +242,7 @@ pub(super) async fn wishlist(v: &Visit) -> Result<Page, Trouble> {
                     li {
                         a href=(look::page_of(&wish.target_id)) {
                             span { (wish.title.as_ref().unwrap_or(&wish.name)) }
-                            span.hint { (wish.state.replace('_', " ")) }
+                            (badge(v, &wish.state))
                             strong { (money(v, &wish.unit_price)) }
                         }
                         form method="post" action="/wishlist" {

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
+use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header};
 use http_body_util::BodyExt as _;
-use maud::{Markup, html};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -15,7 +15,7 @@ use tower::ServiceExt as _;
 
 use super::cookies::Cookies;
 use super::model::{Login, Problem, Tokens};
-use super::{Page, Shown, look, recent};
+use super::{look, recent};
 use crate::body;
 use crate::language::prefers_korean;
 use crate::rate::PeerAddress;
@@ -49,11 +49,14 @@ pub(super) enum Trouble {
 }
 
 /// A request to the API.
+#[derive(Default)]
 struct Call<'c> {
     method: Method,
     path: &'c str,
     key: Option<&'c str>,
     body: Option<&'c Value>,
+    /// For `If-Match`.
+    version: Option<&'c str>,
 }
 
 impl Visit {
@@ -94,6 +97,15 @@ impl Visit {
         self.uri.path()
     }
 
+    pub(super) const fn uri(&self) -> &Uri {
+        &self.uri
+    }
+
+    /// The start page of the shop or of the console, whichever this page is part of.
+    pub(super) fn home(&self) -> &'static str {
+        if self.path().starts_with("/console") { "/console" } else { "/" }
+    }
+
     /// Under which the page is kept, if it is the same for everyone. Links from elsewhere have
     /// parameters that mean nothing here.
     pub(super) fn recent_key(&self) -> Option<recent::Key> {
@@ -125,24 +137,62 @@ impl Visit {
 
     /// The page of a list that is asked for, as a parameter of the API.
     pub(super) fn cursor(&self) -> String {
-        let cursor = self.parameter("cursor");
-        cursor.map(|cursor| format!("&cursor={}", look::escaped(&cursor))).unwrap_or_default()
+        self.parameters(&["cursor"])
+    }
+
+    /// Those of these parameters that the address has, each after an `&`.
+    pub(super) fn parameters(&self, names: &[&str]) -> String {
+        let pair = |name: &&str| Some(format!("&{name}={}", look::escaped(&self.parameter(name)?)));
+        names.iter().filter_map(pair).collect()
     }
 
     /// Where to go on after a step in between, such as a login: a page of this site.
     pub(super) fn next(&self) -> String {
         let next = self.form.get("next").cloned().or_else(|| self.parameter("next"));
-        next.filter(|next| is_here(next)).unwrap_or_else(|| "/".to_owned())
+        next.filter(|next| is_here(next)).unwrap_or_else(|| self.home().to_owned())
     }
 
     /// Reads what everyone may see.
     pub(super) async fn public<T: DeserializeOwned>(&self, path: &str) -> Result<T, Trouble> {
-        self.ask(&Call { method: Method::GET, path, key: None, body: None }, None).await
+        parsed(&self.ask(&Call { path, ..Call::default() }, None).await?)
+    }
+
+    /// The same without asking the leader, unless it is too new to have reached this node.
+    pub(super) async fn nearby<T: DeserializeOwned>(&self, path: &str) -> Result<T, Trouble> {
+        match self.public(&format!("{path}?consistency=local")).await {
+            Err(Trouble::Refused(problem)) if problem.status == 404 => self.public(path).await,
+            answer => answer,
+        }
+    }
+
+    /// Reads something public that is not JSON.
+    pub(super) async fn public_bytes(&self, path: &str) -> Result<Bytes, Trouble> {
+        Ok(self.ask(&Call { path, ..Call::default() }, None).await?.into_body())
     }
 
     /// Reads something of the customer's.
     pub(super) async fn own<T: DeserializeOwned>(&self, path: &str) -> Result<T, Trouble> {
-        self.ask_as_customer(&Call { method: Method::GET, path, key: None, body: None }).await
+        parsed(&self.ask_as_customer(&Call { path, ..Call::default() }).await?)
+    }
+
+    /// Reads something with its `ETag`, to edit it.
+    pub(super) async fn versioned(&self, path: &str) -> Result<(Value, String), Trouble> {
+        let path = &format!("{path}?consistency=linearizable");
+        let response = self.ask_as_customer(&Call { path, ..Call::default() }).await?;
+        let tag = response.headers().get(header::ETAG).and_then(|tag| tag.to_str().ok());
+        Ok((parsed(&response)?, tag.unwrap_or_default().to_owned()))
+    }
+
+    /// Changes something, unless it was changed since that version.
+    pub(super) async fn patch(
+        &self,
+        path: &str,
+        version: &str,
+        body: &Value,
+    ) -> Result<(), Trouble> {
+        let (key, version) = (Some(self.entered("key")), Some(version));
+        let call = Call { method: Method::PATCH, path, key, body: Some(body), version };
+        self.ask_as_customer(&call).await.map(drop)
     }
 
     /// Has something done for the customer.
@@ -154,7 +204,7 @@ impl Visit {
         body: &Value,
     ) -> Result<T, Trouble> {
         let body = Some(body).filter(|body| !body.is_null());
-        self.ask_as_customer(&Call { method, path, key, body }).await
+        parsed(&self.ask_as_customer(&Call { method, path, key, body, version: None }).await?)
     }
 
     /// Has something done for somebody who is not logged in.
@@ -163,8 +213,8 @@ impl Visit {
         path: &str,
         body: &Value,
     ) -> Result<T, Trouble> {
-        let call = Call { method: Method::POST, path, key: None, body: Some(body) };
-        self.ask(&call, None).await
+        let call = Call { method: Method::POST, path, body: Some(body), ..Call::default() };
+        parsed(&self.ask(&call, None).await?)
     }
 
     /// What the last login left in this browser.
@@ -199,11 +249,13 @@ impl Visit {
     }
 
     /// Asks as the customer. If the access token has ended, the session gets a new one.
-    async fn ask_as_customer<T: DeserializeOwned>(&self, call: &Call<'_>) -> Result<T, Trouble> {
+    async fn ask_as_customer(&self, call: &Call<'_>) -> Result<Response<Bytes>, Trouble> {
         let kept = self.cookies.lock().access.clone();
         if let Some(token) = kept {
             match self.ask(call, Some(&token)).await {
-                Err(Trouble::Refused(problem)) if problem.status == 401 => {}
+                // A wrong password in a form says nothing about the session, and must count only once.
+                Err(Trouble::Refused(problem))
+                    if problem.status == 401 && problem.code != "login_refused" => {}
                 answer => return answer,
             }
         }
@@ -228,11 +280,7 @@ impl Visit {
         }
     }
 
-    async fn ask<T: DeserializeOwned>(
-        &self,
-        call: &Call<'_>,
-        token: Option<&str>,
-    ) -> Result<T, Trouble> {
+    async fn ask(&self, call: &Call<'_>, token: Option<&str>) -> Result<Response<Bytes>, Trouble> {
         let mut request = Request::builder().method(&call.method).uri(call.path);
         let language = if self.is_korean { "ko" } else { "en" };
         request = request.header(header::ACCEPT_LANGUAGE, language);
@@ -246,6 +294,9 @@ impl Visit {
         if let Some(key) = call.key {
             request = request.header("idempotency-key", key);
         }
+        if let Some(version) = call.version {
+            request = request.header(header::IF_MATCH, version);
+        }
         let body = call.body.map_or_else(Body::empty, |body| Body::from(body.to_string()));
         if call.body.is_some() {
             request = request.header(header::CONTENT_TYPE, "application/json");
@@ -255,18 +306,24 @@ impl Visit {
             request.extensions_mut().insert(peer);
         }
         let Ok(response) = self.api.clone().oneshot(request).await;
-        let status = response.status();
-        let body = response.into_body().collect().await.map_err(|_| Trouble::Late)?.to_bytes();
-        let unreadable = |error| {
-            tracing::error!(%error, path = call.path, "a page cannot read what the API answered");
-            Trouble::Late
-        };
-        if status.is_success() {
-            let body: &[u8] = if body.is_empty() { b"null" } else { &body };
-            return serde_json::from_slice(body).map_err(unreadable);
+        let (head, body) = response.into_parts();
+        let body = body.collect().await.map_err(|_| Trouble::Late)?.to_bytes();
+        let response = Response::from_parts(head, body);
+        if response.status().is_success() {
+            Ok(response)
+        } else {
+            Err(Trouble::Refused(parsed(&response)?))
         }
-        Err(Trouble::Refused(Box::new(serde_json::from_slice(&body).map_err(unreadable)?)))
     }
+}
+
+fn parsed<T: DeserializeOwned>(response: &Response<Bytes>) -> Result<T, Trouble> {
+    let body: &[u8] = if response.body().is_empty() { b"null" } else { response.body() };
+    serde_json::from_slice(body).map_err(|error| {
+        let expected = std::any::type_name::<T>();
+        tracing::error!(%error, expected, "a page cannot read what the API answered");
+        Trouble::Late
+    })
 }
 
 /// Whether the browser says that a form was on a page of this site. Only a browser has cookies that
@@ -286,67 +343,6 @@ fn is_here(next: &str) -> bool {
     next.starts_with('/')
         && !next.starts_with("//")
         && !next.contains(|c: char| c == '\\' || c.is_control())
-}
-
-impl Trouble {
-    /// The page that says so.
-    pub(super) fn page(self, v: &Visit) -> Page {
-        let problem = match self {
-            Self::LoggedOut => {
-                let here = if v.method == Method::POST { v.next() } else { v.uri.to_string() };
-                return Page::Moved(format!("/login?next={}", look::escaped(&here)));
-            }
-            Self::NoPage => {
-                return simple(
-                    StatusCode::NOT_FOUND,
-                    v.say("There is no such page", "페이지를 찾을 수 없습니다"),
-                    &html! { (v.say("The link may be old.", "오래된 링크일 수 있습니다.")) },
-                );
-            }
-            Self::Late => {
-                return simple(
-                    StatusCode::SERVICE_UNAVAILABLE,
-                    v.say("This takes too long", "응답이 늦어지고 있습니다"),
-                    &html! { (v.say("Try again in a moment.", "잠시 후 다시 시도해 주세요."))
-                    (repeat_form(v)) },
-                );
-            }
-            Self::Refused(problem) => problem,
-        };
-        let status = StatusCode::from_u16(problem.status).unwrap_or(StatusCode::BAD_REQUEST);
-        let body = html! {
-            section.notice {
-                h1 { (problem.title) }
-                @if let Some(detail) = &problem.detail { p { (detail) } }
-                (look::errors(&problem))
-                @if let Some(id) = &problem.order_id {
-                    p { a.button href={ "/orders/" (id) } { (v.say("Go to this order", "주문 보기")) } }
-                }
-                @if let Some(target) = problem.line() { (look::waitlist_form(v, target)) }
-                @if problem.retryable { (repeat_form(v)) }
-                p { a href=(v.next()) { (v.say("Back", "돌아가기")) } }
-            }
-        };
-        Page::Shown(Shown { status, ..Shown::new(problem.title, body) })
-    }
-}
-
-/// The same form with the same key, which the script sends by itself: whatever became of it, it counts
-/// once. A form without a key is not repeated.
-fn repeat_form(v: &Visit) -> Markup {
-    html! {
-        @if v.form.contains_key("key") {
-            form method="post" action=(v.path()) data-again="2" {
-                @for (name, value) in &v.form { input type="hidden" name=(name) value=(value); }
-                button { (v.say("Try again", "다시 시도")) }
-            }
-        }
-    }
-}
-
-fn simple(status: StatusCode, title: &str, text: &Markup) -> Page {
-    let body = html! { section.notice { h1 { (title) } p { (text) } p { a href="/" { "←" } } } };
-    Page::Shown(Shown { status, ..Shown::new(title, body) })
 }
 
 #[cfg(test)]

@@ -1,10 +1,12 @@
 //! The shop's pages as a browser without script uses them: links, forms and cookies.
 
+mod checkout;
+mod console;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use firstcome_api::{ApiOptions, Faces, PaymentOptions, Providers};
-use firstcome_domain::Role;
 use serde_json::json;
 
 use crate::accounts::{PASSWORD, login, signed_up};
@@ -12,8 +14,11 @@ use crate::site::{Reply, Site};
 use crate::strangers::until_throttled;
 
 async fn shop() -> Site {
-    let payments = PaymentOptions { sandbox: true, ..PaymentOptions::default() };
-    let payments = Arc::new(Providers::new(&payments).unwrap());
+    shop_with(&PaymentOptions { sandbox: true, ..PaymentOptions::default() }).await
+}
+
+async fn shop_with(payments: &PaymentOptions) -> Site {
+    let payments = Arc::new(Providers::new(payments).unwrap());
     Site::start_with(ApiOptions {
         faces: Faces { store: true, console: true },
         payments,
@@ -74,7 +79,7 @@ impl<'s> Browser<'s> {
         let hidden = form.split("<input type=\"hidden\" name=\"").skip(1).map(|input| {
             let (name, rest) = input.split_once('"').unwrap();
             let value = rest.split_once("value=\"").unwrap().1.split('"').next().unwrap();
-            (name.to_owned(), value.replace("&amp;", "&"))
+            (name.to_owned(), value.replace("&quot;", "\"").replace("&amp;", "&"))
         });
         let entered = entered.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let mut text = form_urlencoded::Serializer::new(String::new());
@@ -90,6 +95,20 @@ impl<'s> Browser<'s> {
     #[track_caller]
     fn shows(&self, text: &str) {
         assert!(self.page.contains(text), "{text}: {} {}: {}", self.status, self.path, self.page);
+    }
+
+    /// What follows this text, up to the next quote or tag.
+    #[track_caller]
+    fn after(&self, text: &str) -> String {
+        self.shows(text);
+        self.page
+            .split_once(text)
+            .unwrap()
+            .1
+            .split(['"', '<'])
+            .next()
+            .unwrap()
+            .replace("&amp;", "&")
     }
 
     async fn sign_up(&mut self, email: &str) {
@@ -189,7 +208,7 @@ async fn who_comes_too_late_can_wait_in_line() {
     browser.sign_up("kim@example.com").await;
     browser.open(&format!("/sales/{}", sale["id"].as_str().unwrap())).await;
     browser.submit("/places", &[]).await;
-    browser.shows("0 ahead of you");
+    browser.shows("You are next");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -233,72 +252,17 @@ async fn files_of_pages_are_kept_for_good_and_pages_for_a_second() {
     let home = site.get("/").send().await;
     assert_eq!(home.header("cache-control"), Some("public, max-age=1"));
     let page = String::from_utf8(home.body).unwrap();
+    let mut bytes = page.len();
     for ending in [".css", ".js"] {
         let files = page.split('"').filter(|word| word.starts_with("/assets/"));
         let file = files.into_iter().find(|word| word.ends_with(ending)).unwrap();
         let file = site.get(file).send().await;
         assert_eq!(file.status, 200);
         assert!(file.header("cache-control").unwrap().contains("immutable"));
+        bytes += file.body.len();
     }
+    assert!(bytes < 60_000, "a first page has {bytes} bytes");
     assert_eq!(site.get("/assets/shop-0.css").send().await.status, 404);
     let without = Site::start().await;
     without.get("/").send().await.is_problem(404, "not_found");
-}
-
-/// A browser in which somebody with this role is logged in.
-fn staff(site: &Site, role: Role) -> Browser<'_> {
-    let mut browser = Browser::new(site);
-    browser.cookies.insert("__Host-fc_at".to_owned(), site.token(1 << 72, role));
-    browser
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn staff_run_a_drop_in_the_console() {
-    let site = shop().await;
-    let mut browser = staff(&site, Role::Admin);
-    browser.open("/console/products").await;
-    let lamp = [("name", "Lamp"), ("price", "12.5EUR"), ("stock", "10"), ("no_shipping", "yes")];
-    browser.submit("/console/products", &lamp).await;
-    browser.shows("12.50 EUR");
-    browser.submit("/console/products", &[("name", "Mug"), ("price", "12"), ("stock", "1")]).await;
-    browser.shows("for example 12.50EUR");
-
-    browser.open("/console").await;
-    let product = browser.page.split_once("<option value=\"").unwrap().1;
-    let product = product.split('"').next().unwrap().to_owned();
-    let sale = [("product_id", &*product), ("title", "Drop"), ("units", "4"), ("limit", "2")];
-    browser.submit("/console/sales", &sale).await;
-    let id = browser.page.split_once("/console/sales/").unwrap().1.split('"').next().unwrap();
-    let (id, page) = (id.to_owned(), format!("/console/sales/{id}"));
-    site.order(7, "k", &json!({ "id": id }), 2).send().await.is(201);
-    browser.open(&page).await;
-    browser.shows("0 paid, 2 held, 2 left");
-    browser.submit(&format!("{page}/pauses"), &[]).await;
-    assert_eq!(browser.path, page);
-    browser.shows("paused");
-    site.order(8, "k", &json!({ "id": id }), 1).send().await.is_problem(409, "sale_paused");
-
-    let order = browser.page.split_once("/console/orders/").unwrap().1.split('"').next().unwrap();
-    let order = format!("/console/orders/{order}");
-    browser.open(&order).await;
-    browser.submit(&format!("{order}/settlements"), &[]).await;
-    browser.submit(&format!("{order}/shipments"), &[("tracking_no", "KR-1")]).await;
-    browser.submit(&format!("{order}/reveals"), &[("reason", "to ship it")]).await;
-    browser.shows("shipping");
-    browser.open("/console/cluster").await;
-    browser.shows("<strong>n1</strong>");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_console_shows_customers_nothing() {
-    let site = shop().await;
-    site.sale(4, 1).await;
-    for path in ["/console/orders", "/console/cluster"] {
-        let mut browser = staff(&site, Role::Customer);
-        browser.open(path).await;
-        assert_eq!(browser.status, 403, "{path}: {}", browser.page);
-        let mut browser = Browser::new(&site);
-        browser.open(path).await;
-        assert!(browser.path.starts_with("/login"), "{path}: {}", browser.path);
-    }
 }

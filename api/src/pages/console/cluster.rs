@@ -1,67 +1,125 @@
-//! The nodes: who leads, who is behind, and how many may be lost.
+//! The nodes: who leads, who is behind, what is wrong, and how many may be lost.
 
-use maud::html;
-use serde_json::json;
+use std::time::Duration;
 
-use super::{act, form};
+use maud::{Markup, html};
+use serde::Deserialize;
+
+use super::{cell, or_dash, table, titled, verb};
 use crate::pages::Page;
-use crate::pages::model::{Cluster, Effects};
+use crate::pages::look::time;
 use crate::pages::visit::{Trouble, Visit};
+use crate::pages::words::{badge, word};
 
-pub(super) async fn show(v: &Visit) -> Result<Page, Trouble> {
-    // Also without a leader, when it matters most.
-    let cluster: Cluster = v.own("/v1/cluster?consistency=local").await?;
-    let effects: Effects = v.own("/v1/admin/effects?limit=20&consistency=local").await?;
-    let leader = cluster.leader.as_deref();
-    let body = html! {
-        h1 { (cluster.name) }
-        section data-live {
-            p { @match leader {
-                Some(leader) => { strong { (leader) } (v.say(" leads. ", " 노드가 리더입니다. ")) },
-                None => strong.is-sold_out { (v.say("There is no leader: nothing can be sold. ", "리더가 없어 판매할 수 없습니다. ")) },
-            }
-            (v.say("Nodes that may be lost now: ", "지금 잃어도 되는 노드: ")) strong { (cluster.can_lose) } }
-            @for warning in &cluster.warnings { p.refused { (warning) } }
-            div.wide { table.lines {
-                tr { @for head in [v.say("Node", "노드"), v.say("Role", "역할"), v.say("Address", "주소"),
-                    v.say("Entries behind", "지연")] { th { (head) } } }
-                @for member in &cluster.members {
-                    tr {
-                        td { (member.name) }
-                        td { (if Some(&*member.name) == leader { "leader" } else { &member.role }) }
-                        td { (member.api) }
-                        td { @if member.reachable { (member.lag.unwrap_or_default()) }
-                            @else { strong.is-sold_out { (v.say("unreachable", "연결 안 됨")) } } }
-                    }
-                }
-            } }
-        }
-        @if cluster.members.len() > 1 {
-            details {
-                summary { (v.say("Hand over leadership", "리더 변경")) }
-                p.hint { (v.say(
-                    "Do this before you stop the leader: purchases go on without a pause.",
-                    "리더를 중지하기 전에 실행하면 판매가 멈추지 않습니다.",
-                )) }
-                @for member in cluster.members.iter().filter(|m| m.role == "voter" && Some(&*m.name) != leader) {
-                    (form(v, "/console/cluster/leader", &member.name,
-                        &html! { input type="hidden" name="to" value=(member.id); }))
-                }
-            }
-        }
-        section data-live {
-            h2 { (v.say("Mail and payments under way", "처리 중인 메일과 결제")) }
-            @if effects.data.is_empty() { p.hint { (v.say("Nothing waits.", "없습니다.")) } }
-            ul.rows { @for effect in &effects.data {
-                li { span { (effect.kind) " " (effect.subject.replace('_', " ")) }
-                    span.hint { (effect.state) ", " (effect.attempts) (v.say(" attempts", "회 시도")) } }
-            } }
-        }
-    };
-    Ok(Page::own(v.say("Cluster", "클러스터"), body))
+/// What this node knows by itself.
+pub(super) const LOCAL: &str = "/v1/cluster?consistency=local";
+/// How long the page waits for the other nodes.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+#[derive(Deserialize)]
+pub(super) struct Cluster {
+    name: String,
+    /// The node that responds.
+    pub(super) node: String,
+    pub(super) leader: Option<String>,
+    pub(super) can_lose: u64,
+    warnings: Vec<String>,
+    alarms: Vec<Alarm>,
+    pub(super) members: Vec<Member>,
 }
 
-pub(super) async fn hand_over(v: &Visit) -> Result<Page, Trouble> {
-    let to: Option<u64> = v.entered("to").parse().ok();
-    act(v, "/v1/cluster/leader-transfers", &json!({ "to": to })).await
+#[derive(Deserialize)]
+struct Alarm {
+    name: String,
+    node: Option<String>,
+    detail: String,
+    remedy: String,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Member {
+    pub(super) id: u64,
+    pub(super) name: String,
+    pub(super) api: String,
+    pub(super) role: String,
+    pub(super) drained: Option<bool>,
+    reachable: bool,
+    lag: Option<u64>,
+    version: Option<String>,
+    clock_offset_ms: Option<i64>,
+    disk_free_bytes: Option<u64>,
+    backup_at: Option<String>,
+    pub(super) certificate_expires_at: Option<String>,
+}
+
+impl Cluster {
+    /// Asks all members. Without a leader, when it matters most, it settles for this node's view.
+    pub(super) async fn read(v: &Visit) -> Result<Self, Trouble> {
+        match tokio::time::timeout(PATIENCE, v.own("/v1/cluster?consistency=linearizable")).await {
+            Ok(Ok(cluster)) => Ok(cluster),
+            _ => v.own(LOCAL).await,
+        }
+    }
+
+    pub(super) fn role<'m>(&self, member: &'m Member) -> &'m str {
+        if self.leader.as_ref() == Some(&member.name) { "leader" } else { &member.role }
+    }
+
+    pub(super) fn table(&self, v: &Visit, members: &[Member]) -> Markup {
+        let rows = members.iter().map(|it| {
+            [
+                html! { a href={ "/console/cluster/members/" (it.id) } { (it.name) } },
+                html! {
+                    (badge(v, self.role(it)))
+                    @if !it.reachable { " " (badge(v, "unreachable")) }
+                    @if it.drained == Some(true) { " " (badge(v, "drained")) }
+                },
+                html! { code { (it.api) } },
+                or_dash(it.lag),
+                or_dash(it.disk_free_bytes.map(gibibytes)),
+                or_dash(it.clock_offset_ms.map(|ms| format!("{ms} ms"))),
+                or_dash(it.version.as_ref()),
+            ]
+        });
+        table(v, ["node", "role", "api", "lag", "disk_free", "clock", "version"], rows)
+    }
+}
+
+fn gibibytes(bytes: u64) -> String {
+    let tenths = (bytes >> 20) * 10 / 1024;
+    format!("{}.{} GiB", tenths / 10, tenths % 10)
+}
+
+pub(super) async fn show(v: &Visit) -> Result<Page, Trouble> {
+    let cluster = Cluster::read(v).await?;
+    let at = |at: Option<&str>| or_dash(at.map(time));
+    let upkeep = cluster.members.iter().map(|it| {
+        [cell(&it.name), at(it.backup_at.as_deref()), at(it.certificate_expires_at.as_deref())]
+    });
+    let body = html! {
+        section data-live {
+            dl.figures {
+                div { dt { (word(v, "name")) } dd { (cluster.name) } }
+                div { dt { (word(v, "leader")) } dd { (or_dash(cluster.leader.as_ref())) } }
+                div { dt { (word(v, "can_lose")) } dd { (cluster.can_lose) } }
+                div { dt { (v.say("Alarms", "경보")) } dd { (cluster.alarms.len()) } }
+            }
+            @for alarm in &cluster.alarms {
+                div.refused lang="en" {
+                    strong { @if let Some(node) = &alarm.node { (node) ": " } (alarm.detail) }
+                    p.hint { code { (alarm.name) } " · " (alarm.remedy) }
+                }
+            }
+            @for warning in &cluster.warnings { p.refused lang="en" { (warning) } }
+            (cluster.table(v, &cluster.members))
+        }
+        div.steps { (verb::button(v, "cluster/members")) }
+        h2 { (v.say("Backups and certificates", "백업과 인증서")) }
+        section data-live { (table(v, ["node", "newest_backup", "certificate_expires"], upkeep)) }
+        p.hint { (v.say(
+            "Followers make backups if backup.dir is set. The certificate is that of tls.api.cert.",
+            "backup.dir을 설정하면 팔로워가 백업을 만듭니다. 인증서는 tls.api.cert의 인증서입니다.",
+        )) }
+    };
+    Ok(titled(&word(v, "cluster"), &body))
 }

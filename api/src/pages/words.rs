@@ -1,0 +1,28 @@
+//! The words of the API (states, roles, names of fields) as people read them.
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+use maud::{Markup, html};
+
+use super::visit::Visit;
+
+/// Lines are `word = Korean`, or `word = Korean | English` if the word itself will not do.
+static WORDS: LazyLock<HashMap<&str, &str>> = LazyLock::new(|| {
+    include_str!("../../text/words.txt").lines().filter_map(|line| line.split_once(" = ")).collect()
+});
+
+/// A word in the visitor's language. One that is not listed is spelled out: `sold_out` is "Sold out".
+pub(super) fn word(v: &Visit, name: &str) -> String {
+    let listed = WORDS.get(name).and_then(|it| it.split(" | ").nth(usize::from(!v.is_korean)));
+    let mut text = listed.map_or_else(|| name.replace(['_', '.'], " "), str::to_owned);
+    if let Some(first) = text.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    text
+}
+
+/// A state, in its colour.
+pub(super) fn badge(v: &Visit, state: &str) -> Markup {
+    html! { span.state.{ "is-" (state) } { (word(v, state)) } }
+}

@@ -1,0 +1,164 @@
+//! The console without script.
+
+use firstcome_domain::Role;
+use serde_json::json;
+
+use super::{Browser, shop};
+use crate::buying::path;
+use crate::site::Site;
+
+/// A browser in which somebody with this role is logged in.
+fn staff(site: &Site, role: Role) -> Browser<'_> {
+    let mut browser = Browser::new(site);
+    browser.cookies.insert("__Host-fc_at".to_owned(), site.token(1 << 72, role));
+    browser
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn staff_run_a_drop_in_the_console() {
+    let site = shop().await;
+    let mut browser = staff(&site, Role::Admin);
+    browser.open("/console/products").await;
+    let lamp = [("name", "Lamp"), ("price", "12.5EUR"), ("stock", "10"), ("no_shipping", "true")];
+    browser.submit("/console/products", &lamp).await;
+    browser.shows("12.50 EUR");
+    browser.submit("/console/products", &[("name", "Mug"), ("price", "12"), ("stock", "1")]).await;
+    browser.shows("for example 12.50EUR");
+    browser.shows("value=\"Mug\"");
+
+    browser.open("/console").await;
+    let product = browser.page.split_once("<option value=\"").unwrap().1;
+    let product = product.split('"').next().unwrap().to_owned();
+    let sale =
+        [("product_id", &*product), ("title", "Drop"), ("units", "4"), ("per_customer_limit", "2")];
+    browser.submit("/console/sales", &sale).await;
+    let page = browser.path.clone();
+    let id = page.rsplit('/').next().unwrap();
+    site.order(7, "k", &json!({ "id": id }), 2).send().await.is(201);
+    browser.open(&page).await;
+    browser.shows("0 paid, 2 held, 2 left");
+    browser.submit(&format!("{page}/pauses"), &[]).await;
+    assert_eq!(browser.path, page);
+    browser.shows("Paused");
+    site.order(8, "k", &json!({ "id": id }), 1).send().await.is_problem(409, "sale_paused");
+
+    browser.open(&page).await;
+    for counted in ["orders", "refusals"] {
+        browser.shows(&format!("&quot;{counted}&quot;:1"));
+    }
+
+    let order = browser.page.split_once("/console/orders/").unwrap().1.split('"').next().unwrap();
+    let order = format!("/console/orders/{order}");
+    browser.open(&order).await;
+    browser.submit(&format!("{order}/settlements"), &[]).await;
+    browser.submit(&format!("{order}/shipments"), &[("tracking_no", "KR-1")]).await;
+    browser.submit(&format!("{order}/reveals"), &[("reason", "to ship it")]).await;
+    browser.shows("KR-1");
+    browser.open("/console/cluster").await;
+    browser.shows("<dd>n1</dd>");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_console_shows_customers_nothing() {
+    let site = shop().await;
+    site.sale(4, 1).await;
+    for section in
+        "sales products orders outbox webhooks users api-keys audit settings cluster".split(' ')
+    {
+        let path = &format!("/console/{section}");
+        let mut browser = staff(&site, Role::Customer);
+        browser.open(path).await;
+        assert_eq!(browser.status, 403, "{path}: {}", browser.page);
+        let mut browser = Browser::new(&site);
+        browser.open(path).await;
+        assert!(browser.path.starts_with("/login"), "{path}: {}", browser.path);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_edit_is_previewed_and_overwrites_nothing_unseen() {
+    let site = shop().await;
+    let sale = site.sale(4, 1).await;
+    let edit = path(&sale, "/console/sales", "/edit");
+    let [mut first, mut second] = [(); 2].map(|()| staff(&site, Role::Operator));
+    first.open(&edit).await;
+    second.open(&edit).await;
+    first.submit(&edit, &[("title", "Autumn"), ("per_customer_limit", "1")]).await;
+    first.shows("<ins>Autumn</ins>");
+    assert_eq!(first.page.matches("<ins>").count(), 1, "the limit stays");
+    let shown = site.get(&path(&sale, "/v1/sales", "")).send().await.is(200);
+    assert_eq!(shown["title"], sale["title"]);
+    // An order in between is not a conflict.
+    site.order(7, "k", &sale, 1).send().await.is(201);
+    first.submit(&edit, &[]).await;
+    first.shows("<h1>Autumn</h1>");
+
+    second.submit(&edit, &[("title", "Winter")]).await;
+    second.submit(&edit, &[]).await;
+    second.shows("changed while you were editing");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_setting_has_its_field() {
+    let site = shop().await;
+    let mut browser = staff(&site, Role::Admin);
+    browser.open("/console/settings").await;
+    let all =
+        site.get("/v1/admin/settings").token(&site.token(1, Role::Admin)).send().await.is(200);
+    for name in all.as_object().unwrap().keys().filter(|it| *it != "object" && *it != "revision") {
+        browser.shows(&format!("name=\"{name}\""));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_ledger_and_the_audit_chain_go_on_across_pages() {
+    let site = shop().await;
+    let product = site.product("Lamp", 5).await;
+    let (restock, admin) =
+        (path(&product, "/v1/admin/products", "/stock-adjustments"), site.token(1, Role::Admin));
+    for n in 0..101 {
+        let ask = site.post(&restock).token(&admin).key(&n.to_string());
+        ask.json(&json!({ "delta": 2, "reason": "found" })).send().await.is(201);
+    }
+    let next = "rel=\"next\" href=\"";
+    let mut browser = staff(&site, Role::Admin);
+    browser.open(&path(&product, "/console/products", "/ledger")).await;
+    for _ in 0..2 {
+        browser.open(&browser.after(next)).await;
+    }
+    browser.shows(">207 <small>(+2)<");
+
+    browser.open("/console/audit").await;
+    let older = browser.after(next);
+    browser.open(&older).await;
+    browser.shows("Chain verified: entries 1–");
+    browser.open(&older.replace("hash=", "hash=0")).await;
+    browser.shows("The chain is broken");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_story_has_the_events_of_its_order_only() {
+    let site = shop().await;
+    let sale = site.sale(4, 1).await;
+    let order = site.order(7, "k", &sale, 1).send().await.is(201);
+    site.order(8, "k", &sale, 1).send().await.is(201);
+    let page = path(&order, "/console/orders", "");
+    let mut support = staff(&site, Role::Support);
+    support.open(&page).await;
+    support.submit(&format!("{page}/cancellations"), &[]).await;
+    support.shows("Canceled");
+    assert!(!support.page.contains("History"), "support may not read events");
+    let mut operator = staff(&site, Role::Operator);
+    operator.open(&page).await;
+    operator.shows("Order canceled");
+    assert_eq!(operator.page.matches("Order placed").count(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_change_of_members_that_would_be_refused_has_no_button() {
+    let site = shop().await;
+    let mut browser = staff(&site, Role::Admin);
+    browser.open("/console/cluster/members/1/remove").await;
+    assert_eq!(browser.status, 409, "{}", browser.page);
+    assert!(!browser.page.contains("action=\"/console"));
+}

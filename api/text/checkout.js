@@ -1,0 +1,46 @@
+// Hands the buyer to the form of the payment provider, which sends them on to `done`.
+
+const checkout = document.querySelector("#checkout");
+const button = checkout.querySelector("button");
+const refusal = checkout.querySelector(".refused");
+const { provider, clientKey, clientSecret, orderId, amount, name, done, back } = checkout.dataset;
+
+// Each prepares its form, and returns what the button does.
+const providers = {
+  toss() {
+    const payment = TossPayments(clientKey).payment({ customerKey: TossPayments.ANONYMOUS });
+    return () =>
+      payment.requestPayment({
+        method: "CARD",
+        amount: { currency: "KRW", value: Number(amount) },
+        orderId,
+        orderName: name.slice(0, 100),
+        successUrl: location.origin + done,
+        failUrl: location.origin + back,
+      });
+  },
+  stripe() {
+    const stripe = Stripe(clientKey, { locale: document.documentElement.lang });
+    const theme = matchMedia("(prefers-color-scheme: dark)").matches ? "night" : "stripe";
+    const elements = stripe.elements({ clientSecret, appearance: { theme } });
+    elements.create("payment").mount("#card");
+    return async () => {
+      const { error } = await stripe.confirmPayment({ elements, confirmParams: { return_url: location.origin + done } });
+      // The money was set aside at an earlier try, whose way back was lost.
+      if (error?.payment_intent?.status === "requires_capture") location.assign(done);
+      else if (error) throw error;
+    };
+  },
+};
+
+try {
+  const pay = providers[provider]();
+  button.disabled = false;
+  button.onclick = async () => {
+    button.disabled = refusal.hidden = true;
+    await pay().catch(({ message }) => Object.assign(refusal, { textContent: message, hidden: false }));
+    button.disabled = false;
+  };
+} catch {
+  refusal.hidden = false;
+}
