@@ -2,7 +2,6 @@
 
 mod accounts;
 mod backup;
-mod browser;
 mod cluster;
 mod command_line;
 mod deploy;

@@ -1,0 +1,55 @@
+// The test that tests/fault/browser.rs runs: needs a fault build, and a folder for screenshots.
+// The steps share one cluster, and leave sessions and paths for those that follow.
+
+const assert = require("node:assert/strict");
+const buyer = require("./buyer");
+const { Cluster, customers, run } = require("./cluster");
+const providers = require("./providers");
+const staff = require("./staff");
+const everyPage = require("./tour");
+const { complaints, visitor } = require("./visitor");
+
+// A busy machine should not cause elections of its own.
+const SETTINGS = `
+raft.election_min = "1500ms"
+raft.election_max = "2500ms"
+webhooks.private_networks = "127.0.0.1"
+backup.dir = "backups"
+`;
+
+async function apiViewerSendsARequest({ cluster }) {
+  const page = await visitor(cluster.nodes[0]);
+  await page.goto("/docs");
+  await page.click("button.authorize");
+  await page.fill(".auth-container input", customers(1)[0]);
+  await page.click(".auth-container button[type=submit]");
+  await page.click(".btn-done");
+  await page.click("#operations-tag-orders");
+  const list = page.locator("#operations-orders-list_orders");
+  await list.locator("button.opblock-summary-control").click();
+  await list.locator("button.execute").click();
+  const status = await list.locator("tr.response .response-col_status").first().innerText();
+  assert.match(status, /^200/);
+  await page.goto("/docs/errors#sold_out");
+  assert(await page.isVisible("#sold_out:target"));
+  await page.close();
+}
+
+run(async () => {
+  const cluster = await Cluster.start(SETTINGS + (await providers.settings()));
+  const world = { cluster, sessions: {}, paths: {}, screenshots: process.argv[2] };
+  for (const step of [
+    ...buyer,
+    providers.providersSendTheBuyerBack,
+    staff.aDropOutlivesItsLeader,
+    staff.rolesKeysWebhooksAndSettings,
+    everyPage,
+    apiViewerSendsARequest,
+    staff.membersChangeAfterTheArithmetic,
+  ]) {
+    console.time(step.name);
+    await step(world);
+    console.timeEnd(step.name);
+  }
+  assert.deepEqual([...complaints], []);
+});

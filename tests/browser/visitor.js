@@ -1,0 +1,65 @@
+// A person with a browser, and what they do on every page.
+
+const { chromium } = require("playwright-core");
+const { PASSWORD, PATIENCE_MS } = require("./cluster");
+
+const [PHONE_SIZE, DESK_SIZE] = [{ width: 360, height: 740 }, { width: 1200, height: 760 }];
+/** Errors in the console (violations of the CSP among them), requests to other hosts, and the like. */
+const complaints = new Set();
+// Chromium also logs the refusals and the broken connections that these tests provoke.
+const PROVOKED = /^Failed to load resource: .*(status of (404|409|503|504)|ERR_(CONNECTION|EMPTY|INCOMPLETE))/;
+let browser;
+
+/** A tab in a browser of its own. `hosts` are those that it may ask besides the nodes. */
+async function visitor(node, { hosts = [], ...options } = {}) {
+  browser ??= await chromium.launch({ executablePath: process.env.CHROMIUM, args: ["--disable-gpu", "--disable-software-rasterizer"] });
+  const context = await browser.newContext({ baseURL: node.url, locale: "en-GB", viewport: DESK_SIZE, ...options });
+  context.setDefaultTimeout(PATIENCE_MS);
+  context.on("console", (message) => {
+    const isProvoked = PROVOKED.test(message.text()) && !message.location().url.includes("/assets/");
+    if (message.type() === "error" && !isProvoked) complaints.add(`${message.page()?.url()}: ${message.text()}`);
+  });
+  context.on("weberror", (failure) => complaints.add(`${failure.page()?.url()}: ${failure.error()}`));
+  context.on("request", (request) => {
+    if (!["127.0.0.1", ...hosts].includes(new URL(request.url()).hostname)) complaints.add(`asked for ${request.url()}`);
+  });
+  return context.newPage();
+}
+
+/** Fills in and sends the form whose action ends like this. */
+async function submit(page, action, fields = {}) {
+  const selector = `main form[action$="${action}"]`;
+  const form = page.locator(selector).first();
+  await form.waitFor({ state: "attached" });
+  if (!(await form.isVisible())) await form.locator("xpath=../summary").click();
+  for (const [name, value] of Object.entries(fields)) {
+    const field = form.locator(`[name="${name}"]`);
+    if (value === true) await field.check();
+    else if (await field.locator("option").count()) await field.selectOption(value);
+    else await field.fill(value);
+  }
+  await Promise.all([page.waitForEvent("framenavigated"), form.locator("button").click()]);
+  await page.waitForLoadState();
+}
+
+async function logIn(page, email, path) {
+  await page.goto(`/login?next=${path}`);
+  await submit(page, "/login", { email, password: PASSWORD });
+}
+
+async function follow(page, name) {
+  await page.getByRole("link", { name, exact: true }).first().click();
+  await page.waitForLoadState();
+}
+
+async function sees(page, text) {
+  try {
+    await page.getByText(text).filter({ visible: true }).first().waitFor();
+  } catch {
+    throw new Error(`${page.url()} does not show "${text}", but:\n${await page.innerText("main")}`);
+  }
+}
+
+const pathOf = (page) => new URL(page.url()).pathname;
+
+module.exports = { DESK_SIZE, PHONE_SIZE, complaints, follow, logIn, pathOf, sees, submit, visitor };
