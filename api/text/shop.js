@@ -16,7 +16,7 @@ let isClockSet = false;
 
 async function setClock() {
   const sent = Date.now();
-  const answer = await fetch("/v1/time");
+  const answer = await fetch("/v1/time?consistency=local");
   if (!answer.ok) throw new Error(answer.statusText);
   const { now } = await answer.json();
   ahead = Date.parse(now) - (sent + Date.now()) / 2;
@@ -30,7 +30,7 @@ function left(ms) {
   const two = (n) => String(n).padStart(2, "0");
   const days = Math.floor(seconds / 86400);
   const clock = `${two(Math.floor(seconds / 3600) % 24)}:${two(Math.floor(seconds / 60) % 60)}:${two(seconds % 60)}`;
-  return days > 0 ? `${days}d ${clock}` : clock;
+  return days > 0 ? `${days}${document.documentElement.lang === "ko" ? "일" : "d"} ${clock}` : clock;
 }
 
 const msUntil = (clock) => Date.parse(clock.dataset.until) - Date.now() - ahead;

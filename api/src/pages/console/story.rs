@@ -60,7 +60,7 @@ async fn search(v: &Visit, order: &Order) -> Result<Markup, Trouble> {
         ol.story {
             (items(v, &events))
             li { a href={ "/console/orders/" (order.id) "?" (cursor) } {
-                (v.say("There may be more in between: search on", "사이에 내역이 더 있을 수 있습니다: 계속 찾기"))
+                (v.say("There may be more in between: keep searching", "사이에 내역이 더 있을 수 있습니다: 계속 찾기"))
             } }
             (items(v, &latest.data))
         }
