@@ -3,7 +3,7 @@
 
 const assert = require("node:assert/strict");
 const buyer = require("./buyer");
-const { Cluster, customers, run } = require("./cluster");
+const { Cluster, customers, firstcome, run } = require("./cluster");
 const providers = require("./providers");
 const staff = require("./staff");
 const everyPage = require("./tour");
@@ -37,6 +37,8 @@ async function apiViewerSendsARequest({ cluster }) {
 
 run(async () => {
   const cluster = await Cluster.start(SETTINGS + (await providers.settings()));
+  // Several browsers share each session, so none of them should have to renew it.
+  firstcome(`settings set access_token_seconds=3600 --url ${cluster.nodes[0].url}`);
   const world = { cluster, sessions: {}, paths: {}, screenshots: process.argv[2] };
   for (const step of [
     ...buyer,

@@ -7,6 +7,7 @@ const { HOSTS, standIn } = require("./providers");
 const { DESK_SIZE, PHONE_SIZE, complaints, submit, visitor } = require("./visitor");
 
 const AXE = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
+let strangers = 0;
 const unfold = (page) => page.click("summary");
 
 // A name, a path, and what is done there first.
@@ -21,7 +22,7 @@ const shop = (paths) => [
   ["checkout", `${paths.unpaid}/checkout`],
   ["order", paths.order],
   ["new-password", "/password/token"],
-  ["code", "/sign-up", (page) => submit(page, "/sign-up", { email: `lee${Date.now()}@example.com` })],
+  ["code", "/sign-up", (page) => submit(page, "/sign-up", { email: `lee${++strangers}@example.com` })],
   ...["orders", "wishlist", "account", "login", "sign-up", "password"].map((name) => [name, `/${name}`]),
 ];
 const staff = (paths) => [
