@@ -3,7 +3,6 @@
 mod accounts;
 mod archive;
 mod backup;
-mod browser;
 mod bucket;
 mod cluster;
 mod command_line;
