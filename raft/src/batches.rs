@@ -1,8 +1,8 @@
 //! Hands proposals to openraft in batches.
 //!
 //! Much of a command's cost is per batch: a sync on each node, frames, acknowledgements, wake-ups. With
-//! fast disks, batches that form by themselves stay small and use up the CPU. So only a few batches are
-//! undecided at a time, and what arrives meanwhile forms the next one. An idle node waits for nothing.
+//! fast disks, batches that form by themselves stay small and use up the CPU. So while a batch is
+//! undecided, what arrives forms the next one. An idle node waits for nothing.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::state_machine::Raft;
 use crate::types::Proposal;
 
 /// Batches that may be undecided at once; see docs/performance.md.
-const UNDECIDED_MAX: usize = 2;
+const UNDECIDED_MAX: usize = 1;
 
 /// The longest that a batch waits for its turn, so that slow disks and distant peers still get a full
 /// pipeline.
