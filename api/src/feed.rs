@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::{Phase, Sale};
@@ -21,6 +21,12 @@ use crate::rfc3339;
 
 /// How often a watched sale is looked at: what happens in between is told as one change.
 const PERIOD: Duration = Duration::from_millis(250);
+
+/// A crowd is told of new stock figures less often, so that it leaves the CPU to those who buy: a
+/// thousand events a second, but each watcher at least every five seconds.
+fn stock_period(watchers: usize) -> Duration {
+    Duration::from_millis(watchers.min(5000) as u64)
+}
 
 /// What buyers see of a sale.
 #[derive(Clone, PartialEq, Debug, Serialize, ToSchema)]
@@ -68,7 +74,7 @@ impl Feed {
 
     /// Looks at a sale as long as somebody watches it.
     async fn follow(self, node: Node, id: SaleId, sender: Sender) {
-        let mut looked_at = Revision::default();
+        let (mut looked_at, mut told_at) = (Revision::default(), Instant::now());
         loop {
             tokio::time::sleep(PERIOD).await;
             {
@@ -82,8 +88,12 @@ impl Feed {
             if applied == looked_at {
                 continue;
             }
-            looked_at = applied;
             let Some(seen) = look(&node, id) else { continue };
+            let can_wait = seen.phase == Phase::Open && sender.borrow().phase == Phase::Open;
+            if can_wait && told_at.elapsed() < stock_period(sender.receiver_count()) {
+                continue;
+            }
+            (looked_at, told_at) = (applied, Instant::now());
             sender.send_if_modified(|last| {
                 let is_news = last.news != seen.news;
                 if is_news {

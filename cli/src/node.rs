@@ -29,7 +29,7 @@ use firstcome_api::{
 };
 use firstcome_raft::{Join, Node, Options, Peer};
 use firstcome_storage::DataDir;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 
 use self::master_key::{development_key, shared_key};
@@ -53,6 +53,10 @@ const LEAVE_LIMIT: Duration = Duration::from_secs(2);
 /// the process exits anyway. Together with [`DRAIN_LIMIT`] and `node.stop_grace` less than the 60 s
 /// that `deploy/` gives it before it is killed.
 const CLOSE_LIMIT: Duration = Duration::from_secs(25);
+
+/// Connections that may wait to be accepted, as far as `net.core.somaxconn` allows. At an opening,
+/// one that finds no room tries again only after a second.
+const BACKLOG: u32 = 16_384;
 
 /// Builders' clocks may differ by this much: a day.
 const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
@@ -128,7 +132,7 @@ async fn serve(
         found = addresses => found?,
         () = signals.next() => return Ok(Exit::Done),
     };
-    let listener = listen("node.listen.api", api_listen).await?;
+    let listener = listen("node.listen.api", api_listen)?;
     let api_address = listener.local_addr().context("cannot read the REST address")?;
     let backups = Arc::new(Backups::new(settings.backups()).map_err(Stop::config)?);
     let options = options(launch, config, (api_address, peer_listen), shared_key.as_ref());
@@ -171,7 +175,7 @@ async fn serve(
     };
     // Health checks get answers from now on.
     if let Some(address) = ops_listen {
-        let listener = listen("node.listen.ops", address).await?;
+        let listener = listen("node.listen.ops", address)?;
         tokio::spawn(firstcome_api::serve_health(listener, door.clone(), pending()));
     }
     let mut serving =
@@ -291,8 +295,14 @@ fn check_clock(launch: Launch, data_dir: &Path) -> anyhow::Result<()> {
 }
 
 /// Binds a port of the REST API. Fails with exit code 75 if it is in use.
-async fn listen(key: &str, wanted: SocketAddr) -> anyhow::Result<TcpListener> {
-    TcpListener::bind(wanted).await.map_err(|error| match error.kind() {
+fn listen(key: &str, wanted: SocketAddr) -> anyhow::Result<TcpListener> {
+    let bind = || {
+        let socket = if wanted.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+        socket.set_reuseaddr(true)?;
+        socket.bind(wanted)?;
+        socket.listen(BACKLOG)
+    };
+    bind().map_err(|error| match error.kind() {
         ErrorKind::AddrInUse => {
             let message = format!(
                 "port {} on {} is in use: stop the other process, or set {key}{}",
