@@ -151,10 +151,17 @@ async function follow() {
 // Sends an order until the outcome is known. It has the same key each time, so it counts once.
 async function order(form) {
   const body = new URLSearchParams(new FormData(form));
+  // A reload meanwhile brings a form with a new key.
+  const pending = `key:${body.get("target")}`;
+  body.set("key", (sessionStorage[pending] ??= body.get("key")));
   for (let tries = 1; ; tries++) {
     try {
       const answer = await fetch(form.action, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
-      if (answer.status < 500 && answer.status !== 429) return showOutcome(answer, await parse(answer));
+      if (answer.status < 500 && answer.status !== 429) {
+        const page = await parse(answer);
+        sessionStorage.removeItem(pending);
+        return showOutcome(answer, page);
+      }
     } catch {
       // The connection broke, before or after the decision.
     }
@@ -197,6 +204,9 @@ addEventListener("pageshow", ({ persisted }) => {
 });
 
 for (const form of all("form[data-again]")) setTimeout(() => form.requestSubmit(), form.dataset.again * 1000);
+for (const form of all("form[data-returned]")) if (sessionStorage.paying === location.pathname) form.requestSubmit();
+// A reload must not make another secret.
+if (document.querySelector(".secret")) history.replaceState(null, "", document.querySelector("main a.button").href);
 for (const text of all("p[data-again]")) setTimeout(loadAgain, text.dataset.again * 1000);
 
 tick();

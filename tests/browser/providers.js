@@ -45,6 +45,11 @@ async function providersSendTheBuyerBack({ cluster, sessions, paths }) {
     await page.waitForURL("**/confirmations");
     assert.equal(new URLSearchParams(await page.innerText("body")).get("payment_key"), key);
   }
+  // A link from elsewhere confirms nothing: the button is left to press.
+  await page.addInitScript(() => (HTMLFormElement.prototype.requestSubmit = () => (window.wasSent = true)));
+  await page.goto(`${paths.unpaid}/confirmations/0123456789abcdef`);
+  assert(await page.isVisible("form[data-returned] button"));
+  assert(!(await page.evaluate(() => window.wasSent)));
   await page.close();
 }
 

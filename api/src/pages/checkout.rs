@@ -116,7 +116,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, Trouble> {
 pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Page {
     let title = v.say("Completing your payment", "결제를 완료하고 있습니다");
     let body = html! {
-        form.notice method="post" action={ "/orders/" (id) "/confirmations" } data-again="0" {
+        form.notice method="post" action={ "/orders/" (id) "/confirmations" } data-returned {
             h1 { (title) }
             (hidden("key", key)) (hidden("next", &format!("/orders/{id}")))
             @for (name, parameter) in [("payment_key", "paymentKey"), ("provider_order_id", "orderId")] {

@@ -94,10 +94,11 @@ fn explanation<'p>(v: &Visit, problem: &'p Problem) -> Option<&'p str> {
 }
 
 /// The same form with the same key, which the script sends by itself: whatever became of it, it counts
-/// once. A form without a key, or with a password, is not repeated.
+/// once. A form without a key, or with a password, is not repeated, and the routes of webhooks take no keys.
 fn repeat_form(v: &Visit) -> Markup {
+    let counts_once = v.form().contains_key("key") && !v.path().starts_with("/console/webhooks");
     html! {
-        @if v.form().contains_key("key") && !v.form().contains_key("current_password") {
+        @if counts_once && !v.form().contains_key("current_password") {
             form method="post" action=(v.path()) data-again="2" {
                 @for (name, value) in v.form() { input type="hidden" name=(name) value=(value); }
                 button { (v.say("Try again", "다시 시도")) }

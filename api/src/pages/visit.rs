@@ -11,6 +11,7 @@ use http_body_util::BodyExt as _;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use tokio::sync::Semaphore;
 use tower::ServiceExt as _;
 
 use super::cookies::Cookies;
@@ -20,8 +21,12 @@ use crate::body;
 use crate::language::prefers_korean;
 use crate::rate::PeerAddress;
 
-/// The longest form: an address with every field.
+/// The longest form of the shop: an address with every field.
 const FORM_BYTES_MAX: usize = 16 * 1024;
+/// The longest form of the console: 5000 characters of description, at up to 12 bytes each.
+const LONG_FORM_BYTES_MAX: usize = 96 * 1024;
+/// Forms are read before anybody knows who sends them, so only a few at a time may be long.
+static LONG_FORMS: Semaphore = Semaphore::const_new(64);
 
 /// A request for a page.
 pub(super) struct Visit {
@@ -74,7 +79,10 @@ impl Visit {
         if is_form && !comes_from_here(&parts.headers) {
             return Err(StatusCode::FORBIDDEN.into_response());
         }
-        let sent = if is_form { body::read(sent, FORM_BYTES_MAX).await } else { Ok("".into()) };
+        let is_console = parts.uri.path().starts_with("/console/");
+        let long = is_console.then(|| LONG_FORMS.try_acquire().ok()).flatten();
+        let bytes_max = if long.is_some() { LONG_FORM_BYTES_MAX } else { FORM_BYTES_MAX };
+        let sent = if is_form { body::read(sent, bytes_max).await } else { Ok("".into()) };
         let sent = sent.map_err(|problem| problem.status().into_response())?;
         Ok(Self {
             api,
