@@ -248,8 +248,7 @@ async fn the_answering_end_reads_questions_while_its_answers_wait_for_the_socket
     let (mut reader, mut writer) = dialer.open(1, "n1", &address, Channel::Forward).await.unwrap();
     // No address: the refusal repeats it, so the answer is as long as the question.
     let peer = "x".repeat(MESSAGE_BYTES);
-    let newcomer = log_format::Address { name: "n2".to_owned(), api: String::new(), peer };
-    let question = Request::Admin(Admin::Add(newcomer));
+    let question = Request::Admin(Admin::Move { id: 1, api: String::new(), peer });
     for id in 1..=MESSAGES {
         writer.write_within(&vec![(id, question.clone())], DEADLINE).await.unwrap();
     }
