@@ -1,6 +1,6 @@
 // What crowds of pages cost three nodes. A page here is the requests that a browser makes for it.
 //
-//   crowd [WATCHING [WAITING [ROUNDS]]]      2000, 10000 and 3 by default
+//   crowd [WATCHING [WAITING [ROUNDS]]]      2000, 10000 and 11 by default
 //
 // Fails unless the watching pages cost their node under 100 MiB and under 10 % of purchases, and every
 // waiting page gets an order or "sold out", with no 5xx on the way other than `overloaded`.
@@ -11,11 +11,9 @@ const { readFileSync } = require("node:fs");
 const http = require("node:http");
 const { text } = require("node:stream/consumers");
 const { setTimeout: pause } = require("node:timers/promises");
-const { promisify } = require("node:util");
 const { Cluster, customers, place, run, tomorrow, until } = require("./cluster");
 
-const [watching = 2000, waiting = 10_000, rounds = 3] = process.argv.slice(2).map(Number);
-const WARMUP_SECONDS = 10;
+const [watching = 2000, waiting = 10_000, rounds = 11] = process.argv.slice(2).map(Number);
 const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
 const mebibytes = (node) => readFileSync(`/proc/${node.process.pid}/status`, "utf8").match(/VmRSS:\s*(\d+)/)[1] / 1024;
 const request = (url, options, body) => new Promise((done, fail) => http.request(url, options, done).on("error", fail).end(body));
@@ -53,29 +51,39 @@ async function memory(cluster) {
 }
 
 // Purchases per second while pages on the leader watch the very sale that `firstcome bench` buys from.
-async function bench(cluster, count) {
-  const newest = async () => (await cluster.api("GET sales?order=desc&limit=1&consistency=linearizable")).data[0];
-  const [before, started] = [await newest(), Date.now()];
-  const line = `bench --json --warmup ${WARMUP_SECONDS} --url ${cluster.nodes.map((node) => node.url)}`;
-  const report = promisify(execFile)(process.env.PROGRAM, line.split(" "), place);
-  await until("the sale of the benchmark", async () => (await newest()).id !== before.id);
-  const pages = await openPages(count, [await cluster.leader()], await newest());
-  if (Date.now() - started > WARMUP_SECONDS * 1000) console.log("  (pages were still being opened after the warm-up)");
-  const { per_second } = JSON.parse((await report).stdout);
-  pages.forEach((page) => page.close());
-  console.log(`  ${Math.round(per_second)} purchases a second beside ${count} pages`);
-  return per_second;
-}
-
+// Short windows with and without pages take turns, because the speed of a machine drifts.
 async function throughput(cluster) {
+  const newest = async () => (await cluster.api("GET sales?order=desc&limit=1&consistency=linearizable")).data[0];
+  const earlier = await newest();
+  const line = `bench --seconds ${30 * rounds} --url ${cluster.nodes.map((node) => node.url)}`;
+  const bench = execFile(process.env.PROGRAM, line.split(" "), place);
+  process.on("exit", () => bench.kill("SIGKILL"));
+  await until("the sale of the benchmark", async () => (await newest()).id !== earlier.id);
+  const [sale, leader] = [await newest(), await cluster.leader()];
+  const held = async () => (await cluster.api(`GET sales/${sale.id}/stock`)).held;
+  await until("the first purchase", held);
+  const rate = async (count) => {
+    // A node at full load turns anonymous visitors away, so the buyers wait for them.
+    bench.kill("SIGSTOP");
+    const [pages] = await Promise.all([openPages(count, [leader], sale), pause(2000)]);
+    bench.kill("SIGCONT");
+    await pause(500);
+    const [from, since] = [await held(), Date.now()];
+    await pause(4500);
+    const perSecond = Math.round((1000 * ((await held()) - from)) / (Date.now() - since));
+    assert(perSecond > 0 && pages.every((page) => !page.events.destroyed), "buyers buy, and pages listen");
+    pages.forEach((page) => page.close());
+    console.log(`  ${perSecond} purchases a second beside ${count} pages`);
+    return perSecond;
+  };
   const losses = [];
-  // Each round is compared with the runs on both sides of it, because the nodes fill up.
-  let before = await bench(cluster, 0);
+  let before = await rate(0);
   while (losses.length < rounds) {
-    const [beside, after] = [await bench(cluster, watching), await bench(cluster, 0)];
+    const [beside, after] = [await rate(watching), await rate(0)];
     losses.push(100 - (200 * beside) / (before + after));
     before = after;
   }
+  bench.kill("SIGKILL");
   console.log(`${watching} pages cost ${median(losses).toFixed(1)} % of purchases (median of ${rounds})`);
   return median(losses) < 10;
 }
