@@ -163,7 +163,9 @@ pub(crate) fn make(
             })?;
         }
         last = keys.peek().copied();
-        let keys = keys.into_sorted_vec().into_iter().map(|key| (key, Some(&nothing)));
+        let mut keys = keys.into_sorted_vec();
+        keys.dedup();
+        let keys = keys.into_iter().map(|key| (key, Some(&nothing)));
         write_table(txn, layers.base.path(), index, keys)?;
         if is_all {
             return Ok(());

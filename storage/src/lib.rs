@@ -26,6 +26,7 @@ pub mod fuzz;
 mod hot;
 mod indexes;
 pub mod inspect;
+mod key_set;
 mod live;
 pub mod log;
 mod memtable;

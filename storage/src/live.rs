@@ -4,13 +4,14 @@
 //! Besides the current keys there is a note of each key that was added or removed since the oldest open
 //! view began; such a view sees the keys as they were.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::ops::{Bound, RangeBounds as _};
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::{Bound, RangeBounds};
 
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
 use parking_lot::RwLock;
 
+use crate::key_set::KeySet;
 use crate::memtable::Readers;
 use crate::range::{Direction, LOOKED_AT_MAX, is_empty};
 use crate::table::{self, Table};
@@ -34,7 +35,7 @@ impl LiveIndexes {
     /// Adds a key.
     pub(crate) fn add(&mut self, table: TableId, key: Key, revision: u64) {
         if let Some(index) = self.index(table) {
-            index.now.insert(&key);
+            index.now.insert(key.as_slice());
             index.notes.push_back(Note { revision, key, added: true });
         }
     }
@@ -42,14 +43,14 @@ impl LiveIndexes {
     /// Adds a key that every view sees.
     pub(crate) fn fill(&mut self, table: TableId, key: &Key) {
         if let Some(index) = self.index(table) {
-            index.now.insert(key);
+            index.now.insert(key.as_slice());
         }
     }
 
     /// Removes a key.
     pub(crate) fn remove(&mut self, table: TableId, key: Key, revision: u64) {
         if let Some(index) = self.index(table)
-            && index.now.remove(&key)
+            && index.now.remove(key.as_slice())
         {
             index.notes.push_back(Note { revision, key, added: false });
         }
@@ -82,7 +83,7 @@ const NOTES_ROOM_MAX: usize = 8 * 1024;
 /// The keys of one index.
 #[derive(Debug)]
 struct LiveIndex {
-    now: Keys,
+    now: KeySet,
     /// Keys that were added or removed since the oldest view began, in that order.
     notes: VecDeque<Note>,
     /// How many notes were dropped before these.
@@ -99,7 +100,7 @@ struct Note {
 
 impl LiveIndex {
     fn new(table: Table) -> Self {
-        Self { now: Keys::of_width(table.key_bytes), notes: VecDeque::new(), forgotten: 0 }
+        Self { now: KeySet::new(table.key_bytes), notes: VecDeque::new(), forgotten: 0 }
     }
 }
 
@@ -156,9 +157,8 @@ impl Walk {
         if !self.read_notes(index) {
             return;
         }
-        let unchanged = |key: &Key| !self.was_there.contains_key(key);
         let bounds = (self.low, self.high);
-        let edge = index.now.range(bounds, self.direction, unchanged, wanted, keys);
+        let edge = self.unchanged(&index.now, wanted, keys);
         drop(indexes);
         let walked = match (edge.map(Bound::Included), self.direction) {
             (None, _) => bounds,
@@ -184,6 +184,27 @@ impl Walk {
         self.ended |= is_empty(&self.low, &self.high);
     }
 
+    /// Adds the next keys that have not changed since the reader began, at most `wanted`. Returns the last
+    /// key that it looked at if there may be more.
+    fn unchanged(&self, now: &KeySet, wanted: usize, found: &mut Vec<Key>) -> Option<Key> {
+        let enough = found.len().saturating_add(wanted);
+        let (mut looked_at, mut last) = (0, None);
+        let look = |key: &[u8]| {
+            let key = Key::from_slice(key);
+            found.extend(key.filter(|key| !self.was_there.contains_key(key)));
+            looked_at += 1;
+            last = key.filter(|_| found.len() == enough || looked_at == LOOKED_AT_MAX);
+            last.is_none()
+        };
+        let [low, high] = [&self.low, &self.high].map(|bound| bound.as_ref().map(Key::as_slice));
+        let within = |key: &&[u8]| RangeBounds::<[u8]>::contains(&(low, high), *key);
+        match self.direction {
+            Direction::Up => now.up_from(low).take_while(within).all(look),
+            Direction::Down => now.down_from(high).take_while(within).all(look),
+        };
+        last
+    }
+
     /// Continues to read the notes; `false` if some are left.
     fn read_notes(&mut self, index: &LiveIndex) -> bool {
         let first = self.notes_read.map_or_else(
@@ -200,103 +221,6 @@ impl Walk {
         self.notes_read = Some(index.forgotten + end);
         end == index.notes.len()
     }
-}
-
-/// Keys of one width. The index says how wide its keys are; what is behind that is zero.
-#[derive(Debug)]
-enum Keys {
-    Narrow(usize, BTreeSet<[u8; NARROW]>),
-    Wide(usize, BTreeSet<[u8; WIDE]>),
-}
-
-/// An instant, a table and an id; a status, a ticket and an id.
-const NARROW: usize = 26;
-/// A pool, a status, a ticket and an id.
-const WIDE: usize = 42;
-
-impl Keys {
-    fn of_width(bytes: usize) -> Self {
-        assert!(bytes <= WIDE, "an index in memory has keys of at most {WIDE} bytes");
-        if bytes <= NARROW {
-            Self::Narrow(bytes, BTreeSet::new())
-        } else {
-            Self::Wide(bytes, BTreeSet::new())
-        }
-    }
-
-    fn insert(&mut self, key: &Key) {
-        match self {
-            Self::Narrow(_, keys) => keys.insert(padded(key)),
-            Self::Wide(_, keys) => keys.insert(padded(key)),
-        };
-    }
-
-    fn remove(&mut self, key: &Key) -> bool {
-        match self {
-            Self::Narrow(_, keys) => keys.remove(&padded(key)),
-            Self::Wide(_, keys) => keys.remove(&padded(key)),
-        }
-    }
-
-    /// Adds the wanted keys between two bounds, at most `limit`; answers the last key that it
-    /// looked at if there may be more.
-    fn range(
-        &self,
-        bounds: (Bound<Key>, Bound<Key>),
-        direction: Direction,
-        wanted: impl Fn(&Key) -> bool,
-        limit: usize,
-        found: &mut Vec<Key>,
-    ) -> Option<Key> {
-        match self {
-            Self::Narrow(bytes, keys) => {
-                pick(keys, *bytes, bounds, direction, wanted, limit, found)
-            }
-            Self::Wide(bytes, keys) => pick(keys, *bytes, bounds, direction, wanted, limit, found),
-        }
-    }
-}
-
-fn padded<const N: usize>(key: &Key) -> [u8; N] {
-    let mut bytes = [0; N];
-    for (to, from) in bytes.iter_mut().zip(key.as_slice()) {
-        *to = *from;
-    }
-    bytes
-}
-
-fn pick<const N: usize>(
-    keys: &BTreeSet<[u8; N]>,
-    bytes: usize,
-    (low, high): (Bound<Key>, Bound<Key>),
-    direction: Direction,
-    wanted: impl Fn(&Key) -> bool,
-    limit: usize,
-    found: &mut Vec<Key>,
-) -> Option<Key> {
-    let enough = found.len() + limit;
-    let (mut looked_at, mut last) = (0, None);
-    let look = |key: &[u8; N]| {
-        let key = key.get(..bytes).and_then(Key::from_slice);
-        found.extend(key.filter(&wanted));
-        looked_at += 1;
-        last = key.filter(|_| found.len() == enough || looked_at == LOOKED_AT_MAX);
-        last.is_none()
-    };
-    let (low, high) = (low.map(|key| padded::<N>(&key)), high.map(|key| padded::<N>(&key)));
-    // Nearly every walk is short, so it is cheaper to compare each key with the far bound than to
-    // find that bound in the tree.
-    match direction {
-        Direction::Up => {
-            let within = |key: &&[u8; N]| (Bound::Unbounded, high).contains(*key);
-            keys.range((low, Bound::Unbounded)).take_while(within).all(look)
-        }
-        Direction::Down => {
-            let within = |key: &&[u8; N]| (low, Bound::Unbounded).contains(*key);
-            keys.range((Bound::Unbounded, high)).rev().take_while(within).all(look)
-        }
-    };
-    last
 }
 
 #[cfg(test)]

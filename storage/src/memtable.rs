@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use bytes::Bytes;
-use firstcome_domain::kernel::key::Key;
+use firstcome_domain::kernel::key::{Key, SortKey};
 use firstcome_domain::kernel::row::TableId;
 
 /// What a row costs beside key and value: its share of tree nodes and the allocator.
@@ -23,6 +23,10 @@ pub(crate) type Slot = Option<Bytes>;
 
 /// What a row is found by: its table, and its key there.
 pub(crate) type RowKey = (TableId, Key);
+
+fn sort_key((table, key): RowKey) -> (TableId, SortKey) {
+    (table, key.into())
+}
 
 /// Reads whatever is newest: for apply itself.
 pub(crate) const NEWEST: u64 = u64::MAX;
@@ -64,7 +68,7 @@ pub(crate) struct Readers {
 /// Written rows.
 #[derive(Default, Debug)]
 pub(crate) struct Memtable {
-    rows: BTreeMap<RowKey, Row>,
+    rows: BTreeMap<(TableId, SortKey), Row>,
     bytes: usize,
 }
 
@@ -74,7 +78,7 @@ impl Memtable {
         let size = |slot: &Slot| slot.as_ref().map_or(0, Bytes::len);
         let new = Version { revision, slot };
         self.bytes += size(&new.slot);
-        match self.rows.entry(row_key) {
+        match self.rows.entry(sort_key(row_key)) {
             std::collections::btree_map::Entry::Vacant(entry) => {
                 self.bytes += row_key.1.as_slice().len() + ROW_OVERHEAD_BYTES;
                 entry.insert(Row { newest: new, older: Vec::new() });
@@ -100,7 +104,7 @@ impl Memtable {
 
     /// The row's slot for a reader at `revision`; `None` if this layer says nothing about it.
     pub(crate) fn get(&self, row_key: &RowKey, revision: u64) -> Option<&Slot> {
-        self.rows.get(row_key)?.at(revision)
+        self.rows.get(&sort_key(*row_key))?.at(revision)
     }
 
     /// The rows between two bounds in key order, each with what a reader at `revision` sees of it.
@@ -110,12 +114,13 @@ impl Memtable {
         high: Bound<RowKey>,
         revision: u64,
     ) -> impl DoubleEndedIterator<Item = (Key, Option<&Slot>)> {
-        self.rows.range((low, high)).map(move |((_, key), row)| (*key, row.at(revision)))
+        let rows = self.rows.range((low.map(sort_key), high.map(sort_key)));
+        rows.map(move |(&(_, key), row)| (key.into(), row.at(revision)))
     }
 
     /// The newest version of every row, in the order of tables and keys.
-    pub(crate) fn newest(&self) -> impl Iterator<Item = (&RowKey, &Slot)> {
-        self.rows.iter().map(|(row_key, row)| (row_key, &row.newest.slot))
+    pub(crate) fn newest(&self) -> impl Iterator<Item = (RowKey, &Slot)> {
+        self.rows.iter().map(|(&(table, key), row)| ((table, key.into()), &row.newest.slot))
     }
 
     /// Roughly how much memory it takes, earlier versions included.
@@ -163,7 +168,7 @@ mod tests {
     #[test]
     fn versions_that_nobody_can_ask_for_are_dropped() {
         let mut rows = Memtable::default();
-        let older = |rows: &Memtable| rows.rows[&ROW_KEY].older.len();
+        let older = |rows: &Memtable| rows.rows[&sort_key(ROW_KEY)].older.len();
         // One chunk of entries: only what the published revision 10 sees is kept.
         for revision in 5..10 {
             rows.set(ROW_KEY, value("x"), revision, readers(4, 4));

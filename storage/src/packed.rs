@@ -17,30 +17,22 @@ use crate::table::Table;
 /// Keys in one row of the file at most: a page holds about that many.
 const ROW_KEYS_MAX: usize = 128;
 
-/// Packs keys that ascend: hands each row of the file to `put`.
-pub(crate) fn pack<E>(
-    table: Table,
+/// Packs keys that ascend into rows of the file.
+pub(crate) fn pack(
     term_bytes: usize,
     keys: impl Iterator<Item = Key>,
-    mut put: impl FnMut(&[u8], &[u8]) -> Result<(), E>,
-) -> Result<(), E> {
-    let mut first: Option<Key> = None;
-    let mut rest: Vec<u8> = Vec::new();
-    let tail_bytes = table.key_bytes - term_bytes;
-    for key in keys {
-        let term = |key: &Key| key.as_slice().get(..term_bytes).map(<[u8]>::to_vec);
-        if let Some(begun) = &first {
-            let full = rest.len() >= tail_bytes * (ROW_KEYS_MAX - 1);
-            if !full && term(begun) == term(&key) {
-                rest.extend_from_slice(key.as_slice().get(term_bytes..).unwrap_or_default());
-                continue;
-            }
-            put(begun.as_slice(), &rest)?;
-            rest.clear();
+) -> impl Iterator<Item = (Key, Vec<u8>)> {
+    let mut keys = keys.peekable();
+    std::iter::from_fn(move || {
+        let first = keys.next()?;
+        let term = first.as_slice().get(..term_bytes).unwrap_or_default();
+        let others = std::iter::from_fn(|| keys.next_if(|key| key.as_slice().starts_with(term)));
+        let mut rest = Vec::new();
+        for key in others.take(ROW_KEYS_MAX - 1) {
+            rest.extend_from_slice(key.as_slice().get(term_bytes..).unwrap_or_default());
         }
-        first = Some(key);
-    }
-    first.map_or(Ok(()), |begun| put(begun.as_slice(), &rest))
+        Some((first, rest))
+    })
 }
 
 /// The keys of one row of the file; `None` if it is not such a row.
@@ -78,12 +70,8 @@ mod tests {
         };
         let mut keys: Vec<Key> = (0..300).map(|ticket| key(1, ticket)).collect();
         keys.extend([key(2, 5), key(3, 4), key(3, 9)]);
-        let mut rows = Vec::new();
-        let mut put = |first: &[u8], rest: &[u8]| {
-            rows.push((first.to_vec(), rest.to_vec()));
-            Ok::<(), ()>(())
-        };
-        pack(table, term_bytes, keys.iter().copied(), &mut put).unwrap();
+        let rows = pack(term_bytes, keys.iter().copied());
+        let rows: Vec<_> = rows.map(|(first, rest)| (first.as_slice().to_vec(), rest)).collect();
         assert_eq!(rows.len(), 5, "300 keys take three rows, the other terms one each");
         let read =
             |(first, rest): &(Vec<u8>, Vec<u8>)| unpack(table, term_bytes, first, rest).unwrap();

@@ -507,6 +507,11 @@ impl ReadView {
         keys.into_iter().filter_map(|(.., id)| self.get::<Effect>(id)).collect()
     }
 
+    /// Whether a lane has effects that are due, or will be.
+    pub fn has_effects(&self, lane: Lane) -> bool {
+        !self.due_effects(lane, Millis::new(i64::MAX), 1).is_empty()
+    }
+
     /// Orders by ticket, from the narrowest index the filter allows: customer, pool, product
     /// (through its pools, unless they are many), status, or all.
     pub fn orders(

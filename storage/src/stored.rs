@@ -1,6 +1,7 @@
 //! What `state.redb` holds: how far it is, and its tables, written in bulk.
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 use std::path::Path;
 
 use bytes::Bytes;
@@ -171,7 +172,7 @@ pub(crate) fn is_about_file(name: &str) -> bool {
     [file::IDENTITY, APPLIED].iter().any(|table| table.name() == name)
 }
 
-/// Writes rows of one table, in key order; `None` removes.
+/// Writes rows of one table, in key order and each once; `None` removes.
 pub(crate) fn write_table<'a>(
     txn: &redb::WriteTransaction,
     path: &Path,
@@ -189,19 +190,31 @@ pub(crate) fn write_table<'a>(
                 }
             }
         });
-        packed::pack(table, term_bytes, added, |first, rest| {
-            stored.insert(first, rest).map(drop).map_err(|error| failed(path, error))
-        })?;
+        let rows = packed::pack(term_bytes, added).map(|(first, rest)| (first, Some(rest)));
+        write_sorted(&mut stored, rows).map_err(|error| failed(path, error))?;
         return take_out(&mut stored, path, table, term_bytes, &removed);
     }
-    for (key, slot) in rows {
+    write_sorted(&mut stored, rows).map_err(|error| failed(path, error))
+}
+
+/// Most rows come after all that a table has. A cursor appends those without a search for each.
+fn write_sorted(
+    stored: &mut redb::Table<'_, &'static [u8], &'static [u8]>,
+    rows: impl Iterator<Item = (Key, Option<impl AsRef<[u8]>>)>,
+) -> Result<(), redb::Error> {
+    let last = stored.last()?.map(|(key, _)| key.value().to_vec());
+    let mut rows = rows.peekable();
+    while let Some((key, slot)) = rows.next_if(|(key, _)| Some(key.as_slice()) <= last.as_deref()) {
         match slot {
-            Some(value) => stored.insert(key.as_slice(), &**value),
-            None => stored.remove(key.as_slice()),
-        }
-        .map_err(|error| failed(path, error))?;
+            Some(value) => stored.insert(key.as_slice(), value.as_ref())?,
+            None => stored.remove(key.as_slice())?,
+        };
     }
-    Ok(())
+    let mut end = stored.upper_bound_mut(Bound::<&[u8]>::Unbounded)?;
+    for (key, value) in rows.filter_map(|(key, slot)| Some((key, slot?))) {
+        end.insert_before(key.as_slice(), value.as_ref())?;
+    }
+    Ok(end.close()?)
 }
 
 /// Takes keys, in ascending order, out of the packed rows that hold them.
@@ -225,9 +238,11 @@ fn take_out(
             let gone = removed.get(..of_this_row).unwrap_or_default();
             let kept = keys.into_iter().filter(|key| gone.binary_search(key).is_err());
             stored.remove(first.as_slice()).map_err(|error| failed(path, error))?;
-            packed::pack(table, term_bytes, kept, |first, rest| {
-                stored.insert(first, rest).map(drop).map_err(|error| failed(path, error))
-            })?;
+            for (first, rest) in packed::pack(term_bytes, kept) {
+                stored
+                    .insert(first.as_slice(), rest.as_slice())
+                    .map_err(|error| failed(path, error))?;
+            }
         }
         removed = removed.get(of_this_row..).unwrap_or_default();
     }

@@ -162,7 +162,7 @@ impl<'a> Working<'a> {
             applied,
             rows: Rows { layers, hot, revision: NEWEST },
             error: Cell::new(None),
-            seen: RefCell::default(),
+            seen: RefCell::new(Vec::with_capacity(8)),
             scratch: RefCell::default(),
         }
     }

@@ -36,6 +36,7 @@ impl Key {
     }
 
     /// A key read back from storage; `None` if it is wider than any key.
+    #[inline]
     pub fn from_slice(bytes: &[u8]) -> Option<Self> {
         let mut key = Self::EMPTY;
         key.bytes.get_mut(..bytes.len())?.copy_from_slice(bytes);
@@ -44,6 +45,7 @@ impl Key {
     }
 
     /// The bytes.
+    #[inline]
     pub fn as_slice(&self) -> &[u8] {
         self.bytes.get(..usize::from(self.len)).unwrap_or_default()
     }
@@ -69,6 +71,7 @@ impl Key {
         None
     }
 
+    #[inline]
     fn push(&mut self, part: &[u8]) {
         let start = usize::from(self.len);
         let end = start.saturating_add(part.len());
@@ -78,7 +81,32 @@ impl Key {
     }
 }
 
+/// A key as numbers, which sort like it and compare faster: its bytes, padded with zeros, then its length.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct SortKey(u128, u128, u128);
+
+impl From<Key> for SortKey {
+    #[inline]
+    fn from(key: Key) -> Self {
+        let mut words = [[key.len; 16]; 3];
+        words.as_flattened_mut().split_at_mut(KEY_BYTES_MAX).0.copy_from_slice(&key.bytes);
+        let [a, b, c] = words;
+        Self(u128::from_be_bytes(a), u128::from_be_bytes(b), u128::from_be_bytes(c))
+    }
+}
+
+impl From<SortKey> for Key {
+    #[inline]
+    fn from(SortKey(a, b, c): SortKey) -> Self {
+        let mut all = [0; 48];
+        all.copy_from_slice([a.to_be_bytes(), b.to_be_bytes(), c.to_be_bytes()].as_flattened());
+        let [bytes @ .., len] = all;
+        Self { len, bytes }
+    }
+}
+
 impl PartialEq for Key {
+    #[inline]
     fn eq(&self, other: &Self) -> bool {
         self.as_slice() == other.as_slice()
     }
@@ -93,6 +121,7 @@ impl PartialOrd for Key {
 }
 
 impl Ord for Key {
+    #[inline]
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         self.as_slice().cmp(other.as_slice())
     }
@@ -247,6 +276,25 @@ tuples! {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn sort_keys_sort_like_their_keys_and_give_them_back() {
+        let mut keys = vec![Key::EMPTY];
+        for len in [1, 2, 16, 17, 32, 33, KEY_BYTES_MAX] {
+            for (fill, last) in [(0, 0), (0, 1), (0, 255), (255, 0), (255, 255)] {
+                let mut bytes = vec![fill; len];
+                *bytes.last_mut().unwrap() = last;
+                let key = Key::from_slice(&bytes).unwrap();
+                keys.extend([key].into_iter().chain(key.successor()));
+            }
+        }
+        for a in &keys {
+            assert_eq!(Key::from(SortKey::from(*a)), *a);
+            for b in &keys {
+                assert_eq!(SortKey::from(*a).cmp(&SortKey::from(*b)), a.cmp(b), "{a:?} {b:?}");
+            }
+        }
+    }
 
     #[test]
     fn byte_order_is_value_order() {

@@ -27,7 +27,7 @@ fn write_rows(db: &Database, path: &Path, rows: &Memtable, meta: &StateMeta) -> 
         let table = table::find(id)
             .ok_or_else(|| Error::Invariant(format!("a row of table {} was written", id.0)))?;
         let changed = std::iter::from_fn(|| rows.next_if(|((table, _), _)| *table == id));
-        write_table(&txn, path, table, changed.map(|((_, key), slot)| (*key, slot.as_ref())))?;
+        write_table(&txn, path, table, changed.map(|((_, key), slot)| (key, slot.as_ref())))?;
     }
     let txn = seeded::before_position(txn, db, path)?;
     put_meta(&txn, path, meta)?;
