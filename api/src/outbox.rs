@@ -107,7 +107,7 @@ impl Outbox {
             if runs_effects(&self.node) && matches!(self.keyring.follow(), Ok(true)) {
                 self.send_due().await;
             }
-            tokio::time::sleep(PERIOD).await;
+            self.node.pause(PERIOD, |rows| rows.has_effects(Lane::Mail)).await;
         }
     }
 

@@ -5,16 +5,19 @@
 //! everybody waits. As many anonymous reads as it takes are then refused, and refusals are held back
 //! for a second, because a client that gets them at once only asks again.
 
-use std::sync::Weak;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use crate::app::App;
 use crate::problem::{Code, Problem};
 
 const PERIOD: Duration = Duration::from_millis(10);
+/// The period of a node without requests.
+const IDLE: Duration = Duration::from_secs(10);
 /// A thread that fires a timer this late is behind; the timer itself is exact to a millisecond.
 const LATE: Duration = Duration::from_millis(3);
 /// Fewer requests than this in a period are no flood: 2 000 a second. Something else is slow then.
@@ -31,12 +34,16 @@ const HELD_BACK: Duration = Duration::from_secs(1);
 pub(crate) struct Pressure {
     requests: AtomicU32,
     refused: AtomicU32,
+    /// Told of the first request of each period.
+    asked: Arc<Notify>,
 }
 
 impl Pressure {
     /// Counts a request.
     pub(crate) fn count(&self) {
-        self.requests.fetch_add(1, Ordering::Relaxed);
+        if self.requests.fetch_add(1, Ordering::Relaxed) == 0 {
+            self.asked.notify_one();
+        }
     }
 
     /// How many of a thousand anonymous reads are refused now.
@@ -83,7 +90,13 @@ pub(crate) async fn watch(app: Weak<App>) {
         let due = Instant::now() + PERIOD;
         tokio::time::sleep_until(due).await;
         let Some(app) = app.upgrade() else { return };
-        app.budgets.pressure.measured(due.elapsed());
+        let pressure = &app.budgets.pressure;
+        pressure.measured(due.elapsed());
+        if pressure.refused() == 0 {
+            let asked = Arc::clone(&pressure.asked);
+            drop(app);
+            tokio::time::timeout(IDLE, asked.notified()).await.ok();
+        }
     }
 }
 

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 
 /// The last index that is applied here. A task that waits for an index is woken when that one comes
 /// and not before, so that waiting costs the others nothing.
 #[derive(Default)]
 pub(crate) struct AppliedIndex {
     last: AtomicU64,
+    advanced: Notify,
     places: AtomicU64,
     /// By index, then in the order in which they came.
     waiting: Mutex<BTreeMap<(u64, u64), oneshot::Sender<()>>>,
@@ -36,6 +37,7 @@ impl AppliedIndex {
     /// Wakes those who wait for an index up to this one.
     pub(crate) fn advance(&self, index: u64) {
         self.last.store(index, Ordering::Release);
+        self.advanced.notify_waiters();
         let mut waiting = self.waiting.lock();
         if waiting.first_key_value().is_none_or(|((wanted, _), _)| *wanted > index) {
             return;
@@ -65,6 +67,11 @@ impl AppliedIndex {
         drop(woken.await);
     }
 
+    /// Ends when something is applied after this call.
+    pub(crate) fn advanced(&self) -> impl Future<Output = ()> {
+        self.advanced.notified()
+    }
+
     /// How many wait.
     pub(crate) fn waiting(&self) -> usize {
         self.waiting.lock().len()
@@ -75,6 +82,8 @@ impl AppliedIndex {
 mod tests {
     use std::sync::Arc;
     use std::time::Duration;
+
+    use futures_util::FutureExt as _;
 
     use super::*;
 
@@ -99,6 +108,15 @@ mod tests {
         applied.advance(9);
         far.await.unwrap();
         assert_eq!((applied.get(), applied.waiting()), (9, 0));
+    }
+
+    #[test]
+    fn a_change_counts_from_the_call_and_not_from_the_first_poll() {
+        let applied = AppliedIndex::default();
+        let before = applied.advanced();
+        applied.advance(1);
+        assert_eq!(before.now_or_never(), Some(()));
+        assert_eq!(applied.advanced().now_or_never(), None);
     }
 
     #[tokio::test]

@@ -37,6 +37,9 @@ use crate::types::StoredMembership;
 /// cluster decides while anybody waits.
 const NAMED_AHEAD_MAX: u64 = 100_000;
 
+/// How often a node without work looks for some: its clock may have been set.
+pub(crate) const IDLE_PAUSE: Duration = Duration::from_secs(1);
+
 pub(crate) struct Core {
     pub(crate) options: Options,
     pub(crate) identity: Identity,
@@ -126,5 +129,16 @@ impl Core {
             return Err(not_executed(FailureReason::RevisionNotReached));
         }
         self.wait_index(index, limit).await
+    }
+
+    /// Waits for `period`, and without work until the rows change, for [`IDLE_PAUSE`] at most.
+    pub(crate) async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
+        let shortest = tokio::time::sleep(period);
+        // Before the rows are read, so that no change is missed.
+        let changed = self.applied.advanced();
+        if !self.read(has_work).unwrap_or(false) {
+            tokio::time::timeout(IDLE_PAUSE, changed).await.ok();
+        }
+        shortest.await;
     }
 }

@@ -4,6 +4,7 @@
 mod tests;
 
 use openraft::async_runtime::WatchReceiver;
+use std::borrow::Borrow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -217,8 +218,8 @@ impl Node {
 
     /// Proposes a command through the leader; answers after a majority made it durable and
     /// the leader applied it.
-    pub async fn propose(&self, command: Command) -> Result<Reply, Failure> {
-        propose::propose(&self.core, command).await
+    pub async fn propose(&self, command: impl Borrow<Command>) -> Result<Reply, Failure> {
+        propose::propose(&self.core, command.borrow()).await
     }
 
     /// Makes sure that reads from now on see everything decided before the call; answers the
@@ -231,6 +232,12 @@ impl Node {
     /// it is far ahead of the log.
     pub async fn wait_applied(&self, revision: Revision, limit: Duration) -> Result<(), Failure> {
         self.core.wait_named(revision.get(), limit).await
+    }
+
+    /// The pause of a loop that looks for work in the rows: `period`. If they have none, it goes on until
+    /// they change, for a second at most.
+    pub async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
+        self.core.pause(period, has_work).await;
     }
 
     /// Reads rows as applied here; short closures only. A storage error stops the node.

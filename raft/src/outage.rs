@@ -19,6 +19,9 @@ use crate::{files, propose};
 /// How often a node looks whether there is a majority.
 const PERIOD: Duration = Duration::from_millis(50);
 
+/// The same while there is one.
+const CALM_PERIOD: Duration = Duration::from_millis(200);
+
 /// Shorter interruptions are none: an election takes about as long.
 const GAP: Duration = Duration::from_secs(2);
 
@@ -92,8 +95,8 @@ impl Outage {
 /// Follows whether there is a majority, for as long as the node runs.
 pub(crate) async fn run(core: Arc<Core>) {
     loop {
-        tokio::time::sleep(PERIOD).await;
         let outage = &core.outage;
+        tokio::time::sleep(if outage.silence() < CALM_PERIOD { CALM_PERIOD } else { PERIOD }).await;
         let Some(ago) = core.leadership.majority_ago().filter(|ago| *ago < GAP) else { continue };
         if outage.silence().saturating_sub(ago) <= GAP {
             outage.know(ago);

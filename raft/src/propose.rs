@@ -41,7 +41,7 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_millis(100);
 const EARLY_AGE_MAX: Duration = Duration::from_millis(200);
 
 /// Proposes a command that a client sent to this node.
-pub(crate) async fn propose(core: &Arc<Core>, command: Command) -> Result<Reply, Failure> {
+pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply, Failure> {
     if core.admission.is_draining() {
         return Err(not_executed(FailureReason::Draining));
     }
@@ -50,16 +50,16 @@ pub(crate) async fn propose(core: &Arc<Core>, command: Command) -> Result<Reply,
         return Err(not_executed(FailureReason::Overloaded));
     };
     if core.space.is_low_for_majority()
-        && core.read(|rows| core.application.adds_rows(&command, rows))?
+        && core.read(|rows| core.application.adds_rows(command, rows))?
     {
         return Err(not_executed(FailureReason::DiskLow));
     }
-    if let Some(reply) = unavailable(core, &command).await? {
+    if let Some(reply) = unavailable(core, command).await? {
         return Ok(reply);
     }
     let mut copy = command.receipt.map(|key| core.in_flight.enter(key.scope));
     if !copy.as_ref().is_some_and(Copy::is_repeat)
-        && let Some(reply) = early(core, &command).await
+        && let Some(reply) = early(core, command).await
     {
         return Ok(reply);
     }
@@ -69,7 +69,7 @@ pub(crate) async fn propose(core: &Arc<Core>, command: Command) -> Result<Reply,
     }
     core.counters.proposed.inc();
     let began = Instant::now();
-    let decision = drive(core, &command).await.inspect_err(|failure| match failure.reason {
+    let decision = drive(core, command).await.inspect_err(|failure| match failure.reason {
         FailureReason::OutcomeUnknown => drop(core.counters.unknown.inc()),
         FailureReason::NoQuorum => drop(core.counters.no_quorum.inc()),
         _ => {}

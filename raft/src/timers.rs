@@ -6,11 +6,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use firstcome_domain::Command;
+use firstcome_domain::{Command, Millis};
+use firstcome_storage::query::ReadView;
 use futures_util::future::join_all;
 
 use crate::clock;
-use crate::core::Core;
+use crate::core::{Core, IDLE_PAUSE};
 use crate::failure::exit;
 use crate::network::server::is_removed;
 use crate::network::stranger::Stranger;
@@ -33,9 +34,17 @@ const CLOCK_PERIOD_FIRST: Duration = Duration::from_millis(50);
 /// Proposes what the application says is due. Two leaders may do so at once.
 pub(crate) async fn run_due(core: Arc<Core>) {
     let mut housekept = Instant::now();
+    let mut ahead_ms = 0;
     loop {
-        tokio::time::sleep(DUE_PERIOD).await;
-        let Ok(ahead_ms) = core.read(|rows| core.application.ahead_ms(rows)) else { return };
+        let has_work = |rows: &ReadView| {
+            let idle_ms = i64::try_from(IDLE_PAUSE.as_millis()).unwrap_or(i64::MAX);
+            let soon = Millis::new(core.clock.now().get().saturating_add(idle_ms));
+            core.application.ahead_ms(rows) != ahead_ms
+                || core.application.due(rows, soon).is_some()
+        };
+        core.pause(DUE_PERIOD, has_work).await;
+        let Ok(ahead) = core.read(|rows| core.application.ahead_ms(rows)) else { return };
+        ahead_ms = ahead;
         core.clock.set_ahead(ahead_ms);
         if !core.leadership.is_leader() || core.admission.is_draining() {
             continue;

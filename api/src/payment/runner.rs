@@ -78,7 +78,7 @@ impl PaymentRunner {
                 }
             }
             // A slow answer holds up nobody else.
-            let pause = tokio::time::sleep(PERIOD);
+            let pause = self.node.pause(PERIOD, |rows| rows.has_effects(Lane::Payment));
             tokio::pin!(pause);
             loop {
                 tokio::select! {

@@ -104,7 +104,9 @@ impl WebhookRunner {
                     });
                 }
             }
-            let pause = tokio::time::sleep(PERIOD);
+            let pause = self.node.pause(PERIOD, |rows| {
+                !View::rows::<Webhook>(rows, WebhookId::new(0), 1).is_empty()
+            });
             tokio::pin!(pause);
             loop {
                 tokio::select! {
