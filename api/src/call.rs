@@ -314,13 +314,16 @@ impl Call {
     }
 
     /// Proposes an action as the caller. The reply is never a refusal: that becomes a problem.
-    pub(crate) async fn propose(&self, action: Action) -> Result<Reply, Problem> {
-        let caller = self.caller()?;
+    pub(crate) fn propose(&self, action: Action) -> impl Future<Output = Result<Reply, Problem>> {
         // Outside /v1/admin everyone acts as a customer: staff reach other customers' rows only
         // there.
-        let own = self.route.permission == Permission::Own;
-        let actor = caller.actor(if own { Role::Customer } else { Role::Admin });
-        self.propose_as(actor, caller.id.to_string().as_bytes(), action).await
+        let role =
+            if self.route.permission == Permission::Own { Role::Customer } else { Role::Admin };
+        let command = self.caller().and_then(|caller| {
+            let receipt = self.receipt_key(caller.id.to_string().as_bytes())?;
+            Ok(self.command(caller.actor(role), receipt, action))
+        });
+        async { self.decide(command?).await }
     }
 
     /// Proposes an action that has personal data. If that was sealed with a key that is no longer
@@ -367,7 +370,7 @@ impl Call {
         action: Action,
     ) -> Result<Reply, Problem> {
         let receipt = self.receipt_key(principal)?;
-        self.propose_keyed(actor, receipt, action).await
+        self.decide(self.command(actor, receipt, action)).await
     }
 
     /// Proposes one of the many actions of a request, once per `part`: a request that is repeated
@@ -380,17 +383,17 @@ impl Call {
         let caller = self.caller()?;
         let scope = idempotency::scope(caller.id.to_string().as_bytes(), self.route, &part);
         let receipt = ReceiptKey { scope, fingerprint: part };
-        self.propose_keyed(caller.actor(Role::Admin), Some(receipt), action).await
+        self.decide(self.command(caller.actor(Role::Admin), Some(receipt), action)).await
     }
 
-    async fn propose_keyed(
-        &self,
-        actor: Actor,
-        receipt: Option<ReceiptKey>,
-        action: Action,
-    ) -> Result<Reply, Problem> {
-        let newcomer = self.newcomer.lock().take();
-        let reply = self.app.node.propose(Command { actor, receipt, newcomer, action }).await?;
+    /// Boxed: a command is large, and each future on its way would hold a copy.
+    fn command(&self, actor: Actor, receipt: Option<ReceiptKey>, action: Action) -> Box<Command> {
+        Box::new(Command { actor, receipt, newcomer: self.newcomer.lock().take(), action })
+    }
+
+    async fn decide(&self, command: Box<Command>) -> Result<Reply, Problem> {
+        let receipt = command.receipt;
+        let reply = self.app.node.propose(command).await?;
         let Outcome::Refused(refusal) = &reply.outcome else { return Ok(reply) };
         let is_retired = *refusal == Refusal::KeyVersionRetired;
         let is_retired = is_retired && self.route.permission != Permission::KeysRotate;
@@ -496,7 +499,7 @@ pub(crate) struct Answer {
 impl Answer {
     /// A JSON response with the route's status.
     pub(crate) fn json<T: Serialize>(route: &Spec, body: &T) -> Result<Self, Problem> {
-        let mut bytes = Vec::with_capacity(768);
+        let mut bytes = Vec::with_capacity(1024);
         serde_json::to_writer(&mut bytes, body).map_err(|_| Problem::new(Code::Internal))?;
         let body = if matches!(route.success, Success::Empty) { Vec::new() } else { bytes };
         Ok(Self::media(route, "application/json", body.into()))

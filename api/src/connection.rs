@@ -48,7 +48,6 @@ const LINGER_TIME: Duration = Duration::from_secs(5);
 const LINGER_BYTES: usize = 16 * 1024 * 1024;
 /// A URI above the 8 KiB limit still gets a problem document.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
-const HEADERS_MAX: usize = 100;
 
 /// What the requests of a connection may be about.
 #[derive(Clone, Copy)]
@@ -76,7 +75,6 @@ pub(crate) async fn serve(
         .timer(TokioTimer::new())
         .header_read_timeout(IDLE_TIME)
         .max_buf_size(HEAD_BYTES_MAX)
-        .max_headers(HEADERS_MAX)
         // A client may close its side once it has sent everything, and still wants the response.
         .half_close(true);
     let mut connection = pin!(builder.serve_connection(io, TowerToHyperService::new(requests)));

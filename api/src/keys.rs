@@ -17,7 +17,7 @@ use firstcome_domain::value::RowStamp;
 use firstcome_raft::PeerKeys;
 use hkdf::Hkdf;
 use hmac::{Hmac, KeyInit as _, Mac as _};
-use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, crypto};
+use jsonwebtoken::{Algorithm, EncodingKey, crypto};
 use parking_lot::RwLock;
 use rand::TryRng as _;
 use sha2::Sha256;
@@ -230,8 +230,8 @@ pub(crate) struct TokenKey {
     pub(crate) id: String,
     /// Signs.
     pub(crate) encoding: EncodingKey,
-    /// Verifies.
-    pub(crate) decoding: DecodingKey,
+    /// Verifies. The JWT crate would prepare the key anew for each token.
+    mac: Mac,
 }
 
 impl TokenKey {
@@ -241,8 +241,16 @@ impl TokenKey {
             header: URL_SAFE_NO_PAD.encode(header),
             id,
             encoding: EncodingKey::from_secret(key).expect("32 bytes are a key"),
-            decoding: DecodingKey::from_secret(key).expect("32 bytes are a key"),
+            mac: mac(key),
         }
+    }
+
+    /// Whether this is its HS256 signature of a message (RFC 7515, A.1), compared in constant time.
+    pub(crate) fn signed(&self, message: &[u8], signature: &str) -> bool {
+        let mac = self.mac.clone().chain_update(message);
+        URL_SAFE_NO_PAD
+            .decode(signature)
+            .is_ok_and(|signature| mac.verify_slice(&signature).is_ok())
     }
 }
 
@@ -384,13 +392,13 @@ impl Keys {
         Self { versions: Arc::clone(&self.versions), ring: RwLock::new(None) }
     }
 
-    /// Whether the JWT crate accepts what it signs. Built without a crypto backend it panics at
+    /// Whether what the JWT crate signs is accepted. Built without a crypto backend it panics at
     /// first use, which must happen at start.
     fn can_sign_and_verify(&self) -> bool {
         let signed = self.signer().and_then(|version| {
             let key = &version.tokens;
             let signature = crypto::sign(b"probe", &key.encoding, TOKEN_ALGORITHM).ok()?;
-            crypto::verify(&signature, b"probe", &key.decoding, TOKEN_ALGORITHM).ok()
+            Some(key.signed(b"probe", &signature))
         });
         signed == Some(true)
     }

@@ -7,10 +7,7 @@
 //!
 //! Only HS256 with `typ` `at+jwt` and a `kid` from our keys is accepted. The header is compared
 //! with those we write, and any other spelling is parsed strictly, so that `alg` none, other
-//! algorithms, `jku`, `jwk`, `x5u` and `crit` are refused before the signature is checked. The JWT
-//! crate does the cryptography; the claims are checked here.
-
-use std::cell::LazyCell;
+//! algorithms, `jku`, `jwk`, `x5u` and `crit` are refused before the signature is checked.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -246,15 +243,20 @@ fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenError> {
     let (message, signature) = token.rsplit_once('.').ok_or(TokenError::Invalid)?;
     let (header, claims) = message.split_once('.').ok_or(TokenError::Invalid)?;
     // Most headers are as we write them, and need not be parsed.
-    let named = LazyCell::new(|| key_id(header));
+    let ring = keys.ring();
+    let of_sessions = ring.iter().flat_map(|ring| ring.own.tokens.all().map(|(_, key)| key));
+    let of_tools = keys.versions().map(|version| &version.tokens);
+    let is_usual = of_sessions.chain(of_tools).any(|key| key.header == header);
+    let named = if is_usual { None } else { key_id(header) };
     let is_named = |key: &TokenKey| key.header == header || named.as_ref() == Some(&key.id);
     let checked = |key: &TokenKey| {
-        let signed = message.as_bytes();
-        let signed =
-            jsonwebtoken::crypto::verify(signature, signed, &key.decoding, TOKEN_ALGORITHM);
-        if signed.unwrap_or(false) { check(claims) } else { Err(TokenError::Invalid) }
+        if key.signed(message.as_bytes(), signature) {
+            check(claims)
+        } else {
+            Err(TokenError::Invalid)
+        }
     };
-    if let Some(ring) = keys.ring()
+    if let Some(ring) = &ring
         && let Some((_, key)) = ring.own.tokens.all().find(|(_, key)| is_named(key))
     {
         let (user, claims) = checked(key)?;

@@ -20,7 +20,7 @@ pub(crate) struct OrderBody {
     #[schema(example = "order")]
     object: &'static str,
     /// `ord_...`
-    id: String,
+    pub(crate) id: String,
     #[schema(value_type = words::OrderStatus)]
     status: &'static str,
     /// `usr_...`

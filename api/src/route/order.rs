@@ -273,8 +273,9 @@ async fn create(call: Call) -> Result<Answer, Problem> {
 /// The order after a write.
 pub(super) fn answer(call: &Call, reply: &Reply, list: &str) -> Result<Answer, Problem> {
     let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(reply)) };
-    let answer = call.wrote(&OrderBody::of(order), reply)?;
-    Ok(answer.located(format!("{list}/{}", order.id)).tagged(order.row.version))
+    let body = OrderBody::of(order);
+    let answer = call.wrote(&body, reply)?;
+    Ok(answer.located([list, "/", &body.id].concat()).tagged(order.row.version))
 }
 
 async fn step(call: Call, action: fn(OrderId) -> Action) -> Result<Answer, Problem> {

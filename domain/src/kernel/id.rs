@@ -14,6 +14,8 @@ use super::value::Stamp;
 
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
+const PREFIX_CHARS: usize = 4;
+
 /// Length of an id without its prefix: 128 bits in groups of five.
 const ENCODED_CHARS: usize = 26;
 
@@ -25,9 +27,12 @@ pub struct InvalidId {
     pub prefix: &'static str,
 }
 
-fn encode(mut bits: u128, out: &mut impl fmt::Write) -> fmt::Result {
-    let mut text = [0; ENCODED_CHARS];
-    for letter in text.iter_mut().rev() {
+/// In one write, so that a `String` is allocated once.
+fn encode(prefix: &str, mut bits: u128, out: &mut impl fmt::Write) -> fmt::Result {
+    let mut text = [0; PREFIX_CHARS + ENCODED_CHARS];
+    let (start, letters) = text.split_at_mut(PREFIX_CHARS);
+    start.copy_from_slice(prefix.as_bytes());
+    for letter in letters.iter_mut().rev() {
         let index = usize::try_from(bits & 31).unwrap_or(0);
         *letter = ALPHABET.get(index).copied().unwrap_or(b'0');
         bits >>= 5;
@@ -82,8 +87,8 @@ macro_rules! ids {
 
         impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str($prefix)?;
-                encode(self.0, f)
+                const { assert!($prefix.len() == PREFIX_CHARS) };
+                encode($prefix, self.0, f)
             }
         }
 
