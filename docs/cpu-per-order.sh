@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# CPU time that each node of a bench spends per order, by thread name, from /proc.
+# CPU time that each node of a bench spends per order, by thread name, from /proc; and orders per sync.
 #
 #   docs/cpu-per-order.sh target/release/firstcome [CONNECTIONS] [NODES] [WARMUP_SECONDS]
 #
@@ -24,7 +24,7 @@ until [ "$(pids | wc -l)" -ge "$nodes" ]; do
   sleep 0.1
 done
 
-# sample PID: "thread_name ticks" lines, then "total N", "revision N" and "leader N". The total is that
+# sample PID: "thread_name ticks" lines, then "total N", "revision N", "syncs N" and "leader N". The total is that
 # of the process: it includes threads that have ended.
 sample() {
   local pid="$1" port
@@ -35,7 +35,8 @@ sample() {
   # The API port is the one that answers /metrics.
   for port in $(ss -ltnpH | awk -v pid="pid=$pid," '$0 ~ pid { n = split($4, part, ":"); print part[n] }' | sort -u); do
     curl -s --max-time 1 "http://127.0.0.1:$port/metrics" |
-      awk '/^firstcome_raft_applied_index/ { print "revision", $NF } /^firstcome_raft_is_leader/ { print "leader", $NF }' && return
+      awk '/^firstcome_raft_applied_index/ { print "revision", $NF } /^firstcome_raft_is_leader/ { print "leader", $NF }
+        /^firstcome_log_sync_duration_seconds_count/ { print "syncs", $NF }' && return
   done
 }
 
@@ -50,10 +51,11 @@ printf '%s\n--\n%s\n' "$before" "$after" | awk -v ticks="$ticks" '
   END {
     for (pid in pids) {
       orders = now[pid " revision"] - was[pid " revision"]
-      printf "pid %s leader %s orders %d\n", pid, now[pid " leader"], orders
+      syncs = now[pid " syncs"] - was[pid " syncs"]
+      printf "pid %s leader %s orders %d per sync %.1f\n", pid, now[pid " leader"], orders, syncs ? orders / syncs : 0
       for (key in now) {
         split(key, part, " ")
-        if (part[1] != pid || part[2] == "revision" || part[2] == "leader") continue
+        if (part[1] != pid || part[2] ~ /^(revision|leader|syncs)$/) continue
         us = (now[key] - was[key]) / ticks * 1e6
         if (orders > 0) printf "  %-16s %6.1f us per order\n", part[2], us / orders
       }

@@ -4,8 +4,8 @@
 #   docs/peers/run.sh target/release/firstcome [SECONDS [CONNECTIONS]]
 #
 # Each store is behind the HTTP server of main.rs, which checks a token and parses the same JSON; firstcome
-# is measured by its own bench, before and after them. Needs redis-server, postgresql, mariadb-server and
-# wrk of Debian 12, and "local all postgres trust" in PostgreSQL's pg_hba.conf. PEERS="redis pg" limits which.
+# is measured by its own bench, with three nodes and with one. Needs redis-server, postgresql, mariadb-server
+# and wrk of Debian 12, and "local all postgres trust" in PostgreSQL's pg_hba.conf. PEERS="redis pg" limits which.
 set -euo pipefail
 binary=$(realpath "$1")
 seconds=${2:-5}
@@ -31,11 +31,11 @@ until_works() {
 }
 
 firstcome() {
-  "$binary" bench --nodes 3 --warmup 5 --seconds "$seconds" --connections "$connections" --json |
+  "$binary" bench --nodes "$1" --warmup 2 --seconds "$seconds" --connections "$connections" --json |
     python3 -c 'import json, sys
 bench = json.load(sys.stdin)
 ms = bench["purchases"]["latency_ms"]
-print("%-17s %8.0f/s  p50 %sms  p99 %sms" % ("firstcome", bench["per_second"], ms["p50"], ms["p99"]))'
+print("%-17s %8.0f/s  p50 %sms  p99 %sms" % (sys.argv[1], bench["per_second"], ms["p50"], ms["p99"]))' "firstcome-$1"
 }
 
 cargo build --release --quiet --locked --manifest-path "$here/Cargo.toml" --target-dir "$build"
@@ -69,7 +69,7 @@ wrk.headers["Authorization"] = "Bearer $("$build/release/peers" token)"
 wrk.body = '{"sale":1,"quantity":1}'
 L
 
-firstcome
+firstcome 3
 for peer in $peers; do
   "$build/release/peers" "$peer" &
   server=$!
@@ -81,4 +81,4 @@ for peer in $peers; do
   kill "$server"
   wait "$server" 2>/dev/null || true
 done
-firstcome
+firstcome 1

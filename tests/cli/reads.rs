@@ -122,6 +122,7 @@ fn catalogue_reads_neither_stop_purchases_nor_change_the_leader() {
 fn bench_compares_purchases_beside_two_kinds_of_reads() {
     let here = tempfile::tempdir().expect("a directory");
     let command = "bench --json --nodes 1 --connections 2 --warmup 0 --seconds 1 --products 20 \
+                   --sales 2 --random-buyers \
                    --readers 2 --read-path /livez --read-path /v1/products?q=lamp";
     let output = run(here.path(), &command.split_whitespace().collect::<Vec<_>>());
     assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));

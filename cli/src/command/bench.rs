@@ -30,6 +30,7 @@ units taken equal orders acknowledged, no buyer is over the limit, and all state
 otherwise it exits with 1. The load generator shares the CPU with the nodes, so compare ratios
 within one run, not absolute numbers of different runs.")]
 #[command(args_conflicts_with_subcommands = true)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub(crate) struct Args {
     #[command(subcommand)]
     part: Option<Part>,
@@ -62,6 +63,12 @@ pub(crate) struct Args {
     /// Which nodes receive the requests.
     #[arg(long, value_enum, default_value_t = Nodes::All)]
     through: Nodes,
+    /// Number of sales at once; each connection buys from one of them.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1000))]
+    sales: u64,
+    /// Give buyers random ids, like customers who signed up over years; without it, ids ascend.
+    #[arg(long)]
+    random_buyers: bool,
     /// Measure the responses of a sold-out sale.
     #[arg(long)]
     sold_out: bool,
@@ -123,6 +130,8 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
             Nodes::Followers => Through::Followers,
             Nodes::All => Through::All,
         },
+        sales: small(args.sales),
+        random_buyers: args.random_buyers,
         sold_out: args.sold_out,
         pay_within: Duration::from_secs(args.pay_within),
         products: small(args.products),

@@ -56,11 +56,15 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     let through = target.through(plan.through).await?;
     let tokens = Rc::new(Tokens::mint(&target.keys, plan));
     catalogue::create(&target, plan.products).await?;
-    let sale_id = open_sale(plan, &target).await?;
+    let mut sales = Vec::new();
+    for _ in 0..plan.sales {
+        sales.push(open_sale(plan, &target).await?);
+    }
+    let order = |sale_id| format!(r#"{{"lines":[{{"sale_id":"{sale_id}","quantity":1}}]}}"#);
     let load = |path| Load {
         addresses: through.clone(),
         path,
-        body: format!(r#"{{"lines":[{{"sale_id":"{sale_id}","quantity":1}}]}}"#),
+        bodies: sales.iter().map(order).collect(),
         connections: plan.connections,
         warmup: plan.warmup,
         measured: plan.measured,
@@ -72,14 +76,16 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
         None
     };
     if plan.sold_out {
-        buy_the_only_unit(&target, &sale_id).await?;
+        for sale_id in &sales {
+            buy_the_only_unit(&target, sale_id).await?;
+        }
     }
     tokens.rewind();
     let since = Instant::now();
     let rounds = round::run_all(plan, &target, &load("/v1/orders"), &tokens).await?;
-    let extra = u64::from(plan.sold_out);
+    let extra = if plan.sold_out { sales.len() as u64 } else { 0 };
     let expire = since.elapsed() > plan.pay_within;
-    let audit = audit::run(&target, &sale_id, &rounds, extra, expire).await?;
+    let audit = audit::run(&target, &sales, &rounds, extra, expire).await?;
     let wanted = if plan.sold_out { "409 sold_out" } else { "201" };
     report::print(plan, &target, ceiling.as_ref(), &rounds, wanted, &audit);
     Ok(if audit.violations.is_empty() { Exit::Done } else { Exit::Refused })

@@ -33,21 +33,28 @@ pub(super) struct Audit {
 /// again.
 pub(super) async fn run(
     target: &Target,
-    sale_id: &str,
+    sales: &[String],
     rounds: &[Round],
     extra: u64,
     expire: bool,
 ) -> anyhow::Result<Audit> {
     let admin = target.admin(0)?;
-    let path = format!("/v1/sales/{sale_id}/stock?consistency=linearizable");
-    let stock = admin.send_ok(Request::get(&path)).await?.body;
-    let count = |name| stock.get(name).and_then(Value::as_u64).unwrap_or(0);
-    let (sold, held) = (count("sold"), count("held"));
+    let deadline = Instant::now() + READ_BACK_LIMIT;
+    let (mut sold, mut held, mut orders_checked, mut per_buyer_max) = (0, 0, 0, 0);
+    for sale_id in sales {
+        let path = format!("/v1/sales/{sale_id}/stock?consistency=linearizable");
+        let stock = admin.send_ok(Request::get(&path)).await?.body;
+        let count = |name| stock.get(name).and_then(Value::as_u64).unwrap_or(0);
+        sold += count("sold");
+        held += count("held");
+        let (checked, per_buyer) = read_back(target, sale_id, deadline).await?;
+        orders_checked += checked;
+        per_buyer_max = per_buyer_max.max(per_buyer);
+    }
     let bought = rounds.iter().map(|round| round.purchases.answered("201"));
     let acknowledged = bought.sum::<u64>() + extra;
     // A request without a definite response may have been executed.
     let lost = rounds.iter().map(|round| round.purchases.lost + round.purchases.unknown()).sum();
-    let (orders_checked, per_buyer_max) = read_back(target, sale_id).await?;
     let hashes_equal = hashes_equal(target).await?;
     let mut violations = Vec::new();
     let taken = sold + held;
@@ -76,9 +83,12 @@ pub(super) async fn run(
 }
 
 /// Reads back as many orders as time allows: their number, and the largest number of one buyer.
-async fn read_back(target: &Target, sale_id: &str) -> anyhow::Result<(u64, u64)> {
+async fn read_back(
+    target: &Target,
+    sale_id: &str,
+    deadline: Instant,
+) -> anyhow::Result<(u64, u64)> {
     let admin = target.admin(0)?;
-    let deadline = Instant::now() + READ_BACK_LIMIT;
     let mut per_buyer: BTreeMap<String, u64> = BTreeMap::new();
     let (mut checked, mut cursor) = (0, String::new());
     while Instant::now() < deadline {

@@ -34,7 +34,8 @@ pub(super) const RECONNECT_PAUSE: Duration = Duration::from_millis(20);
 pub(super) struct Load {
     pub(super) addresses: Vec<String>,
     pub(super) path: &'static str,
-    pub(super) body: String,
+    /// Each connection sends one of them.
+    pub(super) bodies: Vec<String>,
     pub(super) connections: usize,
     pub(super) warmup: Duration,
     pub(super) measured: Duration,
@@ -113,7 +114,8 @@ pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measur
 async fn connection(shared: Rc<Shared>, at: usize) {
     let load = &shared.load;
     let Some(address) = load.addresses.get(at % load.addresses.len().max(1)) else { return };
-    let post = Post::new(address, load.path, &load.body);
+    let Some(body) = load.bodies.get(at % load.bodies.len().max(1)) else { return };
+    let post = Post::new(address, load.path, body);
     let (mut request, mut key) = (Vec::new(), Vec::new());
     let mut open: Option<Connection> = None;
     while let Some((number, due)) = shared.due().await {

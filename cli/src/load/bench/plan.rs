@@ -17,6 +17,7 @@ pub(crate) enum Through {
 }
 
 /// What to measure.
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub(crate) struct Plan {
     /// Nodes of a running cluster; empty to start a cluster.
     pub(crate) urls: Vec<String>,
@@ -30,6 +31,8 @@ pub(crate) struct Plan {
     /// Measure the no-op route first.
     pub(crate) ceiling: bool,
     pub(crate) through: Through,
+    pub(crate) sales: usize,
+    pub(crate) random_buyers: bool,
     /// Measure a sold-out sale.
     pub(crate) sold_out: bool,
     /// How long an order holds its units.

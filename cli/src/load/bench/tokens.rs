@@ -5,7 +5,7 @@ use std::cell::Cell;
 use std::sync::Arc;
 
 use firstcome_api::Keys;
-use firstcome_domain::Role;
+use firstcome_domain::{Role, UserId};
 
 use super::plan::Plan;
 use crate::credentials::fresh_user;
@@ -20,6 +20,7 @@ pub(super) const TOKEN_SECONDS: u64 = 6 * 3600;
 /// Tokens of distinct customers, concatenated in a few strings.
 pub(super) struct Tokens {
     keys: Arc<Keys>,
+    buyer: fn() -> UserId,
     pools: Vec<Pool>,
     next: Cell<usize>,
 }
@@ -38,14 +39,16 @@ impl Tokens {
         let wanted = seconds * plan.rate.unwrap_or(TOKENS_PER_SECOND);
         let wanted = usize::try_from(wanted.min(TOKENS_MAX)).unwrap_or(0);
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
+        let buyer = if plan.random_buyers { || UserId::new(rand::random()) } else { fresh_user };
         let signer: &Keys = keys;
         let pools = std::thread::scope(|scope| {
             let share = wanted.div_ceil(threads);
-            let started: Vec<_> =
-                (0..threads).map(|_| scope.spawn(move || Pool::mint(signer, share))).collect();
+            let started: Vec<_> = (0..threads)
+                .map(|_| scope.spawn(move || Pool::mint(signer, buyer, share)))
+                .collect();
             started.into_iter().map(|thread| thread.join().unwrap_or_default()).collect()
         });
-        Self { keys: Arc::clone(keys), pools, next: Cell::new(0) }
+        Self { keys: Arc::clone(keys), buyer, pools, next: Cell::new(0) }
     }
 
     /// The next customer's token; signed on demand once the pool is used up.
@@ -57,7 +60,7 @@ impl Tokens {
             }
             at = at.saturating_sub(pool.ends.len());
         }
-        Cow::Owned(self.keys.mint(fresh_user(), Role::Customer, TOKEN_SECONDS))
+        Cow::Owned(self.keys.mint((self.buyer)(), Role::Customer, TOKEN_SECONDS))
     }
 
     /// Starts again from the first token, for a phase in which no customer has bought yet.
@@ -67,10 +70,10 @@ impl Tokens {
 }
 
 impl Pool {
-    fn mint(keys: &Keys, count: usize) -> Self {
+    fn mint(keys: &Keys, buyer: fn() -> UserId, count: usize) -> Self {
         let mut pool = Self::default();
         for _ in 0..count {
-            pool.text.push_str(&keys.mint(fresh_user(), Role::Customer, TOKEN_SECONDS));
+            pool.text.push_str(&keys.mint(buyer(), Role::Customer, TOKEN_SECONDS));
             pool.ends.push(pool.text.len());
         }
         pool
