@@ -103,6 +103,10 @@ pub fn prepare(
     if wants_netns {
         settings.push("tls.insecure=true".to_owned());
     }
+    if small_disks {
+        // By default, all of such a disk counts as almost full.
+        settings.push("disk.low=8MiB".to_owned());
+    }
     settings.extend(options.set.iter().cloned());
     let mut environment = match &faketime {
         Some(library) => lying_clock(library, dir, nodes)?,
