@@ -310,6 +310,9 @@ mod tests {
         let parts = (7u8, Millis::new(-5), OrderId::new(9), true);
         let key = Key::of(&parts);
         assert_eq!(key.decode(), Some(parts));
+        assert_eq!(Key::EMPTY.decode(), Some(()));
+        assert_eq!(Key::of(&Revision::new(3)).decode(), Some(Revision::new(3)));
+        assert_ne!(Key::of(&false), Key::of(&true));
         assert_eq!(Key::of(&false).decode(), Some(false));
         assert_eq!(Key::of(&[1u8, 2, 3]).decode(), Some([1u8, 2, 3]));
         assert_eq!(key.decode::<(u8, Millis, OrderId)>(), None, "a byte is left over");
