@@ -23,3 +23,10 @@ pub(crate) fn one_try() -> u32 {
 pub(crate) fn after_reset(user: &User, next: User) -> User {
     if armed(Bug::ResetKeepsEpoch) { user.clone() } else { next }
 }
+
+/// [`Bug::ResetKeepsEpoch`]: a reset also closes the sessions, which would hide the bug.
+pub(crate) fn at_reset(close_sessions: impl FnOnce()) {
+    if !armed(Bug::ResetKeepsEpoch) {
+        close_sessions();
+    }
+}

@@ -216,7 +216,7 @@ fn reset_password<V: View>(draft: &mut Draft<'_, V>, ask: &PasswordReset) -> Res
         return Err(Refusal::CodeInvalid);
     }
     draft.delete::<EmailCode>(key);
-    session::close_all(draft, ask.user, None);
+    seeded::at_reset(|| session::close_all(draft, ask.user, None));
     let next = with_password(draft, &account, &ask.password);
     draft.put(User { account: Some(next), ..seeded::after_reset(&user, next_epoch(&user, draft)) });
     password_changed(draft, ask.user);
