@@ -17,7 +17,7 @@ use crate::view::View;
 pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate};
 pub use crate::api_key::command::{ApiKeyCreate, ApiKeyRevoke};
 pub use crate::audit::command::{
-    AddressExport, ClusterChange, ClusterRequest, OrderReveal, UserReveal,
+    AddressExport, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal, UserReveal,
 };
 pub use crate::cluster::command::FeatureLevelRaise;
 pub use crate::effect::command::{Attempt, EffectReport};

@@ -59,6 +59,28 @@ pub enum ClusterRequest {
     UndrainMember(u64),
     /// `GET /v1/cluster/backup`, from this member.
     Backup(u64),
+    /// `POST /v1/cluster/certs/reloads`
+    ReloadCertificates,
+    /// No user asks for these: only a node may enter them.
+    Automatic(AutomaticChange),
+}
+
+/// A change of members that the nodes make by themselves.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum AutomaticChange {
+    /// `firstcome cluster join`
+    Join {
+        /// The id that the node gets.
+        id: u64,
+        /// Its name.
+        name: String,
+    },
+    /// A node that joined has been in sync for long enough.
+    Promote(u64),
+    /// A learner has not answered for too long.
+    RemoveDeadLearner(u64),
+    /// A member was started with another address.
+    Move(u64),
 }
 
 /// Enters what staff ask of the cluster, before it is done: members and leadership are not rows.

@@ -15,7 +15,7 @@ pub struct AuditEntry {
     pub seq: u64,
     /// The log entry that decided it.
     pub stamp: Stamp,
-    /// Who.
+    /// Who: a user, or [`AuditEntry::CLUSTER`].
     pub actor: UserId,
     /// The key with which a program did it for them.
     pub api_key: Option<ApiKeyId>,
@@ -32,6 +32,9 @@ pub struct AuditEntry {
 }
 
 impl AuditEntry {
+    /// The actor of what the nodes do by themselves.
+    pub const CLUSTER: UserId = UserId::new(0);
+
     /// SHA-256 over the hash of the entry before and every field, in the order of the struct. Numbers
     /// are 8 bytes, ids 16, both big-endian; texts and sealed values come after their length in 8
     /// bytes. No reason is an empty one, and no API key is 0.

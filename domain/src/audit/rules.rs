@@ -1,6 +1,8 @@
 //! Adding to the audit log.
 
-use super::command::{AddressExport, ClusterChange, ClusterRequest, OrderReveal, UserReveal};
+use super::command::{
+    AddressExport, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal, UserReveal,
+};
 use super::row::{AuditEntry, AuditHead};
 use crate::draft::Draft;
 use crate::field;
@@ -63,7 +65,11 @@ impl Rule for AddressExport {
 
 impl Rule for ClusterChange {
     fn needs(&self) -> Needs {
-        Needs::Staff(Permission::ClusterAdmin)
+        if matches!(self.request, ClusterRequest::Automatic(_)) {
+            Needs::Node
+        } else {
+            Needs::Staff(Permission::ClusterAdmin)
+        }
     }
 
     fn decide<V: View>(&self, _: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
@@ -82,6 +88,13 @@ impl Rule for ClusterChange {
             ClusterRequest::DrainMember(id) => format!("drain member {id}"),
             ClusterRequest::UndrainMember(id) => format!("undrain member {id}"),
             ClusterRequest::Backup(id) => format!("download a backup from member {id}"),
+            ClusterRequest::ReloadCertificates => "reload certificates".to_owned(),
+            ClusterRequest::Automatic(change) => match change {
+                AutomaticChange::Join { id, name } => format!("let {name} join as member {id}"),
+                AutomaticChange::Promote(id) => format!("promote member {id}"),
+                AutomaticChange::RemoveDeadLearner(id) => format!("remove dead learner {id}"),
+                AutomaticChange::Move(id) => format!("change the address of member {id}"),
+            },
         }))
     }
 }
@@ -96,7 +109,8 @@ pub(crate) fn require_reason(reason: &Sealed) -> Result<(), Refusal> {
     field::require((1..=SEALED_BYTES_MAX).contains(&reason.0.len()), "/reason", "required")
 }
 
-/// Adds an entry for a command of staff. Customers' own actions are in the events.
+/// Adds an entry for a command of staff, and for a change of members. Customers' own actions are in
+/// the events.
 pub(crate) fn record<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -107,6 +121,7 @@ pub(crate) fn record<V: View>(
     let (actor, api_key) = match actor {
         Actor::User { id, role } if is_staff(role) => (id, None),
         Actor::ApiKey { owner, key, .. } => (owner, Some(key)),
+        Actor::Node if action == "ClusterChange" => (AuditEntry::CLUSTER, None),
         Actor::User { .. } | Actor::Node | Actor::Anyone | Actor::Session { .. } => return,
     };
     let head = draft.get::<AuditHead>(()).map(|head| (*head).clone()).unwrap_or_default();

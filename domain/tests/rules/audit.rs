@@ -6,7 +6,7 @@ use firstcome_domain::invariant::{Rule, check};
 use firstcome_domain::outcome::Kind;
 use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
-use firstcome_domain::{Refusal, UserId, View as _};
+use firstcome_domain::{Actor, Refusal, Role, UserId, View as _};
 
 use crate::shop::*;
 
@@ -39,6 +39,21 @@ fn staff_are_in_the_log_with_what_they_did_and_customers_are_not() {
             (901, "OrderShip".to_owned(), order),
         ]
     );
+}
+
+#[test]
+fn only_a_node_enters_an_automatic_change_and_it_enters_no_other() {
+    let mut shop = Shop::with_sale(3);
+    let change = |request| Action::ClusterChange(ClusterChange { request });
+    let moved = || change(ClusterRequest::Automatic(AutomaticChange::Move(2)));
+    let admin = Actor::User { id: UserId::new(7), role: Role::Admin };
+    assert_eq!(shop.refused(admin, moved()), Refusal::PermissionDenied);
+    let removal = change(ClusterRequest::RemoveMember(2));
+    assert_eq!(shop.refused(Actor::Node, removal), Refusal::PermissionDenied);
+    shop.done(Actor::Node, moved());
+    shop.done(Actor::Node, Action::Tick(Tick));
+    let entry = (0, "ClusterChange".to_owned(), "change the address of member 2".to_owned());
+    assert_eq!(log(&shop)[2..], [entry]);
 }
 
 #[test]
