@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use firstcome_domain::Millis;
-use firstcome_raft::{ClusterStatus, Member, Node, Report};
+use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node, Report};
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
@@ -64,7 +64,10 @@ const CHECKS: &[Check] = &[
     Check {
         name: "hash_mismatch",
         test: Test::Report(|report, _| {
-            Some(format!("a voter has another state hash at revision {}", report.differs_at?))
+            let effect =
+                if report.is_disputed { "; none has a majority, so writes stop" } else { "" };
+            let revision = report.differs_at?;
+            Some(format!("a voter has another state hash at revision {revision}{effect}"))
         }),
         remedy: "Find the odd node with `firstcome verify hash`: docs/runbook/damaged-data.md",
     },
@@ -79,7 +82,9 @@ const CHECKS: &[Check] = &[
     Check {
         name: "member_down",
         test: Test::Member(|member| {
-            (!member.is_reachable()).then(|| format!("no response at {}", member.peer))
+            let why = member.refusal.as_ref().map(|why| format!("; at the last contact, {why}"));
+            (!member.is_reachable())
+                .then(|| format!("no response at {}{}", member.peer, why.unwrap_or_default()))
         }),
         remedy: "Start it, or replace it if its disk is lost: docs/runbook/node-down.md",
     },
@@ -89,6 +94,14 @@ const CHECKS: &[Check] = &[
             member.lag.filter(|_| member.is_behind()).map(|lag| format!("{lag} entries behind"))
         }),
         remedy: "Wait if the number falls. If not, read its log, and check its disk and network.",
+    },
+    Check {
+        name: "snapshot_stuck",
+        test: Test::Report(|report, _| {
+            let names = report.stuck_snapshots.join(", ");
+            (!names.is_empty()).then(|| format!("its snapshot for {names} begins again and again"))
+        }),
+        remedy: "Check the receiver's log, free disk and network; raise network.timeout.chunk.",
     },
     Check {
         name: "restart_loop",
@@ -150,11 +163,23 @@ const CHECKS: &[Check] = &[
     Check {
         name: "cert_expiring",
         test: Test::Report(|report, now| {
-            let end = report.notes.certificate_expires_at?;
+            let first = report.tls.certificates.iter().min_by_key(|it| it.expires_at)?;
+            let (setting, end) = (first.usage.setting(), first.expires_at);
+            let ends = if end < now { "expired" } else { "expires" };
             (end < now.plus(CERTIFICATE_NOTICE_MS))
-                .then(|| format!("its certificate is valid until {}", rfc3339::format(end)))
+                .then(|| format!("{setting} {ends} at {}", rfc3339::format(end)))
         }),
-        remedy: "Renew the files of tls.api.cert and tls.api.key. The node needs no restart.",
+        remedy: "Renew it; the node needs no restart: docs/runbook/certificates.md",
+    },
+    Check {
+        name: "cert_unusable",
+        test: Test::Report(|report, _| report.tls.errors.first().cloned()),
+        remedy: "Repair the files, or the node will not start again: docs/runbook/certificates.md",
+    },
+    Check {
+        name: "cert_untrusted",
+        test: Test::Cluster(|cluster, _| distrust(cluster)),
+        remedy: "Put both authorities into tls.ca on every node: docs/runbook/certificates.md",
     },
     Check {
         name: "version_skew",
@@ -179,6 +204,19 @@ const CHECKS: &[Check] = &[
 
 fn reports(cluster: &ClusterStatus) -> impl Iterator<Item = &Report> {
     cluster.members.iter().filter_map(|member| member.report.as_ref())
+}
+
+/// Two members that could not connect again, although their standing connections still work.
+fn distrust(cluster: &ClusterStatus) -> Option<String> {
+    let certified = cluster.members.iter().filter_map(|member| {
+        let tls = &member.report.as_ref()?.tls;
+        Some((&member.name, tls, tls.of(CertificateUsage::Node).next()?.issuer.as_ref()?))
+    });
+    certified.clone().find_map(|(name, tls, _)| {
+        let trusts = |issuer| tls.of(CertificateUsage::Ca).any(|it| &it.fingerprint == issuer);
+        let (other, ..) = certified.clone().find(|(.., issuer)| !trusts(*issuer))?;
+        Some(format!("{name} does not trust the authority of {other}'s certificate"))
+    })
 }
 
 /// The alarms of the cluster, and of the members that were asked.
@@ -268,6 +306,12 @@ mod tests {
     #[test]
     fn a_member_that_was_not_asked_is_not_down() {
         assert!(names(true, |_| ()).is_empty());
+    }
+
+    #[test]
+    fn a_leader_sees_a_stuck_snapshot_without_asking() {
+        let seen = names(true, |[it, _]| it.stuck_snapshots = vec!["n2".to_owned()]);
+        assert_eq!(seen, ["snapshot_stuck"]);
     }
 
     #[test]

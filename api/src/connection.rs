@@ -11,7 +11,9 @@
 //! | a body that nobody reads, after the response | 5 s, 16 MiB |
 //!
 //! hyper has one timer for heads and for idle connections, and none for clients that do not read, so
-//! the stream is watched here.
+//! the stream is watched here. [`http2`] has the same limits for HTTP/2.
+
+pub(crate) mod http2;
 
 use std::convert::Infallible;
 use std::io;
@@ -24,10 +26,10 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use axum::Router;
-use axum::body::Body;
-use http::header::{CONNECTION, CONTENT_TYPE, HOST};
-use http::{Request, Response, Version};
-use hyper::body::Incoming;
+use axum::body::{Body, HttpBody};
+use bytes::Bytes;
+use http::header::{CONNECTION, CONTENT_TYPE, HOST, STRICT_TRANSPORT_SECURITY};
+use http::{HeaderValue, Request, Response, Version};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -197,7 +199,7 @@ struct Requests {
 
 impl Requests {
     /// The response to a request that no route sees.
-    fn refuse(&self, request: &Request<Incoming>) -> Option<Response<Body>> {
+    fn refuse<B>(&self, request: &Request<B>) -> Option<Response<Body>> {
         let path = request.uri().path();
         if let Some(detail) = ambiguity(request) {
             let problem = Problem::new(Code::MalformedRequest).detail(detail);
@@ -222,7 +224,10 @@ fn ambiguity<B>(request: &Request<B>) -> Option<&'static str> {
 
 type Answering = Pin<Box<dyn Future<Output = Result<Response<Body>, Infallible>> + Send>>;
 
-impl tower::Service<Request<Incoming>> for Requests {
+impl<B> tower::Service<Request<B>> for Requests
+where
+    B: HttpBody<Data = Bytes, Error = hyper::Error> + Send + 'static,
+{
     type Response = Response<Body>;
     type Error = Infallible;
     type Future = Answering;
@@ -231,7 +236,7 @@ impl tower::Service<Request<Incoming>> for Requests {
         Poll::Ready(Ok(()))
     }
 
-    fn call(&mut self, mut request: Request<Incoming>) -> Self::Future {
+    fn call(&mut self, mut request: Request<B>) -> Self::Future {
         self.phase.head_complete();
         if self.routes.is_none() {
             self.routes = self.door.routes();
@@ -245,12 +250,18 @@ impl tower::Service<Request<Incoming>> for Requests {
             _ => None,
         };
         let phase = Arc::clone(&self.phase);
+        let is_encrypted = self.door.is_encrypted;
         Box::pin(async move {
-            let response = match (refused, routed) {
+            let mut response = match (refused, routed) {
                 (Some(refused), _) => refused,
                 (None, Some(routed)) => routed.await?,
                 (None, None) => door::refusal(&Problem::new(Code::NotReady), "/"),
             };
+            if is_encrypted {
+                // A year: browsers do not ask this host without TLS again.
+                let always = HeaderValue::from_static("max-age=31536000");
+                response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, always);
+            }
             if response.headers().get(CONTENT_TYPE).is_some_and(|media| media == MEDIA) {
                 phase.is_stream.store(true, Ordering::Relaxed);
             }

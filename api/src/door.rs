@@ -15,7 +15,11 @@ const HEALTH: [&str; 3] = [LIVE, "/readyz", "/metrics"];
 /// Takes requests from the moment its port is open, so that monitoring can tell a node that waits
 /// for its peers from one that hangs.
 #[derive(Clone)]
-pub struct Door(Arc<Inner>);
+pub struct Door {
+    inner: Arc<Inner>,
+    /// Whether its requests come over TLS.
+    pub(crate) is_encrypted: bool,
+}
 
 struct Inner {
     routes: OnceLock<Router>,
@@ -25,16 +29,21 @@ struct Inner {
 impl Door {
     /// A closed door. `waits_for` says what the node is waiting for.
     pub fn new(waits_for: impl Fn() -> String + Send + Sync + 'static) -> Self {
-        Self(Arc::new(Inner { routes: OnceLock::new(), waits_for: Box::new(waits_for) }))
+        let inner = Arc::new(Inner { routes: OnceLock::new(), waits_for: Box::new(waits_for) });
+        Self { inner, is_encrypted: false }
+    }
+
+    pub(crate) fn over_tls(self) -> Self {
+        Self { is_encrypted: true, ..self }
     }
 
     /// From now on, these routes answer.
     pub fn open(&self, routes: Router) {
-        drop(self.0.routes.set(routes));
+        drop(self.inner.routes.set(routes));
     }
 
     pub(crate) fn routes(&self) -> Option<Router> {
-        self.0.routes.get().cloned()
+        self.inner.routes.get().cloned()
     }
 
     /// The response of a node that is starting.
@@ -46,7 +55,7 @@ impl Door {
             return response;
         }
         let problem = Problem::new(Code::NotReady).detail("The node is starting.");
-        refusal(&problem.member("failing", vec![(self.0.waits_for)()]), path)
+        refusal(&problem.member("failing", vec![(self.inner.waits_for)()]), path)
     }
 }
 

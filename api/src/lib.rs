@@ -91,7 +91,7 @@ pub use alarm::{RESTART_LOOP_STARTS, log_alarms};
 pub use audit_entry::read_audit_entry;
 pub use audit_head::log_audit_head;
 pub use backups::{BackupOptions, Backups, BucketOptions};
-pub use certificate::{Certificate, CertificateError};
+pub use certificate::{Certificates, TlsFiles, certificate_validity};
 pub use country::{Country, NoCountry};
 pub use door::Door;
 pub use issuer::{IssuerAlgorithm, IssuerError, IssuerOptions, Issuers, JwksUrl, KeySource};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::backups::Backups;
-use crate::certificate::Certificate;
+use crate::certificate::Certificates;
 use crate::country::Country;
 use crate::issuer::Issuers;
 use crate::mail::{MailOptions, Mailer};
@@ -55,8 +55,8 @@ pub struct ApiOptions {
     pub max_connections_ip: usize,
     /// Maximum number of in-flight purchases; further ones wait up to 500 ms, then get 503.
     pub purchase_slots: usize,
-    /// With a certificate, clients have to use TLS.
-    pub certificate: Option<Arc<Certificate>>,
+    /// With a certificate for the API, clients have to use TLS.
+    pub certificates: Arc<Certificates>,
     /// How many requests a client may send.
     pub limits: RateLimits,
     /// Whose tokens make their bearers customers.
@@ -92,7 +92,7 @@ impl Default for ApiOptions {
             max_connections: 10_000,
             max_connections_ip: 1_000,
             purchase_slots: 2048,
-            certificate: None,
+            certificates: Arc::default(),
             limits: RateLimits::default(),
             issuers: Arc::default(),
             cors: Origins::default(),

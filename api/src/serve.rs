@@ -16,7 +16,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio_rustls::TlsAcceptor;
 
-use crate::certificate::Certificate;
+use crate::certificate::Certificates;
 use crate::connection::{self, Scope};
 use crate::door::Door;
 use crate::options::ApiOptions;
@@ -40,8 +40,7 @@ pub async fn serve(
 ) -> io::Result<()> {
     let clients = Clients::new(options.max_connections_ip, options.limits);
     let places = Places::new(options.max_connections, Scope::Everything, Some(clients));
-    let tls = options.certificate.as_ref().map(Certificate::acceptor);
-    accept_all(listener, door.into(), places, tls, shutdown).await
+    accept_all(listener, door.into(), places, &options.certificates, shutdown).await
 }
 
 /// Serves health checks and metrics alone, on a port that customers do not reach.
@@ -52,16 +51,17 @@ pub async fn serve_health(
 ) -> io::Result<()> {
     let scope = Scope::Health(Code::NotFound, "This port serves health checks and metrics only.");
     let places = Places::new(HEALTH_CONNECTIONS, scope, None);
-    accept_all(listener, door.into(), places, None, shutdown).await
+    accept_all(listener, door.into(), places, &Certificates::default(), shutdown).await
 }
 
 async fn accept_all(
     listener: TcpListener,
     door: Door,
     places: Places,
-    tls: Option<TlsAcceptor>,
+    tls: &Certificates,
     shutdown: impl Future<Output = ()>,
 ) -> io::Result<()> {
+    let places = Arc::new(places);
     let (stop, stopping) = watch::channel(false);
     let mut shutdown = pin!(shutdown);
     loop {
@@ -76,20 +76,23 @@ async fn accept_all(
                         tracing::debug!(%error, "cannot set the options of a connection");
                     }
                     let (door, stopping) = (door.clone(), stopping.clone());
-                    let peer = places.clients.is_some().then(|| peer.ip());
-                    match tls.clone() {
+                    let peer = peer.ip();
+                    match tls.acceptor() {
                         None => {
+                            let peer = places.clients.is_some().then_some(peer);
                             let served = connection::serve(stream, peer, scope, door, stopping);
                             tokio::spawn(hold(place, served));
                         }
                         Some(tls) => {
-                            let served = encrypted(tls, stream, peer, scope, door, stopping);
+                            let (places, door) = (Arc::clone(&places), door.over_tls());
+                            let served =
+                                encrypted(tls, stream, peer, scope, door, stopping, places);
                             tokio::spawn(hold(place, served));
                         }
                     }
                 }
                 // A client that expects TLS would not understand a refusal.
-                None if tls.is_some() => {}
+                None if tls.has_api() => {}
                 None => drop(tokio::spawn(turn_away(stream))),
             },
             // Most likely out of file descriptors: other connections must close first.
@@ -119,13 +122,21 @@ fn configure(stream: &TcpStream) -> io::Result<()> {
 async fn encrypted(
     tls: TlsAcceptor,
     stream: TcpStream,
-    peer: Option<IpAddr>,
+    peer: IpAddr,
     scope: Scope,
     door: Door,
     stopping: watch::Receiver<bool>,
+    places: Arc<Places>,
 ) {
     match tokio::time::timeout(HANDSHAKE_TIME, tls.accept(stream)).await {
-        Ok(Ok(stream)) => connection::serve(stream, peer, scope, door, stopping).await,
+        Ok(Ok(stream)) if stream.get_ref().1.alpn_protocol() == Some(b"h2") => {
+            let another = move || match places.take(peer)? {
+                (place, Scope::Everything) => Some(place),
+                (_, Scope::Health(..)) => None,
+            };
+            Box::pin(connection::http2::serve(stream, peer, scope, door, stopping, another)).await;
+        }
+        Ok(Ok(stream)) => connection::serve(stream, Some(peer), scope, door, stopping).await,
         Ok(Err(error)) => tracing::debug!(%error, "a client did not speak TLS"),
         Err(_) => tracing::debug!("a client did not begin TLS in time"),
     }

@@ -1,6 +1,6 @@
 //! The shop, as agreement asks for it: what is refused early, and what the leader does by itself.
 
-use firstcome_domain::command::{OutageEnd, Tick};
+use firstcome_domain::command::{AutomaticChange, ClusterChange, ClusterRequest, OutageEnd, Tick};
 use firstcome_domain::extension::later;
 use firstcome_domain::journal::retention;
 use firstcome_domain::restore::Restored;
@@ -37,6 +37,24 @@ impl Application for Shop {
 
     fn adds_rows(&self, command: &Command, rows: &ReadView) -> bool {
         adds_rows(rows, command)
+    }
+
+    /// Logging in, and changing members.
+    fn is_for_repair(&self, command: &Command) -> bool {
+        matches!(
+            command.action,
+            Action::ClusterChange(_)
+                | Action::SessionOpen(_)
+                | Action::SessionRotate(_)
+                | Action::SessionClose(_)
+                | Action::LoginFail(_)
+        )
+    }
+
+    fn audit(&self, change: AutomaticChange) -> Option<Command> {
+        let action =
+            Action::ClusterChange(ClusterChange { request: ClusterRequest::Automatic(change) });
+        Some(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
     }
 
     fn due(&self, rows: &ReadView, now: Millis) -> Option<Command> {

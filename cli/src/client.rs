@@ -3,6 +3,7 @@
 //! - `remote`: the arguments that say which node, and as which user
 //! - `http`: requests and responses; `problem`: refusals as error messages
 //! - `renew`: a session goes on when its access token has expired
+//! - `tls`: certificates for https
 //! - `save`: responses that become files
 //! - `show`: prints a response; `list`: lists, one page at a time
 
@@ -13,6 +14,7 @@ mod remote;
 mod renew;
 mod save;
 mod show;
+mod tls;
 
 pub(crate) use self::http::{Client, Request, Response};
 pub(crate) use self::list::{more, page, query, rows};
@@ -20,3 +22,4 @@ pub(crate) use self::remote::{DEFAULT_URL, Endpoint, Remote};
 pub(crate) use self::renew::SessionEnded;
 pub(crate) use self::save::save;
 pub(crate) use self::show::{print, show};
+pub(crate) use self::tls::ClientTls;

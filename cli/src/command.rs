@@ -8,6 +8,7 @@ mod argument;
 mod audit;
 mod backup;
 mod bench;
+mod certs;
 mod clock;
 mod cluster;
 mod completions;
@@ -86,6 +87,9 @@ enum Command {
     Serve(serve::Args),
     /// Create, rotate and show the master key that all nodes of a cluster share.
     Keys(keys::Args),
+    /// Issue, show and reload TLS certificates.
+    #[command(alias = "tls")]
+    Certs(certs::Args),
     /// Log in, and keep the session for the other commands.
     Login(login::Args),
     /// End the session of firstcome login.
@@ -174,6 +178,7 @@ impl Cli {
         match self.command {
             Command::Serve(args) => serve::run(&args, json),
             Command::Keys(args) => wait(keys::run(args, form)),
+            Command::Certs(args) => wait(certs::run(args, form)),
             Command::Login(args) => wait(login::run(args, json)),
             Command::Logout(args) => wait(logout::run(args, json)),
             Command::Whoami(args) => wait(whoami::run(args, form)),

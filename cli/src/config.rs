@@ -10,6 +10,7 @@
 //! - `address`: `host:port` and what may be reachable from outside
 
 pub mod settings;
+mod tls;
 pub mod value;
 
 mod address;

@@ -76,7 +76,9 @@ impl Exit {
             StartError::Storage(storage) => Self::of_storage(storage),
             StartError::Listen { .. } => Self::Temporary,
             StartError::Bootstrap(_) | StartError::Join(_) => Self::Identity,
-            StartError::Settings(_) | StartError::Key(_) => Self::Config,
+            StartError::Settings(_) | StartError::Key(_) | StartError::Certificate(_) => {
+                Self::Config
+            }
             StartError::Removed => Self::Removed,
             StartError::Failed { code, .. } => Self::of_code(*code),
             StartError::Raft(_) => Self::Bug,

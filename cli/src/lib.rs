@@ -5,6 +5,7 @@
 //! action. The CLI never enforces a rule that the API does not also enforce.
 //!
 //! - [`config`]: defaults, file, environment and `--set`; each value remembers its origin
+//! - `authority`: issues certificates
 //! - `client`: JSON over HTTP for the commands that talk to a node
 //! - `node`: the process behind `serve`, with its two runtimes
 //! - `load`: `demo` and `bench`, which start real nodes on loopback and send them traffic
@@ -21,6 +22,7 @@
 pub mod config;
 pub mod exit;
 
+mod authority;
 mod client;
 mod command;
 mod crash;

@@ -23,7 +23,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use firstcome_api::{
-    ApiOptions, Backups, Certificate, Door, Issuers, KeyUpkeep, Keyring, MailOptions, Mailer,
+    ApiOptions, Backups, Certificates, Door, Issuers, KeyUpkeep, Keyring, MailOptions, Mailer,
     MasterKey, Outbox, PaymentRunner, Providers, Reconciler, Shop, WebhookRunner, WebhookSender,
     log_alarms, log_audit_head,
 };
@@ -112,7 +112,8 @@ async fn serve(
     let mailer = mailer(&mail, &settings.data_dir())?;
     let payments = Arc::new(payments(settings)?);
     let webhooks = Arc::new(WebhookSender::new(settings.webhook_networks().to_vec()));
-    let certificate = certificate(settings)?;
+    let certificates = Certificates::load(settings.peer_certificate(), settings.certificate());
+    let certificates = Arc::new(certificates.map_err(Stop::config)?);
     let addresses = async {
         // A node with a key of its own stays alone.
         let has_peers = settings.own_entry().is_some() && shared_key.is_some();
@@ -136,7 +137,8 @@ async fn serve(
     let api_address = listener.local_addr().context("cannot read the REST address")?;
     let backups = Arc::new(Backups::new(settings.backups()).map_err(Stop::config)?);
     let options = options(launch, config, (api_address, peer_listen), shared_key.as_ref());
-    let options = Options { join, ..options };
+    let peer_keys = options.peer_keys.with_certificate(certificates.of_node());
+    let options = Options { join, peer_keys, certificates: Some(certificates.clone()), ..options };
     let data_dir = options.data_dir.clone();
     check_clock(launch, &data_dir)?;
     announce(config, api_address, options.peer_listen, &data_dir);
@@ -150,7 +152,7 @@ async fn serve(
         noop_route: launch.noop_route,
         test_clock: launch.test_clock,
         production: settings.is_production(),
-        certificate: certificate.clone(),
+        certificates: Arc::clone(&certificates),
         max_connections: settings.connections(),
         max_connections_ip: settings.connections_ip(),
         limits: settings.limits().clone(),
@@ -164,7 +166,8 @@ async fn serve(
         mailer: Some(Arc::clone(&mailer)),
         ..ApiOptions::default()
     };
-    let has_tls = certificate.is_some();
+    let has_tls = certificates.has_api();
+    tokio::spawn(certificates.keep_current());
     let starting = options.starting.clone();
     let waits_for = move || starting.reason();
     let door = Door::new(waits_for.clone());
@@ -188,10 +191,6 @@ async fn serve(
     };
     let starts = starts::record(&data_dir, node.log_time());
     node.note(|notes| notes.starts = starts);
-    if let Some(certificate) = certificate {
-        let node = node.clone();
-        tokio::spawn(async move { certificate.keep_current(&node).await });
-    }
     tokio::spawn(log_alarms(node.clone()));
     let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;
     let keys = credentials::derive(&master)?;
@@ -325,13 +324,6 @@ fn issuers(settings: &Settings) -> Result<Issuers, Stop> {
         .map_err(|error| Stop::config(format!("auth.issuers: {:#}", anyhow::Error::new(error))))
 }
 
-/// The certificate that clients see, if they have to use TLS.
-fn certificate(settings: &Settings) -> Result<Option<Arc<Certificate>>, Stop> {
-    let Some((chain, key)) = settings.certificate() else { return Ok(None) };
-    let loaded = Certificate::load(chain, key).map(|certificate| Some(Arc::new(certificate)));
-    loaded.map_err(|error| Stop::config(format!("tls.api: {:#}", anyhow::Error::new(error))))
-}
-
 /// What sends mail, once the files that the settings name have been read.
 fn mailer(mail: &MailOptions, data_dir: &Path) -> Result<Arc<Mailer>, Stop> {
     let mailer = Mailer::new(mail, data_dir);
@@ -361,7 +353,8 @@ fn options(
     if let Some(own) = settings.own_entry() {
         options.peer.clone_from(&own.peer);
         options.peer_listen = peer_listen;
-        options.peer_keys = shared_key.map(MasterKey::peer_keys).unwrap_or_default();
+        let accepted = shared_key.filter(|_| settings.accepts_master_key());
+        options.peer_keys = accepted.map(MasterKey::peer_keys).unwrap_or_default();
         options.bootstrap = launch.bootstrap;
     } else {
         options.bootstrap = true;

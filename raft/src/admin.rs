@@ -8,20 +8,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_domain::command::AutomaticChange;
 use futures_util::future::join_all;
 use openraft::ChangeMembers;
 use openraft::raft::{Precondition, VoteRequest};
 
 use crate::answer::{Executed, Failure, FailureReason, not_executed};
-use crate::bootstrap;
 use crate::config::TypeConfig;
 use crate::core::Core;
+use crate::network::certificate::require_id;
 use crate::network::rpc::CallError;
 use crate::options::{Options, Peer};
 use crate::plan::{Change, SYNC_ENTRIES_MAX};
 use crate::protocol::{Admin, Contact, ContactReply, Failed, Request, Response};
 use crate::report::{self, STATUS_MAX};
 use crate::types::{Address, LeaderId, LogId, StoredMembership, Vote};
+use crate::{bootstrap, propose};
 
 /// How long a verb is retried while leadership moves.
 const VERB_MAX: Duration = Duration::from_secs(10);
@@ -95,13 +97,28 @@ pub(crate) async fn carry_out(core: &Arc<Core>, verb: Admin) -> Result<u64, Fail
     let task = Arc::clone(core);
     let carried = core.members.spawn(async move {
         match verb {
-            Admin::Add(address) => add(&task, address.into_raft()).await,
+            Admin::Add(address) => add(&task, address.into_raft(), By::Staff).await,
+            Admin::Join(address) => add(&task, address.into_raft(), By::Node).await,
             Admin::Change(change) => apply(&task, change).await.map(|()| change.member()),
             Admin::Transfer(to) => transfer(&task, to).await,
-            Admin::Move { id, api, peer } => relocate(&task, id, api, peer).await,
+            Admin::Move { id, api, peer } => relocate(&task, id, api, peer, By::Staff).await,
+            Admin::Announce { id, api, peer } => relocate(&task, id, api, peer, By::Node).await,
         }
     });
     carried.await.unwrap_or(Err(Failed::Unknown))
+}
+
+/// Who asks for a change. What staff ask is in the audit log already.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum By {
+    Staff,
+    Node,
+}
+
+/// Enters a change into the audit log before it is made, so that none is missing there.
+pub(crate) async fn record(core: &Arc<Core>, change: AutomaticChange) -> Result<(), Failed> {
+    let Some(command) = core.application.audit(change) else { return Ok(()) };
+    propose::drive(core, &command).await.map(drop).map_err(|_| Failed::NoQuorum)
 }
 
 /// The members, unless a change is in progress: a second change would be computed from voters
@@ -183,7 +200,7 @@ pub(crate) async fn finish_change(core: &Arc<Core>) {
 }
 
 /// Adds an empty, waiting node as a learner.
-async fn add(core: &Core, address: Address) -> Result<u64, Failed> {
+async fn add(core: &Arc<Core>, address: Address, by: By) -> Result<u64, Failed> {
     if core.options.peer_listen.is_none() {
         return Err(rejected(
             "this node has no peer port, so no other node can join it; start it with a cluster.toml \
@@ -204,9 +221,10 @@ async fn add(core: &Core, address: Address) -> Result<u64, Failed> {
     };
     let peer =
         Peer { name: address.name.clone(), api: address.api.clone(), peer: address.peer.clone() };
-    match bootstrap::contact(&core.options, &peer, &Contact::Probe).await {
-        Ok(ContactReply::Vacant { name, .. }) if name == address.name => {}
-        Ok(ContactReply::Vacant { name, .. }) => {
+    let probed = bootstrap::contact_certified(&core.options, &peer, &Contact::Probe).await;
+    let certified = match probed {
+        Ok((ContactReply::Vacant { name, .. }, certified)) if name == address.name => certified,
+        Ok((ContactReply::Vacant { name, .. }, _)) => {
             return Err(rejected(format!("the node at {} is named {name}", peer.peer)));
         }
         Ok(_) => {
@@ -216,17 +234,21 @@ async fn add(core: &Core, address: Address) -> Result<u64, Failed> {
         Err(error) => {
             return Err(rejected(format!("no node answers at {}: {error}", peer.peer)));
         }
-    }
-    if let Some(id) = namesake {
-        change(core, &seen, ChangeMembers::RemoveNodes([id].into()), false).await?;
-        seen = core.membership();
-    }
+    };
     // The ids of former members are known only once their entries are applied.
     let seen_index = seen.log_id().as_ref().map_or(0, |id| id.index);
     core.wait_index(seen_index, VERB_MAX).await.map_err(|_| Failed::NoQuorum)?;
     let largest = seen.nodes().map(|(id, _)| *id).max().unwrap_or(0);
     let known = core.meta().map_err(|_| Failed::Unknown)?;
     let id = known.node_id_max.max(largest) + 1;
+    require_id(certified, id).map_err(rejected)?;
+    if by == By::Node {
+        record(core, AutomaticChange::Join { id, name: address.name.clone() }).await?;
+    }
+    if let Some(id) = namesake {
+        change(core, &seen, ChangeMembers::RemoveNodes([id].into()), false).await?;
+        seen = core.membership();
+    }
     // First the member, then its identity: an id that was handed out is never free again.
     change(core, &seen, ChangeMembers::AddNodes(BTreeMap::from([(id, address)])), true).await?;
     let adopt = Contact::Adopt {
@@ -250,17 +272,29 @@ async fn add(core: &Core, address: Address) -> Result<u64, Failed> {
 
 /// Changes where a member is reached, if it answers there: an address of another node would give it two
 /// votes.
-async fn relocate(core: &Core, id: u64, api: String, peer: String) -> Result<u64, Failed> {
+async fn relocate(
+    core: &Arc<Core>,
+    id: u64,
+    api: String,
+    peer: String,
+    by: By,
+) -> Result<u64, Failed> {
     let seen = settled(core.membership())?;
     let Some(name) = seen.get_node(&id).map(|node| node.name.clone()) else {
         return Err(rejected(format!("there is no member {id}")));
     };
     let at = Peer { name: name.clone(), api: api.clone(), peer: peer.clone() };
-    match bootstrap::contact(&core.options, &at, &Contact::Probe).await {
-        Ok(ContactReply::Taken { cluster_uuid, node_id, .. })
-            if cluster_uuid == core.identity.cluster_uuid && node_id == id => {}
+    match bootstrap::contact_certified(&core.options, &at, &Contact::Probe).await {
+        Ok((ContactReply::Taken { cluster_uuid, node_id, .. }, certified))
+            if cluster_uuid == core.identity.cluster_uuid && node_id == id =>
+        {
+            require_id(certified, id).map_err(rejected)?;
+        }
         Ok(_) => return Err(rejected(format!("the node at {peer} is not member {id}"))),
         Err(error) => return Err(rejected(format!("no node answers at {peer}: {error}"))),
+    }
+    if by == By::Node {
+        record(core, AutomaticChange::Move(id)).await?;
     }
     let moved = BTreeMap::from([(id, Address { name, api, peer })]);
     change(core, &seen, ChangeMembers::SetNodes(moved), true).await.map(|()| id)
@@ -283,7 +317,7 @@ pub(crate) async fn announce(core: Arc<Core>) {
             let told = tell_all(
                 &core,
                 &seen,
-                Admin::Move { id: core.id(), api: api.clone(), peer: peer.clone() },
+                Admin::Announce { id: core.id(), api: api.clone(), peer: peer.clone() },
             );
             let why = told.await.err();
             if why != refused

@@ -20,6 +20,8 @@ pub enum FailureReason {
     Overloaded,
     /// The disks of a majority are almost full, and it would add something to keep.
     DiskLow,
+    /// The state hashes of the voters differ, and none has a majority.
+    HashMismatch,
     /// This node is shutting down or draining.
     Draining,
     /// The wanted revision was not applied in time.
@@ -91,6 +93,9 @@ pub enum StartError {
          others"
     )]
     Key(String),
+    /// A certificate of this node or a peer does not fit (78).
+    #[error("{0}")]
+    Certificate(String),
     /// The settings contradict each other (78).
     #[error("invalid settings: {0}")]
     Settings(String),

@@ -3,6 +3,7 @@
 //! This crate does not know what a command means. It asks here when an answer needs no log entry,
 //! and what the leader should propose by itself.
 
+use firstcome_domain::command::AutomaticChange;
 use firstcome_domain::{Command, Millis, Outcome};
 use firstcome_storage::query::ReadView;
 
@@ -34,6 +35,17 @@ pub trait Application: Send + Sync + 'static {
     /// Whether a command adds something to keep. It is refused while disks are almost full.
     fn adds_rows(&self, _command: &Command, _rows: &ReadView) -> bool {
         false
+    }
+
+    /// Whether an operator needs a command to repair the cluster. All others are refused while no
+    /// state hash has a majority.
+    fn is_for_repair(&self, _command: &Command) -> bool {
+        false
+    }
+
+    /// What to propose before a change of members that no user asked for.
+    fn audit(&self, _change: AutomaticChange) -> Option<Command> {
+        None
     }
 
     /// What the leader should propose now because time has passed. Asked every 20 ms, so it must

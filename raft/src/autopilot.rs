@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use firstcome_domain::command::AutomaticChange;
+
 use crate::core::Core;
 use crate::plan::Change;
 use crate::protocol::Admin;
@@ -31,9 +33,15 @@ pub(crate) async fn become_voter(core: Arc<Core>) {
             in_sync_since = None;
         } else if in_sync_since.get_or_insert_with(Instant::now).elapsed()
             >= core.options.promote_after
-            && let Err(failure) = admin::ask_leader(&core, Admin::Change(promotion)).await
         {
-            tracing::warn!(%failure, "this node was not promoted; trying again");
+            if admin::record(&core, AutomaticChange::Promote(core.id())).await.is_ok() {
+                match admin::ask_leader(&core, Admin::Change(promotion)).await {
+                    Ok(_) => break,
+                    Err(failure) => {
+                        tracing::warn!(%failure, "this node was not promoted; trying again");
+                    }
+                }
+            }
             in_sync_since = None;
         }
     }
@@ -66,9 +74,13 @@ async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64,
             silent_since.remove(&id);
         } else if silent_since.entry(id).or_insert_with(Instant::now).elapsed()
             >= core.options.remove_dead_learner_after
-            && admin::carry_out(core, Admin::Change(Change::Remove(id))).await.is_ok()
+            && admin::record(core, AutomaticChange::RemoveDeadLearner(id)).await.is_ok()
         {
-            tracing::warn!(id, "removed a learner that has not answered for too long");
+            // A refused removal waits its time again, or it would fill the audit log.
+            silent_since.remove(&id);
+            if admin::carry_out(core, Admin::Change(Change::Remove(id))).await.is_ok() {
+                tracing::warn!(id, "removed a learner that has not answered for too long");
+            }
         }
     }
 }

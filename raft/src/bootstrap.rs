@@ -58,6 +58,11 @@ pub(crate) async fn first_start(
     options: &Options,
     listener: Option<&mut Listener>,
 ) -> Result<DataDir, StartError> {
+    if options.bootstrap
+        && let Some((id, _)) = founders(options).iter().find(|(_, it)| it.name == options.name)
+    {
+        require_own_certificate(options, *id)?;
+    }
     let alone = options.peers.len() <= 1;
     if !options.bootstrap && listener.is_none() {
         return Err(StartError::Settings(
@@ -78,6 +83,12 @@ pub(crate) async fn first_start(
     } else {
         wait_for_adoption(options, listener).await
     }
+}
+
+/// Fails if this node has the certificate of another one.
+pub(crate) fn require_own_certificate(options: &Options, id: u64) -> Result<(), StartError> {
+    let checked = options.peer_keys.require_id(id);
+    checked.map_err(|why| StartError::Certificate(format!("tls.cert: {why}")))
 }
 
 /// The members of a first start: ids 1..n in list order.
@@ -179,6 +190,15 @@ pub(crate) async fn contact(
     peer: &Peer,
     question: &Contact,
 ) -> io::Result<ContactReply> {
+    contact_certified(options, peer, question).await.map(|(reply, _)| reply)
+}
+
+/// The same, with the node id in its certificate.
+pub(crate) async fn contact_certified(
+    options: &Options,
+    peer: &Peer,
+    question: &Contact,
+) -> io::Result<(ContactReply, Option<u64>)> {
     let address = options.dial.get(&peer.name).unwrap_or(&peer.peer);
     let limit = options.connect_timeout;
     let (mut reader, mut writer) = stream::connect(address, &options.peer_keys, limit).await?;
@@ -193,7 +213,7 @@ pub(crate) async fn contact(
         return Err(io::Error::new(io::ErrorKind::ConnectionRefused, why));
     }
     writer.write_within(question, limit).await?;
-    reader.expect(HELLO_MAX).await
+    Ok((reader.expect(HELLO_MAX).await?, reader.certified))
 }
 
 /// Takes one question of first contact and answers with what `reply` says.
@@ -253,6 +273,9 @@ async fn wait_for_adoption(
                 Contact::Adopt { cluster_uuid, incarnation, node_id, name } => {
                     if name != options.name {
                         return ContactReply::Refused(format!("its name is {}", options.name));
+                    }
+                    if let Err(why) = options.peer_keys.require_id(node_id) {
+                        return ContactReply::Refused(why);
                     }
                     let identity = identity(&cluster_uuid, incarnation, node_id, &name);
                     let (reply, dir) = match create(options, &identity) {

@@ -2,7 +2,7 @@
 //!
 //! Hashes differ only after a bug or undetected damage. A node that differs from a majority of the
 //! voters stops, so that no client reads its rows. Without such a majority nobody knows who is right,
-//! and the nodes only report the difference.
+//! and each node refuses writes until there is one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -53,11 +53,19 @@ pub(crate) async fn all(core: &Core, revision: u64) -> Vec<NodeHash> {
 pub(crate) async fn run(core: Arc<Core>) {
     loop {
         tokio::time::sleep(PERIOD).await;
-        let revision = core.applied.get();
-        let Some(own) = own(&core, revision).await else { continue };
-        let seen = core.membership();
-        let voters = join_all(seen.voter_ids().map(|id| of(&core, id, revision))).await;
-        if is_outvoted(own, &voters) {
+        compare(&core).await;
+    }
+}
+
+/// Compares this node's hash with those of the voters, and acts on it.
+pub(crate) async fn compare(core: &Core) {
+    let revision = core.applied.get();
+    let Some(own) = own(core, revision).await else { return };
+    let seen = core.membership();
+    let voters = join_all(seen.voter_ids().map(|id| of(core, id, revision))).await;
+    let differs = voters.iter().flatten().any(|hash| *hash != own);
+    match majority(&voters) {
+        Some(hash) if hash != own => {
             let why = format!(
                 "the state hash of this node differs from that of the majority at revision {revision}"
             );
@@ -65,17 +73,20 @@ pub(crate) async fn run(core: Arc<Core>) {
             core.keep_out(IdentityState::Diverged);
             return core.failure.set(exit::CORRUPT, why);
         }
-        let differs = voters.iter().flatten().any(|hash| *hash != own);
-        if differs || voters.iter().all(Option::is_some) {
-            core.health.set_differs_at(differs.then_some(revision));
-        }
+        Some(_) => core.health.set_disputed(false),
+        None if differs => core.health.set_disputed(true),
+        // Silence neither begins a dispute nor ends one.
+        None => {}
+    }
+    if differs || voters.iter().all(Option::is_some) {
+        core.health.set_differs_at(differs.then_some(revision));
     }
 }
 
-/// Whether a majority of the voters agrees on another hash. `None` is a voter that did not answer.
-fn is_outvoted(own: u128, voters: &[Option<u128>]) -> bool {
+/// The hash that a majority of the voters has. `None` in `voters` is one that did not answer.
+fn majority(voters: &[Option<u128>]) -> Option<u128> {
     let count = |hash: &u128| voters.iter().flatten().filter(|other| *other == hash).count();
-    voters.iter().flatten().any(|hash| *hash != own && count(hash) * 2 > voters.len())
+    voters.iter().flatten().copied().find(|hash| count(hash) * 2 > voters.len())
 }
 
 #[cfg(test)]
@@ -83,11 +94,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_majority_that_agrees_outvotes_a_node() {
-        assert!(is_outvoted(1, &[Some(1), Some(2), Some(2)]));
-        assert!(!is_outvoted(2, &[Some(1), Some(2), Some(2)]));
-        assert!(!is_outvoted(1, &[Some(1), Some(2), Some(3)]));
-        assert!(!is_outvoted(1, &[Some(1), Some(2)]));
-        assert!(!is_outvoted(1, &[Some(1), Some(2), Some(2), None, None]));
+    fn a_majority_is_more_than_half_of_all_voters() {
+        assert_eq!(majority(&[Some(1), Some(2), Some(2)]), Some(2));
+        assert_eq!(majority(&[Some(1), Some(2), Some(3)]), None);
+        assert_eq!(majority(&[Some(1), Some(2)]), None);
+        assert_eq!(majority(&[Some(1), Some(2), Some(2), None, None]), None);
     }
 }

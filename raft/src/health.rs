@@ -11,6 +11,7 @@ use crate::status::Notes;
 #[derive(Default)]
 pub(crate) struct Health {
     is_drained: AtomicBool,
+    is_disputed: AtomicBool,
     sync_time: Mutex<Duration>,
     differs_at: Mutex<Option<u64>>,
     pub(crate) notes: Mutex<Notes>,
@@ -25,6 +26,19 @@ impl Health {
         match (self.is_drained.swap(is_drained, Ordering::Relaxed), is_drained) {
             (false, true) => tracing::info!("drained: /readyz fails from now on"),
             (true, false) => tracing::info!("no longer drained"),
+            _ => {}
+        }
+    }
+
+    /// Whether the state hashes of the voters differ, and none has a majority.
+    pub(crate) fn is_disputed(&self) -> bool {
+        self.is_disputed.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_disputed(&self, is_disputed: bool) {
+        match (self.is_disputed.swap(is_disputed, Ordering::Relaxed), is_disputed) {
+            (false, true) => tracing::error!("writes are stopped: no state hash has a majority"),
+            (true, false) => tracing::info!("writes go on: a state hash has a majority again"),
             _ => {}
         }
     }

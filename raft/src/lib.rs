@@ -73,10 +73,14 @@ pub use answer::{Executed, Failure, FailureReason, Reply, StartError};
 pub use application::{Application, EarlyAnswer};
 pub use describe::{EntrySummary, describe_entry};
 pub use failure::storage_exit_code;
+pub use network::certificate::NodeCertificate;
 pub use network::tls::PeerKeys;
 pub use node::Node;
 pub use options::{ArchiveOptions, Join, Options, Peer, Starting};
 pub use plan::{Change, Quorum};
 pub use recover::{Survivor, Unrecoverable, recover};
 pub use restore::{RestoreError, Target, restore};
-pub use status::{ClusterStatus, Member, MemberRole, NodeHash, Notes, Report};
+pub use status::{
+    CertificateInfo, CertificateStore, CertificateUsage, ClusterStatus, Member, MemberRole,
+    NodeHash, Notes, Report, TlsReport,
+};

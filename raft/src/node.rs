@@ -274,6 +274,11 @@ impl Node {
         report::survey(&self.core, false).await
     }
 
+    /// The same, after each member has read its certificates again.
+    pub async fn reload_certificates(&self) -> ClusterStatus {
+        report::reload_all(&self.core).await
+    }
+
     /// The leader's name as known here, cheaply.
     pub fn leader_name(&self) -> Option<String> {
         let leader = self.core.leadership.leader()?;
@@ -508,6 +513,7 @@ fn check_identity(dir: &DataDir, options: &Options) -> Result<Identity, StartErr
             detail: format!("it belongs to node {}, not {}", identity.name, options.name),
         }));
     }
+    bootstrap::require_own_certificate(options, identity.node_id)?;
     Ok(identity)
 }
 

@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::network::tls::PeerKeys;
+use crate::status::CertificateStore;
 
 /// A configured node: first contact and bootstrap only; afterwards membership lives in the log.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -95,6 +96,8 @@ pub struct Options {
     pub peer_listen: Option<SocketAddr>,
     /// By what the nodes of the cluster know each other; needed for a peer port.
     pub peer_keys: PeerKeys,
+    /// Its certificates, for reports and reloads.
+    pub certificates: Option<Arc<dyn CertificateStore>>,
     /// The configured nodes, this one included.
     pub peers: Vec<Peer>,
     /// Form a new cluster of `peers` when every directory is empty (a lone node: of itself).
@@ -169,6 +172,7 @@ impl Options {
             peer: String::new(),
             peer_listen: None,
             peer_keys: PeerKeys::default(),
+            certificates: None,
             peers: Vec::new(),
             bootstrap: false,
             join: None,

@@ -89,6 +89,9 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
 /// Retries until there is a decision, the deadline has passed, or a retry could run the command
 /// twice.
 pub(crate) async fn drive(core: &Arc<Core>, command: &Command) -> Result<Decided, Failure> {
+    if core.health.is_disputed() && !core.application.is_for_repair(command) {
+        return Err(not_executed(FailureReason::HashMismatch));
+    }
     let keyed = command::is_keyed(command);
     let bytes = command::encode(command, core.state.level(), &core.counters);
     let began = Instant::now();

@@ -143,6 +143,8 @@ pub(crate) enum Request {
     Admin(Admin),
     /// Whether the node that is asked is drained from now on.
     Drain(bool),
+    /// Has the node read its certificates again. It answers with its status.
+    ReloadCertificates,
     /// A command, as encoded by the node that took the request. Goes as it is: see
     /// [`crate::network::frame`].
     #[serde(skip)]
@@ -155,7 +157,19 @@ pub(crate) enum Admin {
     Add(Address),
     Change(Change),
     Transfer(Option<u64>),
-    Move { id: u64, api: String, peer: String },
+    Move {
+        id: u64,
+        api: String,
+        peer: String,
+    },
+    /// As `Add`, asked by the node itself.
+    Join(Address),
+    /// As `Move`, asked by the member itself.
+    Announce {
+        id: u64,
+        api: String,
+        peer: String,
+    },
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -10,20 +10,26 @@ use openraft::async_runtime::WatchReceiver as _;
 
 use crate::answer::{Failure, FailureReason, not_executed};
 use crate::core::Core;
+use crate::files;
 use crate::protocol::{Request, Response};
 use crate::status::{ClusterStatus, Member, MemberRole, Report};
 
 /// Timeout of one status request to a member.
 pub(crate) const STATUS_MAX: Duration = Duration::from_millis(500);
 
+/// How long a member may take to read its certificates.
+const RELOAD_MAX: Duration = Duration::from_secs(3);
+
 /// How this node is. Does not wait for its disk.
 pub(crate) fn own(core: &Core) -> Report {
-    let (last, heard) = {
+    let (term, last, heard) = {
         let metrics = core.leadership.metrics().borrow_watched();
         let heard = metrics.heartbeat.iter().flatten();
         let heard = heard.filter_map(|(id, at)| Some((*id, at.as_ref()?.elapsed())));
-        (metrics.last_log_index.unwrap_or(0), heard.collect())
+        (metrics.current_term, metrics.last_log_index.unwrap_or(0), heard.collect())
     };
+    let seen = core.membership();
+    let stuck = seen.nodes().filter(|(id, _)| core.transfers.is_stuck(term, **id));
     let sync_time = core.health.sync_time();
     Report {
         release: RELEASE.to_owned(),
@@ -42,6 +48,9 @@ pub(crate) fn own(core: &Core) -> Report {
         log_bytes: core.log.file_bytes(),
         state_bytes: core.space.state_bytes(),
         differs_at: core.health.differs_at(),
+        is_disputed: core.health.is_disputed(),
+        stuck_snapshots: stuck.map(|(_, node)| node.name.clone()).collect(),
+        tls: core.options.certificates.as_ref().map(|store| store.report()).unwrap_or_default(),
         archive_trouble: core.archiver.trouble(),
         notes: core.health.notes.lock().clone(),
     }
@@ -56,6 +65,30 @@ pub(crate) async fn of(core: &Core, id: u64) -> Option<Report> {
         Response::Status(report) => Some(*report),
         _ => None,
     }
+}
+
+/// How this node is once it has read its certificates again.
+pub(crate) async fn reloaded(core: &Core) -> Report {
+    if let Some(store) = core.options.certificates.clone() {
+        drop(files::apart(move || store.reload()).await);
+    }
+    own(core)
+}
+
+/// Has every member read its certificates again. One that does not confirm it has no report.
+pub(crate) async fn reload_all(core: &Core) -> ClusterStatus {
+    // This node first: it may need its new files to reach the others.
+    reloaded(core).await;
+    let mut status = survey(core, true).await;
+    let others = status.members.iter_mut().filter(|member| member.id != core.id());
+    join_all(others.map(|member| async move {
+        let answer = core.ask(member.id, Request::ReloadCertificates, RELOAD_MAX).await;
+        if let Some(Response::Status(report)) = answer {
+            member.report = Some(*report);
+        }
+    }))
+    .await;
+    ClusterStatus { is_local: false, ..status }
 }
 
 /// The cluster as this node sees it. Unless `local`, asks every member and needs a leader.
@@ -89,6 +122,7 @@ pub(crate) async fn survey(core: &Core, local: bool) -> ClusterStatus {
             lag: report.as_ref().map(|report| head.saturating_sub(report.applied)),
             last_contact: reports.iter().flatten().filter_map(|by| by.heard.get(id)).min().copied(),
             report: report.clone(),
+            refusal: core.members.strangers().why(*id),
         })
         .collect();
     let reachable = members.iter().filter(|m| m.is_reachable()).map(|m| m.id).collect();

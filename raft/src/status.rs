@@ -35,6 +35,8 @@ pub struct Member {
     pub last_contact: Option<Duration>,
     /// What it says about itself; `None` if it did not answer or was not asked.
     pub report: Option<Report>,
+    /// Why this node and the member last refused each other, if they have not talked since.
+    pub refusal: Option<String>,
 }
 
 /// More entries than a healthy member is behind at full load.
@@ -88,17 +90,94 @@ pub struct Report {
     pub state_bytes: u64,
     /// The revision at which a voter had another state hash, if one had at the last comparison.
     pub differs_at: Option<u64>,
+    /// Whether it refuses writes because no state hash has a majority.
+    pub is_disputed: bool,
+    /// If it leads: the names of members whose snapshot begins again and again.
+    pub stuck_snapshots: Vec<String>,
+    /// The certificates that it uses.
+    pub tls: TlsReport,
     /// Why it cannot archive its log.
     pub archive_trouble: Option<String>,
     /// See [`crate::Node::note`].
     pub notes: Notes,
 }
 
+/// The certificates that a node uses.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct TlsReport {
+    /// Its own, and the authorities that it trusts.
+    pub certificates: Vec<CertificateInfo>,
+    /// Why it does not use what is in its files now.
+    pub errors: Vec<String>,
+}
+
+impl TlsReport {
+    /// The certificates that are for this.
+    pub fn of(&self, usage: CertificateUsage) -> impl Iterator<Item = &CertificateInfo> {
+        self.certificates.iter().filter(move |it| it.usage == usage)
+    }
+}
+
+/// A certificate, as operators need to know it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CertificateInfo {
+    /// What it is for.
+    pub usage: CertificateUsage,
+    /// The start of its SHA-256, in hex.
+    pub fingerprint: String,
+    /// For that of a node: the fingerprint of its authority.
+    pub issuer: Option<String>,
+    /// When it ends.
+    pub expires_at: Millis,
+}
+
+/// What a certificate is for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum CertificateUsage {
+    /// Peers see it.
+    Node,
+    /// It signs those of peers.
+    Ca,
+    /// Clients see it.
+    Api,
+    /// It signs those of clients.
+    ClientCa,
+}
+
+impl CertificateUsage {
+    /// Its word in responses and metrics.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Node => "node",
+            Self::Ca => "ca",
+            Self::Api => "api",
+            Self::ClientCa => "client_ca",
+        }
+    }
+
+    /// The setting that names its file.
+    pub const fn setting(self) -> &'static str {
+        match self {
+            Self::Node => "tls.cert",
+            Self::Ca => "tls.ca",
+            Self::Api => "tls.api.cert",
+            Self::ClientCa => "tls.api.client_ca",
+        }
+    }
+}
+
+/// The certificates of a node, kept by the program around it.
+pub trait CertificateStore: std::fmt::Debug + Send + Sync {
+    /// What is in use. Must not block.
+    fn report(&self) -> TlsReport;
+
+    /// Reads the files again. May block.
+    fn reload(&self);
+}
+
 /// What the program around a node adds to its report.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Notes {
-    /// When the certificate of its REST API expires.
-    pub certificate_expires_at: Option<Millis>,
     /// When it made its newest scheduled backup.
     pub backup_at: Option<Millis>,
     /// When it will have missed two backups; `None` if it has no schedule.

@@ -16,10 +16,15 @@ use parking_lot::Mutex;
 use prometheus_client::metrics::counter::Counter;
 use tokio::time::Instant;
 
+/// A transfer that has to begin again this often is stuck.
+const RESTARTS_MAX: u32 = 3;
+
 /// Transfers by number, each until its receiver has caught up.
 #[derive(Default)]
 pub(crate) struct Transfers {
     numbered: Mutex<BTreeMap<u64, Receiver>>,
+    /// How often a snapshot was begun since the last one arrived, by term and member.
+    attempts: Mutex<BTreeMap<(u64, u64), u32>>,
     /// Snapshots of which a receiver got something.
     pub(crate) sent: Counter,
 }
@@ -53,6 +58,19 @@ impl Transfers {
         Transfer { transfers: self, number }
     }
 
+    /// A member has taken the connection for a snapshot. One that is down does not get this far.
+    pub(crate) fn count_attempt(&self, term: u64, member: u64) {
+        self.sent.inc();
+        let mut attempts = self.attempts.lock();
+        attempts.retain(|(of, _), _| *of >= term);
+        *attempts.entry((term, member)).or_default() += 1;
+    }
+
+    /// Whether the snapshot for a member begins again and again in this term.
+    pub(crate) fn is_stuck(&self, term: u64, member: u64) -> bool {
+        self.attempts.lock().get(&(term, member)).is_some_and(|count| *count > RESTARTS_MAX)
+    }
+
     /// How far the log may be purged, of `upto`: less what receivers read next.
     ///
     /// `matched` tells up to where a member's log is known to equal this leader's, and `None` if it
@@ -84,6 +102,7 @@ impl Transfer<'_> {
     /// The member has it.
     pub(crate) fn arrived(self) {
         if let Some(receiver) = self.transfers.numbered.lock().get_mut(&self.number) {
+            self.transfers.attempts.lock().retain(|(_, member), _| *member != receiver.member);
             let since = Instant::now();
             receiver.catching_up = Some(CatchingUp { distance: u64::MAX, since });
         }

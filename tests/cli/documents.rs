@@ -91,7 +91,7 @@ fn commands_of(line: &str) -> Vec<Vec<String>> {
     }
     for words in &mut commands {
         words.retain(|word| !word.is_empty());
-        let redirected = words.iter().position(|word| word == ">" || word == "<");
+        let redirected = words.iter().position(|word| word.starts_with('>') || word == "<");
         words.truncate(redirected.unwrap_or(words.len()));
     }
     commands

@@ -1,15 +1,16 @@
-//! A node that speaks TLS with its clients, and the command line as its client.
+//! A node that speaks TLS with its clients, the command line as its client, and certificates of a
+//! cluster's own authority. docs/runbook/certificates.md rehearses their rotation.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use rcgen::{CertificateParams, KeyPair};
 
-use crate::cluster::until;
+use crate::cluster::{Cluster, until};
 use crate::http::Request;
 use crate::node::{SERVE, serving};
-use crate::process::{code, firstcome, run, stderr, stdout};
-use crate::tools::pem;
+use crate::process::{OWN, code, firstcome, program, run, stderr, stdout};
+use crate::tools::{not_run, pem, succeeds};
 
 const TLS: [&str; 4] = ["--set", "tls.api.cert=node.pem", "--set", "tls.api.key=node.key"];
 
@@ -77,4 +78,145 @@ fn a_certificate_that_cannot_be_used_is_refused_with_the_reason() {
         assert_eq!(code(&refused), 78, "{chain} {key}: {}", stderr(&refused));
         assert!(stderr(&refused).contains(why), "{chain} {key}: {}", stderr(&refused));
     }
+}
+
+/// Runs a command line that has to succeed.
+#[track_caller]
+fn ok(directory: &Path, line: &str) -> String {
+    let output = run(directory, &line.split(' ').collect::<Vec<_>>());
+    assert_eq!(code(&output), 0, "{line}: {}{}", stdout(&output), stderr(&output));
+    stdout(&output)
+}
+
+#[track_caller]
+fn refused(directory: &Path, line: &str, exit: i32, why: &str) {
+    let output = run(directory, &line.split(' ').collect::<Vec<_>>());
+    assert!(code(&output) == exit && stderr(&output).contains(why), "{line}: {output:?}");
+}
+
+fn peer_settings(ca: &str, own: &str) -> String {
+    format!("--set=tls.ca={ca}.pem --set=tls.cert={own}.pem --set=tls.key={own}.key")
+}
+
+/// Issues a certificate, and returns the arguments with which its node uses it.
+fn certified(here: &Path, dir: &str, id: usize) -> Vec<String> {
+    ok(here, &format!("certs issue --dir {dir} --node {id}"));
+    let settings = peer_settings(&format!("{dir}/ca"), &format!("{dir}/node-{id}"));
+    settings.split(' ').map(ToOwned::to_owned).collect()
+}
+
+/// Gives stopped nodes certificates of an authority that is valid for this long.
+pub(crate) fn certify_nodes(cluster: &mut Cluster, days: u16) {
+    ok(cluster.directory(), &format!("certs init --days {days}"));
+    for at in 0..cluster.nodes.len() {
+        cluster.nodes[at].extra = certified(cluster.directory(), "certs", at + 1);
+    }
+}
+
+#[test]
+fn a_node_does_not_start_with_a_certificate_that_its_peers_would_refuse() {
+    let here = tempfile::tempdir().expect("a directory");
+    let here = here.path();
+    for line in ["init", "init --dir other", "issue --node 2", "issue --client ann"] {
+        ok(here, &format!("certs {line}"));
+    }
+    for (name, from_hours, to_hours) in [("expired", -2, -1), ("early", 1, 2)] {
+        let at = |hours| time::OffsetDateTime::now_utc() + time::Duration::hours(hours);
+        let mut wanted = CertificateParams::default();
+        (wanted.not_before, wanted.not_after) = (at(from_hours), at(to_hours));
+        let made = wanted.self_signed(&KeyPair::generate().expect("a key")).expect("a certificate");
+        std::fs::write(here.join(format!("{name}.pem")), made.pem()).expect("a file");
+    }
+    for (settings, why) in [
+        (peer_settings("certs/ca", "certs/node-2"), "is for node 2, not for node 1"),
+        (peer_settings("certs/ca", "certs/client-ann"), "it has no node id"),
+        (peer_settings("other/ca", "certs/node-2"), "it belongs to another cluster"),
+        (peer_settings("expired", "certs/node-2"), "tls.ca: the certificate expired at"),
+        (peer_settings("early", "certs/node-2"), "check the clock"),
+        ("--set=tls.ca=certs/ca.pem".to_owned(), "set all of tls.ca, tls.cert and tls.key"),
+    ] {
+        refused(here, &format!("{} {settings}", SERVE.join(" ")), 78, why);
+    }
+    refused(here, "certs init", 1, "not overwritten");
+    refused(here, "certs issue --node 1 --dir nowhere", 78, "firstcome certs init");
+    refused(here, "certs issue --client ../ann", 64, "letters");
+    refused(here, "certs issue --node 1 --host 2.node.firstcome.internal", 64, "reserved");
+}
+
+#[test]
+fn doctor_names_an_expiring_authority_a_clock_an_hour_off_and_a_foreign_node() {
+    let mut cluster = Cluster::stopped([OWN; 3], &[]);
+    let here = cluster.directory().to_owned();
+    certify_nodes(&mut cluster, 13);
+    cluster.nodes[2].extra.push("--clock-offset-ms=-3600000".to_owned());
+    cluster.restart(&[0, 1, 2]);
+    let url = format!("http://{}", cluster.api(0));
+    let doctor_says = |text: &str| {
+        let doctor = || run(&here, &["doctor", "--url", &url, "--key-file", "master.key"]);
+        until(text, || stdout(&doctor()).contains(text).then_some(()));
+    };
+    doctor_says("clock_skew on n3");
+    doctor_says("cert_expiring on n2: tls.cert expires at");
+
+    cluster.kill(&[2]);
+    ok(&here, "certs init --dir other");
+    cluster.nodes[2].extra = certified(&here, "other", 3);
+    cluster.spawn(2);
+    doctor_says("it belongs to another cluster");
+}
+
+#[test]
+fn clients_with_a_certificate_get_http2_and_hsts_and_others_nothing() {
+    let here = tempfile::tempdir().expect("a directory");
+    let here = here.path();
+    ok(here, "certs init --dir .");
+    ok(here, "certs issue --dir . --node 1 --host 127.0.0.1");
+    ok(here, "certs issue --dir . --client ann");
+    certify(here, "eve.pem", "eve.key");
+    let tls = [
+        "--set=tls.api.cert=node-1.pem",
+        "--set=tls.api.key=node-1.key",
+        "--set=tls.api.client_ca=ca.pem",
+    ];
+    let (_node, address, _log) = serving(firstcome(here, &[SERVE, &tls].concat()));
+    let status = format!("certs status --url https://{address} --ca ca.pem");
+    let shown = ok(here, &format!("{status} --cert client-ann.pem --cert-key client-ann.key"));
+    assert!(shown.contains("client_ca"), "{shown}");
+    refused(here, &status, 69, "wants a valid client certificate");
+    refused(here, &format!("{status} --cert eve.pem --cert-key eve.key"), 69, "UnknownCA");
+
+    if !succeeds(here, "curl", &["--http2", "--version"]) {
+        return not_run("HTTP/2 with curl", "curl with HTTP/2 is missing");
+    }
+    std::fs::write(here.join("large"), vec![0; 3 << 20]).expect("a file");
+    for (version, status, path, part) in [
+        ("2", 200, "metrics", "firstcome_certificate_expiry_timestamp_seconds{usage=\"api\""),
+        ("2", 413, "v1/auth/login --data-binary @large", "body_too_large"),
+        ("2", 200, "login", "type=\"password\""),
+        ("1.1", 200, "login", "base-uri 'none'"),
+    ] {
+        let line = format!(
+            "-sSi --noproxy * --cacert ca.pem --cert client-ann.pem --key client-ann.key \
+             --http{version} https://{address}/{path}"
+        );
+        let output =
+            program("curl", here, &line.split(' ').collect::<Vec<_>>()).output().expect("curl");
+        for part in [
+            &format!("HTTP/{version} {status}"),
+            "strict-transport-security: max-age=31536000",
+            "frame-ancestors 'none'",
+            "referrer-policy: ",
+            part,
+        ] {
+            assert!(stdout(&output).contains(part), "{part}: {output:?}");
+        }
+    }
+}
+
+#[test]
+fn bench_buys_over_https() {
+    let here = tempfile::tempdir().expect("a directory");
+    let line = "bench --tls --nodes 1 --connections 2 --rate 50 --seconds 1 --warmup 0";
+    let report = ok(here.path(), line);
+    assert!(report.contains(" x 201"), "{report}");
 }

@@ -63,7 +63,9 @@ fn names(metrics: &str) -> BTreeSet<&str> {
 
 #[test]
 fn monitoring_names_only_metrics_that_a_cluster_has() {
-    let cluster = Cluster::start(&[]);
+    let mut cluster = Cluster::stopped([crate::process::OWN; 3], &[]);
+    crate::encryption::certify_nodes(&mut cluster, 365);
+    cluster.restart(&[0, 1, 2]);
     let sale = cluster.sale(5, "2026-01-01T00:00:00Z");
     cluster.create("/v1/admin/webhooks", "hook", &json!({ "url": "https://shop.example/events" }));
     let order = json!({ "lines": [{ "sale_id": sale, "quantity": 1 }] }).to_string();

@@ -60,6 +60,7 @@ pages! {
     restart_loop,
     wrong_data,
     maintenance,
+    certificates,
 }
 
 #[test]

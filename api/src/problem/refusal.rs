@@ -189,6 +189,8 @@ impl From<Failure> for Problem {
         match failure.reason {
             FailureReason::NoQuorum => Self::new(Code::NoQuorum),
             FailureReason::Overloaded => Self::new(Code::Overloaded),
+            FailureReason::HashMismatch => Self::new(Code::NoQuorum)
+                .detail("Writes are stopped, because the data of the nodes differs."),
             FailureReason::DiskLow => Self::new(Code::DiskLow),
             FailureReason::Draining => Self::new(Code::NodeDraining),
             FailureReason::RevisionNotReached => Self::new(Code::RevisionNotReached),

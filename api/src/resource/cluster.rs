@@ -1,7 +1,7 @@
 //! The cluster.
 
 use firstcome_domain::{Millis, Revision};
-use firstcome_raft::{ClusterStatus, Member, MemberRole, NodeHash, Quorum};
+use firstcome_raft::{CertificateUsage, ClusterStatus, Member, MemberRole, NodeHash, Quorum};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -108,7 +108,7 @@ impl MemberBody {
             state_bytes: report.map(|it| it.state_bytes),
             backup_at: report.and_then(|it| it.notes.backup_at).map(rfc3339::format),
             certificate_expires_at: report
-                .and_then(|it| it.notes.certificate_expires_at)
+                .and_then(|it| Some(it.tls.of(CertificateUsage::Api).next()?.expires_at))
                 .map(rfc3339::format),
         }
     }

@@ -115,7 +115,7 @@ struct AuditEntryBody {
     revision: u64,
     #[schema(format = DateTime)]
     at: String,
-    /// `usr_...`
+    /// `usr_...`; all zeros for a change of members that the nodes made by themselves.
     actor_id: String,
     /// `key_...`, if a program did it for them with an API key.
     api_key_id: Option<String>,

@@ -1,5 +1,6 @@
 //! The cluster: status for operators, changes for admins. No secrets are shown.
 
+mod certs;
 mod diagnosis;
 mod member;
 mod restored;
@@ -100,7 +101,7 @@ const BACKUP: Spec = Spec {
 
 /// Adds the routes of this file.
 pub(super) fn register(routes: Routes) -> Routes {
-    let routes = restored::register(routes);
+    let routes = certs::register(restored::register(routes));
     upgrade::register(diagnosis::register(member::register(routes)))
         .with(&STATUS, status)
         .with(&MEMBERS, members)

@@ -95,6 +95,7 @@ pub(super) async fn metrics_text(call: &Call) -> Result<String, Problem> {
     alarm::register_metrics(&alarms, registry);
     app.budgets.register_metrics(registry);
     app.streams.register_metrics(registry);
+    app.options.certificates.register_metrics(registry);
     app.options.backups.register_metrics(registry);
     if let Some(mailer) = &app.options.mailer {
         mailer.register_metrics(registry);

@@ -1,8 +1,6 @@
 //! JSON over HTTP/1.1 to one node.
 
 use std::io;
-use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
@@ -20,13 +18,11 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
 use serde_json::Value;
 use tokio::sync::Mutex;
-use tokio_rustls::rustls::crypto::aws_lc_rs;
-use tokio_rustls::rustls::pki_types::CertificateDer;
-use tokio_rustls::rustls::pki_types::pem::PemObject as _;
-use tokio_rustls::rustls::{self, ClientConfig, RootCertStore};
+use tokio_rustls::rustls::{self, AlertDescription, ClientConfig};
 
 use super::problem::refusal;
 use super::renew::Kept;
+use super::tls::ClientTls;
 use crate::credentials::fresh_user;
 use crate::exit::{Exit, Stop};
 use crate::output::field;
@@ -131,13 +127,12 @@ impl Response {
 impl Client {
     /// A client of the node at `url`, with an access token if given.
     pub(crate) fn new(url: &str, token: Option<String>, limit: Duration) -> anyhow::Result<Self> {
-        Self::trusting(None, &[url.to_owned()], token, limit)
+        Self::trusting(&ClientTls::default(), &[url.to_owned()], token, limit)
     }
 
-    /// The same for several nodes. It trusts the certificates of a file, if there is one, instead of
-    /// those of the system.
+    /// The same for several nodes, with these certificates.
     pub(super) fn trusting(
-        authorities: Option<&Path>,
+        tls: &ClientTls,
         urls: &[String],
         token: Option<String>,
         limit: Duration,
@@ -149,7 +144,7 @@ impl Client {
         }
         let nodes: Vec<_> = urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();
         let is_encrypted = nodes.iter().any(|node| node.starts_with("https://"));
-        let connector = connector(is_encrypted, authorities)?;
+        let connector = connector(tls.config(is_encrypted)?);
         let pool = Pool::builder(TokioExecutor::new()).build(connector);
         Ok(Self { pool, nodes, asked: AtomicUsize::new(0), token, session: None, limit })
     }
@@ -179,15 +174,19 @@ impl Client {
         self.nodes.first().map_or("", String::as_str)
     }
 
-    /// A client with the token of a new user in `role`.
+    /// A client with the token of a new user in `role`, for the node at `host:port`.
     pub(crate) fn as_new_user(
-        url: &str,
+        address: &str,
+        tls: Option<&ClientTls>,
         keys: &Keys,
         role: Role,
         limit: Duration,
     ) -> anyhow::Result<Self> {
         let token = keys.mint(fresh_user(), role, 24 * 3600);
-        Self::new(url, Some(token), limit)
+        match tls {
+            Some(tls) => Self::trusting(tls, &[format!("https://{address}")], Some(token), limit),
+            None => Self::new(&format!("http://{address}"), Some(token), limit),
+        }
     }
 
     /// Sends a request and returns any response. Without a response it fails: with exit code 1 if
@@ -248,7 +247,9 @@ impl Client {
                     self.asked.store(place, Ordering::Relaxed);
                     return Ok(response);
                 }
-                Err(error) if error.is_connect() => failures.push(unreachable(node, &error)),
+                Err(error) if error.is_connect() || is_turned_away(&error) => {
+                    failures.push(unreachable(node, &error));
+                }
                 Err(error) => {
                     return Err(lost(request.method != Method::GET, &error.to_string()).into());
                 }
@@ -350,6 +351,11 @@ fn encode(
 /// Why a node cannot be reached, and what to do about it.
 fn unreachable(node: &str, error: &(dyn std::error::Error + 'static)) -> String {
     if let Some(wrong) = refusal_of_tls(error) {
+        if is_turned_away(error) {
+            return format!(
+                "{node} wants a valid client certificate ({wrong}): pass --cert FILE and --cert-key FILE"
+            );
+        }
         return format!(
             "no encrypted connection to {node}: {wrong}; if the node has a certificate of your own \
              authority, name that with --ca FILE"
@@ -382,34 +388,22 @@ fn refusal_of_tls<'e>(error: &'e (dyn std::error::Error + 'static)) -> Option<&'
     }
 }
 
-/// What opens connections. The certificates of the system are read only if they are needed.
-fn connector(
-    is_encrypted: bool,
-    authorities: Option<&Path>,
-) -> anyhow::Result<HttpsConnector<HttpConnector>> {
-    let mut roots = RootCertStore::empty();
-    if let Some(file) = authorities {
-        let unusable = |why: String| {
-            Stop::new(Exit::Usage, format!("--ca {}: no certificates: {why}", file.display()))
-        };
-        let found = CertificateDer::pem_file_iter(file).map_err(|e| unusable(e.to_string()))?;
-        for certificate in found {
-            let certificate = certificate.map_err(|error| unusable(error.to_string()))?;
-            roots.add(certificate).map_err(|error| unusable(error.to_string()))?;
-        }
-    } else if is_encrypted {
-        roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    }
-    let config = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
-        .with_safe_default_protocol_versions()?
-        .with_root_certificates(roots)
-        .with_no_client_auth();
+/// Whether the other end refused the client's certificate. TLS 1.3 tells that only after the request
+/// was sent, but nobody has read it.
+fn is_turned_away(error: &(dyn std::error::Error + 'static)) -> bool {
+    use AlertDescription::{BadCertificate, CertificateExpired, CertificateRequired, UnknownCA};
+    let Some(rustls::Error::AlertReceived(alert)) = refusal_of_tls(error) else { return false };
+    matches!(alert, BadCertificate | CertificateExpired | CertificateRequired | UnknownCA)
+}
+
+/// What opens connections.
+fn connector(config: ClientConfig) -> HttpsConnector<HttpConnector> {
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
     // Of a machine that is gone; then the next node is asked.
     tcp.set_connect_timeout(Some(CONNECT_LIMIT));
     let builder = HttpsConnectorBuilder::new().with_tls_config(config).https_or_http();
-    Ok(builder.enable_http1().wrap_connector(tcp))
+    builder.enable_http1().wrap_connector(tcp)
 }
 
 /// The error for a response that never arrived.

@@ -8,6 +8,7 @@ use firstcome_domain::{Role, UserId};
 
 use super::http::{Client, Request};
 use super::renew::Kept;
+use super::tls::ClientTls;
 use crate::config::value::parse_seconds;
 use crate::credentials::{self, fresh_user, parse_role};
 use crate::exit::{Exit, Stop};
@@ -34,9 +35,8 @@ pub(crate) struct Endpoint {
         value_delimiter = ','
     )]
     url: Vec<String>,
-    /// Certificates to trust for an https URL, in PEM, instead of those of the system.
-    #[arg(long, env = "FIRSTCOME_CA", value_name = "FILE", global = true)]
-    ca: Option<PathBuf>,
+    #[command(flatten)]
+    tls: ClientTls,
     /// Longest time to wait for a response.
     #[arg(
         long, default_value = "10s", value_name = "TIME", global = true, value_parser = parse_seconds
@@ -84,7 +84,7 @@ impl Endpoint {
 
     fn client_with(&self, token: Option<String>) -> anyhow::Result<Client> {
         let limit = Duration::from_secs(self.timeout);
-        Client::trusting(self.ca.as_deref(), &self.url, token, limit)
+        Client::trusting(&self.tls, &self.url, token, limit)
     }
 }
 

@@ -16,6 +16,7 @@ use crate::load::bench::{self, Abuse, Beside, Plan, Through};
 Examples:
   firstcome bench                              starts three nodes; 64 connections, 10 s
   firstcome bench --nodes 1 --ceiling          also measures the node's HTTP ceiling
+  firstcome bench --tls                        over https; compare it with a run without
   firstcome bench --rate 2000                  open loop: 2000 requests per second, regardless of responses
   firstcome bench disk --data-dir data/n1      is this disk fast enough for a node?
   firstcome bench --through followers --json
@@ -40,6 +41,9 @@ pub(crate) struct Args {
     /// Number of nodes to start.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=7))]
     nodes: u64,
+    /// Give the nodes certificates, and buy over https.
+    #[arg(long, conflicts_with_all = ["url", "products", "readers"])]
+    tls: bool,
     /// Master key of the running cluster; without it FIRSTCOME_MASTER_KEY_FILE,
     /// FIRSTCOME_MASTER_KEY or ./data/master.key.
     #[arg(long, value_name = "FILE")]
@@ -119,6 +123,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     let plan = Plan {
         urls: args.url,
         nodes: small(args.nodes),
+        tls: args.tls,
         key_file: args.key_file,
         connections: small(args.connections),
         measured: Duration::from_secs(args.seconds),

@@ -4,17 +4,18 @@
 //! stated once. A setting is added here only when it does something.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use firstcome_api::{
     ApiOptions, BackupOptions, Consistency, Country, Faces, IssuerOptions, MailOptions, Origins,
-    PaymentOptions, RateLimits,
+    PaymentOptions, RateLimits, TlsFiles,
 };
 use firstcome_raft::{ArchiveOptions, Options};
 use ipnet::IpNet;
 
 use super::field::Field;
+use super::tls::Tls;
 use super::value::format_duration;
 
 /// A node of `cluster.nodes`: first contact and `--bootstrap` only.
@@ -53,9 +54,7 @@ pub struct Settings {
     rpc: Duration,
     forward: Duration,
     chunk: Duration,
-    insecure: bool,
-    tls_cert: String,
-    tls_key: String,
+    tls: Tls,
     heartbeat: Duration,
     election_min: Duration,
     election_max: Duration,
@@ -125,9 +124,14 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "network.timeout.rpc" => Span(rpc, MS);
     "network.timeout.forward" => Span(forward, MS);
     "network.timeout.chunk" => Span(chunk, MS);
-    "tls.insecure" => Flag(insecure);
-    "tls.api.cert" => Text(tls_cert);
-    "tls.api.key" => Text(tls_key);
+    "tls.insecure" => Flag(tls.insecure);
+    "tls.ca" => Text(tls.peers.ca);
+    "tls.cert" => Text(tls.peers.cert);
+    "tls.key" => Text(tls.peers.key);
+    "tls.accept_master_key" => Flag(tls.accept_master_key);
+    "tls.api.cert" => Text(tls.api.cert);
+    "tls.api.key" => Text(tls.api.key);
+    "tls.api.client_ca" => Text(tls.api.ca);
     "raft.heartbeat" => Span(heartbeat, Duration::from_millis(10));
     "raft.election_min" => Span(election_min, Duration::from_millis(50));
     "raft.election_max" => Span(election_max, Duration::from_millis(100));
@@ -205,9 +209,6 @@ pub(super) const SETTINGS: &[Setting] = settings! {
 /// Planned keys that this build does not read: refused with a message of their own.
 pub(super) const PLANNED: &[&str] = &[
     "network.limit",
-    "tls.ca",
-    "tls.cert",
-    "tls.key",
     "reads.min_revision_wait",
     "snapshot.retain_bytes",
     "clock.warn",
@@ -237,9 +238,7 @@ impl Default for Settings {
             rpc: node.rpc_timeout,
             forward: node.forward_timeout,
             chunk: node.chunk_timeout,
-            insecure: false,
-            tls_cert: String::new(),
-            tls_key: String::new(),
+            tls: Tls::default(),
             heartbeat: node.heartbeat,
             election_min: node.election_min,
             election_max: node.election_max,
@@ -328,15 +327,24 @@ impl Settings {
         self.slow_request
     }
 
-    /// The files of `tls.api.cert` and `tls.api.key`, if clients have to use TLS.
-    pub fn certificate(&self) -> Option<(&Path, &Path)> {
-        let both = (Path::new(&self.tls_cert), Path::new(&self.tls_key));
-        (!self.tls_cert.is_empty() || !self.tls_key.is_empty()).then_some(both)
+    /// The files of `tls.api`, if clients have to use TLS.
+    pub fn certificate(&self) -> Option<TlsFiles> {
+        self.tls.api.files(&self.node_name)
+    }
+
+    /// The files of `tls.ca`, `tls.cert` and `tls.key`, if they are set.
+    pub fn peer_certificate(&self) -> Option<TlsFiles> {
+        self.tls.peers.files(&self.node_name)
+    }
+
+    /// Whether the master key is enough for a peer.
+    pub const fn accepts_master_key(&self) -> bool {
+        self.tls.accept_master_key || self.tls.peers.cert.is_empty()
     }
 
     /// `tls.insecure`
     pub const fn is_insecure(&self) -> bool {
-        self.insecure
+        self.tls.insecure
     }
 
     /// `log.level` and whether `log.format` is JSON.
@@ -429,6 +437,9 @@ impl Settings {
             if workers > WORKERS_MAX {
                 return Some((key, format!("must be at most {WORKERS_MAX}")));
             }
+        }
+        if let Some((key, wrong)) = self.tls.contradiction() {
+            return Some((key, wrong.to_owned()));
         }
         if self.stop_grace > STOP_GRACE_MAX {
             return Some((

@@ -17,6 +17,7 @@ mod target;
 mod tokens;
 
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Instant;
 
 use firstcome_domain::Role;
@@ -61,7 +62,9 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
         sales.push(open_sale(plan, &target).await?);
     }
     let order = |sale_id| format!(r#"{{"lines":[{{"sale_id":"{sale_id}","quantity":1}}]}}"#);
+    let tls = target.tls().map(|tls| tls.config(true)).transpose()?.map(Arc::new);
     let load = |path| Load {
+        tls: tls.clone().map(Into::into),
         addresses: through.clone(),
         path,
         bodies: sales.iter().map(order).collect(),
@@ -112,8 +115,8 @@ async fn open_sale(plan: &Plan, target: &Target) -> anyhow::Result<String> {
 /// Sells the sale out.
 async fn buy_the_only_unit(target: &Target, sale_id: &str) -> anyhow::Result<()> {
     let address = target.addresses.first().map_or("", String::as_str);
-    let url = format!("http://{address}");
-    let buyer = Client::as_new_user(&url, &target.keys, Role::Customer, ADMIN_LIMIT)?;
+    let buyer =
+        Client::as_new_user(address, target.tls(), &target.keys, Role::Customer, ADMIN_LIMIT)?;
     let order = json!({"lines": [{"sale_id": sale_id, "quantity": 1}]});
     buyer.retry("/v1/orders", &order).await?;
     Ok(())

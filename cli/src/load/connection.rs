@@ -5,8 +5,9 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
 
 /// API responses have about fifteen headers.
 const HEADERS_MAX: usize = 48;
@@ -34,9 +35,13 @@ struct Head {
     body_len: usize,
 }
 
+trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<S: AsyncRead + AsyncWrite + Unpin + Send> Stream for S {}
+
 /// A connection to one node.
 pub(crate) struct Connection {
-    stream: TcpStream,
+    stream: Box<dyn Stream>,
     buffer: Vec<u8>,
     open: bool,
 }
@@ -44,10 +49,24 @@ pub(crate) struct Connection {
 impl Connection {
     /// Connects to `host:port` within `limit`.
     pub(crate) async fn open(address: &str, limit: Duration) -> io::Result<Self> {
-        let stream = tokio::time::timeout(limit, TcpStream::connect(address))
-            .await
-            .map_err(|_| io::Error::from(ErrorKind::TimedOut))??;
-        stream.set_nodelay(true)?;
+        Self::open_with(address, None, limit).await
+    }
+
+    /// The same; with `tls`, the node needs a certificate for its IP address.
+    pub(crate) async fn open_with(
+        address: &str,
+        tls: Option<&TlsConnector>,
+        limit: Duration,
+    ) -> io::Result<Self> {
+        let socket = tokio::time::timeout(limit, TcpStream::connect(address)).await??;
+        socket.set_nodelay(true)?;
+        let stream: Box<dyn Stream> = match tls {
+            Some(tls) => {
+                let proving = tls.connect(socket.peer_addr()?.ip().into(), socket);
+                Box::new(tokio::time::timeout(limit, proving).await??)
+            }
+            None => Box::new(socket),
+        };
         Ok(Self { stream, buffer: vec![0; BUFFER_BYTES], open: true })
     }
 
@@ -61,6 +80,7 @@ impl Connection {
     pub(crate) async fn exchange(&mut self, request: &[u8]) -> io::Result<Response<'_>> {
         self.open = false;
         self.stream.write_all(request).await?;
+        self.stream.flush().await?;
         let mut filled = 0;
         let head = loop {
             filled += self.receive(filled).await?;

@@ -18,7 +18,8 @@ use rand::RngExt as _;
 use serde_json::Value;
 use tokio::time::sleep;
 
-use crate::client::{Client, Request};
+use crate::authority::{self, Holder};
+use crate::client::{Client, ClientTls, Request};
 use crate::credentials::{self, KEY_FILE_VARIABLE};
 use crate::exit::{Exit, Stop};
 
@@ -40,6 +41,8 @@ struct NodeProcess {
     api: String,
     data_dir: PathBuf,
     log: PathBuf,
+    /// More arguments for `serve`.
+    extra: Vec<String>,
     child: Option<Child>,
 }
 
@@ -59,6 +62,8 @@ pub(crate) struct LocalCluster {
     nodes: Vec<NodeProcess>,
     /// Signs tokens that the nodes accept.
     pub(crate) keys: Arc<Keys>,
+    /// What its clients need, if it speaks TLS with them.
+    pub(crate) tls: Option<ClientTls>,
     key_file: PathBuf,
     config: PathBuf,
     extra: Vec<String>,
@@ -68,8 +73,20 @@ pub(crate) struct LocalCluster {
 impl LocalCluster {
     /// Starts `count` nodes and waits until all are ready. `extra` are more arguments for `serve`.
     pub(crate) async fn start(count: usize, extra: &[&str]) -> anyhow::Result<Self> {
+        Self::start_with(count, extra, false).await
+    }
+
+    /// The same; with `has_tls`, the nodes have certificates for each other and for REST.
+    pub(crate) async fn start_with(
+        count: usize,
+        extra: &[&str],
+        has_tls: bool,
+    ) -> anyhow::Result<Self> {
         let directory = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
         let mut cluster = Self::prepare(directory.path(), &free_ports(count * 2)?, extra)?;
+        if has_tls {
+            cluster.certify(directory.path())?;
+        }
         cluster.directory = Some(directory);
         cluster.begin().await?;
         Ok(cluster)
@@ -115,7 +132,25 @@ impl LocalCluster {
         }
         std::fs::write(&config, text).context("cannot write cluster.toml")?;
         let extra = extra.iter().map(|argument| (*argument).to_owned()).collect();
-        Ok(Self { nodes, keys, key_file, config, extra, directory: None })
+        Ok(Self { nodes, keys, tls: None, key_file, config, extra, directory: None })
+    }
+
+    fn certify(&mut self, root: &Path) -> anyhow::Result<()> {
+        let (ca, hosts) = (authority::init(root, 365)?.cert, &["127.0.0.1".to_owned()]);
+        for (id, node) in (1..).zip(&mut self.nodes) {
+            let own = authority::issue(root, Holder::Node { id, hosts }, 365)?;
+            let files = [
+                ("ca", &ca),
+                ("cert", &own.cert),
+                ("key", &own.key),
+                ("api.cert", &own.cert),
+                ("api.key", &own.key),
+            ];
+            node.extra
+                .extend(files.map(|(key, file)| format!("--set=tls.{key}={}", file.display())));
+        }
+        self.tls = Some(ClientTls::trusting(ca));
+        Ok(())
     }
 
     async fn begin(&mut self) -> anyhow::Result<()> {
@@ -172,7 +207,7 @@ impl LocalCluster {
     /// An admin client of node `at`.
     pub(crate) fn admin(&self, at: usize, limit: Duration) -> anyhow::Result<Client> {
         let api = self.nodes.get(at).map_or("", |node| &node.api);
-        Client::as_new_user(&format!("http://{api}"), &self.keys, Role::Admin, limit)
+        Client::as_new_user(api, self.tls.as_ref(), &self.keys, Role::Admin, limit)
     }
 
     /// Index of the leader, if a running node knows it.
@@ -263,6 +298,7 @@ impl LocalCluster {
             .arg(&node.data_dir)
             .args(bootstrap.then_some("--bootstrap"))
             .args(&self.extra)
+            .args(&node.extra)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(log)
@@ -305,6 +341,7 @@ fn plan(root: &Path, ports: &[u16]) -> (Vec<NodeProcess>, String) {
             log: root.join(format!("{name}.log")),
             name,
             api,
+            extra: Vec::new(),
             child: None,
         });
     }

@@ -50,7 +50,7 @@ impl Listener {
         self.socket.local_addr().expect("a bound port has an address").to_string()
     }
 
-    /// The next connection of a caller that has the master key. Safe to cancel.
+    /// The next connection of a caller that has proved who it is. Safe to cancel.
     pub(crate) async fn accept(&mut self) -> Connection {
         loop {
             tokio::select! {

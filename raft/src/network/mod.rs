@@ -1,9 +1,10 @@
 //! How nodes talk: standing TLS connections, one per purpose, so that none waits behind another.
 //!
-//! Only who has the master key gets a connection. It opens with a [`crate::protocol::Hello`]. A peer of another cluster, incarnation or
+//! Only who has the master key, or a certificate, gets a connection. It opens with a [`crate::protocol::Hello`]. A peer of another cluster, incarnation or
 //! protocol, or one that was removed, is turned away before any other frame is decoded.
 
 pub(crate) mod addresses;
+pub(crate) mod certificate;
 pub(crate) mod frame;
 pub(crate) mod greeting;
 pub(crate) mod listener;
@@ -91,6 +92,10 @@ impl Dialer {
     ) -> io::Result<Connection> {
         let opened = stream::connect(address, &self.keys, self.connect_timeout).await;
         let (mut reader, mut writer) = opened?;
+        if let Some(id) = reader.certified.filter(|id| *id != to) {
+            let why = format!("the peer has the certificate of node {id}, not of node {to}");
+            return Err(Stranger::Certificate(why).into());
+        }
         let hello = Hello {
             cluster_uuid: self.cluster_uuid.clone(),
             incarnation: self.incarnation,
@@ -129,7 +134,8 @@ pub(crate) async fn introduce(
     limit: Duration,
 ) -> io::Result<Welcome> {
     writer.write_within(&Greeting::own(hello), limit).await?;
-    let greeting: Greeting<Welcome> = reader.expect(limit).await?;
+    // In TLS 1.3, a dialler learns only now that its certificate was refused.
+    let greeting: Greeting<Welcome> = reader.expect(limit).await.map_err(certificate::explain)?;
     Ok(greeting.understood()?)
 }
 

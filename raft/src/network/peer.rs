@@ -172,7 +172,7 @@ impl PeerNetwork {
         let (mut reader, mut writer) = opened?;
         let head = SnapshotHead { vote: (&vote).into(), meta };
         writer.write_within(&head, self.chunk_timeout).await?;
-        self.transfers.sent.inc();
+        self.transfers.count_attempt(vote.leader_id.term, self.target);
         let mut next = || aside(|| rows.next_chunk());
         while let Some(chunk) = next().map_err(io::Error::other)? {
             tokio::time::timeout(self.chunk_timeout, writer.write_bytes(&chunk)).await??;

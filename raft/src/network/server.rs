@@ -12,6 +12,7 @@ use openraft::errors::Fatal;
 use openraft::raft::{TransferLeaderRequest, VoteRequest};
 use tokio::sync::{mpsc, oneshot};
 
+use super::certificate::require_id;
 use super::greeting::Greeting;
 use super::listener::Listener;
 use super::stream::{Connection, FrameReader, FrameWriter};
@@ -43,6 +44,9 @@ const BUSY_MAX: u32 = 100;
 /// If writing a response takes longer, the caller is taken for gone.
 const WRITE_MAX: Duration = Duration::from_secs(5);
 
+/// How long a removed node has to learn of it, before its connections are closed.
+const REMOVED_GRACE: Duration = Duration::from_secs(2);
+
 /// Takes peer connections until the task is aborted.
 pub(crate) async fn run(core: Arc<Core>, mut listener: Listener) {
     // Owned here, so that ending this task ends every connection.
@@ -62,27 +66,51 @@ pub(crate) async fn run(core: Arc<Core>, mut listener: Listener) {
 async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
     let (mut reader, mut writer) = connection;
     let hello = take_introduction(&mut reader, &mut writer, HELLO_MAX).await?;
+    let certified = reader.certified;
     if hello.channel == Channel::Contact {
         writer.write_within(&Greeting::own(Welcome::Yes), WRITE_MAX).await?;
         let contact: Contact = reader.expect(HELLO_MAX).await?;
-        return writer.write_within(&contact_reply(&core, &contact).await, WRITE_MAX).await;
+        let reply = contact_reply(&core, &contact, certified).await;
+        return writer.write_within(&reply, WRITE_MAX).await;
     }
-    let welcome = check(&core, &hello);
+    let welcome =
+        require_id(certified, hello.from).map_or_else(Welcome::No, |()| check(&core, &hello));
     writer.write_within(&Greeting::own(welcome.clone()), WRITE_MAX).await?;
     if welcome != Welcome::Yes {
         tracing::warn!(from = hello.from, answer = ?welcome, "turned a peer away");
         return Ok(());
     }
+    let serving = serve_channel(&core, &hello, (reader, writer));
+    let Some(id) = certified else { return serving.await };
+    tokio::select! {
+        ended = serving => ended,
+        () = revoked(&core, id) => Ok(()),
+    }
+}
+
+/// Resolves a while after a node was removed: one that was stolen does not leave by itself.
+async fn revoked(core: &Core, id: u64) {
+    while !is_removed(core, id) {
+        tokio::time::sleep(REMOVED_GRACE).await;
+    }
+    tokio::time::sleep(REMOVED_GRACE).await;
+}
+
+async fn serve_channel(
+    core: &Arc<Core>,
+    hello: &Hello,
+    (reader, writer): Connection,
+) -> io::Result<()> {
     match hello.channel {
         Channel::Append => {
-            let ended = serve_append(&core, reader, writer).await;
+            let ended = serve_append(core, reader, writer).await;
             core.leadership.disconnected.notify_one();
             ended
         }
         Channel::Control | Channel::Forward => {
-            serve_questions(&core, hello.from, reader, writer).await
+            serve_questions(core, hello.from, reader, writer).await
         }
-        Channel::Snapshot => serve_snapshot(&core, reader, writer).await,
+        Channel::Snapshot => serve_snapshot(core, reader, writer).await,
         Channel::Contact => Ok(()),
     }
 }
@@ -110,7 +138,11 @@ pub(crate) fn is_removed(core: &Core, id: u64) -> bool {
     })
 }
 
-async fn contact_reply(core: &Arc<Core>, contact: &Contact) -> ContactReply {
+async fn contact_reply(
+    core: &Arc<Core>,
+    contact: &Contact,
+    certified: Option<u64>,
+) -> ContactReply {
     let own = &core.identity;
     match contact {
         Contact::Adopt { cluster_uuid, node_id, .. }
@@ -126,8 +158,16 @@ async fn contact_reply(core: &Arc<Core>, contact: &Contact) -> ContactReply {
             ContactReply::Refused(format!("its cluster.name is {own}, not {cluster_name}"))
         }
         Contact::Join { address, .. } => {
+            if let Some(id) = certified.filter(|id| is_removed(core, *id)) {
+                let Ok(meta) = core.meta() else { return ContactReply::Later };
+                return ContactReply::Refused(format!(
+                    "the certificate is for node {id}, which was removed; `firstcome certs issue \
+                     --node {}` makes one for the next member",
+                    meta.node_id_max + 1
+                ));
+            }
             tracing::info!(name = address.name, peer = address.peer, "a node asks to join");
-            match admin::ask_leader(core, Admin::Add(address.clone())).await {
+            match admin::ask_leader(core, Admin::Join(address.clone())).await {
                 Ok(_) => ContactReply::Adopted,
                 Err(Failure { reason: FailureReason::Rejected(why), .. }) if why != admin::BUSY => {
                     ContactReply::Refused(why)
@@ -367,6 +407,7 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
             Response::Clock { now: core.clock.answer(), is_disk_low: core.space.is_low() }
         }
         Request::Status => Response::Status(Box::new(report::own(core))),
+        Request::ReloadCertificates => Response::Status(Box::new(report::reloaded(core).await)),
         Request::Drain(is_drained) => {
             core.health.set_drained(is_drained);
             Response::Admin(core.id())

@@ -18,6 +18,9 @@ pub(crate) enum Stranger {
     /// They have different master keys.
     #[error("{0}")]
     Key(String),
+    /// One does not accept the certificate of the other.
+    #[error("{0}")]
+    Certificate(String),
 }
 
 impl From<Stranger> for io::Error {
@@ -38,6 +41,7 @@ impl Stranger {
         match self {
             Self::Release(_) => StartError::Bootstrap(why),
             Self::Key(_) => StartError::Key(why),
+            Self::Certificate(_) => StartError::Certificate(why),
         }
     }
 }
@@ -55,6 +59,10 @@ struct Known {
 impl Strangers {
     pub(crate) fn add(&self, id: u64, stranger: Stranger) {
         self.0.members.lock().insert(id, stranger);
+    }
+
+    pub(crate) fn why(&self, id: u64) -> Option<String> {
+        self.0.members.lock().get(&id).map(Stranger::to_string)
     }
 
     /// It was understood after all: it was started again with another binary or key.

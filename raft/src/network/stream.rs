@@ -12,7 +12,7 @@ pub(crate) use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsStream;
 
 use super::frame::Frame;
-use super::tls::PeerKeys;
+use super::tls::{PeerKeys, Proved};
 #[cfg(simulation)]
 pub(crate) use crate::simulation::{TcpListener, TcpStream};
 
@@ -30,7 +30,7 @@ pub(crate) async fn connect(
     keys: &PeerKeys,
     limit: Duration,
 ) -> io::Result<Connection> {
-    keys.connect(|| dial(address, limit), limit).await.map(split)
+    Box::pin(keys.connect(|| dial(address, limit), limit)).await.map(split)
 }
 
 async fn dial(address: &str, limit: Duration) -> io::Result<TcpStream> {
@@ -56,6 +56,8 @@ pub(crate) async fn accept(
 pub(crate) struct FrameReader {
     half: ReadHalf<TlsStream<TcpStream>>,
     buffer: BytesMut,
+    /// The node id in the certificate of the other end; `None` if it proved the master key.
+    pub(crate) certified: Option<u64>,
 }
 
 /// The writing half of a connection.
@@ -64,10 +66,10 @@ pub(crate) struct FrameWriter {
     buffer: Vec<u8>,
 }
 
-fn split(stream: TlsStream<TcpStream>) -> Connection {
+fn split((stream, certified): Proved) -> Connection {
     let (read, write) = tokio::io::split(stream);
     (
-        FrameReader { half: read, buffer: BytesMut::with_capacity(64 << 10) },
+        FrameReader { half: read, buffer: BytesMut::with_capacity(64 << 10), certified },
         FrameWriter { half: write, buffer: Vec::with_capacity(64 << 10) },
     )
 }

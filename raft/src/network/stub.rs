@@ -131,13 +131,14 @@ async fn agree_and_tell(
             told.notify_one();
         }
         let answers: Vec<(u64, Response)> =
-            questions.into_iter().map(|(id, question)| (id, answer(question))).collect();
+            questions.into_iter().map(|(id, question)| (id, answer(name, question))).collect();
         writer.write_within(&answers, DEADLINE).await?;
     }
     Ok(())
 }
 
-fn answer(question: Request) -> Response {
+/// Only a peer whose name begins with `odd` tells a state hash, and a wrong one.
+fn answer(name: &str, question: Request) -> Response {
     match question {
         Request::Vote(ask) => {
             Response::Vote(VoteReply { vote: ask.vote, granted: true, last: ask.last })
@@ -149,9 +150,11 @@ fn answer(question: Request) -> Response {
         Request::Status => {
             Response::Status(Box::new(Report { is_clock_fit: true, ..Report::default() }))
         }
-        Request::Hash { .. } => Response::Hash(Some(1)),
-        Request::ReadIndex | Request::Propose(_) | Request::Admin(_) | Request::Drain(_) => {
-            Response::Failed(protocol::Failed::NotLeader)
-        }
+        Request::Hash { .. } => Response::Hash(name.starts_with("odd").then_some(1)),
+        Request::ReadIndex
+        | Request::Propose(_)
+        | Request::Admin(_)
+        | Request::Drain(_)
+        | Request::ReloadCertificates => Response::Failed(protocol::Failed::NotLeader),
     }
 }

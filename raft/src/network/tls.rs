@@ -6,6 +6,7 @@
 //! key files, and removed from them, one node after the other.
 //!
 //! A node that has the master key may speak for any node: [`crate::protocol::Hello`] says for which.
+//! With a [`NodeCertificate`], it can speak only for itself.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -20,14 +21,15 @@ use rustls::pki_types::{
     CertificateDer, PrivatePkcs8KeyDer, ServerName, SubjectPublicKeyInfoDer, UnixTime,
 };
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::server::{ClientHello, ResolvesServerCert};
+use rustls::server::{Acceptor, ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use rustls::{
     AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, DistinguishedName,
     PeerIncompatible, ServerConfig, SignatureScheme,
 };
-use tokio_rustls::{TlsAcceptor, TlsConnector, TlsStream, rustls};
+use tokio_rustls::{LazyConfigAcceptor, TlsAcceptor, TlsConnector, TlsStream, rustls};
 
+use super::certificate::{self, NodeCertificate, explain};
 use super::stranger::Stranger;
 use super::stream::TcpStream;
 
@@ -35,12 +37,17 @@ use super::stream::TcpStream;
 const PKCS8_HEAD: [u8; 16] =
     [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
-/// By what the nodes of a cluster know each other: a key for each version of the master key.
+/// A connection, and the node id in the certificate of its other end, if that showed one.
+pub(super) type Proved = (TlsStream<TcpStream>, Option<u64>);
+
+/// By what the nodes of a cluster know each other: a key for each version of the master key, a
+/// certificate, or both.
 #[derive(Clone)]
 pub struct PeerKeys {
     /// To dial with, the newest version first.
     connectors: Arc<[(u32, TlsConnector)]>,
-    acceptor: TlsAcceptor,
+    server: Arc<ServerConfig>,
+    certificate: Option<Arc<NodeCertificate>>,
 }
 
 impl Default for PeerKeys {
@@ -68,13 +75,25 @@ impl PeerKeys {
         };
         Self {
             connectors: keys.iter().rev().map(|(version, key)| connector(*version, key)).collect(),
-            acceptor: TlsAcceptor::from(Arc::new(server(&provider, &keys))),
+            server: Arc::new(server(&provider, &keys)),
+            certificate: None,
         }
+    }
+
+    /// Adds a certificate. The keys are then only for peers that have none.
+    #[must_use]
+    pub fn with_certificate(self, certificate: Option<Arc<NodeCertificate>>) -> Self {
+        Self { certificate, ..self }
+    }
+
+    /// Fails if this node has the certificate of another node than `id`.
+    pub(crate) fn require_id(&self, id: u64) -> Result<(), String> {
+        certificate::require_id(self.certificate.as_deref().map(NodeCertificate::id), id)
     }
 
     /// Whether there are none, so that no other node can be talked to.
     pub(crate) fn is_empty(&self) -> bool {
-        self.connectors.is_empty()
+        self.connectors.is_empty() && self.certificate.is_none()
     }
 
     fn versions(&self) -> String {
@@ -83,19 +102,29 @@ impl PeerKeys {
     }
 
     /// Opens a connection with `dial`, and proves who both ends are, each within `limit`. A peer
-    /// with another master key is a [`Stranger`].
+    /// with another master key or a wrong certificate is a [`Stranger`].
     pub(super) async fn connect<D>(
         &self,
         dial: impl Fn() -> D,
         limit: Duration,
-    ) -> io::Result<TlsStream<TcpStream>>
+    ) -> io::Result<Proved>
     where
         D: Future<Output = io::Result<TcpStream>>,
     {
+        if let Some(certificate) = &self.certificate {
+            let (connector, name) = certificate.connector();
+            let has_none = rustls::Error::AlertReceived(AlertDescription::AccessDenied);
+            match within(limit, connector.connect(name, dial().await?)).await {
+                Ok(stream) => return certified(stream.into()),
+                Err(error) if refusal(&error) == Some(&has_none) && !self.connectors.is_empty() => {
+                }
+                Err(error) => return Err(explain(error)),
+            }
+        }
         for (version, connector) in &*self.connectors {
             let proving = connector.connect(server_name(*version), dial().await?);
             match within(limit, proving).await {
-                Ok(stream) => return Ok(stream.into()),
+                Ok(stream) => return Ok((stream.into(), None)),
                 Err(error) => match refusal(&error) {
                     Some(rustls::Error::AlertReceived(AlertDescription::AccessDenied)) => {}
                     Some(rustls::Error::InvalidCertificate(_)) => {
@@ -104,7 +133,7 @@ impl PeerKeys {
                         ))
                         .into());
                     }
-                    _ => return Err(error),
+                    _ => return Err(explain(error)),
                 },
             }
         }
@@ -116,13 +145,30 @@ impl PeerKeys {
     }
 
     /// Proves who both ends of an accepted connection are, within `limit`.
-    pub(super) async fn accept(
-        &self,
-        socket: TcpStream,
-        limit: Duration,
-    ) -> io::Result<TlsStream<TcpStream>> {
-        within(limit, self.acceptor.accept(socket)).await.map(Into::into)
+    pub(super) async fn accept(&self, socket: TcpStream, limit: Duration) -> io::Result<Proved> {
+        let by_key = Arc::clone(&self.server);
+        let proving = async {
+            let Some(certificate) = &self.certificate else {
+                return Ok((TlsAcceptor::from(by_key).accept(socket).await?.into(), None));
+            };
+            let begun = LazyConfigAcceptor::new(Acceptor::default(), socket).await?;
+            let has_one = begun.client_hello().server_name() == Some(NodeCertificate::DOMAIN);
+            if has_one || self.connectors.is_empty() {
+                certified(begun.into_stream(certificate.server()).await?.into())
+            } else {
+                Ok((begun.into_stream(by_key).await?.into(), None))
+            }
+        };
+        within(limit, proving).await
     }
+}
+
+/// The authority also signs certificates of clients, which must not pass for nodes.
+fn certified(stream: TlsStream<TcpStream>) -> io::Result<Proved> {
+    let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
+    let no_node = || Stranger::Certificate("the peer's certificate is not for a node".to_owned());
+    let id = chain.first().and_then(certificate::node_id).ok_or_else(no_node)?;
+    Ok((stream, Some(id)))
 }
 
 async fn within<T>(limit: Duration, proving: impl Future<Output = io::Result<T>>) -> io::Result<T> {

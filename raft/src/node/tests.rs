@@ -362,7 +362,7 @@ async fn a_node_whose_hash_differs_from_the_majority_stops() {
     let mut options = stub::options(&folder, &own);
     options.peers = vec![peer("n1", &own)];
     // All stubs report the same hash, which no real state has.
-    for name in ["n2", "n3"] {
+    for name in ["odd2", "odd3"] {
         let listener = stub::listener().await;
         options.peers.push(peer(name, &listener.address()));
         tokio::spawn(stub::run(name, listener));
@@ -373,5 +373,24 @@ async fn a_node_whose_hash_differs_from_the_majority_stops() {
     assert!(code == 65 && reason.contains("state hash"), "{code}: {reason}");
     let again = check_identity(node.core.dir.lock().as_ref().unwrap(), &node.core.options);
     assert!(matches!(again, Err(StartError::Failed { code: 65, .. })), "{again:?}");
+    node.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn writes_stop_until_a_state_hash_has_a_majority() {
+    let (folder, own) = (tempfile::tempdir().unwrap(), stub::own_address());
+    let (mut options, listener) = (stub::options(&folder, &own), stub::listener().await);
+    options.peers = vec![peer("n1", &own), peer("odd", &listener.address())];
+    tokio::spawn(stub::run("odd", listener));
+    let node = Node::start(options, Idle).await.unwrap();
+    decides(&node).await;
+
+    hashes::compare(&node.core).await;
+    assert_eq!(node.propose(tick()).await, Err(not_executed(FailureReason::HashMismatch)));
+    node.linearize().await.expect("reads go on");
+
+    node.change(Change::Remove(2)).await.unwrap();
+    hashes::compare(&node.core).await;
+    decides(&node).await;
     node.shutdown().await;
 }

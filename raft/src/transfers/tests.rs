@@ -124,6 +124,12 @@ async fn receive() {
     let (offers, mut offered) = mpsc::unbounded_channel();
     let joining = tokio::spawn(join(listener, Arc::clone(&newcomer), offers));
     node.add_member("n2".to_owned(), String::new(), address).await.unwrap();
+    let stuck = || crate::report::own(&node.core).stuck_snapshots;
+    for _ in 0..RESTARTS_MAX {
+        let (_, mut broken_off, _writer) = offered.recv().await.unwrap();
+        broken_off.read_bytes().await.unwrap();
+        assert!(stuck().is_empty());
+    }
     let (head, mut reader, mut writer) = offered.recv().await.unwrap();
     let index = head.meta.last.map_or(0, LogId::index);
     for _ in 0..5 {
@@ -135,12 +141,14 @@ async fn receive() {
     // openraft purges what it was told to.
     newcomer.deaf.store(true, Ordering::Relaxed);
     while reader.read_bytes().await.unwrap().is_some_and(|chunk| !chunk.is_empty()) {}
+    assert_eq!(stuck(), ["n2"]);
     *newcomer.has.lock() = head.meta.last;
     writer.write_within(&head.vote, DEADLINE).await.unwrap();
     while newcomer.broken.load(Ordering::Relaxed) < 3 {
         go_on(&node).await;
     }
     assert!(purged(&node) <= index, "{} of {index}", purged(&node));
+    assert!(stuck().is_empty(), "it has arrived");
     newcomer.deaf.store(false, Ordering::Relaxed);
 
     let caught_up = async {

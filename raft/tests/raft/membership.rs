@@ -3,6 +3,8 @@
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use firstcome_domain::View as _;
+use firstcome_domain::audit::AuditEntry;
 use firstcome_raft::{Change, FailureReason, Join, MemberRole, Node, StartError};
 use firstcome_storage::Error;
 use futures_util::future::join_all;
@@ -262,6 +264,15 @@ async fn a_dead_learner_is_removed_but_a_dead_voter_is_not() {
     has_members(&learner, &[1, 2, 3], &[4]).await;
     cluster.stop(3).await;
     has_members(&cluster.node(0), &[1, 2, 3], &[]).await;
+    let node = cluster.node(0);
+    eventually("the join and the removal are in the audit log", || async {
+        let entry =
+            |seq| node.read(|rows| Some(rows.get::<AuditEntry>(seq)?.target.clone())).ok()?;
+        let mut log: Vec<_> = (1..).map_while(entry).collect();
+        log.dedup();
+        (log == ["let n4 join as member 4", "remove dead learner 4"]).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

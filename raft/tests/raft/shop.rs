@@ -1,6 +1,6 @@
 //! The rules of the shop for these tests: what `firstcome_api::Shop` does, less housekeeping.
 
-use firstcome_domain::command::Tick;
+use firstcome_domain::command::{AutomaticChange, ClusterChange, ClusterRequest, Tick};
 use firstcome_domain::{Action, Actor, Command, Done, Millis, Outcome, View as _, early_refusal};
 use firstcome_raft::{Application, EarlyAnswer};
 use firstcome_storage::query::ReadView;
@@ -25,6 +25,11 @@ impl Application for Shop {
             EarlyAnswer::FromRecent
         };
         Some(answer(Outcome::Refused(refusal)))
+    }
+
+    fn audit(&self, change: AutomaticChange) -> Option<Command> {
+        let request = ClusterRequest::Automatic(change);
+        Some(crate::cluster::command(Actor::Node, Action::ClusterChange(ClusterChange { request })))
     }
 
     fn due(&self, rows: &ReadView, now: Millis) -> Option<Command> {

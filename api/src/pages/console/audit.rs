@@ -21,7 +21,11 @@ pub(super) async fn show(v: &Visit) -> Result<Page, Trouble> {
         [
             cell(entry.seq),
             or_dash(shown["at"].as_str().map(exact_time)),
-            link(&entry.actor.to_string()),
+            if entry.actor == AuditEntry::CLUSTER {
+                cell(word(v, "cluster"))
+            } else {
+                link(&entry.actor.to_string())
+            },
             html! { code { (entry.action) } },
             link(&entry.target),
             or_dash(shown["reason"].as_str()),

@@ -15,6 +15,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::{interval, sleep, sleep_until};
+use tokio_rustls::TlsConnector;
 
 use super::tokens::Tokens;
 use crate::load::connection::{Connection, Post};
@@ -33,6 +34,7 @@ pub(super) const RECONNECT_PAUSE: Duration = Duration::from_millis(20);
 #[derive(Clone)]
 pub(super) struct Load {
     pub(super) addresses: Vec<String>,
+    pub(super) tls: Option<TlsConnector>,
     pub(super) path: &'static str,
     /// Each connection sends one of them.
     pub(super) bodies: Vec<String>,
@@ -122,7 +124,7 @@ async fn connection(shared: Rc<Shared>, at: usize) {
         let kept = open.take().filter(Connection::is_open);
         let fresh = match kept {
             Some(connection) => Ok(connection),
-            None => Connection::open(address, CONNECT_LIMIT).await,
+            None => Connection::open_with(address, load.tls.as_ref(), CONNECT_LIMIT).await,
         };
         let Ok(mut connection) = fresh else {
             // Nothing was sent, so nothing was lost.

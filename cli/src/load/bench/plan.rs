@@ -22,6 +22,8 @@ pub(crate) struct Plan {
     /// Nodes of a running cluster; empty to start a cluster.
     pub(crate) urls: Vec<String>,
     pub(crate) nodes: usize,
+    /// Give the nodes that it starts certificates, and buy over https.
+    pub(crate) tls: bool,
     pub(crate) key_file: Option<PathBuf>,
     pub(crate) connections: usize,
     pub(crate) measured: Duration,

@@ -40,7 +40,7 @@ pub(super) fn print(
             "version": VERSION,
             "machine": machine(),
             "flags": {
-                "nodes": target.addresses.len(), "own_nodes": target.own.is_some(),
+                "nodes": target.addresses.len(), "own_nodes": target.own.is_some(), "tls": plan.tls,
                 "connections": plan.connections, "seconds": plan.measured.as_secs(),
                 "warmup": plan.warmup.as_secs(), "rate": plan.rate,
                 "through": format!("{:?}", plan.through).to_lowercase(),

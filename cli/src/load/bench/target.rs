@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::plan::{Plan, Through};
 use super::readers::Beside;
-use crate::client::{Client, Request};
+use crate::client::{Client, ClientTls, Request};
 use crate::credentials;
 use crate::exit::{Exit, Stop};
 use crate::load::local_cluster::LocalCluster;
@@ -49,7 +49,7 @@ impl Target {
             if plan.beside.iter().any(|what| matches!(what, Beside::Abuse(_))) {
                 extra.extend(ACCOUNTS_LIMITED);
             }
-            let cluster = LocalCluster::start(plan.nodes, &extra).await?;
+            let cluster = LocalCluster::start_with(plan.nodes, &extra, plan.tls).await?;
             let addresses = cluster.addresses();
             let keys = Arc::clone(&cluster.keys);
             return Ok(Self { addresses, keys, own: Some(cluster) });
@@ -64,7 +64,7 @@ impl Target {
             bare.map(ToOwned::to_owned).ok_or_else(|| {
                 Stop::new(
                     Exit::Usage,
-                    format!("--url {url}: only http:// is supported in this version"),
+                    format!("--url {url}: use http://, or --tls instead of --url"),
                 )
             })
         };
@@ -72,10 +72,15 @@ impl Target {
         Ok(Self { addresses, keys: Arc::new(keys), own: None })
     }
 
+    /// What clients need, if the nodes speak TLS with them.
+    pub(super) fn tls(&self) -> Option<&ClientTls> {
+        self.own.as_ref()?.tls.as_ref()
+    }
+
     /// An admin client of node `at`.
     pub(super) fn admin(&self, at: usize) -> anyhow::Result<Client> {
         let address = self.addresses.get(at).map_or("", String::as_str);
-        Client::as_new_user(&format!("http://{address}"), &self.keys, Role::Admin, ADMIN_LIMIT)
+        Client::as_new_user(address, self.tls(), &self.keys, Role::Admin, ADMIN_LIMIT)
     }
 
     /// The highest Raft term that a node knows. Each election begins a new one.

@@ -1,0 +1,183 @@
+//! Reads certificates and keys, and says what is wrong with them.
+
+use std::error::Error as _;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use firstcome_domain::Millis;
+use firstcome_raft::{CertificateInfo, CertificateUsage as Usage, NodeCertificate};
+use rustls::crypto::aws_lc_rs;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
+use rustls::server::WebPkiClientVerifier;
+use rustls::server::danger::ClientCertVerifier;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{RootCertStore, ServerConfig};
+use sha2::{Digest as _, Sha256};
+use tokio_rustls::rustls;
+use yasna::tags::TAG_UTCTIME;
+
+use crate::keys::read_secret_file;
+use crate::rfc3339;
+
+/// The files of one port, in PEM.
+#[derive(Clone, Debug)]
+pub struct TlsFiles {
+    /// The authorities that sign the certificates of the other end; clients need none without it.
+    pub ca: Option<PathBuf>,
+    /// The node's certificate, then those that lead to its authority.
+    pub cert: PathBuf,
+    /// Its private key. Only the process may have access to it.
+    pub key: PathBuf,
+}
+
+impl TlsFiles {
+    /// For the peer port. A node checks its own certificate as its peers will.
+    pub(super) fn for_peers(&self) -> Result<(NodeCertificate, Vec<CertificateInfo>), String> {
+        let authorities = self.authorities(Usage::Ca)?;
+        let (mut own, key) = self.own(Usage::Node, "tls.key")?;
+        own.require_valid()?;
+        let has_signed = |authority: &&Entry| {
+            let between = key.cert.get(1..).unwrap_or_default();
+            verifier(roots([*authority]))
+                .is_ok_and(|it| it.verify_client_cert(&own.der, between, UnixTime::now()).is_ok())
+        };
+        let issuer = authorities.iter().find(has_signed).ok_or(
+            "tls.cert: no authority in tls.ca has signed it for use between nodes: it belongs to \
+             another cluster, or its authority has to be added first",
+        )?;
+        own.info.issuer = Some(issuer.info.fingerprint.clone());
+        let certificate = NodeCertificate::new(roots(&authorities), key).ok_or(
+            "tls.cert: it has no node id; `firstcome certs issue --node ID` makes one that has",
+        )?;
+        Ok((certificate, infos(own, authorities)))
+    }
+
+    /// For REST: TLS 1.2 and 1.3. Clients judge the node's certificate.
+    pub(super) fn for_clients(&self) -> Result<(ServerConfig, Vec<CertificateInfo>), String> {
+        let authorities = self.authorities(Usage::ClientCa)?;
+        let (own, key) = self.own(Usage::Api, "tls.api.key")?;
+        let clients = match self.ca {
+            Some(_) => {
+                verifier(roots(&authorities)).map_err(|why| format!("tls.api.client_ca: {why}"))?
+            }
+            None => WebPkiClientVerifier::no_client_auth(),
+        };
+        let mut config =
+            ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+                .with_safe_default_protocol_versions()
+                .expect("the provider has the default versions")
+                .with_client_cert_verifier(clients)
+                .with_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
+        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+        Ok((config, infos(own, authorities)))
+    }
+
+    /// Those that are valid now, at least one: rustls does not look at the dates of an authority.
+    fn authorities(&self, usage: Usage) -> Result<Vec<Entry>, String> {
+        let Some(path) = &self.ca else { return Ok(Vec::new()) };
+        let (valid, others): (Vec<_>, Vec<_>) =
+            read(path, usage)?.into_iter().partition(|it| it.require_valid().is_ok());
+        if valid.is_empty() {
+            others.iter().try_for_each(Entry::require_valid)?;
+        }
+        Ok(valid)
+    }
+
+    fn own(&self, usage: Usage, setting: &str) -> Result<(Entry, CertifiedKey), String> {
+        let mut entries = read(&self.cert, usage)?;
+        let text = read_secret_file(&self.key).map_err(|error| {
+            let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
+            format!("{setting}: {error}{cause}")
+        })?;
+        let key = PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| {
+            format!("{setting}: no private key can be read from {}", self.key.display())
+        })?;
+        let chain = entries.iter().map(|it| it.der.clone()).collect();
+        let key =
+            CertifiedKey::from_der(chain, key, &aws_lc_rs::default_provider()).map_err(|why| {
+                format!("{setting}: the private key is not that of the certificate: {why}")
+            })?;
+        Ok((entries.swap_remove(0), key))
+    }
+}
+
+/// One certificate of a file.
+struct Entry {
+    der: CertificateDer<'static>,
+    begins_at: Millis,
+    info: CertificateInfo,
+}
+
+impl Entry {
+    fn require_valid(&self) -> Result<(), String> {
+        let now = Millis::new(UnixTime::now().as_secs().saturating_mul(1000).cast_signed());
+        let (wrong, at, remedy) = if now < self.begins_at {
+            ("is not valid before", self.begins_at, "check the clock of this machine")
+        } else if now > self.info.expires_at {
+            ("expired at", self.info.expires_at, "renew it: docs/runbook/certificates.md")
+        } else {
+            return Ok(());
+        };
+        let (setting, at) = (self.info.usage.setting(), rfc3339::format(at));
+        Err(format!("{setting}: the certificate {wrong} {at}; {remedy}"))
+    }
+}
+
+/// The certificates of a file, at least one.
+fn read(path: &Path, usage: Usage) -> Result<Vec<Entry>, String> {
+    let unreadable = |why: &dyn std::fmt::Display| {
+        format!("{}: no certificate can be read from {}: {why}", usage.setting(), path.display())
+    };
+    let mut entries = Vec::new();
+    for der in CertificateDer::pem_file_iter(path).map_err(|why| unreadable(&why))? {
+        let der = der.map_err(|why| unreadable(&why))?;
+        let validity = certificate_validity(&der).ok_or_else(|| unreadable(&"it is not X.509"))?;
+        let (begins_at, expires_at) = validity.into_inner();
+        let fingerprint = hex::encode(Sha256::digest(&der)).chars().take(16).collect();
+        let info = CertificateInfo { usage, fingerprint, issuer: None, expires_at };
+        entries.push(Entry { der, begins_at, info });
+    }
+    if entries.is_empty() { Err(unreadable(&"it has none in PEM")) } else { Ok(entries) }
+}
+
+fn infos(own: Entry, authorities: Vec<Entry>) -> Vec<CertificateInfo> {
+    [own].into_iter().chain(authorities).map(|it| it.info).collect()
+}
+
+fn roots<'e>(authorities: impl IntoIterator<Item = &'e Entry>) -> RootCertStore {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(authorities.into_iter().map(|it| it.der.clone()));
+    roots
+}
+
+fn verifier(
+    roots: RootCertStore,
+) -> Result<Arc<dyn ClientCertVerifier>, rustls::server::VerifierBuilderError> {
+    let provider = Arc::new(aws_lc_rs::default_provider());
+    WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider).build()
+}
+
+/// When a certificate in DER is valid: `tbsCertificate.validity` of RFC 5280, section 4.1.
+pub fn certificate_validity(certificate: &[u8]) -> Option<RangeInclusive<Millis>> {
+    #[expect(clippy::redundant_closure_for_method_calls, reason = "needed for its lifetimes")]
+    let fields = |sequence: &[u8]| {
+        yasna::parse_der(sequence, |all| all.collect_sequence_of(|one| one.read_der())).ok()
+    };
+    let time = |field: &[u8]| {
+        let at = yasna::parse_der(field, |time| {
+            Ok(if time.lookahead_tag()? == TAG_UTCTIME {
+                *time.read_utctime()?.datetime()
+            } else {
+                *time.read_generalized_time()?.datetime()
+            })
+        });
+        Some(Millis::new(at.ok()?.unix_timestamp() * 1000))
+    };
+    // Version 1 lacks the first field, so the place differs. No other field is a pair of times.
+    fields(fields(certificate)?.first()?)?.iter().find_map(|field| {
+        let pair = fields(field)?;
+        Some(time(pair.first()?)?..=time(pair.last()?)?)
+    })
+}

@@ -1,0 +1,64 @@
+//! Whom a client trusts, and what it shows.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use tokio_rustls::rustls::crypto::aws_lc_rs;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+
+use crate::exit::{Exit, Stop};
+
+#[derive(clap::Args, Clone, Default)]
+pub(crate) struct ClientTls {
+    /// Certificates to trust for an https URL, in PEM, instead of those of the system.
+    #[arg(long, env = "FIRSTCOME_CA", value_name = "FILE", global = true)]
+    ca: Option<PathBuf>,
+    /// Client certificate in PEM, for a node or a proxy that asks for one.
+    #[arg(long, env = "FIRSTCOME_CERT", value_name = "FILE", global = true)]
+    cert: Option<PathBuf>,
+    /// Private key of --cert, unless it is in the same file.
+    #[arg(long, env = "FIRSTCOME_CERT_KEY", value_name = "FILE", global = true)]
+    cert_key: Option<PathBuf>,
+}
+
+impl ClientTls {
+    /// Trusts the authorities of this file alone.
+    pub(crate) fn trusting(ca: PathBuf) -> Self {
+        Self { ca: Some(ca), ..Self::default() }
+    }
+
+    /// Reads the files. The certificates of the system are read only if they are needed.
+    pub(crate) fn config(&self, is_encrypted: bool) -> anyhow::Result<ClientConfig> {
+        let mut roots = RootCertStore::empty();
+        if let Some(file) = &self.ca {
+            for certificate in certificates("--ca", file)? {
+                roots.add(certificate).map_err(|why| unusable("--ca", file, &why.to_string()))?;
+            }
+        } else if is_encrypted {
+            roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+        }
+        let config = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+            .with_safe_default_protocol_versions()?
+            .with_root_certificates(roots);
+        let Some(cert) = &self.cert else { return Ok(config.with_no_client_auth()) };
+        let (chain, file) = (certificates("--cert", cert)?, self.cert_key.as_ref().unwrap_or(cert));
+        let wrong = |why: String| unusable("--cert-key", file, &why);
+        let key = PrivateKeyDer::from_pem_file(file)
+            .map_err(|why| wrong(format!("no private key ({why}); name the key file of --cert")))?;
+        let config = config.with_client_auth_cert(chain, key);
+        Ok(config.map_err(|why| wrong(format!("not the key of --cert: {why}")))?)
+    }
+}
+
+fn certificates(flag: &str, file: &Path) -> Result<Vec<CertificateDer<'static>>, Stop> {
+    match CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>) {
+        Ok(found) if found.is_empty() => Err(unusable(flag, file, "no certificates in PEM")),
+        found => found.map_err(|why| unusable(flag, file, &format!("no certificates: {why}"))),
+    }
+}
+
+fn unusable(flag: &str, file: &Path, why: &str) -> Stop {
+    Stop::new(Exit::Usage, format!("{flag} {}: {why}", file.display()))
+}

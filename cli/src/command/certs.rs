@@ -1,0 +1,153 @@
+//! `firstcome certs ...`: a cluster's own authority, and the certificates that its members use.
+
+use std::path::PathBuf;
+
+use clap::value_parser;
+use firstcome_domain::Role;
+use firstcome_raft::NodeCertificate;
+use serde_json::{Value, json};
+use tokio_rustls::rustls::pki_types::ServerName;
+
+use crate::authority::{self, Holder, Issued};
+use crate::client::{Remote, Request, print};
+use crate::exit::Exit;
+use crate::output::{self, Form, field, items, labeled, table};
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome certs init
+  firstcome certs issue --node 1
+  firstcome certs issue --node 2 --host n2.example.com     also for REST
+  firstcome certs issue --client ann
+  firstcome certs status
+  firstcome certs reload
+
+Nodes always encrypt what they say to each other. With certificates, each can speak only for itself,
+and a removed node is locked out.")]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(clap::Subcommand)]
+enum Verb {
+    /// Create a certificate authority: ca.pem and ca.key.
+    Init {
+        /// Directory for its files; it is created if needed.
+        #[arg(long, default_value = "certs")]
+        dir: PathBuf,
+        /// How long it is valid.
+        #[arg(long, default_value_t = 3650, value_parser = value_parser!(u16).range(1..))]
+        days: u16,
+    },
+    /// Create or renew the certificate of a node or a client.
+    Issue(Issue),
+    /// Show the certificates that each member uses; exits with 1 if one has a problem.
+    Status(Remote),
+    /// Have every member read its files now, and show the result.
+    Reload(Remote),
+}
+
+#[derive(clap::Args)]
+struct Issue {
+    /// Id of the node. In a new cluster that is its place in cluster.nodes, from 1; a node that
+    /// joins gets the next id that was never used.
+    #[arg(long, value_name = "ID", required_unless_present = "client", value_parser = value_parser!(u64).range(1..))]
+    node: Option<u64>,
+    /// Name or IP address under which clients reach the node; may be repeated.
+    #[arg(long, value_parser = parse_host)]
+    host: Vec<String>,
+    /// Name of a client, for nodes that have tls.api.client_ca.
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["node", "host"], value_parser = parse_name)]
+    client: Option<String>,
+    /// Directory of the authority, and for the new files.
+    #[arg(long, default_value = "certs")]
+    dir: PathBuf,
+    /// How long it is valid; at most as long as the authority.
+    #[arg(long, default_value_t = 365, value_parser = value_parser!(u16).range(1..))]
+    days: u16,
+}
+
+pub(crate) async fn run(args: Args, form: Form) -> anyhow::Result<Exit> {
+    match args.verb {
+        Verb::Init { dir, days } => {
+            let next = "Every node needs ca.pem as tls.ca. Keep ca.key away from the nodes.";
+            Ok(wrote(&authority::init(&dir, days)?, next, form))
+        }
+        Verb::Issue(Issue { node, host, client, dir, days }) => {
+            let (holder, next) = match node {
+                Some(id) => (
+                    Holder::Node { id, hosts: &host },
+                    "Copy them to the node, as tls.cert and tls.key.",
+                ),
+                None => (
+                    Holder::Client(client.as_deref().unwrap_or_default()),
+                    "Use them with --cert and --cert-key.",
+                ),
+            };
+            Ok(wrote(&authority::issue(&dir, holder, days)?, next, form))
+        }
+        Verb::Status(remote) => ask(&remote, Request::get("/v1/cluster/certs"), form).await,
+        Verb::Reload(remote) => {
+            ask(&remote, Request::post("/v1/cluster/certs/reloads", &json!({})), form).await
+        }
+    }
+}
+
+fn wrote(Issued { cert, key, expires_at }: &Issued, next: &str, form: Form) -> Exit {
+    let (cert, key) = (cert.to_string_lossy(), key.to_string_lossy());
+    match form {
+        Form::Json => output::json(&json!({"cert": cert, "key": key, "expires_at": expires_at})),
+        Form::Text => {
+            output::line(&format!("wrote {cert} and {key}, valid until {expires_at}\n{next}"));
+        }
+        Form::Ids => {}
+    }
+    Exit::Done
+}
+
+async fn ask(remote: &Remote, request: Request<'_>, form: Form) -> anyhow::Result<Exit> {
+    let response = remote.client(Role::Admin)?.send(request).await?;
+    let members = items(&response.body, "members");
+    let problems: String = members.iter().map(problems).collect();
+    let exit = print(&response, form, |_| certificates(members) + &problems)?;
+    Ok(if problems.is_empty() { exit } else { Exit::Refused })
+}
+
+fn certificates(members: &[Value]) -> String {
+    let mut rows = Vec::new();
+    for member in members {
+        for certificate in items(member, "certificates") {
+            let facts =
+                ["usage", "fingerprint", "issuer", "expires_at"].map(|it| field(certificate, it));
+            rows.push([field(member, "name")].into_iter().chain(facts).collect());
+        }
+    }
+    if rows.is_empty() {
+        return "no certificates: the nodes know each other by the master key\n".to_owned();
+    }
+    table(&["NODE", "USAGE", "FINGERPRINT", "ISSUER", "EXPIRES"], &rows)
+}
+
+fn problems(member: &Value) -> String {
+    let name = field(member, "name");
+    let errors = labeled(&name, member, "errors");
+    if member["reachable"] == true { errors } else { format!("{name}: no response\n{errors}") }
+}
+
+fn parse_host(text: &str) -> Result<String, &'static str> {
+    let host = text.to_ascii_lowercase();
+    if host.ends_with(NodeCertificate::DOMAIN) {
+        return Err("this domain is reserved for node ids");
+    }
+    ServerName::try_from(text)
+        .map(|_| host)
+        .map_err(|_| "use a DNS name or an IP address, without a port")
+}
+
+fn parse_name(text: &str) -> Result<String, &'static str> {
+    let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.@".contains(c));
+    let fits = is_plain && (1..=50).contains(&text.len());
+    fits.then(|| text.to_owned()).ok_or("use 1 to 50 letters, digits and - _ . @")
+}

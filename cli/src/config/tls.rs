@@ -1,0 +1,50 @@
+//! The settings `tls.*`.
+
+use std::path::PathBuf;
+
+use firstcome_api::TlsFiles;
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct Tls {
+    pub(super) insecure: bool,
+    pub(super) accept_master_key: bool,
+    pub(super) peers: Paths,
+    pub(super) api: Paths,
+}
+
+/// The files of one port; empty if not set.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) struct Paths {
+    pub(super) ca: String,
+    pub(super) cert: String,
+    pub(super) key: String,
+}
+
+impl Paths {
+    /// The files of the node with this name: all nodes may share one settings file.
+    pub(super) fn files(&self, node: &str) -> Option<TlsFiles> {
+        let path = |text: &str| PathBuf::from(text.replace("{name}", node));
+        (*self != Self::default()).then(|| TlsFiles {
+            ca: (!self.ca.is_empty()).then(|| path(&self.ca)),
+            cert: path(&self.cert),
+            key: path(&self.key),
+        })
+    }
+}
+
+impl Tls {
+    /// The setting that is missing or would do nothing, and why.
+    pub(super) fn contradiction(&self) -> Option<(&'static str, &'static str)> {
+        if !self.api.ca.is_empty() && self.api.cert.is_empty() {
+            return Some(("tls.api.client_ca", "it needs tls.api.cert and tls.api.key"));
+        }
+        if self.peers == Paths::default() {
+            let idle = ("tls.accept_master_key", "it has no effect without tls.cert");
+            return self.accept_master_key.then_some(idle);
+        }
+        let Paths { ca, cert, key } = &self.peers;
+        let all = [("tls.ca", ca), ("tls.cert", cert), ("tls.key", key)];
+        let (missing, _) = all.into_iter().find(|(_, path)| path.is_empty())?;
+        Some((missing, "set all of tls.ca, tls.cert and tls.key, or none"))
+    }
+}

@@ -1,0 +1,134 @@
+//! Mutual TLS with certificates of the cluster's own authority, which tell one node from another.
+//!
+//! A node's certificate has two DNS names: [`NodeCertificate::DOMAIN`], which the dialler asks for
+//! because it does not always know whom it calls, and `ID.DOMAIN`. Both ends compare that id with the
+//! greeting. Ids are never used again, so removing a member also revokes its certificate.
+
+#[cfg(test)]
+mod tests;
+
+use std::io;
+use std::sync::Arc;
+
+use parking_lot::RwLock;
+use rustls::client::Resumption;
+use rustls::crypto::aws_lc_rs;
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::server::WebPkiClientVerifier;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{AlertDescription, CertificateError, ClientConfig, RootCertStore, ServerConfig};
+use tokio_rustls::{TlsConnector, rustls};
+use webpki::EndEntityCert;
+
+use super::stranger::Stranger;
+
+/// What a node shows to its peers, and which authorities it trusts.
+#[derive(Debug)]
+pub struct NodeCertificate {
+    id: u64,
+    configs: RwLock<(Arc<ClientConfig>, Arc<ServerConfig>)>,
+}
+
+impl NodeCertificate {
+    /// The name that all certificates of nodes have. It is never looked up.
+    pub const DOMAIN: &str = "node.firstcome.internal";
+
+    /// The DNS names that the certificate of this node needs.
+    pub fn names(id: u64) -> [String; 2] {
+        [Self::DOMAIN.to_owned(), format!("{id}.{}", Self::DOMAIN)]
+    }
+
+    /// `None` if `own` is not the certificate of a node, or there are no authorities.
+    pub fn new(authorities: RootCertStore, own: CertifiedKey) -> Option<Self> {
+        let id = node_id(own.cert.first()?)?;
+        let (authorities, own) = (Arc::new(authorities), Arc::new(SingleCertAndKey::from(own)));
+        let provider = Arc::new(aws_lc_rs::default_provider());
+        let mut client = ClientConfig::builder_with_provider(provider.clone())
+            .with_protocol_versions(&[&rustls::version::TLS13])
+            .expect("the provider has TLS 1.3")
+            .with_root_certificates(authorities.clone())
+            .with_client_cert_resolver(own.clone());
+        client.resumption = Resumption::disabled();
+        let callers = WebPkiClientVerifier::builder_with_provider(authorities, provider.clone());
+        let mut server = ServerConfig::builder_with_provider(provider)
+            .with_protocol_versions(&[&rustls::version::TLS13])
+            .expect("the provider has TLS 1.3")
+            .with_client_cert_verifier(callers.build().ok()?)
+            .with_cert_resolver(own);
+        server.send_tls13_tickets = 0;
+        Some(Self { id, configs: RwLock::new((Arc::new(client), Arc::new(server))) })
+    }
+
+    /// Uses `new` for all later connections. Fails if it is for another node.
+    pub fn renew(&self, new: Self) -> Result<(), String> {
+        require_id(Some(new.id), self.id)?;
+        *self.configs.write() = new.configs.into_inner();
+        Ok(())
+    }
+
+    pub(super) const fn id(&self) -> u64 {
+        self.id
+    }
+
+    pub(super) fn connector(&self) -> (TlsConnector, ServerName<'static>) {
+        let name = ServerName::try_from(Self::DOMAIN).expect("a DNS name");
+        (Arc::clone(&self.configs.read().0).into(), name)
+    }
+
+    pub(super) fn server(&self) -> Arc<ServerConfig> {
+        Arc::clone(&self.configs.read().1)
+    }
+}
+
+/// The id in a certificate; `None` unless it is for exactly one node.
+pub(super) fn node_id(certificate: &CertificateDer<'_>) -> Option<u64> {
+    let certificate = EndEntityCert::try_from(certificate).ok()?;
+    certificate.valid_dns_names().find(|name| *name == NodeCertificate::DOMAIN)?;
+    let mut ids = certificate.valid_dns_names().filter_map(|name| {
+        name.strip_suffix(NodeCertificate::DOMAIN)?.strip_suffix('.')?.parse().ok()
+    });
+    ids.next().filter(|_| ids.next().is_none())
+}
+
+/// Fails if there is a certificate, and it is not for node `id`.
+pub(crate) fn require_id(certified: Option<u64>, id: u64) -> Result<(), String> {
+    match certified {
+        Some(other) if other != id => Err(format!(
+            "the certificate is for node {other}, not for node {id}; `firstcome certs issue --node \
+             {id}` makes the right one"
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Makes an error of TLS that is about a certificate a [`Stranger`], in an operator's words.
+pub(super) fn explain(error: io::Error) -> io::Error {
+    use {AlertDescription as Alert, CertificateError as Wrong};
+    let why = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(wrong)) => match wrong {
+            Wrong::UnknownIssuer | Wrong::BadSignature => {
+                "the peer's certificate is from an authority that is not in tls.ca: it belongs to \
+                 another cluster, or a rotation skipped a step"
+            }
+            Wrong::ExpiredContext { .. } => {
+                "the peer's certificate has expired, or this node's clock is ahead"
+            }
+            Wrong::NotValidYetContext { .. } => {
+                "the peer's certificate is not valid yet, or this node's clock is behind"
+            }
+            _ => return error,
+        },
+        Some(rustls::Error::AlertReceived(Alert::UnknownCA)) => {
+            "this node's certificate is from an authority that is not in the peer's tls.ca"
+        }
+        Some(rustls::Error::AlertReceived(Alert::CertificateExpired)) => {
+            "by the peer's clock, this node's certificate has expired or is not valid yet"
+        }
+        Some(rustls::Error::AlertReceived(Alert::HandshakeFailure | Alert::AccessDenied)) => {
+            "only one of the two nodes has a certificate: set tls.ca, tls.cert and tls.key on both, \
+             or tls.accept_master_key = true on the one that has"
+        }
+        _ => return error,
+    };
+    Stranger::Certificate(why.to_owned()).into()
+}
