@@ -363,3 +363,23 @@ fn files_named_in_documents_exist() {
     }
     assert!(seen >= 40, "found only {seen} file names: is the search broken?");
 }
+
+#[test]
+fn tests_named_in_the_asvs_table_exist() {
+    let page = read(&root().join("docs/asvs.md"));
+    let rows = page.lines().map(|line| line.split('|').map(str::trim).collect::<Vec<_>>());
+    let mut seen = 0;
+    for row in rows {
+        let ["", items, _, status, tests, ""] = row[..] else { continue };
+        assert!(status != "met" || tests.contains('['), "{items} is met without a test");
+        for link in tests.split('[').skip(1) {
+            let (name, rest) = link.split_once("](").expect("a link");
+            let file = rest.split_once(')').expect("a link").0;
+            let source = read(&root().join("docs").join(file));
+            let is_script = file.ends_with(&format!("/{name}.txt"));
+            assert!(is_script || source.contains(&format!("fn {name}()")), "{file} has no {name}");
+            seen += 1;
+        }
+    }
+    assert!(seen >= 50, "found only {seen} tests: is the search broken?");
+}
