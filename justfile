@@ -53,6 +53,10 @@ long-growth:
 long-restarts:
     ROUNDS=20 cargo test --workspace --test cli rolling_restart -- --nocapture
 
+# Builds the release files twice, and checks that they are identical. Needs cargo-cyclonedx.
+long-release:
+    deploy/dist.sh --twice
+
 # Simulates a thousand seeds.
 long-sim:
     cd jepsen/sim && cargo run -p firstcome-sim -- sweep --seeds 1000..2000 --jobs 2
