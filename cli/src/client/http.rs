@@ -251,7 +251,9 @@ impl Client {
                     failures.push(unreachable(node, &error));
                 }
                 Err(error) => {
-                    return Err(lost(request.method != Method::GET, &error.to_string()).into());
+                    let cause = anyhow::Error::new(error);
+                    let why = format!("no response from {node} ({})", cause.root_cause());
+                    return Err(lost(request.method != Method::GET, &why).into());
                 }
             }
         }
