@@ -28,14 +28,22 @@ sim-lint:
 sim:
     cd jepsen/sim && cargo run -p firstcome-sim -- sweep --short --seeds 1..65 --jobs 2
 
-# Builds the product with the harness, the fault build, and the simulation.
+# Builds the product with the harness, the fault build, the next build, and the simulation.
 builds:
-    cargo build --release --workspace && cargo build --release --features fault --target-dir target/fault && cd jepsen/sim && cargo build
+    cargo build --release --workspace && cargo build --release --features fault --target-dir target/fault && cargo build --release --features next --target-dir target/next && cd jepsen/sim && cargo build
 
-# Runs six workloads under nine nemeses, 60 s each: 90 minutes on two cores. All long jobs need
-# `just builds` first. The matrix also needs root, iproute2 and iptables, for network namespaces.
-long-matrix:
-    target/release/jepsen matrix --seconds 60 --fault-binary target/fault/release/firstcome --alternate '--network proxy' --alternate '--network netns' --workloads flash_sale,orders_once,order_set,conservation,sessions,accounts --nemeses kill,pause,partition,link,power,disk,clock,membership,abuse
+# Runs the next two recipes, then six workloads under nine nemeses, 60 s each: over two hours on two
+# cores. All long jobs need `just builds` first. The matrix also needs root, iproute2 and iptables.
+long-matrix: long-operations long-upgrade
+    target/release/jepsen matrix --seconds 60 --fault-binary target/fault/release/firstcome --alternate '--network proxy' --alternate '--network netns' --alternate '--network proxy --certs' --workloads flash_sale,orders_once,order_set,conservation,sessions,accounts --nemeses kill,pause,partition,link,power,disk,clock,membership,abuse
+
+# Backs up, recovers, replaces members and rotates certificates under load.
+long-operations:
+    target/release/jepsen matrix --seconds 60 --alternate '' --alternate '--certs' --workloads flash_sale,orders_once,order_set,sessions --nemeses backup,recover,replace,certs
+
+# Rolls between this build and the next build under load, then raises the feature level.
+long-upgrade:
+    target/release/jepsen matrix --seconds 60 --binary target/next/release/firstcome --alternate '' --alternate '--certs' --workloads flash_sale,orders_once,sessions,accounts --nemeses upgrade -- --previous target/release/firstcome
 
 # Runs five nodes under chaos for half an hour; each segment continues on the data of the last one.
 long-soak:

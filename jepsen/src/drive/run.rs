@@ -211,12 +211,14 @@ fn stop_and_judge(
     if let Err(error) = cluster.stop() {
         live.record_event(UNEXPECTED, json!({"what": format!("{error:#}")}));
     }
+    nemesis::restore::restore_copies(&mut cluster, live, &dir)?;
     live.recorder.close()?;
     inspection::inspect(&cluster, &dir)?;
     let judgement = rejudge(&dir)?;
     if judgement.verdict == Verdict::True && !plan.keep {
         drop(cluster); // A disk of its own goes with it.
         fs::remove_dir_all(dir.join("data")).context("cannot remove the data directories")?;
+        nemesis::restore::remove_copies(&dir)?;
     }
     Ok((dir, judgement))
 }

@@ -5,7 +5,7 @@
 //! an event),
 //! [`history`] and [`run_event`] (the events), [`recorder`] (writing them while a run happens),
 //! [`dump`] and [`rows`] (what each node shows at the end), [`node_log`], [`inspect`] (what is left
-//! on disk), and [`edn`] (an export for other checkers).
+//! on disk), [`copy`] (what backups held), and [`edn`] (an export for other checkers).
 //!
 //! Nothing here starts a node, and nothing here judges.
 
@@ -24,6 +24,7 @@ pub mod payment;
 pub mod recorder;
 pub mod run_event;
 
+pub mod copy;
 pub mod dump;
 pub mod inspect;
 pub mod node_log;

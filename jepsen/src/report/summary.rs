@@ -39,7 +39,7 @@ pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
     (
         "Durable",
         "Whatever was acknowledged is still there after the faults.",
-        &["witness", "set_full", "once"],
+        &["witness", "set_full", "once", "restore"],
     ),
     (
         "Honest answers",
@@ -91,6 +91,7 @@ pub(super) fn meaning(checker: &str) -> &'static str {
             "The provider has the money of the paid orders and no other, whatever failed on the way."
         }
         "line" => "Units that come back go to those in line, first come, first served.",
+        "restore" => "A backup or a surviving disk has what was acknowledged up to its revision.",
         "convergence" => {
             "All nodes hold the same state, as they report it and as read from their files."
         }
@@ -122,7 +123,7 @@ pub fn unit(checker: &str) -> &'static str {
         "last_admin" => "demotions",
         "convergence" => "comparisons",
         "recovery" => "nodes",
-        "payments" => "orders",
+        "payments" | "restore" => "orders",
         "line" => "customers who were served",
         "log_scan" => "log lines",
         "coverage" => "decisions",

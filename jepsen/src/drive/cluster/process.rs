@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, bail, ensure};
 use serde_json::{Value, json};
 
+use super::certs::Authority;
 use super::network::Network;
 use super::tmpfs::Tmpfs;
 use super::{control, watch};
@@ -43,7 +44,7 @@ pub enum Build {
 pub struct ClusterConfig {
     /// The product's binary.
     pub binary: PathBuf,
-    /// The one before it, for upgrades.
+    /// The one before it, for upgrades. The nodes start with it.
     pub previous: Option<PathBuf>,
     /// How many nodes form the cluster.
     pub founders: usize,
@@ -111,6 +112,8 @@ pub struct Cluster {
     pub is_fault_build: bool,
     /// All clocks are ahead by this much until the end of the run.
     pub advanced_ms: i64,
+    /// Who issues certificates to the nodes, if they use any.
+    pub authority: Option<Authority>,
     binary: PathBuf,
     previous: Option<PathBuf>,
     settings: Vec<String>,
@@ -148,7 +151,7 @@ impl Cluster {
             let disk = parts.small_disks.then(|| Tmpfs::mount(&place)).transpose()?;
             nodes.push(Node {
                 data_dir: place,
-                build: Build::Current,
+                build: if previous.is_some() { Build::Previous } else { Build::Current },
                 is_wanted: is_founder,
                 bootstrap: is_founder,
                 disk,
@@ -169,6 +172,7 @@ impl Cluster {
             network: parts.network,
             is_fault_build: false,
             advanced_ms: 0,
+            authority: None,
             binary,
             previous,
             settings: parts.settings,
@@ -192,12 +196,26 @@ impl Cluster {
         self.silent
     }
 
+    /// A command of the product, with the master key.
+    pub fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(&self.binary);
+        command.args(arguments).env("FIRSTCOME_MASTER_KEY_FILE", &self.key_file);
+        command.stdin(Stdio::null());
+        command
+    }
+
+    /// Runs one command of the product on the files of a stopped node; returns its output.
+    pub fn run_on(&self, at: usize, arguments: &[&str]) -> anyhow::Result<String> {
+        let Node { config, name, data_dir, .. } = self.node(at)?;
+        let (config, data_dir) = (config.to_string_lossy(), data_dir.to_string_lossy());
+        let node = ["--config", &config, "--node", name, "--data-dir", &data_dir];
+        self.run(&[arguments, &node].concat())
+    }
+
     /// Runs one command of the product; returns its output.
     pub fn run(&self, arguments: &[&str]) -> anyhow::Result<String> {
-        let output = Command::new(&self.binary)
-            .args(arguments)
-            .env("FIRSTCOME_MASTER_KEY_FILE", &self.key_file)
-            .stdin(Stdio::null())
+        let output = self
+            .command(arguments)
             .output()
             .with_context(|| format!("cannot run {}", self.binary.display()))?;
         ensure!(

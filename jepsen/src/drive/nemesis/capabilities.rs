@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, ensure};
 
 use super::Nemesis;
+use crate::drive::cluster::certs::{self, Authority};
 use crate::drive::cluster::netns::{self, Netns};
 use crate::drive::cluster::network::{Backend, Direct, Network, NoopNetwork};
 use crate::drive::cluster::process::{Cluster, ClusterConfig};
@@ -38,6 +39,9 @@ pub struct FaultOptions {
     /// How the links between nodes are made.
     #[arg(long, value_enum, default_value_t = Backend::Proxy)]
     pub network: Backend,
+    /// Nodes identify each other by certificates; always on under the nemesis `certs`.
+    #[arg(long, conflicts_with = "resume")]
+    pub certs: bool,
     /// A setting for every node; may be repeated.
     #[arg(long, value_name = "SECTION.KEY=VALUE")]
     pub set: Vec<String>,
@@ -85,7 +89,10 @@ pub fn prepare(
     dir: &Path,
 ) -> anyhow::Result<(Cluster, Capabilities)> {
     let binary = options.fault_binary.as_deref().unwrap_or(binary);
-    let spares = matches!(nemesis, Nemesis::Membership | Nemesis::Chaos | Nemesis::Failpoint);
+    let spares = matches!(
+        nemesis,
+        Nemesis::Membership | Nemesis::Replace | Nemesis::Chaos | Nemesis::Failpoint
+    );
     let nodes = founders + if spares { SPARES } else { 0 };
     let wants_netns = breaks_network(nemesis) && options.network == Backend::Netns;
     let no_network = if wants_netns { netns::unavailable() } else { None };
@@ -107,6 +114,10 @@ pub fn prepare(
         // By default, all of such a disk counts as almost full.
         settings.push("disk.low=8MiB".to_owned());
     }
+    let has_certs = options.certs || nemesis == Nemesis::Certs;
+    if has_certs {
+        settings.extend(certs::settings(dir));
+    }
     settings.extend(options.set.iter().cloned());
     let mut environment = match &faketime {
         Some(library) => lying_clock(library, dir, nodes)?,
@@ -115,7 +126,7 @@ pub fn prepare(
     environment.extend(options.bug.iter().map(|bug| (BUG.to_owned(), bug.clone())));
     let parts = ClusterConfig {
         binary: binary.to_owned(),
-        previous: options.previous.clone(),
+        previous: options.previous.clone().filter(|_| nemesis == Nemesis::Upgrade),
         founders,
         settings,
         environment,
@@ -123,7 +134,13 @@ pub fn prepare(
         small_disks,
         silent: options.silent_nemesis,
     };
-    let cluster = Cluster::prepare(parts, dir)?;
+    let mut cluster = Cluster::prepare(parts, dir)?;
+    if has_certs {
+        let authority = Authority::create(&cluster, dir)?;
+        authority.trust(None)?;
+        (0..founders).zip(1..).try_for_each(|(at, id)| authority.issue(&cluster, at, id))?;
+        cluster.authority = Some(authority);
+    }
     ensure!(options.bug.is_none() || cluster.is_fault_build, "only a fault build has seeded bugs");
     let capabilities = Capabilities {
         fault_build: cluster.is_fault_build,
@@ -197,7 +214,7 @@ mod tests {
             (Nemesis::Disk, "full", "root"),
             (Nemesis::Clock, "jump", "libfaketime"),
             (Nemesis::Clock, "advance", "fault build"),
-            (Nemesis::Upgrade, "rolling", "--previous"),
+            (Nemesis::Upgrade, "forward", "--previous"),
         ] {
             let lacks = plain.lacks(nemesis, mode, false).unwrap();
             assert!(lacks.contains(part), "{lacks}");
@@ -209,6 +226,6 @@ mod tests {
         assert!(without_root.lacks(Nemesis::Partition, "one", false).is_some());
         let able = Capabilities { fault_build: true, previous: true, ..plain };
         assert_eq!(able.lacks(Nemesis::Power, "one", false), None);
-        assert_eq!(able.lacks(Nemesis::Upgrade, "rolling", false), None);
+        assert_eq!(able.lacks(Nemesis::Upgrade, "forward", false), None);
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! A node whose process ends by itself is an error, unless an active fault explains its exit code.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::thread;
@@ -13,6 +14,7 @@ use crate::drive::client_loop::LiveRun;
 use crate::drive::cluster::process::Cluster;
 use crate::drive::cluster::watch::{self, Member, NodeStatus};
 use crate::drive::http_client::HttpClient;
+use crate::judge::check::recovery;
 use crate::record::http::Request;
 use crate::record::run_event::{NODE_EXITED, UNEXPECTED};
 
@@ -48,11 +50,14 @@ pub(super) struct FaultContext<'a> {
     allowed_exits: BTreeMap<(usize, &'static str), Vec<i32>>,
     /// Nodes that ended for no known reason and stay down.
     given_up: BTreeSet<usize>,
+    /// The highest member id seen so far.
+    highest_id: Cell<u64>,
 }
 
 impl<'a> FaultContext<'a> {
     pub(super) fn new(cluster: &'a mut Cluster, live: &'a LiveRun, dir: PathBuf) -> Self {
         Self {
+            highest_id: Cell::new(cluster.founders as u64),
             cluster,
             live,
             dir,
@@ -158,7 +163,34 @@ impl<'a> FaultContext<'a> {
     /// Starts a node, unless it ended for no known reason: then it stays down, for inspection.
     pub(super) fn start(&mut self, at: usize) -> anyhow::Result<()> {
         self.check_exits()?;
+        let node = self.cluster.node(at)?;
+        if !node.bootstrap && !node.is_started() {
+            self.issue_certificate(at)?;
+        }
         if self.given_up.contains(&at) { Ok(()) } else { self.cluster.start(at) }
+    }
+
+    /// If nodes use certificates, issues one for the id that a node has, or gets when it is added.
+    pub(super) fn issue_certificate(&self, at: usize) -> anyhow::Result<()> {
+        let Some(authority) = &self.cluster.authority else { return Ok(()) };
+        let identity = std::fs::read(self.cluster.node(at)?.data_dir.join("node.json")).ok();
+        let id =
+            identity.and_then(|it| serde_json::from_slice::<Value>(&it).ok()?["node_id"].as_u64());
+        self.highest_id.update(|highest| highest.max(id.unwrap_or(0)));
+        authority.issue(self.cluster, at, id.unwrap_or(self.highest_id.get() + 1))
+    }
+
+    /// Repeats a command of the product on a healthy cluster until it succeeds; returns its JSON. It
+    /// is a finding if it never does.
+    pub(super) fn operate(&mut self, arguments: &[&str]) -> anyhow::Result<Value> {
+        let url = format!("--url=http://{}", self.cluster.node(0)?.api);
+        let mut printed = Ok(String::new());
+        self.wait(recovery::LIMIT, |context| {
+            printed = context.cluster.run(&[arguments, &["--json", &url]].concat());
+            Ok(printed.is_ok())
+        })?;
+        let printed = printed.inspect_err(|error| self.finding(&format!("{error:#}")))?;
+        Ok(serde_json::from_str(&printed)?)
     }
 
     /// Waits until the condition holds or the time is up; returns whether it held.
@@ -180,12 +212,34 @@ impl<'a> FaultContext<'a> {
         }
     }
 
+    /// Waits until a node is ready, as an operator does before the next step. It is a finding if the
+    /// node takes too long.
+    pub(super) fn wait_ready(&mut self, at: usize) -> anyhow::Result<()> {
+        let api = self.cluster.node(at)?.api;
+        let mut client = HttpClient::new(Duration::from_secs(1));
+        let request = Request::get("/readyz", "");
+        let mut is_ready = || client.send(api, &request).is_ok_and(|answer| answer.status == 200);
+        if !self.wait(recovery::LIMIT, |_| Ok(is_ready()))? {
+            self.finding(&format!("{} does not become ready", self.cluster.node(at)?.name));
+        }
+        Ok(())
+    }
+
+    /// Stops a node in order, starts it, and waits until it is ready.
+    pub(super) fn restart(&mut self, at: usize) -> anyhow::Result<()> {
+        self.terminate(at)?;
+        self.start(at)?;
+        self.wait_ready(at)
+    }
+
     /// The members according to the most advanced node that answers.
     pub(super) fn members(&self) -> Option<Vec<Member>> {
         let statuses = self.statuses();
         let (name, _) = statuses.iter().max_by_key(|(_, status)| (status.term, status.revision))?;
         let node = self.cluster.nodes.iter().find(|node| node.name == *name)?;
-        watch::members(node.api, &self.live.staff)
+        let members = watch::members(node.api, &self.live.staff)?;
+        self.highest_id.update(|highest| members.iter().map(|it| it.id).fold(highest, u64::max));
+        Some(members)
     }
 
     pub(super) fn member(&self, name: &str) -> Option<Member> {

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use super::context::FaultContext;
 use super::plan::{Fault, PlannedFault};
-use super::{FaultInjector, Outcome, injector, membership};
+use super::{FaultInjector, Nemesis, Outcome, injector, membership, upgrade};
 use crate::drive::client_loop::LiveRun;
 use crate::drive::cluster::process::Cluster;
 use crate::judge::check::recovery;
@@ -64,7 +64,10 @@ pub fn execute(
     let mut took_effect = BTreeSet::new();
     let result = run_plan((0, plan), limit, &mut context, &mut took_effect)
         .and_then(|()| repeat((plan, required), limit / 2, &mut context, &mut took_effect));
-    let healed = heal(&mut context, recovery::LIMIT);
+    let mut healed = heal(&mut context, recovery::LIMIT);
+    if took_effect.contains(Nemesis::Upgrade.name()) {
+        healed = healed.and_then(|()| upgrade::finalize(&mut context));
+    }
     let snapshots = context.log_count("sending a snapshot");
     context.live.record_event(NOTES, json!({"snapshots_sent": snapshots}));
     result.and(healed)

@@ -39,7 +39,11 @@ fn named<'a>(members: &'a [Member], name: &str) -> Option<&'a Member> {
 }
 
 /// Makes a waiting node a learner.
-fn add(context: &mut FaultContext<'_>, at: usize, limit: Duration) -> anyhow::Result<bool> {
+pub(super) fn add(
+    context: &mut FaultContext<'_>,
+    at: usize,
+    limit: Duration,
+) -> anyhow::Result<bool> {
     let node = context.cluster.node(at)?;
     let (name, api, peer) = (node.name.clone(), node.api.to_string(), node.peer.to_string());
     let body = json!({"name": name, "api": api, "peer": peer});
@@ -83,7 +87,11 @@ fn record_event(context: &FaultContext<'_>, mode: &str, node: &str, took_effect:
 }
 
 /// Starts an empty node and makes it a voter.
-fn join(context: &mut FaultContext<'_>, at: usize, limit: Duration) -> anyhow::Result<bool> {
+pub(super) fn join(
+    context: &mut FaultContext<'_>,
+    at: usize,
+    limit: Duration,
+) -> anyhow::Result<bool> {
     let name = context.cluster.node(at)?.name.clone();
     context.start(at)?;
     let added = add(context, at, limit)?;

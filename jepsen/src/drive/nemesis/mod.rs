@@ -18,18 +18,23 @@
 //! | `failpoint` | a panic or a sleep at a named point of the product |
 //! | `clock` | jump, drift, strobe of one node or a minority |
 //! | `membership` | grow to five and back, remove the leader, replace a wiped node, transfer |
-//! | `upgrade` | from one binary to the other and back, node by node, mixed for a while |
+//! | `upgrade` | forward and back between two binaries, node by node, mixed for a while; finalized at the end |
+//! | `replace` | a learner takes the place of the leader, any node or a dead one; or the leader dies meanwhile |
+//! | `backup` | the leader or the source is killed while a backup is saved |
+//! | `recover` | only the leader survives, or any one node |
+//! | `certs` | the certificate authority is replaced, starting with the leader or any node |
 //! | `abuse` | clients that search, wait, do not read, order for nothing, or connect again and again |
 //! | `chaos` | three tracks of all that can be broken here, overlapping |
 //!
-//! The product has no way to make a voter a learner again, so there is no mode for it.
 //! Clocks move forward together (`advance`) under workloads whose holds must end.
 
 pub mod capabilities;
 pub mod executor;
 pub mod plan;
+pub mod restore;
 
 mod abuse;
+mod certs;
 mod clock;
 mod context;
 mod disk;
@@ -38,7 +43,10 @@ mod link;
 mod membership;
 mod partition;
 mod process;
+mod replace;
 mod upgrade;
+
+use std::time::Duration;
 
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
@@ -78,6 +86,14 @@ pub enum Nemesis {
     Membership,
     /// Rolling restarts between two binaries.
     Upgrade,
+    /// A learner takes the place of a voter in one change.
+    Replace,
+    /// Backups while nodes are killed; each is restored after the run.
+    Backup,
+    /// The majority is lost; a cluster is recovered from each survivor after the run.
+    Recover,
+    /// The certificate authority of the nodes is replaced.
+    Certs,
     /// Clients that misuse the API.
     Abuse,
     /// Everything that can be broken here, overlapping.
@@ -106,6 +122,10 @@ impl Nemesis {
             Self::Clock => "clock",
             Self::Membership => "membership",
             Self::Upgrade => "upgrade",
+            Self::Replace => "replace",
+            Self::Backup => "backup",
+            Self::Recover => "recover",
+            Self::Certs => "certs",
             Self::Abuse => "abuse",
             Self::Chaos => "chaos",
         }
@@ -137,6 +157,7 @@ trait FaultInjector {
 
 /// The injector for a planned fault on these nodes.
 fn injector(planned: &PlannedFault, nodes: &[usize]) -> Box<dyn FaultInjector> {
+    let first = nodes.first().copied().unwrap_or_default();
     let nodes = nodes.to_vec();
     match &planned.fault {
         Fault::Kill | Fault::Cold => Box::new(process::KilledNodes::killed(nodes)),
@@ -157,6 +178,17 @@ fn injector(planned: &PlannedFault, nodes: &[usize]) -> Box<dyn FaultInjector> {
         Fault::Advance { ms } => Box::new(clock::Advance::new(*ms)),
         Fault::Membership { step } => membership::injector(*step, nodes),
         Fault::Abuse { mode } => Box::new(abuse::HostileClients::new(nodes, *mode)),
-        Fault::Upgrade { leader_first } => Box::new(upgrade::RollingUpgrade::new(*leader_first)),
+        Fault::Upgrade { back, leader_first } => {
+            Box::new(upgrade::RollingUpgrade::new(*back, *leader_first))
+        }
+        Fault::Replace { mode } => Box::new(replace::Replace { founder: first, mode: *mode }),
+        Fault::Backup { kills_source, after_ms } => Box::new(restore::Backup {
+            killed: first,
+            kills_source: *kills_source,
+            kill_after: Duration::from_millis(*after_ms),
+            saved: None,
+        }),
+        Fault::Certs => Box::new(certs::Rotation { first, before: Vec::new() }),
+        Fault::Recover => Box::new(restore::MajorityLost { survivor: first }),
     }
 }

@@ -1,19 +1,36 @@
 //! Rolling restarts between two binaries: one node first, mixed for a while, then the rest.
+//!
+//! The cluster starts on the previous binary, rolls forward and back, and is finalized at the end.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use super::context::FaultContext;
 use super::{FaultInjector, Outcome};
 use crate::drive::cluster::process::{Build, Node};
-use crate::drive::http_client::HttpClient;
-use crate::record::http::Request;
 
-/// An operator waits for a node to be ready before restarting the next one.
-const READY_LIMIT: Duration = Duration::from_secs(15);
+/// Moves all nodes to the current binary for good, while the clients go on.
+pub(super) fn finalize(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
+    let roll = |context: &mut FaultContext<'_>| {
+        context.wanted().into_iter().try_for_each(|at| restart(context, at, Build::Current))
+    };
+    roll(context)?;
+    match context.operate(&["upgrade", "finalize"]) {
+        Ok(status) if status["feature_level"] == status["feature_level_max"] => {
+            context.live.record_event("upgrade_finalized", status);
+        }
+        other => context.finding(&format!("the upgrade was not finalized: {other:?}")),
+    }
+    // Each node must also start from files of the new level.
+    roll(context)
+}
+
+fn restart(context: &mut FaultContext<'_>, at: usize, build: Build) -> anyhow::Result<()> {
+    context.cluster.node_mut(at)?.build = build;
+    context.restart(at)
+}
 
 /// A rolling restart from one binary to the other.
 pub(super) struct RollingUpgrade {
@@ -24,24 +41,9 @@ pub(super) struct RollingUpgrade {
 }
 
 impl RollingUpgrade {
-    pub(super) const fn new(leader_first: bool) -> Self {
-        Self { leader_first, rest: Vec::new(), to: Build::Previous, mixed: 0 }
-    }
-
-    fn restart(&self, context: &mut FaultContext<'_>, at: usize) -> anyhow::Result<()> {
-        let name = context.cluster.node(at)?.name.clone();
-        context.terminate(at)?;
-        context.cluster.node_mut(at)?.build = self.to;
-        context.start(at)?;
-        let api = context.cluster.node(at)?.api;
-        let mut client = HttpClient::new(Duration::from_secs(1));
-        let ready = Request::get("/readyz", "");
-        let is_ready = context
-            .wait(READY_LIMIT, |_| Ok(client.send(api, &ready).is_ok_and(|a| a.status == 200)))?;
-        if !is_ready {
-            context.finding(&format!("{name} is not ready on its {:?} binary", self.to));
-        }
-        Ok(())
+    pub(super) const fn new(back: bool, leader_first: bool) -> Self {
+        let to = if back { Build::Previous } else { Build::Current };
+        Self { leader_first, rest: Vec::new(), to, mixed: 0 }
     }
 
     /// The running programs, according to the kernel.
@@ -54,14 +56,12 @@ impl RollingUpgrade {
 impl FaultInjector for RollingUpgrade {
     fn begin(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Value> {
         let mut nodes = context.wanted();
-        let first = nodes.first().and_then(|at| context.cluster.node(*at).ok()).map(|n| n.build);
-        self.to = if first == Some(Build::Current) { Build::Previous } else { Build::Current };
         let leader = context.leader();
         nodes.sort_by_key(|at| (Some(*at) == leader) != self.leader_first);
         // One node at first, so the majority still runs the other binary.
         self.rest = nodes.split_off(nodes.len().min(1));
         for at in nodes {
-            self.restart(context, at)?;
+            restart(context, at, self.to)?;
         }
         Ok(json!({"to": format!("{:?}", self.to), "leader_first": self.leader_first}))
     }
@@ -74,7 +74,7 @@ impl FaultInjector for RollingUpgrade {
     fn end(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Outcome> {
         self.watch(context)?;
         for at in std::mem::take(&mut self.rest) {
-            self.restart(context, at)?;
+            restart(context, at, self.to)?;
         }
         let programs = Self::programs(context);
         let took_effect = self.mixed > 1 && programs.len() == 1;

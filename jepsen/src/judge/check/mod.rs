@@ -19,6 +19,7 @@ pub mod payments;
 pub mod product_edits;
 pub mod recovery;
 pub mod renewal;
+pub mod restore;
 pub mod revocation;
 pub mod session;
 pub mod set_full;
@@ -37,6 +38,7 @@ use serde::{Deserialize, Serialize};
 use crate::judge::model::{Specification as _, register, stock};
 use crate::judge::operation::{self, Operation};
 use crate::record::account;
+use crate::record::copy::{self, DataCopy};
 use crate::record::dump::{self, Dump};
 use crate::record::history::{self, History};
 use crate::record::inspect::{self, Inspected};
@@ -146,6 +148,8 @@ pub struct Evidence {
     pub effects: Effects,
     /// What the payment provider took, if it kept books.
     pub charges: Option<Vec<Charge>>,
+    /// Backups and surviving disks, with what was restored from them.
+    pub copies: Vec<DataCopy>,
     /// Log lines that should not be there.
     pub logs: Scan,
     /// What `firstcome inspect` said of the files of the stopped nodes.
@@ -189,6 +193,7 @@ impl Evidence {
         let mut evidence = Self::of(metadata, history, dumps)?;
         (evidence.logs, evidence.inspected) = (node_log::scan(dir)?, inspect::read(dir)?);
         evidence.charges = payment::read(dir)?;
+        evidence.copies = copy::read(dir)?;
         Ok(evidence)
     }
 
@@ -207,8 +212,18 @@ impl Evidence {
         let operations = operation::collapse::<stock::Model>(&history)?;
         let edits = ProductEdits::of(&history, &dumps)?;
         let effects = Effects::of(&operations, &dumps);
-        let (charges, logs, inspected) = (None, Scan::default(), Vec::new());
-        Ok(Self { metadata, history, operations, edits, dumps, effects, charges, logs, inspected })
+        Ok(Self {
+            metadata,
+            history,
+            operations,
+            edits,
+            dumps,
+            effects,
+            charges: None,
+            copies: Vec::new(),
+            logs: Scan::default(),
+            inspected: Vec::new(),
+        })
     }
 }
 
@@ -267,6 +282,11 @@ fn reads_since(test: &RunMetadata) -> bool {
     test.workload == "sessions"
 }
 
+/// Runs that make new clusters from copies of their data.
+fn restores(test: &RunMetadata) -> bool {
+    matches!(test.nemesis.as_str(), "backup" | "recover")
+}
+
 const fn checker(
     name: &'static str,
     applies: fn(&RunMetadata) -> bool,
@@ -292,6 +312,7 @@ pub const CHECKERS: &[Checker] = &[
     checker("last_admin", has_accounts, last_admin::check),
     checker("payments", has_payments, payments::check),
     checker("line", has_waitlists, line::check),
+    checker("restore", restores, restore::check),
     checker("convergence", always, convergence::check),
     checker("recovery", always, recovery::check),
     checker("contract", always, contract::check),

@@ -1,6 +1,7 @@
 //! A small correct run, and ways to change one thing in it.
 
 use firstcome_jepsen::judge::check::{CHECKERS, Evidence, Finding, RunMetadata};
+use firstcome_jepsen::record::copy::DataCopy;
 use firstcome_jepsen::record::dump::{Dump, EditRow, EventRow, LedgerRow};
 use firstcome_jepsen::record::history;
 use firstcome_jepsen::record::inspect::Inspected;
@@ -17,6 +18,7 @@ pub(super) struct Run {
     pub(super) dumps: Vec<Dump>,
     pub(super) inspected: Vec<Inspected>,
     pub(super) logs: Scan,
+    pub(super) copies: Vec<DataCopy>,
 }
 
 impl Run {
@@ -73,6 +75,7 @@ impl Run {
             dumps: dumps.to_vec(),
             inspected: inspected.to_vec(),
             logs,
+            copies: Vec::new(),
         };
         run.keyed(1, "sale", "k-0", json!({"units": 2, "limit": 1}), json!({"sale": "sal_1"}), 10);
         run.keyed(2, "order", "k-1", buys("usr_a"), ordered("ord_a"), 11);
@@ -173,6 +176,7 @@ impl Run {
         let history = history::read(page.join("\n").as_bytes()).unwrap();
         let mut evidence = Evidence::of(self.metadata.clone(), history, self.dumps.clone())?;
         (evidence.inspected, evidence.logs) = (self.inspected.clone(), self.logs.clone());
+        evidence.copies.clone_from(&self.copies);
         Ok(evidence)
     }
 

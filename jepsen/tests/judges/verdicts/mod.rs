@@ -8,6 +8,7 @@ mod coverage;
 mod fixture;
 mod nodes;
 mod once;
+mod restore;
 mod sessions;
 mod stock;
 mod wgl;
@@ -48,7 +49,7 @@ fn check(checker: &str, cases: &[Case]) {
 #[test]
 fn a_correct_run_is_true_for_every_checker() {
     let run = Run::correct();
-    let others = [&accounts::CHECKERS[..], &["payments", "line", "coverage"]].concat();
+    let others = [&accounts::CHECKERS[..], &["payments", "line", "restore", "coverage"]].concat();
     let applies = |c: &&Checker| !others.contains(&c.name);
     for checker in CHECKERS.iter().filter(applies) {
         let finding = run.finding(checker.name);

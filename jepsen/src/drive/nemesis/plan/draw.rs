@@ -41,7 +41,10 @@ pub(super) fn modes(nemesis: Nemesis, nodes: usize, network: Backend) -> Vec<&'s
         Nemesis::Failpoint => vec!["panic", "sleep"],
         Nemesis::Clock => vec!["jump", "strobe", "drift"],
         Nemesis::Membership => vec!["transfer", "remove_leader", "grow", "replace"],
-        Nemesis::Upgrade => vec!["rolling"],
+        Nemesis::Upgrade => vec!["forward", "back"],
+        Nemesis::Replace => vec!["leader", "one", "dead", "interrupted"],
+        Nemesis::Backup => vec!["leader_killed", "source_killed"],
+        Nemesis::Recover | Nemesis::Certs => vec!["leader", "one"],
         Nemesis::Abuse => vec!["scans", "waits", "mute", "junk", "reconnects"],
     }
 }

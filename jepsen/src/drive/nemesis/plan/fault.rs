@@ -76,6 +76,21 @@ pub enum MembershipChange {
     Transfer,
 }
 
+/// What else happens while a voter is replaced.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Replacement {
+    /// Nothing.
+    Orderly,
+    /// The voter is down.
+    Dead,
+    /// The leader is killed.
+    Interrupted {
+        /// How long after the request.
+        after_ms: u64,
+    },
+}
+
 /// How clients misuse the API.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -165,7 +180,25 @@ pub enum Fault {
     Upgrade {
         /// Whether the leader is restarted first.
         leader_first: bool,
+        /// Whether it goes to the previous binary.
+        back: bool,
     },
+    /// A learner takes the place of a voter.
+    Replace {
+        /// What else happens.
+        mode: Replacement,
+    },
+    /// SIGKILL while a backup is saved.
+    Backup {
+        /// Whether the backup comes from the node that is killed.
+        kills_source: bool,
+        /// How long after the start of the backup.
+        after_ms: u64,
+    },
+    /// All nodes but the target are lost.
+    Recover,
+    /// The certificate authority is replaced, on the target first.
+    Certs,
 }
 
 /// One planned fault.
@@ -199,6 +232,10 @@ impl PlannedFault {
             Fault::Clock { .. } | Fault::Advance { .. } => Nemesis::Clock,
             Fault::Membership { .. } => Nemesis::Membership,
             Fault::Upgrade { .. } => Nemesis::Upgrade,
+            Fault::Replace { .. } => Nemesis::Replace,
+            Fault::Backup { .. } => Nemesis::Backup,
+            Fault::Recover => Nemesis::Recover,
+            Fault::Certs => Nemesis::Certs,
             Fault::Abuse { .. } => Nemesis::Abuse,
         }
     }
@@ -206,7 +243,12 @@ impl PlannedFault {
     /// The mode of that nemesis.
     pub fn mode(&self) -> &str {
         match &self.fault {
-            Fault::Kill | Fault::Stop | Fault::Cold | Fault::Power => self.target.name(),
+            Fault::Kill
+            | Fault::Stop
+            | Fault::Cold
+            | Fault::Power
+            | Fault::Recover
+            | Fault::Certs => self.target.name(),
             Fault::Pause { mode } | Fault::Link { mode, .. } => mode,
             Fault::Partition { cut, .. } => match cut {
                 Cut::One => "one",
@@ -238,7 +280,15 @@ impl PlannedFault {
                 MembershipChange::Replace => "replace",
                 MembershipChange::Transfer => "transfer",
             },
-            Fault::Upgrade { .. } => "rolling",
+            Fault::Upgrade { back: false, .. } => "forward",
+            Fault::Upgrade { back: true, .. } => "back",
+            Fault::Replace { mode } => match mode {
+                Replacement::Orderly => self.target.name(),
+                Replacement::Dead => "dead",
+                Replacement::Interrupted { .. } => "interrupted",
+            },
+            Fault::Backup { kills_source: false, .. } => "leader_killed",
+            Fault::Backup { kills_source: true, .. } => "source_killed",
             Fault::Abuse { mode } => match mode {
                 Misuse::Scans => "scans",
                 Misuse::Waits => "waits",
@@ -267,6 +317,7 @@ impl PlannedFault {
         matches!(
             self.fault,
             Fault::Disk { mode: DiskFault::BitFlip }
+                | Fault::Replace { .. }
                 | Fault::Membership {
                     step: MembershipChange::Replace | MembershipChange::RemoveLeader
                 }

@@ -20,6 +20,7 @@ use crate::seed::Seed;
 pub use self::draw::draw;
 pub use self::fault::{
     ClockError, Cut, DiskFault, FailpointAction, Fault, MembershipChange, Misuse, PlannedFault,
+    Replacement,
 };
 pub use self::target::Target;
 

@@ -2,6 +2,7 @@
 
 use super::fault::{
     ClockError, Cut, DiskFault, FailpointAction, Fault, MembershipChange, Misuse, PlannedFault,
+    Replacement,
 };
 use super::{PlanRequest, Target};
 use crate::drive::cluster::network::{CutMode, Shape};
@@ -131,9 +132,24 @@ pub(super) fn draw_fault(
             (Target::All, (2_500, 4_500), Fault::Abuse { mode })
         }
         Nemesis::Upgrade => {
-            let leader_first = round.is_multiple_of(2);
-            (Target::All, (2_000, 4_000), Fault::Upgrade { leader_first })
+            let fault = Fault::Upgrade { back: mode == "back", leader_first: seed.below(2) == 0 };
+            (Target::All, (2_000, 4_000), fault)
         }
+        Nemesis::Replace => {
+            let mode = match mode {
+                "dead" => Replacement::Dead,
+                "interrupted" => Replacement::Interrupted { after_ms: seed.between(1, 15) },
+                _ => Replacement::Orderly,
+            };
+            (named, (1_000, 2_000), Fault::Replace { mode })
+        }
+        Nemesis::Backup => {
+            let kills_source = mode == "source_killed";
+            let target = if kills_source { Target::One } else { Target::Leader };
+            (target, (500, 2_500), Fault::Backup { kills_source, after_ms: seed.between(5, 60) })
+        }
+        Nemesis::Recover => (named, (500, 1_500), Fault::Recover),
+        Nemesis::Certs => (named, (1_000, 2_500), Fault::Certs),
     };
     PlannedFault { at_ms, lasts_ms: seed.between(lasts.0, lasts.1), target, node, fault }
 }

@@ -22,6 +22,10 @@ const KINDS: &[Nemesis] = &[
     Nemesis::Clock,
     Nemesis::Membership,
     Nemesis::Upgrade,
+    Nemesis::Replace,
+    Nemesis::Backup,
+    Nemesis::Recover,
+    Nemesis::Certs,
     Nemesis::Abuse,
     Nemesis::Chaos,
 ];

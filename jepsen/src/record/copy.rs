@@ -1,0 +1,47 @@
+//! Backups and surviving disks of a run, and what the clusters made from them held: `copies.json`.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use anyhow::Context;
+use serde::{Deserialize, Serialize};
+
+use super::dump::LedgerRow;
+
+/// The file in the run directory.
+pub const FILE: &str = "copies.json";
+
+/// The data of one node at one moment.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct DataCopy {
+    /// The index of the node.
+    pub node: usize,
+    /// The revision that the node had applied beforehand.
+    pub applied: u64,
+    /// When the copy was complete, in nanoseconds since the run began.
+    pub at: u64,
+    /// The last revision in it, according to the product.
+    pub revision: u64,
+    /// What a cluster made from it held, if one was made.
+    pub restored: Option<Restored>,
+}
+
+/// The rows of a restored cluster.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Restored {
+    /// The revision that placed each order.
+    pub orders: BTreeMap<String, u64>,
+    /// Every movement of units.
+    pub ledger: Vec<LedgerRow>,
+}
+
+/// Reads the copies of a run, oldest first.
+pub fn read(dir: &Path) -> anyhow::Result<Vec<DataCopy>> {
+    let place = dir.join(FILE);
+    if !place.exists() {
+        return Ok(Vec::new());
+    }
+    serde_json::from_slice(&fs::read(&place)?)
+        .with_context(|| format!("{} is broken", place.display()))
+}
