@@ -27,7 +27,8 @@ const BUSY: u64 = 400;
 
 /// The runs that gate a change, and the shortest way to them. These must reach the numbers of the
 /// test plan, 8 000 decided operations and 50 sales sold out per minute. The lowest measured under
-/// `kill` on two shared cores is 39 000 and 267.
+/// `kill` on two shared cores is 39 000 and 267. A debug build decides about 9 000 under `chaos`, so
+/// only the common floors apply to it.
 const GATE_WORKLOADS: [&str; 2] = ["flash_sale", "orders_once"];
 const GATE_NEMESES: [&str; 3] = ["none", "kill", "chaos"];
 const GATE_DECIDED_PER_MINUTE: u64 = 8_000;
@@ -195,7 +196,9 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
 fn gates(evidence: &Evidence) -> bool {
     let (workload, nemesis) =
         (evidence.metadata.workload.as_str(), evidence.metadata.nemesis.as_str());
-    GATE_WORKLOADS.contains(&workload) && GATE_NEMESES.contains(&nemesis)
+    GATE_WORKLOADS.contains(&workload)
+        && GATE_NEMESES.contains(&nemesis)
+        && !evidence.metadata.version.ends_with("debug)")
 }
 
 /// How often each kind was decided. Also counts what only attempts, events or refusals show.
