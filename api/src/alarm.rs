@@ -156,6 +156,14 @@ const CHECKS: &[Check] = &[
         remedy: "Look for \"cannot make a backup\" in the logs of the followers.",
     },
     Check {
+        name: "order_archive_incomplete",
+        test: Test::Report(|report, _| {
+            let missing = report.order_archive.missing;
+            (missing > 0).then(|| format!("files missing or damaged: {missing}"))
+        }),
+        remedy: "Wait if the number falls. If not, run `firstcome archive verify`: docs/order-archive.md",
+    },
+    Check {
         name: "archive_stale",
         test: Test::Report(|report, _| report.archive_trouble.clone()),
         remedy: "Repair backup.archive_dir on that machine, then take a backup.",

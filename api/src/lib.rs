@@ -15,7 +15,7 @@
 //! | what every request passes through | [`serve`], [`connection`], [`door`], [`edge`] |
 //! | the list of routes and their handlers | [`route`] |
 //! | web pages, which ask those routes like any client | [`pages`] |
-//! | what the leader does by itself | [`shop`], [`outbox`], [`payment`], [`webhook`] |
+//! | what the leader does by itself | [`shop`], [`outbox`], [`payment`], [`webhook`], [`order_archive`] |
 //!
 //! Not here: rules of the shop (domain), rows and files (storage), agreement (raft). Nothing right
 //! of this crate names an HTTP status.
@@ -58,6 +58,7 @@ mod metrics;
 mod negotiate;
 mod openapi;
 mod options;
+mod order_archive;
 #[cfg(feature = "otlp")]
 mod otlp;
 mod outbound;
@@ -104,6 +105,7 @@ pub use mail::{
 };
 pub use negotiate::{NoOrigin, Origins};
 pub use options::{ApiOptions, Consistency, Faces};
+pub use order_archive::archive_orders;
 #[cfg(feature = "otlp")]
 pub use otlp::Traces;
 pub use outbox::Outbox;

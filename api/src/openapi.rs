@@ -30,7 +30,7 @@ const TAGS: [(&str, &str); 24] = [
     ("staff: users", "Customers, staff, and tokens for a shop's own server."),
     ("staff: API keys", "Keys for programs."),
     ("staff: webhooks", "Servers that are told of events."),
-    ("staff: records", "Events and stock movements, in the order of the log."),
+    ("staff: records", "Events, stock movements, and the order archive."),
     ("staff: files", "CSV files for spreadsheets."),
     ("staff: audit", "What staff did."),
     ("staff: effects", "Mail and payment calls that are not done."),

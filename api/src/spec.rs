@@ -266,6 +266,9 @@ impl Spec {
         if self.path_parameters().next().is_some() {
             codes.push(Code::NotFound);
         }
+        if self.path.contains("/orders/{id}") || self.path.contains("/payments/{id}") {
+            codes.push(Code::Archived);
+        }
         if matches!(self.success, Success::List(_)) {
             codes.push(Code::CursorInvalid);
         }

@@ -4,6 +4,7 @@ mod address;
 mod admin;
 mod alarm;
 mod apikey;
+mod archive;
 mod argument;
 mod audit;
 mod backup;
@@ -104,6 +105,8 @@ enum Command {
     Customer(customer::Args),
     /// Create, list, show and revoke keys for programs.
     Apikey(apikey::Args),
+    /// List, read and verify the archive of old orders and ledger rows.
+    Archive(archive::Args),
     /// List what staff did, and verify the log of it.
     Audit(audit::Args),
     /// Print an access token, signed with the master key.
@@ -186,6 +189,7 @@ impl Cli {
             Command::Admin(args) => wait(admin::run(args, form)),
             Command::Customer(args) => wait(customer::run(args, form)),
             Command::Apikey(args) => wait(apikey::run(args, form)),
+            Command::Archive(args) => wait(archive::run(args, form)),
             Command::Audit(args) => wait(audit::run(args, form)),
             Command::Token(args) => token::run(&args, json),
             Command::Product(args) => wait(product::run(args, form)),

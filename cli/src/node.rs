@@ -25,7 +25,7 @@ use anyhow::Context as _;
 use firstcome_api::{
     ApiOptions, Backups, Certificates, Door, Issuers, KeyUpkeep, Keyring, MailOptions, Mailer,
     MasterKey, Outbox, PaymentRunner, Providers, Reconciler, Shop, WebhookRunner, WebhookSender,
-    log_alarms, log_audit_head,
+    archive_orders, log_alarms, log_audit_head,
 };
 use firstcome_raft::{Join, Node, Options, Peer};
 use firstcome_storage::DataDir;
@@ -201,8 +201,10 @@ async fn serve(
     let paying = PaymentRunner::new(node.clone(), &keys, Arc::clone(&payments));
     let comparing = Reconciler::new(node.clone(), payments);
     let telling = WebhookRunner::new(node.clone(), &keys, webhooks);
-    let sending =
-        async move { tokio::join!(outbox.run(), paying.run(), comparing.run(), telling.run()) };
+    let archiving = archive_orders(node.clone());
+    let sending = async move {
+        tokio::join!(outbox.run(), paying.run(), comparing.run(), telling.run(), archiving)
+    };
     let sending = tokio::spawn(sending);
     let upkeep = KeyUpkeep::new(node.clone(), &keys);
     let replacing = tokio::spawn(async move { upkeep.run().await });

@@ -34,6 +34,7 @@ pub use crate::order::command::{
     OrderCancel, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderRefund, OrderReturn,
     OrderShip, ReturnReceive, ShipTo, WantedLine,
 };
+pub use crate::order_archive::command::ArchiveCommit;
 pub use crate::payment::command::{
     PaymentBegin, PaymentLook, PaymentResolve, PaymentSelect, PaymentSettle, Resolution, Settlement,
 };
@@ -263,6 +264,7 @@ macro_rules! list_commands {
     125 WebhookReplay,
     126 WebhookReport,
     130 AddressExport,
+    140 ArchiveCommit,
     $($more)*
     } };
 }

@@ -25,6 +25,9 @@
 //! | U3 | the audit log has no gap, each entry carries the hash of the one before, and its head is the last one |
 //!
 //! S7 is about a decision, not a state.
+//!
+//! Archived rows count with what they carried forward. S9 compares an order with its movements only
+//! while none of them is archived.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -34,8 +37,9 @@ use crate::audit::row::{AuditEntry, AuditHead};
 use crate::effect::row::{Effect, Work};
 use crate::journal::row::{Journal, LedgerEntry};
 use crate::kernel::id::{OrderId, PaymentId, ProductId, SaleId, UserId};
-use crate::kernel::value::{Currency, EmailIndex, Millis, WAITLIST_ENTRIES_MAX};
+use crate::kernel::value::{Currency, EmailIndex, Millis, Revision, WAITLIST_ENTRIES_MAX};
 use crate::order::row::{Order, Status};
+use crate::order_archive::row::{ArchiveFile, ArchivedOrder, CarryForward};
 use crate::payment::row::{Call, PaymentStatus, Refund};
 use crate::product::row::Product;
 use crate::registry::Declared;
@@ -100,6 +104,11 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
         check.now = check.now.max(pool.row.updated.now);
         check.pools.insert(pool.id, *pool);
     })?;
+    rows.each::<ArchiveFile>(&mut |file| {
+        check.now = check.now.max(file.stamp.now);
+        check.archived_until = Some(file.ledger_until);
+    })?;
+    rows.each::<CarryForward>(&mut |carried| check.carry_forward(carried))?;
     rows.each::<Journal>(&mut |row| {
         check.now = check.now.max(row.stamp.now);
         row.movements.iter().for_each(|entry| check.entry(entry));
@@ -107,6 +116,7 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
     rows.each::<WaitlistEntry>(&mut |entry| check.waiting(entry))?;
     rows.each::<Product>(&mut |product| check.product(product))?;
     rows.each::<Order>(&mut |order| check.order(order))?;
+    rows.each::<ArchivedOrder>(&mut |order| check.archived_order(order))?;
     rows.each::<Effect>(&mut |effect| check.effect(effect))?;
     rows.each::<Usage>(&mut |usage| check.usage(usage))?;
     rows.each::<Sale>(&mut |sale| check.sale(sale))?;
@@ -162,6 +172,8 @@ struct Line {
 struct Check {
     /// The last instant at which anything was decided, as far as the rows tell.
     now: Millis,
+    /// The last revision whose movements are archived.
+    archived_until: Option<Revision>,
     lines: BTreeMap<PoolId, Line>,
     discontinued: BTreeSet<ProductId>,
     places: BTreeMap<UserId, usize>,
@@ -185,6 +197,30 @@ impl Check {
     fn require(&mut self, ok: bool, rule: Rule, detail: impl FnOnce() -> String) {
         if !ok {
             self.found.push(Violation { rule, detail: detail() });
+        }
+    }
+
+    /// Opens the sums of a pool, ahead of its movements and orders.
+    fn carry_forward(&mut self, carried: &CarryForward) {
+        let sums = PoolSums {
+            available: carried.opening.available.into(),
+            held: carried.opening.held.into(),
+            sold: carried.opening.sold.into(),
+            scrapped: carried.opening.scrapped.into(),
+            stocked: carried.opening.stocked().into(),
+            held_by_orders: 0,
+            sold_by_orders: carried.sold.into(),
+        };
+        self.sums.insert(carried.pool, sums);
+    }
+
+    fn archived_order(&mut self, order: &ArchivedOrder) {
+        let first = (order.id, PoolId::Product(ProductId::new(0)));
+        let last = (order.id, PoolId::Sale(SaleId::new(u128::MAX)));
+        self.units.extract_if(first..=last, |_, _| true).for_each(drop);
+        for (sale, quantity) in &order.counted {
+            let counted = self.uses.entry((*sale, order.customer)).or_default();
+            counted.used = counted.used.saturating_add(i128::from(*quantity));
         }
     }
 
@@ -227,6 +263,7 @@ impl Check {
     fn order(&mut self, order: &Order) {
         let (id, status) = (order.id, order.status);
         let unpaid = status == Status::PaymentPending;
+        let lacks_movements = Some(order.ticket.revision) <= self.archived_until;
         for line in &order.lines {
             let quantity = i128::from(line.quantity);
             let none = 0i128;
@@ -236,7 +273,7 @@ impl Check {
                 ever_held: quantity,
             };
             let moved = self.units.remove(&(id, line.pool)).unwrap_or_default();
-            self.require(moved == want, Rule::S9, || {
+            self.require(moved == want || lacks_movements, Rule::S9, || {
                 format!(
                     "{id} is {} but the ledger moved {} into held, left {} held and {} sold",
                     status.as_str(),

@@ -36,6 +36,7 @@
 //! | reconciliation, finding | one day of a provider's books against the orders; a difference |
 //! | extension; outage | more time to pay; a while without a majority |
 //! | usage | the units of one sale that one customer holds or bought |
+//! | order archive; carry-forward | files with old orders and ledger rows; their sums, which stay |
 //! | command, outcome, refusal | what is proposed; what was decided; a "no" with a code |
 //! | stamp, log time | revision and `now` of a log entry; that `now` |
 //! | ticket; receipt | place in the log; outcome stored under an idempotency key |
@@ -68,6 +69,7 @@ pub mod extension;
 pub mod journal;
 pub mod keyring;
 pub mod order;
+pub mod order_archive;
 pub mod payment;
 pub mod product;
 pub mod reconciliation;

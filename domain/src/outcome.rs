@@ -363,6 +363,8 @@ pub enum Refusal {
     },
     /// Nothing was decided: more is due on what the command names than fits into one log entry.
     Backlog,
+    /// The order is in an archive file, and no longer changes.
+    Archived,
 }
 
 impl Refusal {
@@ -455,6 +457,7 @@ impl Refusal {
             Self::NotSoldOut => "not_sold_out",
             Self::WaitlistFull { .. } => "waitlist_full",
             Self::Backlog => "overloaded",
+            Self::Archived => "archived",
         }
     }
 }

@@ -25,6 +25,7 @@ use crate::order::row::{
     EndedOrders, EndedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool, OngoingOrders, Order,
     OrdersByCustomer, OrdersByPool, OrdersByTicket, PaidOrders, UnpaidOrders,
 };
+use crate::order_archive::row::{ArchiveFile, ArchivedOrder, CarryForward};
 use crate::product::row::{Product, ProductsByName, ProductsByTicket, ProductsOffered};
 use crate::reconciliation::row::{Reconciliation, ReconciliationsWanted};
 use crate::restore::row::Restored;
@@ -218,14 +219,14 @@ rows! {
     Settings, Product, Sale, Pool, Order, Usage, Journal, Retention, FeatureLevel, User, Session,
     EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
-    Restored
+    Restored, ArchiveFile, ArchivedOrder, CarryForward
 }
 #[cfg(feature = "next")]
 rows! {
     Settings, Product, Sale, Pool, Order, Usage, Journal, Retention, FeatureLevel, User, Session,
     EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
-    Restored, OrderNote
+    Restored, ArchiveFile, ArchivedOrder, CarryForward, OrderNote
 }
 
 /// Lists the kinds of rows that have due times.

@@ -25,6 +25,7 @@ use crate::leadership::Leadership;
 use crate::log_format;
 use crate::members::Members;
 use crate::options::Options;
+use crate::order_archive::OrderArchive;
 use crate::outage::Outage;
 use crate::protocol::{Request, Response};
 use crate::readers::Readers;
@@ -59,6 +60,7 @@ pub(crate) struct Core {
     pub(crate) outage: Outage,
     pub(crate) space: Space,
     pub(crate) archiver: Archiver,
+    pub(crate) order_archive: OrderArchive,
     pub(crate) health: Health,
     /// Held by the leader from counting the members until it has changed them.
     pub(crate) changing: tokio::sync::Mutex<()>,

@@ -47,6 +47,7 @@ pub mod node;
 pub mod observe;
 mod offline;
 pub mod options;
+mod order_archive;
 mod outage;
 mod plan;
 mod propose;
@@ -81,6 +82,6 @@ pub use plan::{Change, Quorum};
 pub use recover::{Survivor, Unrecoverable, recover};
 pub use restore::{RestoreError, Target, restore};
 pub use status::{
-    CertificateInfo, CertificateStore, CertificateUsage, ClusterStatus, Member, MemberRole,
+    CertificateInfo, CertificateStore, CertificateUsage, ClusterStatus, Copies, Member, MemberRole,
     NodeHash, Notes, Report, TlsReport,
 };

@@ -8,10 +8,12 @@ use std::borrow::Borrow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_domain::{Command, Millis, Revision, Stamp};
+use firstcome_domain::order_archive::{ArchiveFile, Contents, FileId};
+use firstcome_domain::{Command, Millis, Revision, Stamp, View as _};
 use firstcome_fault::Trigger;
 use firstcome_storage::backup::BackupWriter;
 use firstcome_storage::dir::IdentityState;
+use firstcome_storage::order_archive::OrderFiles;
 use firstcome_storage::query::ReadView;
 use firstcome_storage::quorum::QuorumNote;
 use firstcome_storage::{DataDir, Identity};
@@ -42,6 +44,7 @@ use crate::network::peer::Factory;
 use crate::network::stranger::Strangers;
 use crate::network::{Dialer, server};
 use crate::options::Options;
+use crate::order_archive::{self, OrderArchive};
 use crate::outage::Outage;
 use crate::plan::Change;
 use crate::protocol::Admin;
@@ -141,6 +144,7 @@ impl Node {
             health: Health::default(),
             changing: tokio::sync::Mutex::default(),
             archiver: Archiver::default(),
+            order_archive: OrderArchive::new(OrderFiles::of(&dir)),
             dir: Mutex::new(Some(dir)),
             members,
             transfers,
@@ -172,6 +176,7 @@ impl Node {
             tokio::spawn(autopilot::lead(Arc::clone(&core))),
             tokio::spawn(autopilot::watch_disk(Arc::clone(&core))),
             tokio::spawn(failover::run(Arc::clone(&core))),
+            tokio::spawn(order_archive::run(Arc::clone(&core))),
             tokio::spawn(hashes::run(Arc::clone(&core))),
         ];
         if core.options.join.as_ref().is_some_and(|join| !join.as_learner) {
@@ -417,12 +422,34 @@ impl Node {
         let next_node_id = core.meta()?.node_id_max + 1;
         let opened = files::apart(move || {
             // Soon after a start, a snapshot alone is as old as the last checkpoint.
-            let rows = core.state.checkpoint().and_then(|_| core.state.snapshot());
-            let rows = rows.inspect_err(|error| core.failure.set_storage(error));
-            rows.map(|rows| BackupWriter::new(rows, &core.identity, next_node_id))
+            let rows = core.state.checkpoint().and_then(|_| core.state.snapshot())?;
+            let listed = core.state.read(|rows| rows.rows::<ArchiveFile>(0, usize::MAX))?;
+            let ids = listed.iter().map(|file| file.id).collect();
+            let files = core.order_archive.files.clone();
+            Ok(BackupWriter::new(rows, files, ids, &core.identity, next_node_id))
         });
         let stopped = || not_executed(FailureReason::Draining);
-        opened.await.map_err(|_| stopped())?.map_err(|_| stopped())
+        let backup = opened.await.map_err(|_| stopped())?.map_err(|error| {
+            self.core.failure.set_storage(&error);
+            stopped()
+        })?;
+        order_archive::catch_up(&self.core).await;
+        Ok(backup)
+    }
+
+    /// Makes a file of the order archive; `None` unless this node and a majority have stored it.
+    pub async fn store_archive_file(&self, number: u64, contents: Contents) -> Option<FileId> {
+        order_archive::distribute(&self.core, number, contents).await
+    }
+
+    /// Reads a file of the order archive; `None` if this node has to fetch it first.
+    pub async fn read_archive_file(&self, id: FileId) -> Option<Contents> {
+        self.core.order_archive.read(id, OrderFiles::contents).await
+    }
+
+    /// The name of each member and, if it answers, whether each of these files is intact there.
+    pub async fn check_archive_files(&self, ids: &[FileId]) -> Vec<(String, Option<Vec<bool>>)> {
+        order_archive::check_all(&self.core, ids).await
     }
 
     /// Adds what monitoring should know of this node, as it is now.

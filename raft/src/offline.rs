@@ -7,9 +7,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use firstcome_domain::{Command, Millis, Revision, Stamp};
+use firstcome_domain::command::ArchiveCommit;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::order_archive::Contents;
+use firstcome_domain::{Action, Command, Millis, Revision, Stamp};
 use firstcome_storage::dir::IdentityState;
 use firstcome_storage::log::{self, Mark};
+use firstcome_storage::order_archive::{OrderFiles, pack};
 use firstcome_storage::query::ReadView;
 use firstcome_storage::state::Committed;
 use firstcome_storage::{DataDir, Error, Identity, Log, LogOptions, State, StateOptions, codec};
@@ -31,6 +35,7 @@ const REVISION_JUMP_MIN: u64 = 1_000_000_000;
 pub(crate) struct Offline {
     pub(crate) state: State,
     pub(crate) log: Log,
+    pub(crate) files: OrderFiles,
     dir: DataDir,
 }
 
@@ -38,7 +43,7 @@ impl Offline {
     pub(crate) fn open(dir: DataDir) -> Result<Self, Error> {
         let log = Log::open_inline(&dir, LogOptions::default())?;
         let state = State::open_inline(&dir, StateOptions::default(), log.clone())?;
-        Ok(Self { state, log, dir })
+        Ok(Self { state, log, files: OrderFiles::of(&dir), dir })
     }
 
     /// The revision that the state needs next.
@@ -68,10 +73,32 @@ impl Offline {
                 }
                 Payload::Blank => {}
             }
+            if let Some(Command { action: Action::ArchiveCommit(commit), .. }) = &next.command {
+                if !committed.is_empty() {
+                    self.state.apply(&std::mem::take(&mut committed), encoded(&meta))?;
+                }
+                self.rebuild_file(commit)?;
+            }
             meta.last = Some(LogId::from(&entry.log_id));
             committed.push(next);
         }
         self.state.apply(&committed, encoded(&meta)).map(drop)
+    }
+
+    /// The log does not carry files of the order archive, so replay makes them again from the rows
+    /// that are about to be removed.
+    fn rebuild_file(&self, commit: &ArchiveCommit) -> Result<(), Error> {
+        let Some(contents) = self.state.read(|rows| Contents::named(rows, commit))? else {
+            return Ok(());
+        };
+        // The level may have been raised after the file was made.
+        for level in (Level::FIRST.0..=self.state.level().0).map(Level) {
+            let (id, packed) = pack(commit.file.number, &contents, level)?;
+            if id == commit.file {
+                return self.files.write(id, &packed);
+            }
+        }
+        Ok(())
     }
 
     /// Makes `own` the only member of a new incarnation. `follow_up` gives the commands that have to

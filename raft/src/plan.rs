@@ -111,7 +111,26 @@ impl ClusterStatus {
         if after.can_lose().is_none() && !is_harmless {
             return Err(format!("this would leave no majority: {after}"));
         }
+        // One that does not answer has no files to hand over.
+        if matches!(change, Change::Remove(_) | Change::Replace { .. }) && member.is_reachable() {
+            self.require_order_archive(change, after.majority())?;
+        }
         Ok(after)
+    }
+
+    /// Refuses to let a member go until enough of the remaining voters have the order archive.
+    fn require_order_archive(&self, change: Change, needed: usize) -> Result<(), String> {
+        let intact =
+            |member: &Member| member.report.as_ref().map_or(0, |it| it.order_archive.intact);
+        let files = self.members.iter().map(intact).max().unwrap_or(0);
+        let complete = self.voters(Some(change)).filter(|voter| intact(voter) == files).count();
+        if complete < needed {
+            return Err(format!(
+                "the {files} files of the order archive are on {complete} of the remaining voters, \
+                 {needed} needed: wait until they are copied"
+            ));
+        }
+        Ok(())
     }
 
     fn member(&self, id: u64) -> Result<&Member, String> {
@@ -133,13 +152,19 @@ impl ClusterStatus {
         Ok(())
     }
 
-    fn count(&self, change: Option<Change>) -> Quorum {
-        use Change::{Demote, Drain, Promote, Remove, Replace, Undrain};
-        let voters = self.members.iter().filter(|member| match change {
+    /// The voters after a change.
+    fn voters(&self, change: Option<Change>) -> impl Iterator<Item = &Member> + Clone {
+        use Change::{Demote, Promote, Remove, Replace};
+        self.members.iter().filter(move |member| match change {
             Some(Promote(id) | Replace { new: id, .. }) if id == member.id => true,
             Some(Demote(id) | Remove(id) | Replace { old: id, .. }) if id == member.id => false,
             _ => member.role == MemberRole::Voter,
-        });
+        })
+    }
+
+    fn count(&self, change: Option<Change>) -> Quorum {
+        use Change::{Drain, Undrain};
+        let voters = self.voters(change);
         let available = voters.clone().filter(|member| match change {
             Some(Drain(id)) if id == member.id => false,
             Some(Undrain(id)) if id == member.id => true,
@@ -153,18 +178,19 @@ impl ClusterStatus {
 mod tests {
     use super::Change::{Demote, Drain, Promote, Remove, Replace, Undrain};
     use super::*;
-    use crate::status::Report;
+    use crate::status::{Copies, Report};
 
     /// Members from id 1 on, which leads: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
-    /// slow one; `L` is a learner, `b` one that is behind.
+    /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive.
     #[track_caller]
     fn check(members: &str, change: Change, expected: &str) {
         let members = (1..).zip(members.chars()).map(|(id, kind)| Member {
             id,
             name: format!("n{id}"),
-            role: if "Lb".contains(kind) { MemberRole::Learner } else { MemberRole::Voter },
+            role: if "Lbe".contains(kind) { MemberRole::Learner } else { MemberRole::Voter },
             report: (kind != 'x').then(|| Report {
                 last: if kind == 'b' { 0 } else { 1001 },
+                order_archive: Copies { intact: if kind == 'e' { 0 } else { 7 }, missing: 0 },
                 is_drained: kind == 'D',
                 ..Report::default()
             }),
@@ -206,6 +232,15 @@ mod tests {
         check("VVV", Replace { old: 3, new: 3 }, "n3 cannot replace itself");
         check("VLL", Replace { old: 2, new: 3 }, "n2 is not a voter");
         check("VVV", Promote(9), "there is no member 9");
+    }
+
+    #[test]
+    fn the_order_archive_stays_on_a_majority() {
+        let refused = "the 7 files of the order archive are on";
+        check("Ve", Replace { old: 1, new: 2 }, refused);
+        check("VVxe", Replace { old: 2, new: 4 }, refused);
+        check("VVVe", Replace { old: 2, new: 4 }, "3 of 3");
+        check("VVxe", Replace { old: 3, new: 4 }, "3 of 3");
     }
 
     #[test]

@@ -4,6 +4,7 @@
 //! see [`crate::log_format`].
 
 use bytes::Bytes;
+use firstcome_domain::order_archive::FileId;
 use firstcome_storage::state::Decided;
 use openraft::raft::StreamAppendError;
 use serde::{Deserialize, Serialize};
@@ -145,6 +146,10 @@ pub(crate) enum Request {
     Drain(bool),
     /// Has the node read its certificates again. It answers with its status.
     ReloadCertificates,
+    /// This and the next two: see [`crate::order_archive`].
+    StoreFile(FileId, Bytes),
+    FetchFile(FileId),
+    CheckFiles(Vec<FileId>),
     /// A command, as encoded by the node that took the request. Goes as it is: see
     /// [`crate::network::frame`].
     #[serde(skip)]
@@ -186,6 +191,9 @@ pub(crate) enum Response {
     Hash(Option<u128>),
     Admin(u64),
     Failed(Failed),
+    FileStored(bool),
+    File(Option<Bytes>),
+    FilesIntact(Vec<bool>),
     /// What became of a command. Goes field by field: see [`crate::network::frame`].
     #[serde(skip)]
     Decided(Decided),

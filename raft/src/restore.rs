@@ -79,7 +79,7 @@ pub fn restore(
         state: IdentityState::Restoring,
     };
     let node = Offline::open(DataDir::create(dir, &identity)?)?;
-    backup.install(&node.state)?;
+    backup.install(&node.state, &node.files)?;
     if let Some((archive, target)) = archive {
         replay(&node, &archive, target)?;
     }

@@ -98,6 +98,8 @@ pub struct Report {
     pub tls: TlsReport,
     /// Why it cannot archive its log.
     pub archive_trouble: Option<String>,
+    /// Its files of the order archive.
+    pub order_archive: Copies,
     /// See [`crate::Node::note`].
     pub notes: Notes,
 }
@@ -173,6 +175,15 @@ pub trait CertificateStore: std::fmt::Debug + Send + Sync {
 
     /// Reads the files again. May block.
     fn reload(&self);
+}
+
+/// The files of the order archive that a member has checked since it started.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Copies {
+    /// With the right checksum.
+    pub intact: u64,
+    /// Absent or damaged.
+    pub missing: u64,
 }
 
 /// What the program around a node adds to its report.

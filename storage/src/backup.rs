@@ -1,8 +1,9 @@
 //! A backup: everything at one revision, in one file.
 //!
 //! ```text
-//! "firstcome backup\n" | head length u32 | head, as JSON | its xxh3 u64 | parts | 0 u32
+//! "firstcome backup\n" | head length u32 | head, as JSON | its xxh3 u64 | parts | 0 u32 | files | 0 u32
 //! part    length u32 | a chunk of a snapshot, compressed with zstd
+//! file    length u32 | id and bytes of a file of the order archive
 //! ```
 //!
 //! Numbers are little endian. The head is JSON so that any release can say what the file is; the
@@ -12,17 +13,21 @@ use std::fs::File;
 use std::io::{self, BufReader, Read};
 use std::path::{Path, PathBuf};
 
+use bytes::Bytes;
+use firstcome_domain::order_archive::FileId;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::codec::RELEASE;
+use crate::codec::{self, RELEASE};
 use crate::dir::Identity;
 use crate::error::Error;
+use crate::order_archive::OrderFiles;
 use crate::snapshot::SnapshotReader;
 use crate::state::{Applied, State};
 
-/// The format that this release writes. It also reads format 1, whose head has no checksum.
-const FORMAT: u32 = 2;
+/// The format that this release writes. It also reads format 2, which ends after the rows, and
+/// format 1, whose head has no checksum either.
+const FORMAT: u32 = 3;
 const MAGIC: &[u8; 17] = b"firstcome backup\n";
 const HEAD_BYTES_MAX: u32 = 64 << 10;
 /// A chunk has about 1 MiB, and more only if one row has.
@@ -57,12 +62,21 @@ pub struct Head {
 pub struct BackupWriter {
     rows: SnapshotReader,
     head: Option<Head>,
+    files: OrderFiles,
+    files_left: std::vec::IntoIter<FileId>,
+    rows_have_ended: bool,
     has_ended: bool,
 }
 
 impl BackupWriter {
-    /// A backup of these rows, which a node of this identity has.
-    pub fn new(rows: SnapshotReader, identity: &Identity, next_node_id: u64) -> Self {
+    /// A backup of these rows and archive files, which a node of this identity has.
+    pub fn new(
+        rows: SnapshotReader,
+        files: OrderFiles,
+        file_ids: Vec<FileId>,
+        identity: &Identity,
+        next_node_id: u64,
+    ) -> Self {
         let applied = rows.applied();
         let head = Head {
             format: FORMAT,
@@ -75,7 +89,14 @@ impl BackupWriter {
             log_time_ms: applied.now.get(),
             hash: format!("{:032x}", applied.hash.0),
         };
-        Self { rows, head: Some(head), has_ended: false }
+        Self {
+            rows,
+            head: Some(head),
+            files,
+            files_left: file_ids.into_iter(),
+            rows_have_ended: false,
+            has_ended: false,
+        }
     }
 
     /// The next bytes of the file; `None` at its end.
@@ -88,13 +109,30 @@ impl BackupWriter {
             let sum = xxh3_64(&head).to_le_bytes();
             return Ok(Some([&MAGIC[..], &with_length(&head), &sum].concat()));
         }
+        if self.rows_have_ended {
+            return Ok(Some(self.next_file()));
+        }
         let Some(chunk) = self.rows.next_chunk()? else {
-            self.has_ended = true;
+            self.rows_have_ended = true;
             return Ok(Some(with_length(&[])));
         };
         let packed = zstd::bulk::compress(&chunk, ZSTD_LEVEL);
         let packed = packed.map_err(|error| Error::Invariant(format!("zstd: {error}")))?;
         Ok(Some(with_length(&packed)))
+    }
+
+    /// Skips a file that cannot be read: one lost file must not prevent all further backups.
+    fn next_file(&mut self) -> Vec<u8> {
+        for id in self.files_left.by_ref() {
+            match self.files.read(id) {
+                Ok(packed) => return with_length(&codec::encode(&(id, packed))),
+                Err(error) => {
+                    tracing::error!(%error, "this backup lacks a file of the order archive");
+                }
+            }
+        }
+        self.has_ended = true;
+        with_length(&[])
     }
 }
 
@@ -138,8 +176,31 @@ impl Backup {
         &self.head
     }
 
-    /// Checks all its rows, and replaces those of `state` with them.
-    pub fn install(mut self, state: &State) -> Result<Applied, Error> {
+    /// Checks all of it, replaces the rows of `state`, and stores its archive files.
+    pub fn install(mut self, state: &State, files: &OrderFiles) -> Result<Applied, Error> {
+        let applied = self.install_rows(state)?;
+        if self.head.format >= 3 {
+            self.install_files(files)?;
+        }
+        Ok(applied)
+    }
+
+    fn install_files(&mut self, files: &OrderFiles) -> Result<(), Error> {
+        loop {
+            let part = self.input.part(CHUNK_BYTES_MAX)?;
+            if part.is_empty() {
+                return Ok(());
+            }
+            let damaged = || Error::corrupt(&self.input.path, "an archive file fails its checksum");
+            let (id, packed): (FileId, Bytes) = codec::decode(&part).map_err(|_| damaged())?;
+            match files.write(id, &packed) {
+                Err(Error::Corrupt { .. }) => return Err(damaged()),
+                written => written?,
+            }
+        }
+    }
+
+    fn install_rows(&mut self, state: &State) -> Result<Applied, Error> {
         let path = self.input.path.clone();
         // The receiver would blame the file that it builds.
         let blame = |error| match error {

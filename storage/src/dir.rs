@@ -10,6 +10,7 @@
 //! log.00000001     Raft's log, vote and marks, from this number up; names cluster, node and format
 //! state.redb       the rows; names cluster and format
 //! state.new.N.redb a snapshot being received; deleted at start
+//! order-archive/   old orders and ledger rows; `crate::order_archive`
 //! ```
 //!
 //! `node.json` is written last, and `CREATING` goes after it: a crash while a directory is made

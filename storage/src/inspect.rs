@@ -12,6 +12,7 @@ use bytes::Bytes;
 use firstcome_domain::invariant;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
+use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::registry::Declared;
 use parking_lot::Mutex;
 
@@ -22,6 +23,7 @@ use crate::file;
 use crate::indexes::{self, each_index_row};
 
 use crate::memtable::NEWEST;
+use crate::order_archive::OrderFiles;
 use crate::scan::{Base, Direction, Layers};
 use crate::segments::segment::Loaded;
 use crate::segments::{Entry, Mark, Marks, index};
@@ -44,7 +46,7 @@ pub struct Inspection {
     /// Whether the indexes in memory are there.
     filled: Mutex<bool>,
     /// Holds the directory's lock. Declared last, so that it is released last.
-    _locked: Arc<LockedDir>,
+    locked: Arc<LockedDir>,
 }
 
 /// What the log holds.
@@ -83,7 +85,7 @@ pub struct TableSummary {
 /// Something that does not hold.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Finding {
-    /// Which check: `hash`, `counts`, `index`, `log`, or the name of an invariant.
+    /// Which check: `hash`, `counts`, `index`, `log`, `order_archive`, or the name of an invariant.
     pub check: String,
     /// What is wrong.
     pub detail: String,
@@ -127,7 +129,7 @@ impl Inspection {
         let meta = Arc::new(load_meta(&state, &file)?);
         let state = Arc::new(OpenFile::new(state, Arc::clone(&locked)));
         let layers = Layers::over(Base::open(&state, &file)?);
-        Ok(Self { identity, layers, meta, log, filled: Mutex::new(false), _locked: locked })
+        Ok(Self { identity, layers, meta, log, filled: Mutex::new(false), locked })
     }
 
     /// The rows and indexes. Those in memory are made when they are first asked for: a look at the
@@ -261,6 +263,12 @@ impl Inspection {
         if let Err(error) = self.log() {
             found("log", error.to_string());
         }
+        let files = OrderFiles::within(&self.locked);
+        invariant::Rows::each::<ArchiveFile>(self, &mut |file| {
+            if files.read(file.id).is_err() {
+                found("order_archive", format!("file {} is missing or damaged", file.id.number));
+            }
+        })?;
         for violation in invariant::check(self)? {
             found(&format!("{:?}", violation.rule), violation.detail);
         }

@@ -31,6 +31,7 @@ mod live;
 pub mod log;
 mod memtable;
 pub mod metrics;
+pub mod order_archive;
 mod packed;
 mod pages;
 mod panics;

@@ -28,6 +28,7 @@ use firstcome_domain::order::row::{
     OrdersByTicket,
 };
 use firstcome_domain::order::{Order, Status};
+use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::product::Product;
 use firstcome_domain::product::row::{ProductsByName, ProductsByTicket, ProductsOffered, words};
 use firstcome_domain::reconciliation::Reconciliation;
@@ -497,6 +498,29 @@ impl ReadView {
             };
         }
         filling.page()
+    }
+
+    /// Files of the order archive, by number.
+    pub fn archive_files(
+        &self,
+        direction: Direction,
+        after: Option<u64>,
+        limit: usize,
+    ) -> Page<Arc<ArchiveFile>, u64> {
+        let mut filling = Filling::new(limit);
+        let after = after.map_or(Bound::Unbounded, |after| Bound::Excluded(Key::of(&after)));
+        let (low, high) = match direction {
+            Direction::Up => (after, Bound::Unbounded),
+            Direction::Down => (Bound::Unbounded, after),
+        };
+        self.ok(self
+            .visit::<ArchiveFile>(low, high, direction, |row| filling.take(row.key(), Some(row))));
+        filling.page()
+    }
+
+    /// The newest file of the order archive.
+    pub fn last_archive_file(&self) -> Option<Arc<ArchiveFile>> {
+        self.archive_files(Direction::Down, None, 1).items.pop()
     }
 
     /// Effects of one lane whose next attempt is due, longest due first.

@@ -4,8 +4,9 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use crate::process::{code, run, stderr, stdout};
 
-const COMMANDS: [&str; 18] = [
+const COMMANDS: [&str; 19] = [
     "apikey",
+    "archive",
     "serve",
     "keys",
     "token",

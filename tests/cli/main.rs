@@ -22,6 +22,7 @@ mod markers;
 mod monitoring;
 mod node;
 mod openapi;
+mod order_archive;
 mod process;
 mod reads;
 mod recover;

@@ -11,6 +11,7 @@ use std::time::Duration;
 use firstcome_domain::command::{PaymentSettle, ReconciliationReport, Settlement};
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::order::{Order, Refund};
+use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::outcome::Refusal;
 use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::reconciliation::row::{FINDINGS_MAX, ReconciliationsWanted};
@@ -22,7 +23,7 @@ use firstcome_raft::{Failure as NodeFailure, Node};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
 use super::{CallError, Charge, Providers};
-use crate::rfc3339;
+use crate::{order_archive, rfc3339};
 
 /// How often the leader looks for a day to compare.
 const PERIOD: Duration = Duration::from_secs(1);
@@ -58,6 +59,8 @@ enum Stopped {
     Provider(CallError),
     #[error("this node could not read or decide: {0}")]
     Node(#[from] NodeFailure),
+    #[error(transparent)]
+    Archive(#[from] order_archive::ReadError),
     #[error("{0} was refused: {1:?}")]
     Refused(&'static str, Refusal),
 }
@@ -125,10 +128,9 @@ impl Reconciler {
             owed.retain(|day| !days.contains(day));
             days.extend(owed);
             let first = rows.orders(OrderFilter::default(), Direction::Up, None, 1).items;
-            let Some(first) = first.first().map(|order| Reconciliation::day_of(order.ticket.now))
-            else {
-                return days;
-            };
+            let first = first.first().map(|order| Reconciliation::day_of(order.ticket.now));
+            // With an archive, the shop is older than its oldest order.
+            let Some(first) = rows.last_archive_file().map(|_| 0).or(first) else { return days };
             let today = Reconciliation::day_of(now.plus(-SETTLED_MS));
             let over = today.saturating_sub(DAYS_BACK).max(first)..today;
             let is_missing = |day: &u32| {
@@ -151,7 +153,7 @@ impl Reconciler {
         // What there is to compare, by the provider's name for it.
         let mut names: BTreeMap<String, PaymentId> =
             charges.iter().map(|(name, charge)| (name.clone(), charge.payment)).collect();
-        names.extend(self.captures(provider, period)?);
+        names.extend(self.captures(provider, period).await?);
         let compared = u64::try_from(names.len()).unwrap_or(u64::MAX);
         let (mut findings, mut more, mut unheard) = (Vec::new(), 0, Vec::new());
         for (provider_ref, payment) in names {
@@ -183,27 +185,37 @@ impl Reconciler {
 
     /// Captures of orders that were placed in a period: the list of the provider may have them on the
     /// next day, or not at all.
-    fn captures(
+    async fn captures(
         &self,
         provider: Provider,
         period: Range<Millis>,
-    ) -> Result<Vec<(String, PaymentId)>, NodeFailure> {
+    ) -> Result<Vec<(String, PaymentId)>, Stopped> {
         let (placed_after, placed_before) = (Some(period.start.plus(-1)), Some(period.end));
         let filter = OrderFilter { placed_after, placed_before, ..OrderFilter::default() };
         let (mut found, mut after) = (Vec::new(), None);
-        loop {
-            let page =
-                self.node.read(|rows| rows.orders(filter, Direction::Up, after, ORDERS_AT_ONCE))?;
-            for order in page.items {
+        let mut add = |orders: Vec<Arc<Order>>| {
+            for order in orders.iter().filter(|order| period.contains(&order.ticket.now)) {
                 let captures = order.payment.captures.iter();
                 let of_provider = captures.filter(|it| it.provider == Some(provider));
                 found.extend(of_provider.map(|it| (it.provider_ref.clone(), order.payment_id())));
             }
+        };
+        loop {
+            let page =
+                self.node.read(|rows| rows.orders(filter, Direction::Up, after, ORDERS_AT_ONCE))?;
+            add(page.items);
             after = page.next;
             if after.is_none() {
-                return Ok(found);
+                break;
             }
         }
+        // The archive comes second, because orders may move there meanwhile.
+        for file in self.node.read(|rows| rows.rows::<ArchiveFile>(0, usize::MAX))? {
+            if file.placed.is_some_and(|(first, last)| first < period.end && period.start <= last) {
+                add(order_archive::read_file(&self.node, file.id).await?.orders);
+            }
+        }
+        Ok(found)
     }
 
     /// How one charge differs from its order, and what the provider has of it.
@@ -214,7 +226,7 @@ impl Reconciler {
         name: &str,
         listed: Option<&Charge>,
     ) -> Result<Option<(Difference, Option<Money>)>, Stopped> {
-        let mut order = self.order(payment)?;
+        let mut order = self.order(payment).await?;
         if listed.is_some() && difference(order.as_deref(), name, listed).is_none() {
             return Ok(None);
         }
@@ -222,7 +234,7 @@ impl Reconciler {
         let charge = loop {
             let charge = self.providers.charge(provider, name).await?;
             self.node.linearize().await?;
-            let then = std::mem::replace(&mut order, self.order(payment)?);
+            let then = std::mem::replace(&mut order, self.order(payment).await?);
             if then == order {
                 break charge;
             }
@@ -248,15 +260,19 @@ impl Reconciler {
         Ok(false)
     }
 
-    fn order(&self, payment: PaymentId) -> Result<Option<Arc<Order>>, NodeFailure> {
-        self.node.read(|rows| rows.get::<Order>(payment.order()))
+    async fn order(&self, payment: PaymentId) -> Result<Option<Arc<Order>>, Stopped> {
+        if let Some(order) = self.node.read(|rows| rows.get::<Order>(payment.order()))? {
+            return Ok(Some(order));
+        }
+        Ok(order_archive::read_order(&self.node, payment.order()).await?.map(|(order, _)| order))
     }
 
     async fn propose(&self, action: Action) -> Result<(), Stopped> {
         let name = action.name();
         let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
         match self.node.propose(command).await?.outcome {
-            Outcome::Done(_) => Ok(()),
+            // Money for an archived order stays a finding, for staff to refund.
+            Outcome::Done(_) | Outcome::Refused(Refusal::Archived) => Ok(()),
             Outcome::Refused(refusal) => Err(Stopped::Refused(name, refusal)),
         }
     }

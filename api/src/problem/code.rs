@@ -111,6 +111,7 @@ codes! {
     IdInUse "id_in_use" 409 retry "ID in use", "Two requests drew the same ID. Retry with a new key.";
     FeatureUnavailable "feature_unavailable" 409 retry "Feature unavailable", "The cluster must be upgraded before it can do this.";
     ClusterChangeRejected "cluster_change_rejected" 409 final "Cluster change rejected", "The cluster cannot make this change now.";
+    Archived "archived" 410 final "Order archived", "This order is old and has been archived. Staff can still look it up.";
     CursorExpired "cursor_expired" 410 final "Cursor expired", "Events this old have been removed. Read the current state, then follow the newest events.";
     VersionMismatch "version_mismatch" 412 final "Version mismatch", "The object has changed since you read it. Read it again.";
     BodyTooLarge "body_too_large" 413 final "Body too large", "A body may have at most 64 KiB.";

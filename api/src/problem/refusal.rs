@@ -144,6 +144,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
         Refusal::OrdersOpen => new(C::OrdersOpen),
         Refusal::DataKeyDiffers => new(C::NotReady),
         Refusal::Backlog => new(C::Overloaded),
+        Refusal::Archived => new(C::Archived),
         Refusal::WaitlistOff => new(C::WaitlistOff),
         Refusal::AlreadyWaiting { entry } => {
             new(C::AlreadyWaiting).member("waitlist_entry_id", entry.to_string())
@@ -329,6 +330,7 @@ mod tests {
         Refusal::OrdersOpen => Refusal::OrdersOpen, "orders_open", 409, &[];
         Refusal::DataKeyDiffers => Refusal::DataKeyDiffers, "not_ready", 503, &[];
         Refusal::Backlog => Refusal::Backlog, "overloaded", 503, &[];
+        Refusal::Archived => Refusal::Archived, "archived", 410, &[];
         Refusal::WaitlistOff => Refusal::WaitlistOff, "waitlist_off", 409, &[];
         Refusal::AlreadyWaiting { .. } =>
             Refusal::AlreadyWaiting { entry: WaitlistEntryId::new(1) },

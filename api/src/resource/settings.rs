@@ -46,6 +46,10 @@ pub(crate) struct SettingsBody {
     refresh_idle_seconds: i64,
     /// How long a session lasts at most.
     refresh_absolute_seconds: i64,
+    /// Time from the last change of a finished order until it is archived; `null`: never.
+    order_retention_seconds: Option<i64>,
+    /// Age at which a ledger row is archived; `null`: never.
+    ledger_retention_seconds: Option<i64>,
     /// Also the `ETag`; 0 until the defaults are changed.
     version: u64,
     /// The log entry that last wrote the settings.
@@ -74,6 +78,8 @@ impl SettingsBody {
             access_token_seconds: settings.access_token_ms / 1000,
             refresh_idle_seconds: settings.refresh_idle_ms / 1000,
             refresh_absolute_seconds: settings.refresh_absolute_ms / 1000,
+            order_retention_seconds: settings.order_retention_ms.map(|ms| ms / 1000),
+            ledger_retention_seconds: settings.ledger_retention_ms.map(|ms| ms / 1000),
             version: settings.row.version,
             revision: settings.row.updated.revision.get(),
         }

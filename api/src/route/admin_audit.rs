@@ -1,5 +1,7 @@
 //! Staff: personal data with a reason, and the log of what staff did.
 
+use std::sync::Arc;
+
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{OrderReveal, UserReveal};
 use firstcome_domain::order::Order;
@@ -18,9 +20,9 @@ use crate::call::{Answer, Call, PageRequest, Read, unexpected};
 use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::Problem;
-use crate::rfc3339;
 use crate::seal::{DataKey, DeliveryAddress, open_address, open_reason, seal_reason};
 use crate::spec::{KeyRule, Spec, Success, schema_of};
+use crate::{order_archive, rfc3339};
 
 /// The longest reason.
 pub(super) const REASON_CHARS_MAX: usize = 200;
@@ -176,7 +178,17 @@ async fn reveal_order(call: Call) -> Result<Answer, Problem> {
     let id: OrderId = call.id()?;
     let reason = reason(&call, &id.to_string())?;
     let reply = call.propose(Action::OrderReveal(OrderReveal { id, reason })).await?;
-    let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(&reply)) };
+    let order = if let Outcome::Done(Done::Order(order)) = &reply.outcome {
+        Arc::clone(order)
+    } else {
+        let archived = async {
+            call.app.node.linearize().await?;
+            order_archive::read_order(&call.app.node, id).await
+        };
+        let archived =
+            archived.await.map_err(|error| Problem::from(error).executed(Executed::Maybe));
+        archived?.ok_or_else(|| unexpected(&reply))?.0
+    };
     // The key of the customer, or that they were erased, may not have reached this node yet.
     let customer = call.read_current(|rows| rows.get::<User>(order.customer)).await;
     let customer = customer.map_err(|problem| problem.executed(Executed::Maybe))?.value;
@@ -184,7 +196,7 @@ async fn reveal_order(call: Call) -> Result<Answer, Problem> {
         object: "order_reveal",
         order_id: order.id.to_string(),
         customer_id: order.customer.to_string(),
-        address: address_of(&call, order, customer.as_deref())?,
+        address: address_of(&call, &order, customer.as_deref())?,
     };
     call.wrote(&body, &reply)
 }

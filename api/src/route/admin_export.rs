@@ -18,6 +18,7 @@ use firstcome_storage::query::{Direction, OrderFilter, OrderPlace};
 use futures_util::stream;
 
 use super::admin_audit::{REASON_CHARS_MAX, address_of};
+use super::admin_ledger;
 use super::admin_order::{FILTERS, filter_of};
 use super::catalogue::pool_of;
 use super::order::current;
@@ -326,8 +327,8 @@ async fn products(call: Call) -> Result<Answer, Problem> {
 
 async fn ledger(call: Call) -> Result<Answer, Problem> {
     file(call, LEDGER_COLUMNS.to_vec(), |call, until, after, sheet| {
-        let page = call.read_applied(|view| view.ledger(None, after, PAGE_ROWS));
-        let page = page.map_err(|problem| cut_off(&problem))?.value;
+        let page = call.read_applied(|view| admin_ledger::page_of(view, None, after, PAGE_ROWS));
+        let page = page.and_then(|read| read.value).map_err(|problem| cut_off(&problem))?;
         for row in page.items.iter().filter(|row| row.key.revision <= until) {
             sheet.line([
                 text(&row.key.revision),

@@ -11,6 +11,7 @@ use firstcome_domain::command::{OrderShip, ProductCreate};
 use firstcome_domain::id::{OrderId, ProductId};
 use firstcome_domain::kernel::currency::parse_price;
 use firstcome_domain::order::{Order, Status};
+use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::product::Product;
 use firstcome_domain::value::TRACKING_CHARS_MAX;
 use firstcome_domain::{Action, View as _};
@@ -245,7 +246,10 @@ async fn shipments(call: Call) -> Result<Answer, Problem> {
         wanted += 1;
         seen.insert(id, (line.number, tracking_no.clone()));
         let Some(order) = call.read_applied(|rows| rows.get::<Order>(id))?.value else {
-            fields.wrong(at, "not_found", "there is no such order");
+            match call.read_applied(|rows| rows.get::<ArchivedOrder>(id))?.value {
+                Some(_) => fields.wrong(at, "archived", "the order is archived"),
+                None => fields.wrong(at, "not_found", "there is no such order"),
+            }
             continue;
         };
         if order.tracking_no.as_ref() == Some(&tracking_no) {

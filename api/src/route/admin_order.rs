@@ -15,7 +15,7 @@ use firstcome_storage::query::OrderFilter;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::order::{NewLine, NewOrder, STATUS, answer, current, status_of};
+use super::order::{NewLine, NewOrder, STATUS, answer, current, read_order, status_of};
 use super::routes::Routes;
 use crate::access::Permission;
 use crate::account::external_name;
@@ -264,8 +264,8 @@ async fn create(call: Call) -> Result<Answer, Problem> {
 
 async fn get(call: Call) -> Result<Answer, Problem> {
     let id: OrderId = call.id()?;
-    let read = call.read(|view| Some(current(view, &view.get::<Order>(id)?))).await?;
-    let order = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
+    let read = read_order(&call, id, None).await?;
+    let order = read.value;
     Ok(call.shown(&shown(&call, &order)?, read.revision)?.tagged(order.row.version))
 }
 

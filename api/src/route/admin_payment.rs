@@ -2,13 +2,12 @@
 
 use firstcome_domain::command::{OrderRefund, PaymentLook, PaymentResolve, Resolution};
 use firstcome_domain::id::{OrderId, PaymentId};
-use firstcome_domain::order::Order;
-use firstcome_domain::{Action, Done, Outcome, View as _};
+use firstcome_domain::{Action, Done, Outcome};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::admin_audit::sealed_reason;
-use super::order::answer;
+use super::order::{answer, read_order};
 use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
@@ -74,9 +73,8 @@ pub(super) fn register(routes: Routes) -> Routes {
 
 async fn get(call: Call) -> Result<Answer, Problem> {
     let id: PaymentId = call.id()?;
-    let read = call.read(|view| view.get::<Order>(id.order())).await?;
-    let order = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
-    call.shown(&PaymentDetailsBody::of(&order), read.revision)
+    let read = read_order(&call, id.order(), None).await?;
+    call.shown(&PaymentDetailsBody::of(&read.value), read.revision)
 }
 
 /// Why staff ask.

@@ -94,6 +94,14 @@ struct SettingsChange {
     refresh_idle_seconds: Option<i64>,
     #[serde(default)]
     refresh_absolute_seconds: Option<i64>,
+    /// `null`: never archive.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<i64>)]
+    order_retention_seconds: Option<Option<i64>>,
+    /// `null`: never archive.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<i64>)]
+    ledger_retention_seconds: Option<Option<i64>>,
 }
 
 impl SettingsChange {
@@ -121,6 +129,8 @@ impl SettingsChange {
         };
         set(&mut settings.ship_after_ms, self.ship_after_seconds);
         set(&mut settings.deliver_after_ms, self.deliver_after_seconds);
+        set(&mut settings.order_retention_ms, self.order_retention_seconds);
+        set(&mut settings.ledger_retention_ms, self.ledger_retention_seconds);
         settings.pay_attempts = self.pay_attempts.unwrap_or(settings.pay_attempts);
         settings.refund_limit = self.refund_limit.unwrap_or(settings.refund_limit);
         settings.max_pending_orders =

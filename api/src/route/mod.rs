@@ -3,6 +3,7 @@
 
 mod address;
 mod admin_api_key;
+mod admin_archive;
 mod admin_audit;
 mod admin_clock;
 mod admin_effect;
@@ -59,7 +60,7 @@ fn routes() -> Routes {
     let routes = admin_order::register(admin_stock::register(routes));
     let routes = admin_payment::register(payment::register(routes));
     let routes = admin_event::register(admin_ledger::register(routes));
-    let routes = admin_reconciliation::register(routes);
+    let routes = admin_archive::register(admin_reconciliation::register(routes));
     let routes = admin_clock::register(admin_api_key::register(admin_audit::register(routes)));
     let routes = admin_effect::register(admin_user::register(routes));
     let routes = admin_webhook::register(routes);

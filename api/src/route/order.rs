@@ -8,9 +8,10 @@ use firstcome_domain::command::{
 use firstcome_domain::extension::later;
 use firstcome_domain::id::{AddressId, OrderId};
 use firstcome_domain::order::{Order, Status};
+use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::{LINE_QUANTITY_MAX, LINES_MAX};
-use firstcome_domain::{Action, Done, Outcome, View as _};
+use firstcome_domain::{Action, Done, Outcome, UserId, View as _};
 use firstcome_raft::Reply;
 use firstcome_storage::query::{Direction, OrderFilter, OrderPlace, ReadView};
 use serde::Deserialize;
@@ -20,7 +21,7 @@ use uuid::Uuid;
 use super::routes::Routes;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
-use crate::call::{Answer, Call, Customer, PageRequest, unexpected};
+use crate::call::{Answer, Call, Customer, PageRequest, Read, unexpected};
 use crate::fields::{Fields, MoneyBody};
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
@@ -308,6 +309,24 @@ pub(super) fn current(view: &ReadView, order: &Arc<Order>) -> Arc<Order> {
     later::extended(view, order).map_or_else(|| Arc::clone(order), Arc::new)
 }
 
+/// Reads an order of this customer, or of any. Another customer's is 404, archived or not.
+pub(super) async fn read_order(
+    call: &Call,
+    id: OrderId,
+    customer: Option<UserId>,
+) -> Result<Read<Arc<Order>>, Problem> {
+    let may_see = |owner| customer.is_none_or(|customer| customer == owner);
+    let find = |view: &ReadView| {
+        if let Some(order) = view.get::<Order>(id).filter(|order| may_see(order.customer)) {
+            return Ok(current(view, &order));
+        }
+        let is_archived = view.get::<ArchivedOrder>(id).is_some_and(|it| may_see(it.customer));
+        Err(if is_archived { Code::Archived } else { Code::NotFound })
+    };
+    let Read { value, revision } = call.read(find).await?;
+    Ok(Read { value: value.map_err(|code| Problem::new(code).at(revision))?, revision })
+}
+
 async fn list(call: Call) -> Result<Answer, Problem> {
     let customer = call.caller()?.id;
     let status = status_of(&call.query)?;
@@ -321,12 +340,8 @@ async fn list(call: Call) -> Result<Answer, Problem> {
 
 async fn get(call: Call) -> Result<Answer, Problem> {
     let (id, owner): (OrderId, _) = (call.id()?, call.caller()?.id);
-    let own = |view: &ReadView| {
-        let order = view.get::<Order>(id).filter(|order| order.customer == owner)?;
-        Some(current(view, &order))
-    };
-    let read = call.read(own).await?;
-    let order = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
+    let read = read_order(&call, id, Some(owner)).await?;
+    let order = read.value;
     let address = match &order.address {
         Some(sealed) => Some(open_address(call.owner(owner)?.as_ref(), sealed, id)?),
         None => None,

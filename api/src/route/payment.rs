@@ -12,6 +12,7 @@ use firstcome_raft::{Executed, Reply};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::order::read_order;
 use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
@@ -216,10 +217,8 @@ fn order_of(reply: &Reply) -> Result<&Order, Problem> {
 
 async fn get(call: Call) -> Result<Answer, Problem> {
     let (id, owner): (PaymentId, _) = (call.id()?, call.caller()?.id);
-    let read = call.read(|view| view.get::<Order>(id.order())).await?;
-    let order = read.value.filter(|order| order.customer == owner);
-    let order = order.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
-    call.shown(&shown(&call, &order)?, read.revision)
+    let read = read_order(&call, id.order(), Some(owner)).await?;
+    call.shown(&shown(&call, &read.value)?, read.revision)
 }
 
 /// What the customer agrees to.

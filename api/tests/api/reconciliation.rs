@@ -66,7 +66,7 @@ pub(crate) async fn report(site: &Site, day: u32) -> Value {
 }
 
 /// What a report found, by payment.
-fn findings(report: &Value) -> BTreeMap<&str, (&str, Option<i64>)> {
+pub(crate) fn findings(report: &Value) -> BTreeMap<&str, (&str, Option<i64>)> {
     let findings = report["findings"].as_array().unwrap().iter();
     let found = findings.map(|it| {
         let (payment, difference) = (it["payment_id"].as_str(), it["difference"].as_str());
@@ -76,7 +76,7 @@ fn findings(report: &Value) -> BTreeMap<&str, (&str, Option<i64>)> {
 }
 
 /// The key of the payment at Toss.
-fn key_of(toss: &Toss, payment: &Value) -> String {
+pub(crate) fn key_of(toss: &Toss, payment: &Value) -> String {
     let id = payment["id"].as_str().unwrap();
     toss.payments.iter().find(|(_, it)| it.order_id.starts_with(id)).unwrap().0.clone()
 }

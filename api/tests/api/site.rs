@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use firstcome_api::{
     ApiOptions, Issuers, KeyUpkeep, Keyring, Keys, Mailer, MasterKey, Outbox, PaymentRunner,
-    Reconciler, Shop, WebhookRunner,
+    Reconciler, Shop, WebhookRunner, archive_orders,
 };
 use firstcome_domain::{Millis, Role, UserId, View as _, keyring};
 use firstcome_raft::{Node, Options};
@@ -187,8 +187,10 @@ impl Site {
         let paying = PaymentRunner::new(node.clone(), &keys, Arc::clone(&options.payments));
         let comparing = Reconciler::new(node.clone(), Arc::clone(&options.payments));
         let telling = WebhookRunner::new(node.clone(), &keys, Arc::clone(&options.webhooks));
-        let sending =
-            async move { tokio::join!(outbox.run(), paying.run(), comparing.run(), telling.run()) };
+        let archiving = archive_orders(node.clone());
+        let sending = async move {
+            tokio::join!(outbox.run(), paying.run(), comparing.run(), telling.run(), archiving)
+        };
         let sending = tokio::spawn(sending);
         let sending = sending.abort_handle();
         let upkeep = KeyUpkeep::new(node.clone(), &keys);

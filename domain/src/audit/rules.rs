@@ -9,6 +9,7 @@ use crate::field;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::{SEALED_BYTES_MAX, Sealed};
 use crate::order::row::Order;
+use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, is_staff};
 use crate::rule::Rule;
@@ -26,6 +27,9 @@ impl Rule for OrderReveal {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
+        if draft.get::<ArchivedOrder>(self.id).is_some() {
+            return Ok(Done::Noted(self.id.to_string()));
+        }
         let order = draft.get::<Order>(self.id).ok_or(Refusal::NotFound(Kind::Order))?;
         Ok(Done::Order(order))
     }

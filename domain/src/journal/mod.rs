@@ -2,7 +2,7 @@
 //!
 //! One row per deciding log entry holds the units that moved, the facts to publish and the receipt
 //! of the request. Rows are appended. Receipts and facts are dropped when their time is over, and
-//! movements stay, because they explain every account (S2).
+//! movements stay until they are archived, because they explain every account (S2).
 
 pub mod event;
 pub mod receipt;

@@ -7,7 +7,8 @@ use crate::draft::Draft;
 use crate::effect::rules::notify_of_order;
 use crate::extension::later::catch_up;
 use crate::journal::event::Fact;
-use crate::kernel::id::OrderId;
+use crate::kernel::id::{OrderId, UserId};
+use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::state;
 use crate::seeded::orders as seeded;
@@ -113,8 +114,31 @@ pub(crate) fn enter<V: View>(draft: &mut Draft<'_, V>, mut order: Order, to: Sta
     order
 }
 
+/// Any customer's order.
 pub(crate) fn named<V: View>(draft: &mut Draft<'_, V>, id: OrderId) -> Result<Order, Refusal> {
-    draft.get::<Order>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Order))
+    find(draft, id, |_| true)
+}
+
+/// The customer's own order.
+pub(crate) fn owned<V: View>(
+    draft: &mut Draft<'_, V>,
+    customer: UserId,
+    id: OrderId,
+) -> Result<Order, Refusal> {
+    find(draft, id, |owner| owner == customer)
+}
+
+/// An order, if the asker may see those of its owner. Any other is as absent as one that never was.
+pub(crate) fn find<V: View>(
+    draft: &mut Draft<'_, V>,
+    id: OrderId,
+    may_see: impl Fn(UserId) -> bool,
+) -> Result<Order, Refusal> {
+    if let Some(order) = draft.get::<Order>(id).filter(|order| may_see(order.customer)) {
+        return Ok((*order).clone());
+    }
+    let is_archived = draft.get::<ArchivedOrder>(id).is_some_and(|order| may_see(order.customer));
+    Err(if is_archived { Refusal::Archived } else { Refusal::NotFound(Kind::Order) })
 }
 
 pub(crate) fn done(order: impl Into<Arc<Order>>) -> Done {

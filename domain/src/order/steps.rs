@@ -3,14 +3,14 @@
 use super::command::{
     OrderCancel, OrderConfirm, OrderDeliver, OrderRefund, OrderReturn, OrderShip, ReturnReceive,
 };
-use super::life::{done, enter, give_back, named, take_back};
+use super::life::{done, enter, find, give_back, named, owned, take_back};
 use super::row::{EndReason, Order, Status};
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission, Role};
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::value::TRACKING_CHARS_MAX;
-use crate::outcome::{Done, Kind, Refusal};
+use crate::outcome::{Done, Refusal};
 use crate::payment::row::PaymentStatus;
 use crate::payment::state;
 use crate::permission::{Needs, may, user};
@@ -226,23 +226,10 @@ fn reachable<V: View>(
     actor: Actor,
     id: OrderId,
 ) -> Result<(Order, bool), Refusal> {
-    let order = named(draft, id)?;
+    let order =
+        find(draft, id, |owner| user(actor) == Ok(owner) || may(actor, Permission::OrdersAct))?;
     let is_own = user(actor) == Ok(order.customer);
-    if is_own || may(actor, Permission::OrdersAct) {
-        Ok((order, is_own))
-    } else {
-        Err(Refusal::NotFound(Kind::Order))
-    }
-}
-
-/// The customer's own order; another user's is as absent as one that never was.
-fn owned<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    id: OrderId,
-) -> Result<Order, Refusal> {
-    let order = named(draft, id)?;
-    if order.customer == customer { Ok(order) } else { Err(Refusal::NotFound(Kind::Order)) }
+    Ok((order, is_own))
 }
 
 fn in_status<V: View>(

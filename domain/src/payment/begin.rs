@@ -9,8 +9,9 @@ use crate::journal::event::PaymentFact;
 use crate::kernel::actor::Actor;
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::value::Money;
+use crate::order::life::owned;
 use crate::order::row::{Order, Status};
-use crate::outcome::{Done, Kind, Refusal};
+use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
 use crate::seeded::orders as seeded;
@@ -119,13 +120,12 @@ fn unpaid<V: View>(
     customer: UserId,
     id: OrderId,
 ) -> Result<Order, Refusal> {
-    let order = draft.get::<Order>(id).filter(|order| order.customer == customer);
-    let order = order.ok_or(Refusal::NotFound(Kind::Order))?;
+    let order = owned(draft, customer, id)?;
     if order.status != Status::PaymentPending {
         let refusal = Refusal::OrderNotPayable { status: order.status };
         return seeded::behind_the_fence(&order).ok_or(refusal);
     }
-    Ok((*order).clone())
+    Ok(order)
 }
 
 /// Refuses while a provider is taking the money.

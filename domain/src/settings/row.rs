@@ -53,6 +53,10 @@ pub struct Settings {
     pub refresh_idle_ms: i64,
     /// How long a session lasts at most: 1 h..=365 days.
     pub refresh_absolute_ms: i64,
+    /// How long a finished order stays after its last change, 1 day..=100 years; `None`: for good.
+    pub order_retention_ms: Option<i64>,
+    /// How long a movement stays in the ledger, 1 day..=100 years; `None`: for good.
+    pub ledger_retention_ms: Option<i64>,
     /// Version and stamps; version 0 while nobody changed the defaults.
     pub row: RowStamp,
 }
@@ -77,6 +81,8 @@ impl Default for Settings {
             access_token_ms: 10 * MINUTE,
             refresh_idle_ms: 7 * DAY,
             refresh_absolute_ms: 30 * DAY,
+            order_retention_ms: None,
+            ledger_retention_ms: None,
             row: RowStamp::default(),
         }
     }
@@ -101,6 +107,7 @@ impl Settings {
     /// The first field that is out of range, if one is.
     pub fn out_of_range(&self) -> Option<OutOfRange> {
         const MONTH: i64 = 30 * DAY;
+        const CENTURY: i64 = 36_500 * DAY;
         let spans = [
             ("pay_within_seconds", Some(self.pay_within_ms), PAY_WITHIN_MS),
             ("confirm_grace_seconds", Some(self.confirm_grace_ms), MINUTE..=10 * MINUTE),
@@ -115,6 +122,8 @@ impl Settings {
             ("access_token_seconds", Some(self.access_token_ms), MINUTE..=HOUR),
             ("refresh_idle_seconds", Some(self.refresh_idle_ms), HOUR..=3 * MONTH),
             ("refresh_absolute_seconds", Some(self.refresh_absolute_ms), HOUR..=365 * DAY),
+            ("order_retention_seconds", self.order_retention_ms, DAY..=CENTURY),
+            ("ledger_retention_seconds", self.ledger_retention_ms, DAY..=CENTURY),
         ];
         let counts = [
             ("pay_attempts", self.pay_attempts, 1..=10),

@@ -11,6 +11,7 @@ use firstcome_domain::extension::MoreTime;
 use firstcome_domain::id::EventId;
 use firstcome_domain::kernel::version::{Decoder, Encoder, Level};
 use firstcome_domain::keyring::Purpose;
+use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::throttle::Device;
@@ -252,6 +253,11 @@ fn one_of_each() -> Vec<Action> {
         Action::AddressExport(AddressExport {
             orders: "addresses of all orders".into(),
             reason: Sealed(vec![7; 3]),
+        }),
+        Action::ArchiveCommit(ArchiveCommit {
+            file: FileId::of(1, b"rows"),
+            orders: vec![(id, 2)],
+            journal: vec![Revision::new(3)],
         }),
     ]
 }

@@ -14,6 +14,7 @@ mod imports;
 mod invariants;
 mod keyring;
 mod model;
+mod order_archive;
 mod payments;
 mod people;
 mod personal;

@@ -10,6 +10,7 @@ use firstcome_domain::extension::MoreTime;
 use firstcome_domain::journal::row::Retention;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{IndexDef, IndexKind, LiveRows, TableId};
+use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
 use firstcome_domain::registry::{
     AnyRow, Declared, INDEXES, KindVisitor, TABLES, TableDef, index_rows, visit_kind,
 };
@@ -100,6 +101,21 @@ fn one_of_each() -> Memory {
     let attempt = Attempt::Failed { code: "smtp_refused".into() };
     let report = EffectReport { id: EffectId::new(2), attempts: 0, attempt };
     shop.done(Actor::Node, Action::EffectReport(report));
+    shop.memory.put(ArchiveFile {
+        id: FileId::of(1, b"rows"),
+        orders: 1,
+        placed: None,
+        movements: 0,
+        ledger_until: Revision::new(0),
+        stamp: row.created,
+    });
+    shop.memory.put(ArchivedOrder {
+        id: oid(1),
+        customer: UserId::new(1),
+        file: 1,
+        counted: Vec::new(),
+    });
+    shop.memory.put(CarryForward { pool: P, opening: shop.stock(P), sold: 0 });
     shop.memory
 }
 

@@ -9,19 +9,19 @@ use std::path::Path;
 use bytes::Bytes;
 use firstcome_domain::command::{
     Action, Actor, AddressAdd, AddressExport, AddressRemove, AddressUpdate, Adjustment,
-    AdminBootstrap, Allotment, ApiKeyCreate, ApiKeyRevoke, Attempt, ClockAdvance, ClusterChange,
-    ClusterKeyAdd, ClusterKeysStep, ClusterRequest, Command, EffectReport, EffectsHold,
-    EffectsRelease, EmailCodeConfirm, EmailCodeRequest, Extended, FeatureLevelRaise, KeyringCreate,
-    LoginFail, MasterCheck, MasterVersionActivate, MasterVersionAdd, MasterVersionRetire,
-    OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund, OrderReturn,
-    OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset, PaymentBegin, PaymentLook,
-    PaymentResolve, PaymentSelect, Permission, ProductSetStatus, ProductUpdate,
-    ReconciliationReport, ReconciliationRequest, RekeyedUser, Resolution, RestoreSource,
-    ReturnReceive, Role, RoundEnd, SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue,
-    SessionOpen, SessionRotate, SettingsUpdate, Settlement, ShipTo, Tick, UserErase, UserManage,
-    UserReveal, UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave, WantedLine,
-    WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest,
-    WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
+    AdminBootstrap, Allotment, ApiKeyCreate, ApiKeyRevoke, ArchiveCommit, Attempt, ClockAdvance,
+    ClusterChange, ClusterKeyAdd, ClusterKeysStep, ClusterRequest, Command, EffectReport,
+    EffectsHold, EffectsRelease, EmailCodeConfirm, EmailCodeRequest, Extended, FeatureLevelRaise,
+    KeyringCreate, LoginFail, MasterCheck, MasterVersionActivate, MasterVersionAdd,
+    MasterVersionRetire, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend,
+    OrderRefund, OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset,
+    PaymentBegin, PaymentLook, PaymentResolve, PaymentSelect, Permission, ProductSetStatus,
+    ProductUpdate, ReconciliationReport, ReconciliationRequest, RekeyedUser, Resolution,
+    RestoreSource, ReturnReceive, Role, RoundEnd, SaleCreate, SaleUpdate, Scopes, SessionClose,
+    SessionIssue, SessionOpen, SessionRotate, SettingsUpdate, Settlement, ShipTo, Tick, UserErase,
+    UserManage, UserReveal, UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave,
+    WantedLine, WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate,
+    WebhookTest, WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;
@@ -31,6 +31,7 @@ use firstcome_domain::kernel::row::{Index as _, Row as _};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::order::row::OrdersByTicket;
+use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::reconciliation::Report;
 use firstcome_domain::settings::Settings;
@@ -493,6 +494,15 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
         ("advance_the_clock", staff, Action::ClockAdvance(ClockAdvance { by_ms: 1_000 })),
         ("hold_effects", staff, Action::EffectsHold(EffectsHold { source: RestoreSource::Backup })),
         ("release_effects", staff, Action::EffectsRelease(EffectsRelease { is_forced: true })),
+        (
+            "commit_archive",
+            Actor::Node,
+            Action::ArchiveCommit(ArchiveCommit {
+                file: FileId::of(1, b"rows"),
+                orders: vec![(OrderId::new(1), 2)],
+                journal: vec![Revision::new(3)],
+            }),
+        ),
         ("reconcile", staff, Action::ReconciliationRequest(reconcile)),
         ("reconciled", node, Action::ReconciliationReport(reconciled)),
         ("order_for_a_customer", staff, Action::OrderCreateFor(order_for)),
@@ -622,6 +632,26 @@ fn snapshots() -> std::io::Result<()> {
         entries.push(at(days, revision, Some(shop::by(actor, action))));
     }
     write("snapshot_bytes", "shop_after_a_week", checked_chunks(&entries))?;
+    let day = Some(86_400_000);
+    let settings =
+        Settings { order_retention_ms: day, ledger_retention_ms: day, ..Settings::default() };
+    let commit = ArchiveCommit {
+        file: FileId::of(1, b"rows"),
+        orders: vec![(OrderId::new(1), 2)],
+        journal: vec![Revision::new(1)],
+    };
+    let archiving = [
+        (0, shop::customer(1), shop::order(1, &[(shop::POOLS[0], 1)])),
+        (0, shop::customer(1), shop::cancel(1)),
+        (0, shop::STAFF, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings })),
+        (8, Actor::Node, Action::Tick(Tick)),
+        (8, Actor::Node, Action::ArchiveCommit(commit)),
+    ];
+    entries.truncate(2);
+    for (revision, (days, actor, action)) in (2..).zip(archiving) {
+        entries.push(at(days, revision, Some(shop::by(actor, action))));
+    }
+    write("snapshot_bytes", "shop_with_an_archived_order", checked_chunks(&entries))?;
     write("snapshot_bytes", "nothing", &empty)?;
     write("snapshot_bytes", "product", checked_chunks(&entries[..2]))?;
     write("snapshot_bytes", "shop_with_an_order", &shop)?;

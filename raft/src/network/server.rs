@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use firstcome_storage::codec;
+use firstcome_storage::order_archive::OrderFiles;
 use futures_util::StreamExt;
 use futures_util::stream::BoxStream;
 use openraft::errors::Fatal;
@@ -28,7 +29,7 @@ use crate::protocol::{
 use crate::state_machine::Snapshot;
 use crate::state_machine::{SnapshotData, aside};
 use crate::types::LogId;
-use crate::{admin, bootstrap, hashes, propose, read_index, report};
+use crate::{admin, bootstrap, hashes, order_archive, propose, read_index, report};
 
 /// Appends read from one connection ahead of the log.
 const APPENDS_MAX: usize = 64;
@@ -413,6 +414,13 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
             Response::Admin(core.id())
         }
         Request::Hash { revision } => Response::Hash(hashes::own(core, revision).await),
+        Request::StoreFile(id, packed) => {
+            Response::FileStored(order_archive::store(core, id, packed).await)
+        }
+        Request::FetchFile(id) => {
+            Response::File(core.order_archive.read(id, OrderFiles::read).await)
+        }
+        Request::CheckFiles(ids) => Response::FilesIntact(core.order_archive.check(&ids).await),
         Request::Admin(verb) => match admin::carry_out(core, verb).await {
             Ok(value) => Response::Admin(value),
             Err(failed) => Response::Failed(failed),

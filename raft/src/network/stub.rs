@@ -155,6 +155,9 @@ fn answer(name: &str, question: Request) -> Response {
         | Request::Propose(_)
         | Request::Admin(_)
         | Request::Drain(_)
-        | Request::ReloadCertificates => Response::Failed(protocol::Failed::NotLeader),
+        | Request::ReloadCertificates
+        | Request::StoreFile(..)
+        | Request::FetchFile(_)
+        | Request::CheckFiles(_) => Response::Failed(protocol::Failed::NotLeader),
     }
 }

@@ -32,7 +32,7 @@ const SALE: &[Field] = &[
 ];
 const BEFORE_OPENING: &[Field] =
     &[Field("opens_at", Time), Field("price", Price), Field("pay_within_seconds", Number)];
-const SETTINGS: [&str; 17] = [
+const SETTINGS: [&str; 19] = [
     "pay_within_seconds",
     "pay_attempts",
     "confirm_grace_seconds",
@@ -50,6 +50,8 @@ const SETTINGS: [&str; 17] = [
     "refresh_absolute_seconds",
     "event_retention_seconds",
     "receipt_retention_seconds",
+    "order_retention_seconds",
+    "ledger_retention_seconds",
 ];
 
 /// Something that is being edited.
@@ -176,6 +178,10 @@ fn consequence(v: &Visit, field: &str, new: &Value) -> Option<&'static str> {
         "status" if new == "discontinued" => v.say(
             "The product and its sales take no more orders.",
             "이 상품과 그 판매는 더 이상 주문을 받지 않습니다.",
+        ),
+        "order_retention_seconds" if !new.is_null() => v.say(
+            "Customers no longer see archived orders. This cannot be undone.",
+            "보관된 주문은 고객에게 표시되지 않으며, 되돌릴 수 없습니다.",
         ),
         "role" => v.say("The new role applies at once.", "새 역할은 즉시 적용됩니다."),
         "blocked" if new == true => v.say(

@@ -32,7 +32,11 @@ pub(super) async fn show(v: &Visit, pool: &str) -> Result<Page, Trouble> {
     let movements: List<Movement> = v.own(&path).await?;
     let object: Value = v.own(&format!("/v1{}", look::page_of(pool))).await?;
     let name = or_dash(object["title"].as_str().or(object["name"].as_str()));
-    let carried = |name| v.parameter(name).and_then(|sum| sum.parse().ok()).unwrap_or(0_i64);
+    let opening: Value =
+        v.own(&format!("/v1/admin/opening-balances/{}", look::escaped(pool))).await?;
+    let carried = |name| {
+        v.parameter(name).and_then(|sum| sum.parse().ok()).or(opening[name].as_i64()).unwrap_or(0)
+    };
     let mut balances = ACCOUNTS.map(|name| (name, carried(name)));
     let rows = movements.data.iter().map(|it| {
         let [available, held, sold, scrapped] = balances.each_mut().map(|(name, sum)| {

@@ -9,20 +9,20 @@ use firstcome_domain::audit::{AuditEntry, AuditHead};
 use firstcome_domain::cluster::FeatureLevel;
 use firstcome_domain::command::{
     Action, AddressAdd, AddressExport, AddressRemove, AddressUpdate, Adjustment, AdminBootstrap,
-    Allotment, ApiKeyCreate, ApiKeyRevoke, Attempt, ClockAdvance, ClusterChange, ClusterKeyAdd,
-    ClusterKeysStep, ClusterRequest, EffectReport, EffectsHold, EffectsRelease, EmailCodeConfirm,
-    EmailCodeRequest, Extended, FeatureLevelRaise, KeyringCreate, LoginFail, MasterCheck,
-    MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, Newcomer, OrderCancel,
-    OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund, OrderReturn,
-    OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset, PaymentBegin, PaymentLook,
-    PaymentResolve, PaymentSelect, PaymentSettle, Permission, ProductCreate, ProductSetStatus,
-    ProductUpdate, ReconciliationReport, ReconciliationRequest, RekeyedUser, Resolution,
-    RestoreSource, ReturnReceive, RoundEnd, SaleAllot, SaleClose, SaleCreate, SalePause,
-    SaleResume, SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen, SessionRotate,
-    SettingsUpdate, Settlement, ShipTo, StockAdjust, Tick, UserErase, UserManage, UserReveal,
-    UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave, WantedLine, WebhookCreate,
-    WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate,
-    WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
+    Allotment, ApiKeyCreate, ApiKeyRevoke, ArchiveCommit, Attempt, ClockAdvance, ClusterChange,
+    ClusterKeyAdd, ClusterKeysStep, ClusterRequest, EffectReport, EffectsHold, EffectsRelease,
+    EmailCodeConfirm, EmailCodeRequest, Extended, FeatureLevelRaise, KeyringCreate, LoginFail,
+    MasterCheck, MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, Newcomer,
+    OrderCancel, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund,
+    OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset, PaymentBegin,
+    PaymentLook, PaymentResolve, PaymentSelect, PaymentSettle, Permission, ProductCreate,
+    ProductSetStatus, ProductUpdate, ReconciliationReport, ReconciliationRequest, RekeyedUser,
+    Resolution, RestoreSource, ReturnReceive, RoundEnd, SaleAllot, SaleClose, SaleCreate,
+    SalePause, SaleResume, SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen,
+    SessionRotate, SettingsUpdate, Settlement, ShipTo, StockAdjust, Tick, UserErase, UserManage,
+    UserReveal, UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave, WantedLine,
+    WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest,
+    WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::effect::{Effect, Mail, Notice, PaymentCall, Work};
 use firstcome_domain::email_code::row::Proof;
@@ -44,6 +44,7 @@ use firstcome_domain::keyring::{
 use firstcome_domain::order::{
     Capture, EndReason, Line, Order, Payment, PaymentStatus, Refund, Source, Status,
 };
+use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
 use firstcome_domain::outcome::{Done, Kind, Outcome, Refusal};
 use firstcome_domain::payment::{Call, Method, Provider};
 use firstcome_domain::product::Product;
@@ -747,6 +748,11 @@ fn people() -> Vec<Action> {
         }),
         Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }),
         Action::EffectsRelease(EffectsRelease { is_forced: true }),
+        Action::ArchiveCommit(ArchiveCommit {
+            file: FileId::of(1, b"rows"),
+            orders: vec![(OrderId::new(1), 2)],
+            journal: vec![Revision::new(3)],
+        }),
     ]
 }
 
@@ -853,6 +859,7 @@ pub(super) fn refusals() -> Vec<Refusal> {
         Refusal::NotSoldOut,
         Refusal::WaitlistFull { limit: 300 },
         Refusal::Backlog,
+        Refusal::Archived,
     ]
 }
 
@@ -955,6 +962,29 @@ pub(super) fn all() -> Values {
     add_row(all, &webhook_progress());
     add_row(all, &reconciliation());
     add_row(all, &Restored { to: Millis::new(44), row: row() });
+    add_row(
+        all,
+        &ArchiveFile {
+            id: FileId::of(1, b"rows"),
+            orders: 2,
+            placed: Some((Millis::new(3), Millis::new(4))),
+            movements: 5,
+            ledger_until: Revision::new(6),
+            stamp: row().created,
+        },
+    );
+    let sale = SaleId::new(4);
+    add_row(
+        all,
+        &ArchivedOrder {
+            id: OrderId::new(1),
+            customer: UserId::new(2),
+            file: 3,
+            counted: vec![(sale, 5)],
+        },
+    );
+    let opening = Accounts { available: 1, held: 2, sold: 3, scrapped: 4 };
+    add_row(all, &CarryForward { pool: PoolId::Sale(sale), opening, sold: 5 });
     for status in Status::ALL {
         add(all, format!("orders.{}", status.as_str()), &Order { status, ..order() });
     }

@@ -1,0 +1,13 @@
+//! The order archive: finished orders and old ledger rows leave the state for files.
+//!
+//! The leader [selects](select) rows and has a majority store them as a file. Then one log entry
+//! records the file, removes exactly those rows, and carries their sums forward. If one of them has
+//! changed in the meantime, the entry does nothing. See `docs/adr/0016-old-orders-move-to-files.md`.
+
+pub mod command;
+pub mod row;
+pub(crate) mod rules;
+pub mod select;
+
+pub use row::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
+pub use select::Contents;

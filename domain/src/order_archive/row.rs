@@ -1,0 +1,112 @@
+//! What stays in the state when rows are archived.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use crate::kernel::id::{OrderId, SaleId, UserId};
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::{Millis, Revision, Stamp};
+use crate::kernel::version::Versioned;
+use crate::stock::row::{Accounts, PoolId};
+
+/// Names a file by its content, so that two leaders cannot overwrite each other's.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct FileId {
+    /// Counts from 1, without gaps.
+    pub number: u64,
+    /// SHA-256 of the content before compression.
+    pub checksum: [u8; 32],
+}
+
+impl FileId {
+    /// The id of a file with this content.
+    pub fn of(number: u64, content: &[u8]) -> Self {
+        Self { number, checksum: Sha256::digest(content).into() }
+    }
+}
+
+impl fmt::Display for FileId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:08}-", self.number)?;
+        self.checksum.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    }
+}
+
+/// A file that every node should have.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ArchiveFile {
+    /// Which one.
+    pub id: FileId,
+    /// Number of orders in it.
+    pub orders: u64,
+    /// When the first and the last of them were placed.
+    pub placed: Option<(Millis, Millis)>,
+    /// Number of ledger rows in it.
+    pub movements: u64,
+    /// This file and those before it have the ledger up to and including this revision.
+    pub ledger_until: Revision,
+    /// The log entry that removed its rows.
+    pub stamp: Stamp,
+}
+
+/// What is left of an archived order.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ArchivedOrder {
+    /// The order.
+    pub id: OrderId,
+    /// The only customer who may learn that it existed.
+    pub customer: UserId,
+    /// Number of the file that has it.
+    pub file: u64,
+    /// Units that stay in the customer's usage, because their sale was not closed (S5).
+    pub counted: Vec<(SaleId, u32)>,
+}
+
+/// The sums of everything that was archived of one pool.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CarryForward {
+    /// The pool.
+    pub pool: PoolId,
+    /// Its accounts after the last archived movement (S1, S2).
+    pub opening: Accounts,
+    /// Sold units in archived orders (S4).
+    pub sold: u64,
+}
+
+impl Versioned for ArchiveFile {}
+
+impl Row for ArchiveFile {
+    const TABLE: TableId = TableId(80);
+    const NAME: &'static str = "archive_files";
+    type Key = u64;
+
+    fn key(&self) -> u64 {
+        self.id.number
+    }
+}
+
+impl Versioned for ArchivedOrder {}
+
+impl Row for ArchivedOrder {
+    const TABLE: TableId = TableId(81);
+    const NAME: &'static str = "archived_orders";
+    type Key = OrderId;
+
+    fn key(&self) -> OrderId {
+        self.id
+    }
+}
+
+impl Versioned for CarryForward {}
+
+impl Row for CarryForward {
+    const TABLE: TableId = TableId(82);
+    const NAME: &'static str = "carry_forwards";
+    type Key = PoolId;
+
+    fn key(&self) -> PoolId {
+        self.pool
+    }
+}

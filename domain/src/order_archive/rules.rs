@@ -1,0 +1,108 @@
+//! Removing archived rows, and carrying their sums forward.
+
+use super::command::ArchiveCommit;
+use super::row::{ArchiveFile, ArchivedOrder, CarryForward};
+use super::select::{self, Contents, LINES_MAX, MOVEMENTS_MAX};
+use crate::draft::Draft;
+use crate::field;
+use crate::journal::row::Journal;
+use crate::kernel::actor::Actor;
+use crate::kernel::value::Millis;
+use crate::order::row::Order;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::sale::row::Sale;
+use crate::stock::row::{Accounts, PoolId, Usage};
+use crate::view::View;
+
+impl Rule for ArchiveCommit {
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let number = self.file.number;
+        let previous = draft.get::<ArchiveFile>(number.saturating_sub(1));
+        let is_free = draft.get::<ArchiveFile>(number).is_none();
+        field::require(is_free && (number == 1 || previous.is_some()), "/file", "invalid")?;
+        // The sweep writes neither finished orders nor the journal, so the base has them as they are.
+        let Contents { orders, journal } = removable(draft.base(), self, draft.now())?;
+
+        let mut file = ArchiveFile {
+            id: self.file,
+            orders: 0,
+            placed: orders.first().zip(orders.last()).map(|(a, z)| (a.ticket.now, z.ticket.now)),
+            movements: 0,
+            ledger_until: previous.map(|file| file.ledger_until).unwrap_or_default(),
+            stamp: draft.stamp(),
+        };
+        for order in &orders {
+            remove_order(draft, order, number);
+            file.orders = file.orders.saturating_add(1);
+        }
+        for row in &journal {
+            for entry in &row.movements {
+                let carried = carried(draft, entry.pool);
+                let opening = carried.opening.after(entry.movement);
+                let opening = opening.expect("S1: the ledger is replayed from its start");
+                draft.put(CarryForward { opening, ..carried });
+                file.movements = file.movements.saturating_add(1);
+            }
+            draft.delete::<Journal>(row.stamp.revision);
+            file.ledger_until = row.stamp.revision;
+        }
+        draft.put(file);
+        Ok(Done::Accepted)
+    }
+}
+
+/// The rows of the file, if they are as they were written and may still be archived.
+fn removable(view: &impl View, ask: &ArchiveCommit, now: Millis) -> Result<Contents, Refusal> {
+    let fits = ask.orders.len() <= LINES_MAX && ask.journal.len() <= MOVEMENTS_MAX;
+    field::require(fits, "/file", "too_long")?;
+    let rows = Contents::named(view, ask).ok_or_else(|| field::invalid("/file", "changed"))?;
+    field::require(!rows.is_empty(), "/file", "required")?;
+    let lines = rows.orders.iter().flat_map(|order| &order.lines).count();
+    let has_each_once =
+        rows.orders.is_sorted_by(|a, b| (a.ticket.revision, a.id) < (b.ticket.revision, b.id));
+    let cutoff = select::order_cutoff(view, now);
+    let are_finished =
+        rows.orders.iter().all(|order| cutoff.is_some_and(|at| select::is_finished(order, at)));
+    field::require(lines <= LINES_MAX && has_each_once && are_finished, "/orders", "invalid")?;
+    field::require(
+        select::old_journal(view, now).starts_with(&rows.journal),
+        "/journal",
+        "invalid",
+    )?;
+    Ok(rows)
+}
+
+fn remove_order<V: View>(draft: &mut Draft<'_, V>, order: &Order, file: u64) {
+    let (id, customer) = (order.id, order.customer);
+    let mut counted = Vec::new();
+    for line in &order.lines {
+        let sold = if order.status.is_sold() { line.quantity } else { 0 };
+        if sold > 0 {
+            let carried = carried(draft, line.pool);
+            draft.put(CarryForward { sold: carried.sold.saturating_add(sold.into()), ..carried });
+        }
+        let PoolId::Sale(sale) = line.pool else { continue };
+        let Some(usage) = draft.get::<Usage>((sale, customer)) else { continue };
+        // A closed sale never opens again, so its limit no longer matters.
+        if sold > 0 && draft.get::<Sale>(sale).is_some_and(|sale| !sale.closed) {
+            counted.push((sale, sold));
+        } else if usage.used == u64::from(sold) {
+            draft.delete::<Usage>((sale, customer));
+        } else if sold > 0 {
+            draft.put(Usage { used: usage.used.saturating_sub(sold.into()), ..*usage });
+        }
+    }
+    draft.delete::<Order>(id);
+    draft.put(ArchivedOrder { id, customer, file, counted });
+}
+
+fn carried<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> CarryForward {
+    let nothing = CarryForward { pool, opening: Accounts::default(), sold: 0 };
+    draft.get::<CarryForward>(pool).map_or(nothing, |row| *row)
+}

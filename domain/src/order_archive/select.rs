@@ -1,0 +1,145 @@
+//! Which rows may be archived, and how many go into one file.
+
+use std::sync::Arc;
+
+use super::command::ArchiveCommit;
+use super::row::FileId;
+use crate::journal::row::Journal;
+use crate::kernel::id::OrderId;
+use crate::kernel::value::{Millis, Revision};
+use crate::order::row::{Order, OrdersByTicket};
+use crate::payment::row::Refund;
+use crate::view::View;
+
+/// Order lines in one file. Each takes up to four changes to remove, and purchases wait for them.
+pub const LINES_MAX: usize = 250;
+/// Movements in one file, unless a single log entry made more.
+pub const MOVEMENTS_MAX: usize = 500;
+/// Orders that one step of a search looks at.
+const LOOKED_AT_MAX: usize = 1_000;
+/// Cutoffs move once an hour, so that a quiet shop does not get a file for each order.
+const CUTOFF_STEP_MS: i64 = 60 * 60 * 1_000;
+
+/// The rows of one file.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Contents {
+    /// By ticket.
+    pub orders: Vec<Arc<Order>>,
+    /// By revision. They have nothing left but movements.
+    pub journal: Vec<Arc<Journal>>,
+}
+
+impl Contents {
+    /// The rows that a command names; `None` if one has changed or is gone.
+    pub fn named(view: &impl View, commit: &ArchiveCommit) -> Option<Self> {
+        let orders = commit.orders.iter().map(|(id, version)| {
+            view.get::<Order>(*id).filter(|order| order.row.version == *version)
+        });
+        let journal = commit.journal.iter().map(|revision| view.get::<Journal>(*revision));
+        Some(Self {
+            orders: orders.collect::<Option<_>>()?,
+            journal: journal.collect::<Option<_>>()?,
+        })
+    }
+
+    /// Whether there is nothing to archive.
+    pub fn is_empty(&self) -> bool {
+        self.orders.is_empty() && self.journal.is_empty()
+    }
+
+    /// The command that removes these rows.
+    pub fn commit(&self, file: FileId) -> ArchiveCommit {
+        ArchiveCommit {
+            file,
+            orders: self.orders.iter().map(|order| (order.id, order.row.version)).collect(),
+            journal: self.journal.iter().map(|row| row.stamp.revision).collect(),
+        }
+    }
+}
+
+/// How far a search for old rows is. It passes over the orders once for each cutoff.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Search {
+    cutoff: Option<Millis>,
+    next: Option<(Revision, OrderId)>,
+}
+
+impl Search {
+    /// The rows for the next file. There may be none although the search is not done.
+    pub fn step(&mut self, view: &impl View, now: Millis) -> Contents {
+        let cutoff = order_cutoff(view, now);
+        if cutoff != self.cutoff {
+            *self = Self { cutoff, next: Some((Revision::new(0), OrderId::new(0))) };
+        }
+        Contents { orders: self.orders(view), journal: old_journal(view, now) }
+    }
+
+    /// Whether it has looked at every order that is old enough.
+    pub const fn is_done(&self) -> bool {
+        self.next.is_none()
+    }
+
+    fn orders(&mut self, view: &impl View) -> Vec<Arc<Order>> {
+        let (mut found, mut lines) = (Vec::new(), 0_usize);
+        let (Some(first), Some(cutoff)) = (self.next.take(), self.cutoff) else { return found };
+        let last = (Revision::new(u64::MAX), OrderId::new(u128::MAX));
+        for (place, count) in
+            view.scan::<OrdersByTicket>(first, last, LOOKED_AT_MAX).iter().zip(1..)
+        {
+            let order = view.get::<Order>(place.1).filter(|order| order.ticket.now < cutoff);
+            let Some(order) = order else { break };
+            let with_it = lines.saturating_add(order.lines.len());
+            if with_it > LINES_MAX || LOOKED_AT_MAX == count {
+                self.next = Some(*place);
+                break;
+            }
+            if is_finished(&order, cutoff) {
+                lines = with_it;
+                found.push(order);
+            }
+        }
+        found
+    }
+}
+
+/// Whether an order has ended, has no open question of money, and has not changed since the cutoff.
+pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
+    order.status.is_terminal()
+        && order.payment.next_call().is_none()
+        && order.payment.captures.iter().all(|capture| capture.refund != Refund::Pending)
+        && order.row.updated.now < cutoff
+}
+
+/// The oldest rows of the journal that may be archived, as many as fit in a file.
+pub(super) fn old_journal(view: &impl View, now: Millis) -> Vec<Arc<Journal>> {
+    let Some(retention_ms) = view.settings().ledger_retention_ms else { return Vec::new() };
+    let (cutoff, marks) = (cutoff(view, now, retention_ms), view.retention());
+    // Behind both marks, a row never changes again.
+    let is_old = |row: &Arc<Journal>| {
+        row.stamp.now < cutoff && row.stamp.revision <= marks.receipts.min(marks.facts)
+    };
+    let (mut found, mut movements, mut next) = (Vec::new(), 0_usize, Revision::new(0));
+    // One by one, because a single row may have thousands of movements.
+    while let Some(row) = view.rows::<Journal>(next, 1).pop().filter(is_old) {
+        movements = movements.saturating_add(row.movements.len());
+        if movements > MOVEMENTS_MAX && !found.is_empty() {
+            break;
+        }
+        next = Revision::new(row.stamp.revision.get().saturating_add(1));
+        found.push(row);
+    }
+    found
+}
+
+/// `None` if orders are kept.
+pub(super) fn order_cutoff(view: &impl View, now: Millis) -> Option<Millis> {
+    Some(cutoff(view, now, view.settings().order_retention_ms?))
+}
+
+/// Events and receipts refer to orders and movements, so these stay at least as long.
+fn cutoff(view: &impl View, now: Millis, retention_ms: i64) -> Millis {
+    let settings = view.settings();
+    let age_ms = retention_ms.max(settings.event_retention_ms).max(settings.receipt_retention_ms);
+    let at = now.get().saturating_sub(age_ms);
+    Millis::new(at.saturating_sub(at.rem_euclid(CUTOFF_STEP_MS)))
+}
