@@ -67,7 +67,8 @@ pub(crate) fn issue(dir: &Path, holder: Holder<'_>, days: u16) -> anyhow::Result
     })?;
     let (name, names, usages) = match holder {
         Holder::Node { id, hosts } => {
-            let names = [&NodeCertificate::names(id), hosts].concat();
+            let hosts = remembered(&dir.join(format!("node-{id}.hosts")), hosts)?;
+            let names = [&NodeCertificate::names(id), hosts.as_slice()].concat();
             (format!("node-{id}"), names, vec![ServerAuth, ClientAuth])
         }
         Holder::Client(name) => (format!("client-{name}"), Vec::new(), vec![ClientAuth]),
@@ -80,6 +81,19 @@ pub(crate) fn issue(dir: &Path, holder: Holder<'_>, days: u16) -> anyhow::Result
     params.use_authority_key_identifier_extension = true;
     let key = KeyPair::generate()?;
     save(dir, &name, &params.signed_by(&key, &issuer)?, &key, params.not_after)
+}
+
+/// These hosts or, without any, those of the last time: a renewal that dropped them would break REST.
+fn remembered(file: &Path, hosts: &[String]) -> anyhow::Result<Vec<String>> {
+    if !hosts.is_empty() {
+        let written = std::fs::write(file, hosts.join("\n") + "\n");
+        written.with_context(|| format!("cannot write {}", file.display()))?;
+    }
+    match std::fs::read_to_string(file) {
+        Ok(text) => Ok(text.lines().map(str::to_owned).collect()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        Err(error) => Err(error).with_context(|| format!("cannot read {}", file.display())),
+    }
 }
 
 /// The authority in a directory, and when it ends. `ca.pem` may hold others as well.
@@ -134,4 +148,24 @@ fn save(
     };
     write().with_context(|| format!("cannot write {} and its key", cert.display()))?;
     Ok(Issued { cert, key, expires_at: rfc3339::format(end.unix_timestamp() * 1000) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_renewed_certificate_keeps_its_hosts() {
+        let dir = tempfile::tempdir().unwrap();
+        init(dir.path(), 9).unwrap();
+        let names_shop = |id, hosts: &[String]| {
+            let issued = issue(dir.path(), Holder::Node { id, hosts }, 9).unwrap();
+            let der = CertificateDer::from_pem_file(issued.cert).unwrap();
+            der.windows(12).any(|part| part == b"shop.example")
+        };
+        assert!(names_shop(1, &["shop.example".to_owned()]));
+        assert!(names_shop(1, &[]));
+        assert!(!names_shop(2, &[]));
+        assert!(!names_shop(1, &["other.example".to_owned()]));
+    }
 }

@@ -103,7 +103,7 @@ groups:
           runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#mail
 
       - alert: FirstcomeAlarm
-        expr: firstcome_alarm{name=~"hash_mismatch|restart_loop|snapshot_stuck|cert_expiring|cert_unusable"} == 1
+        expr: firstcome_alarm{name=~"hash_mismatch|restart_loop|snapshot_stuck|cert_expiring|cert_unusable|cert_untrusted"} == 1
         for: 1m
         labels: {severity: ticket}
         annotations:
