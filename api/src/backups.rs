@@ -87,7 +87,9 @@ impl Backups {
                 match store.save(node).await {
                     Ok(name) => {
                         tracing::info!("a backup is in {store}: {name}");
-                        if let Err(error) = store.prune(node.name(), &name, *keep).await {
+                        if !node.has_order_archive() {
+                            tracing::warn!("old backups are kept: this one lacks archived orders");
+                        } else if let Err(error) = store.prune(node.name(), &name, *keep).await {
                             tracing::warn!(%error, "cannot remove old backups from {store}");
                         }
                         note_backup(node, Some(Duration::ZERO), *every);

@@ -419,6 +419,8 @@ impl Node {
     /// it is read.
     pub async fn backup(&self) -> Result<BackupWriter, Failure> {
         let core = Arc::clone(&self.core);
+        // The bulk of it first: an open snapshot keeps pages from being reused.
+        order_archive::catch_up(&core).await;
         let next_node_id = core.meta()?.node_id_max + 1;
         let opened = files::apart(move || {
             // Soon after a start, a snapshot alone is as old as the last checkpoint.
@@ -440,6 +442,11 @@ impl Node {
     /// Makes a file of the order archive; `None` unless this node and a majority have stored it.
     pub async fn store_archive_file(&self, number: u64, contents: Contents) -> Option<FileId> {
         order_archive::distribute(&self.core, number, contents).await
+    }
+
+    /// Whether this node has every file of the order archive that it has looked for.
+    pub fn has_order_archive(&self) -> bool {
+        self.core.order_archive.is_complete()
     }
 
     /// Reads a file of the order archive; `None` if this node has to fetch it first.

@@ -51,10 +51,9 @@ impl OrderArchive {
         Self { files, inventory: Mutex::default() }
     }
 
-    pub(crate) fn copies(&self) -> Copies {
-        let inventory = self.inventory.lock();
-        let missing = inventory.missing.len() as u64;
-        Copies { intact: inventory.checked.saturating_sub(missing), missing }
+    /// Whether no file is known to be missing or damaged.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.inventory.lock().missing.is_empty()
     }
 
     /// Reads a file that the rows name, and notes whether it has to be fetched.
@@ -83,6 +82,18 @@ impl OrderArchive {
             intact.push(self.read(*id, OrderFiles::read).await.is_some());
         }
         intact
+    }
+}
+
+/// What this node has of the files that its rows name.
+pub(crate) fn copies(core: &Core) -> Copies {
+    let listed = core.read(|rows| rows.last_archive_file().map_or(0, |file| file.id.number));
+    let inventory = core.order_archive.inventory.lock();
+    let missing = inventory.missing.len() as u64;
+    Copies {
+        listed: listed.unwrap_or(0),
+        intact: inventory.checked.saturating_sub(missing),
+        missing,
     }
 }
 
@@ -153,7 +164,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut scrubbed = 0;
     loop {
         catch_up(&core).await;
-        let is_complete = core.order_archive.copies().missing == 0;
+        let is_complete = core.order_archive.is_complete();
         tokio::time::sleep(if is_complete { PERIOD } else { RETRY_PAUSE }).await;
         let next = listed(&core, scrubbed, 1);
         core.order_archive.check(&next).await;

@@ -112,7 +112,9 @@ impl ClusterStatus {
             return Err(format!("this would leave no majority: {after}"));
         }
         // One that does not answer has no files to hand over.
-        if matches!(change, Change::Remove(_) | Change::Replace { .. }) && member.is_reachable() {
+        let leaves =
+            matches!(change, Change::Demote(_) | Change::Remove(_) | Change::Replace { .. });
+        if leaves && member.is_reachable() {
             self.require_order_archive(change, after.majority())?;
         }
         Ok(after)
@@ -120,10 +122,11 @@ impl ClusterStatus {
 
     /// Refuses to let a member go until enough of the remaining voters have the order archive.
     fn require_order_archive(&self, change: Change, needed: usize) -> Result<(), String> {
-        let intact =
-            |member: &Member| member.report.as_ref().map_or(0, |it| it.order_archive.intact);
-        let files = self.members.iter().map(intact).max().unwrap_or(0);
-        let complete = self.voters(Some(change)).filter(|voter| intact(voter) == files).count();
+        let copies =
+            |member: &Member| member.report.as_ref().map(|it| it.order_archive).unwrap_or_default();
+        let files = self.members.iter().map(|member| copies(member).listed).max().unwrap_or(0);
+        let complete =
+            self.voters(Some(change)).filter(|voter| copies(voter).intact >= files).count();
         if complete < needed {
             return Err(format!(
                 "the {files} files of the order archive are on {complete} of the remaining voters, \
@@ -181,7 +184,7 @@ mod tests {
     use crate::status::{Copies, Report};
 
     /// Members from id 1 on, which leads: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
-    /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive.
+    /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive, `E` such a voter.
     #[track_caller]
     fn check(members: &str, change: Change, expected: &str) {
         let members = (1..).zip(members.chars()).map(|(id, kind)| Member {
@@ -190,7 +193,11 @@ mod tests {
             role: if "Lbe".contains(kind) { MemberRole::Learner } else { MemberRole::Voter },
             report: (kind != 'x').then(|| Report {
                 last: if kind == 'b' { 0 } else { 1001 },
-                order_archive: Copies { intact: if kind == 'e' { 0 } else { 7 }, missing: 0 },
+                order_archive: Copies {
+                    listed: 7,
+                    intact: if "eE".contains(kind) { 0 } else { 7 },
+                    missing: 0,
+                },
                 is_drained: kind == 'D',
                 ..Report::default()
             }),
@@ -238,6 +245,8 @@ mod tests {
     fn the_order_archive_stays_on_a_majority() {
         let refused = "the 7 files of the order archive are on";
         check("Ve", Replace { old: 1, new: 2 }, refused);
+        check("Ee", Replace { old: 1, new: 2 }, refused);
+        check("VEE", Demote(1), refused);
         check("VVxe", Replace { old: 2, new: 4 }, refused);
         check("VVVe", Replace { old: 2, new: 4 }, "3 of 3");
         check("VVxe", Replace { old: 3, new: 4 }, "3 of 3");

@@ -52,7 +52,7 @@ pub(crate) fn own(core: &Core) -> Report {
         stuck_snapshots: stuck.map(|(_, node)| node.name.clone()).collect(),
         tls: core.options.certificates.as_ref().map(|store| store.report()).unwrap_or_default(),
         archive_trouble: core.archiver.trouble(),
-        order_archive: core.order_archive.copies(),
+        order_archive: crate::order_archive::copies(core),
         notes: core.health.notes.lock().clone(),
     }
 }

@@ -177,9 +177,11 @@ pub trait CertificateStore: std::fmt::Debug + Send + Sync {
     fn reload(&self);
 }
 
-/// The files of the order archive that a member has checked since it started.
+/// The files of the order archive on a member, as far as it has checked them since it started.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Copies {
+    /// How many there should be.
+    pub listed: u64,
     /// With the right checksum.
     pub intact: u64,
     /// Absent or damaged.

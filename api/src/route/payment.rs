@@ -6,6 +6,7 @@ use std::time::Duration;
 use firstcome_domain::command::{PaymentBegin, PaymentLook, PaymentSelect};
 use firstcome_domain::id::{OrderId, PaymentId};
 use firstcome_domain::order::{Order, PaymentStatus, Status};
+use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::{Action, Actor, Done, Outcome, Revision, View as _};
 use firstcome_raft::{Executed, Reply};
@@ -406,6 +407,9 @@ async fn webhook(call: Call) -> Result<Answer, Problem> {
     if let Some(payment) = payment {
         let order = PaymentId::order(payment);
         let row = call.read_applied(|view| view.get::<Order>(order))?.value;
+        if call.read_applied(|view| view.get::<ArchivedOrder>(order))?.value.is_some() {
+            tracing::warn!(%order, "a provider has news of an archived order: check its payment there");
+        }
         // One look is enough, however often the provider says so.
         if row.is_some_and(|order| !order.payment.has_news) {
             let look = Action::PaymentLook(PaymentLook { order, reason: None });
