@@ -310,6 +310,7 @@ mod tests {
         let parts = (7u8, Millis::new(-5), OrderId::new(9), true);
         let key = Key::of(&parts);
         assert_eq!(key.decode(), Some(parts));
+        assert_eq!(Key::of(&Millis::new(5)).decode(), Some(Millis::new(5)));
         assert_eq!(Key::EMPTY.decode(), Some(()));
         assert_eq!(Key::of(&Revision::new(3)).decode(), Some(Revision::new(3)));
         assert_ne!(Key::of(&false), Key::of(&true));

@@ -4,7 +4,7 @@
 use std::thread;
 use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use serde_json::{Value, json};
 
 use super::context::FaultContext;
@@ -68,7 +68,11 @@ impl Replace {
         // A change gives up during a long election.
         let change =
             |it: &mut FaultContext<'_>| it.change(limit, |_| Some(request.clone()), is_done);
-        ensure!(context.wait(limit, change)?, "member {old_id} was not replaced by {new_id}");
+        if !context.wait(limit, change)? {
+            let stuck = format!("member {old_id} was not replaced by {new_id}");
+            context.finding(&stuck);
+            bail!(stuck);
+        }
 
         context.cluster.node_mut(new)?.is_wanted = true;
         context.leaving.remove(&new);

@@ -89,7 +89,9 @@ impl MajorityLost {
         let mut cp = Command::new("cp");
         cp.arg("-a").arg(data_dir).arg(next_folder(&context.dir)?);
         ensure!(cp.status()?.success(), "cannot copy {}", data_dir.display());
-        let plan = context.cluster.run_on(self.survivor, &["recover", "plan", "--json"])?;
+        let plan = context.cluster.run_on(self.survivor, &["recover", "plan", "--json"]);
+        let plan =
+            plan.inspect_err(|error| context.finding(&format!("recover plan failed: {error:#}")))?;
         record(context, self.survivor, applied, plan.as_bytes())
     }
 }

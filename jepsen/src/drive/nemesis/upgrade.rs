@@ -73,6 +73,8 @@ impl FaultInjector for RollingUpgrade {
 
     fn end(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Outcome> {
         self.watch(context)?;
+        // The two binaries must store the same bytes.
+        context.operate(&["verify", "hash"])?;
         for at in std::mem::take(&mut self.rest) {
             restart(context, at, self.to)?;
         }
