@@ -39,11 +39,11 @@ long-matrix: long-operations long-upgrade
 
 # Backs up, recovers, replaces members and rotates certificates under load.
 long-operations:
-    target/release/jepsen matrix --seconds 60 --alternate '' --alternate '--certs' --workloads flash_sale,orders_once,order_set,sessions --nemeses backup,recover,replace,certs
+    target/release/jepsen matrix --seconds 60 --alternate='--nodes 3' --alternate=--certs --workloads flash_sale,orders_once,order_set,sessions --nemeses backup,recover,replace,certs
 
 # Rolls between this build and the next build under load, then raises the feature level.
 long-upgrade:
-    target/release/jepsen matrix --seconds 60 --binary target/next/release/firstcome --alternate '' --alternate '--certs' --workloads flash_sale,orders_once,sessions,accounts --nemeses upgrade -- --previous target/release/firstcome
+    target/release/jepsen matrix --seconds 60 --binary target/next/release/firstcome --alternate='--nodes 3' --alternate=--certs --workloads flash_sale,orders_once,sessions,accounts --nemeses upgrade -- --previous target/release/firstcome
 
 # Runs five nodes under chaos for half an hour; each segment continues on the data of the last one.
 long-soak:
