@@ -53,14 +53,10 @@ pub(crate) fn applied_of(reader: &SnapshotReader, state: &State) -> Applied {
 }
 
 /// [`Bug::StaleFollowerRead`]: a follower reads what it has, without asking how far "now" is.
+/// [`Bug::LeaseReadAfterPause`]: so does a node for as long as it believes that it leads.
 pub(crate) fn stale_read(is_leader: bool, state: &State) -> Option<Revision> {
-    let unasked = armed(Bug::StaleFollowerRead) && !is_leader;
+    let unasked = armed(if is_leader { Bug::LeaseReadAfterPause } else { Bug::StaleFollowerRead });
     unasked.then(|| state.applied().revision.unwrap_or_default())
-}
-
-/// [`Bug::LeaseReadAfterPause`]: a leader reads what it has for as long as it believes to lead.
-pub(crate) fn unconfirmed_index(is_leader: bool, applied: u64) -> Option<u64> {
-    (armed(Bug::LeaseReadAfterPause) && is_leader).then_some(applied)
 }
 
 /// [`Bug::WipedNodeKeepsId`]: the id of a node that lost its disk, for it to come back under.
