@@ -10,6 +10,7 @@
 //!
 //! - `options`: what the settings say; `claims`: what a token must say
 //! - `keyring`: the keys of an issuer; `address`, `fetch`, `upkeep`: how they get here
+//! - `verified`: signatures that need no second check
 //!
 //! Not here: the cluster's own tokens (`token`), and who may do what (`access`).
 
@@ -20,6 +21,7 @@ mod fixture;
 mod keyring;
 mod options;
 mod upkeep;
+mod verified;
 
 use std::fmt;
 use std::io::Read as _;
@@ -171,7 +173,7 @@ impl Issuers {
         let claims = Claims(part(claims).ok_or(SHAPE)?);
         let issuer = claims.issuer().and_then(|name| self.named(name));
         let issuer = issuer.ok_or(Refusal::Invalid("The iss of the token is not configured."))?;
-        issuer.check_signature(&header, message, signature)?;
+        issuer.check_signature(&header, token, (message, signature))?;
         let (subject, issued_at) = claims.check(&issuer.options, now)?;
         Ok(External { id: user_id(&issuer.options.issuer, subject), issued_at })
     }
@@ -228,8 +230,8 @@ impl Issuer {
     fn check_signature(
         &self,
         header: &Header,
-        message: &str,
-        signature: &str,
+        token: &str,
+        (message, signature): (&str, &str),
     ) -> Result<(), Refusal> {
         let algorithm = IssuerAlgorithm::of(&header.alg);
         let algorithm = algorithm.filter(|found| self.options.algorithms.contains(found)).ok_or(
@@ -243,9 +245,9 @@ impl Issuer {
                 Refusal::Invalid("The key of the token is not known yet.")
             }
         })?;
-        let verified =
-            crypto::verify(signature, message.as_bytes(), &key.decoding, algorithm.verifier());
-        if verified.unwrap_or(false) {
+        let verify =
+            || crypto::verify(signature, message.as_bytes(), &key.decoding, algorithm.verifier());
+        if ring.verified.check(token, || verify().unwrap_or(false)) {
             Ok(())
         } else {
             Err(Refusal::Invalid("The signature of the token does not fit its key."))

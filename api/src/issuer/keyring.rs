@@ -13,6 +13,7 @@ use jsonwebtoken::{DecodingKey, DecodingKeyKind};
 use serde_json::{Map, Value};
 
 use super::options::IssuerAlgorithm;
+use super::verified::Verified;
 
 /// Largest key set. Real ones have a few KiB.
 pub(super) const JWKS_BYTES_MAX: usize = 256 << 10;
@@ -58,6 +59,7 @@ pub(super) enum NoKey {
 #[derive(Debug, Default)]
 pub(crate) struct KeyRing {
     keys: Vec<Key>,
+    pub(super) verified: Verified,
 }
 
 #[derive(Debug)]
@@ -95,7 +97,7 @@ impl KeyRing {
             let names: Vec<_> = algorithms.iter().map(|algorithm| algorithm.as_str()).collect();
             return Err(KeyRingError::NoUsableKey(count, names.join(" or ")));
         }
-        Ok(Self { keys })
+        Ok(Self { keys, ..Self::default() })
     }
 
     /// Reads a secret in base64.
@@ -106,7 +108,10 @@ impl KeyRing {
         }
         let decoding = DecodingKey::from_secret(&secret)
             .map_err(|_| KeyRingError::ShortSecret(secret.len()))?;
-        Ok(Self { keys: vec![Key { kid: None, algorithm: IssuerAlgorithm::Hs256, decoding }] })
+        Ok(Self {
+            keys: vec![Key { kid: None, algorithm: IssuerAlgorithm::Hs256, decoding }],
+            ..Self::default()
+        })
     }
 
     /// The key that a token names. A key without a `kid` is meant if no other has its algorithm.

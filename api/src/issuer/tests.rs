@@ -98,6 +98,18 @@ fn a_token_of_every_algorithm_makes_a_customer() {
     }
 }
 
+#[test]
+fn a_token_that_was_accepted_before_still_expires_and_needs_its_key() {
+    let (issuers, algorithm) = (issuers(), IssuerAlgorithm::Hs256);
+    let token = sign(algorithm, &header(algorithm), &of_till());
+    issuers.verify(&token, NOW).unwrap();
+    assert_eq!(issuers.verify(&token, NOW + 3600), Err(Refusal::Expired));
+    let forged = sign_with_secret(&[7; 32], &header(algorithm), &of_till());
+    refused(issuers.verify(&forged, NOW), "signature");
+    issuers.named(TILL).unwrap().replace(KeyRing::parse_secret(&"A".repeat(44)).unwrap());
+    refused(issuers.verify(&token, NOW), "signature");
+}
+
 /// What the documents say about the id, computed by another program.
 #[test]
 fn the_user_id_is_the_documented_hash() {

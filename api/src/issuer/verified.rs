@@ -1,0 +1,51 @@
+//! Tokens whose signature has been verified: with a public key, that is the slowest step of a request.
+//!
+//! Only the signature is remembered, and only for as long as the key set that verified it is in use.
+//! Claims, and so expiry, are checked on every request.
+
+use std::collections::HashSet;
+
+use parking_lot::Mutex;
+use sha2::{Digest as _, Sha256};
+
+/// Tokens in one generation; both take about 8 MB.
+const TOKENS_MAX: usize = if cfg!(test) { 4 } else { 100_000 };
+
+/// Digests of tokens in two generations. When the newer one is full, the older one is dropped.
+#[derive(Debug, Default)]
+pub(super) struct Verified(Mutex<[HashSet<[u8; 32]>; 2]>);
+
+impl Verified {
+    /// Whether a token's signature is right. Calls `verify` unless that is known.
+    pub(super) fn check(&self, token: &str, verify: impl FnOnce() -> bool) -> bool {
+        let digest: [u8; 32] = Sha256::digest(token).into();
+        if self.0.lock().iter().any(|generation| generation.contains(&digest)) {
+            return true;
+        }
+        if !verify() {
+            return false;
+        }
+        let [newer, older] = &mut *self.0.lock();
+        if newer.len() >= TOKENS_MAX {
+            *older = std::mem::take(newer);
+        }
+        newer.insert(digest);
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_recent_valid_tokens_are_remembered() {
+        let verified = Verified::default();
+        let is_known = |n: usize| verified.check(&n.to_string(), || false);
+        assert!(!is_known(0));
+        assert!(!is_known(0), "a forged token stays forged");
+        let all = 0..3 * TOKENS_MAX;
+        assert!(all.clone().all(|n| verified.check(&n.to_string(), || true)));
+        assert!(all.filter(|n| is_known(*n)).eq(TOKENS_MAX..3 * TOKENS_MAX));
+    }
+}
