@@ -222,7 +222,9 @@ async fn admit<'a>(
     if let (Some(caller), Some(_)) = (caller, address) {
         known.keep_to(app.limits.check_account(route.budget, caller))?;
     }
-    if caller.is_none() && route.budget == Budget::PublicRead {
+    if caller.is_some() || route.verb != Verb::Get {
+        app.budgets.pressure.give_way();
+    } else if route.budget == Budget::PublicRead {
         app.budgets.pressure.admit().await?;
     }
     let body_size = body_size?;

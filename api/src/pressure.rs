@@ -3,7 +3,8 @@
 //! Everything that is ready to run waits in one queue, so a flood of cheap requests delays purchases
 //! even though each of them is quick. The queue is measured by a timer: the later it fires, the longer
 //! everybody waits. As many anonymous reads as it takes are then refused, and refusals are held back
-//! for a second, because a client that gets them at once only asks again.
+//! for a second, because a client that gets them at once only asks again. Reads are not refused while
+//! there is nobody else to serve.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Weak};
@@ -28,12 +29,16 @@ const RISE: u32 = 30;
 const FALL: u32 = 10;
 const REFUSED_MAX: u32 = 950;
 const HELD_BACK: Duration = Duration::from_secs(1);
+/// For how many periods anonymous reads give way after a request that comes first.
+const GIVE_WAY_PERIODS: u32 = 100;
 
 /// How many requests come, and how many of a thousand anonymous reads are refused.
 #[derive(Default)]
 pub(crate) struct Pressure {
     requests: AtomicU32,
     refused: AtomicU32,
+    /// What is left of [`GIVE_WAY_PERIODS`].
+    gives_way: AtomicU32,
     /// Told of the first request of each period.
     asked: Arc<Notify>,
 }
@@ -46,9 +51,18 @@ impl Pressure {
         }
     }
 
+    /// Notes a request that comes before anonymous reads: a write, or one with a token.
+    pub(crate) fn give_way(&self) {
+        self.gives_way.store(GIVE_WAY_PERIODS, Ordering::Relaxed);
+    }
+
     /// How many of a thousand anonymous reads are refused now.
     pub(crate) fn refused(&self) -> u32 {
-        self.refused.load(Ordering::Relaxed)
+        if self.gives_way.load(Ordering::Relaxed) == 0 {
+            0
+        } else {
+            self.refused.load(Ordering::Relaxed)
+        }
     }
 
     /// Refuses some anonymous reads.
@@ -70,6 +84,7 @@ impl Pressure {
 
     /// Takes note of how late the timer was after a period.
     fn measured(&self, late: Duration) {
+        self.gives_way.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));
         let requests = self.requests.swap(0, Ordering::Relaxed);
         let refused = self.refused.load(Ordering::Relaxed);
         // In the time that has really passed.
@@ -92,7 +107,9 @@ pub(crate) async fn watch(app: Weak<App>) {
         let Some(app) = app.upgrade() else { return };
         let pressure = &app.budgets.pressure;
         pressure.measured(due.elapsed());
-        if pressure.refused() == 0 {
+        if pressure.gives_way.load(Ordering::Relaxed) == 0
+            && pressure.refused.load(Ordering::Relaxed) == 0
+        {
             let asked = Arc::clone(&pressure.asked);
             drop(app);
             tokio::time::timeout(IDLE, asked.notified()).await.ok();
@@ -119,6 +136,7 @@ mod tests {
             (0..1000).for_each(|_| pressure.count());
             pressure.measured(BEHIND);
         }
+        pressure.give_way();
         let began = Instant::now();
         let some = admitted(&pressure).await;
         assert!((10..200).contains(&some), "a few still get through: {some}");
@@ -129,10 +147,23 @@ mod tests {
         assert_eq!(admitted(&pressure).await, 1000);
     }
 
+    /// Story: 64 readers of a node that had nothing else to do were refused in turn.
+    #[tokio::test(start_paused = true)]
+    async fn readers_are_not_refused_once_everybody_else_has_left() {
+        let pressure = Pressure::default();
+        pressure.give_way();
+        for _ in 0..GIVE_WAY_PERIODS {
+            (0..1000).for_each(|_| pressure.count());
+            pressure.measured(BEHIND);
+        }
+        assert_eq!(admitted(&pressure).await, 1000);
+    }
+
     #[tokio::test]
     async fn a_slow_machine_alone_refuses_nobody() {
         let pressure = Pressure::default();
         for _ in 0..100 {
+            pressure.give_way();
             pressure.count();
             assert!(pressure.admit().await.is_ok());
             pressure.measured(BEHIND);
