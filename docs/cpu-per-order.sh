@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # CPU time that each node of a bench spends per order, by thread name, from /proc; and orders per sync.
 #
-#   docs/cpu-per-order.sh target/release/firstcome [CONNECTIONS] [NODES] [WARMUP_SECONDS]
+#   docs/cpu-per-order.sh target/release/firstcome [CONNECTIONS] [NODES] [WARMUP_SECONDS] [FLAGS_OF_BENCH...]
 #
 # Starts `firstcome bench`, waits for its warm-up to end, and reads the CPU time of every thread
 # and the applied revision of every node twice, 6 s apart. In a bench nearly every revision is an
@@ -13,7 +13,7 @@ connections="${2:-64}"
 nodes="${3:-3}"
 warmup="${4:-3}"
 ticks="$(getconf CLK_TCK)"
-"$binary" bench --nodes "$nodes" --connections "$connections" --warmup "$warmup" --seconds 9 >/dev/null 2>&1 &
+"$binary" bench --nodes "$nodes" --connections "$connections" --warmup "$warmup" --seconds 9 "${@:5}" >/dev/null 2>&1 &
 bench=$!
 trap 'kill "$bench" 2>/dev/null || true' EXIT
 

@@ -67,6 +67,9 @@ pub(crate) struct Args {
     /// Which nodes receive the requests.
     #[arg(long, value_enum, default_value_t = Nodes::All)]
     through: Nodes,
+    /// Change a setting of the nodes that it starts; may be repeated.
+    #[arg(long, value_name = "KEY=VALUE", conflicts_with = "url")]
+    set: Vec<String>,
     /// Number of sales at once; each connection buys from one of them.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1000))]
     sales: u64,
@@ -135,6 +138,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
             Nodes::Followers => Through::Followers,
             Nodes::All => Through::All,
         },
+        settings: args.set.clone(),
         sales: small(args.sales),
         random_buyers: args.random_buyers,
         sold_out: args.sold_out,

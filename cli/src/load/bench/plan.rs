@@ -24,6 +24,8 @@ pub(crate) struct Plan {
     pub(crate) nodes: usize,
     /// Give the nodes that it starts certificates, and buy over https.
     pub(crate) tls: bool,
+    /// `KEY=VALUE` for the nodes that it starts.
+    pub(crate) settings: Vec<String>,
     pub(crate) key_file: Option<PathBuf>,
     pub(crate) connections: usize,
     pub(crate) measured: Duration,

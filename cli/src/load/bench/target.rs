@@ -49,6 +49,7 @@ impl Target {
             if plan.beside.iter().any(|what| matches!(what, Beside::Abuse(_))) {
                 extra.extend(ACCOUNTS_LIMITED);
             }
+            extra.extend(plan.settings.iter().flat_map(|setting| ["--set", setting]));
             let cluster = LocalCluster::start_with(plan.nodes, &extra, plan.tls).await?;
             let addresses = cluster.addresses();
             let keys = Arc::clone(&cluster.keys);
