@@ -188,9 +188,9 @@ impl Options {
             chunk_timeout: Duration::from_mins(2),
             admission_queue: 8192,
             admission_deadline: Duration::from_secs(3),
-            // redb keeps about 1.7 times as much resident; see docs/performance.md.
-            state_cache_bytes: 256 << 20,
-            log_cache_bytes: 64 << 20,
+            // redb keeps about 1.7 times as much resident, and the kernel caches the file too.
+            state_cache_bytes: 64 << 20,
+            log_cache_bytes: 16 << 20,
             log_segment_bytes: 16 << 20,
             checkpoint_interval: Duration::from_secs(1),
             checkpoint_bytes: 16 << 20,

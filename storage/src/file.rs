@@ -11,6 +11,7 @@ use std::sync::Arc;
 use redb::{Builder, Database, StorageBackend};
 use serde::{Deserialize, Serialize};
 
+use crate::backend::Backend;
 use crate::codec::{self, DecodeError};
 use crate::disk::DiskFile;
 use crate::error::Error;
@@ -35,28 +36,6 @@ pub(crate) struct FileIdentity {
     pub(crate) node_id: Option<u64>,
 }
 
-/// A [`DiskFile`] as redb wants it.
-#[derive(Debug)]
-pub(crate) struct Backend(pub(crate) Arc<dyn DiskFile>);
-
-impl StorageBackend for Backend {
-    fn len(&self) -> io::Result<u64> {
-        self.0.len()
-    }
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.0.read_at(offset, out)
-    }
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.0.set_len(len)
-    }
-    fn sync_data(&self) -> io::Result<()> {
-        self.0.sync()
-    }
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.0.write_at(offset, data)
-    }
-}
-
 /// Makes a redb file out of an empty one and writes its identity row.
 pub(crate) fn create(
     file: Arc<dyn DiskFile>,
@@ -66,7 +45,7 @@ pub(crate) fn create(
 ) -> Result<Database, Error> {
     let db = Builder::new()
         .set_cache_size(cache_bytes)
-        .create_with_backend(Backend(file))
+        .create_with_backend(Backend::new(file))
         .map_err(|error| failed(path, error))?;
     let txn = db.begin_write().map_err(|error| failed(path, error))?;
     {

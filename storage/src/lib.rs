@@ -15,6 +15,7 @@
 //! which the cargo feature `sim` replaces by one in memory that loses what was not synced.
 
 pub mod archive;
+mod backend;
 pub mod backup;
 pub mod codec;
 pub mod dir;

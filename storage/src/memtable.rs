@@ -24,10 +24,6 @@ pub(crate) type Slot = Option<Bytes>;
 /// What a row is found by: its table, and its key there.
 pub(crate) type RowKey = (TableId, Key);
 
-fn sort_key((table, key): RowKey) -> (TableId, SortKey) {
-    (table, key.into())
-}
-
 /// Reads whatever is newest: for apply itself.
 pub(crate) const NEWEST: u64 = u64::MAX;
 
@@ -68,7 +64,7 @@ pub(crate) struct Readers {
 /// Written rows.
 #[derive(Default, Debug)]
 pub(crate) struct Memtable {
-    rows: BTreeMap<(TableId, SortKey), Row>,
+    tables: BTreeMap<TableId, BTreeMap<SortKey, Row>>,
     bytes: usize,
 }
 
@@ -78,7 +74,7 @@ impl Memtable {
         let size = |slot: &Slot| slot.as_ref().map_or(0, Bytes::len);
         let new = Version { revision, slot };
         self.bytes += size(&new.slot);
-        match self.rows.entry(sort_key(row_key)) {
+        match self.tables.entry(row_key.0).or_default().entry(row_key.1.into()) {
             std::collections::btree_map::Entry::Vacant(entry) => {
                 self.bytes += row_key.1.as_slice().len() + ROW_OVERHEAD_BYTES;
                 entry.insert(Row { newest: new, older: Vec::new() });
@@ -104,23 +100,28 @@ impl Memtable {
 
     /// The row's slot for a reader at `revision`; `None` if this layer says nothing about it.
     pub(crate) fn get(&self, row_key: &RowKey, revision: u64) -> Option<&Slot> {
-        self.rows.get(&sort_key(*row_key))?.at(revision)
+        self.tables.get(&row_key.0)?.get(&row_key.1.into())?.at(revision)
     }
 
     /// The rows between two bounds in key order, each with what a reader at `revision` sees of it.
     pub(crate) fn range(
         &self,
-        low: Bound<RowKey>,
-        high: Bound<RowKey>,
+        table: TableId,
+        (low, high): (Bound<Key>, Bound<Key>),
         revision: u64,
     ) -> impl DoubleEndedIterator<Item = (Key, Option<&Slot>)> {
-        let rows = self.rows.range((low.map(sort_key), high.map(sort_key)));
-        rows.map(move |(&(_, key), row)| (key.into(), row.at(revision)))
+        let bounds = (low.map(SortKey::from), high.map(SortKey::from));
+        let rows = self.tables.get(&table).map(|rows| rows.range(bounds)).unwrap_or_default();
+        rows.map(move |(&key, row)| (key.into(), row.at(revision)))
     }
 
-    /// The newest version of every row, in the order of tables and keys.
-    pub(crate) fn newest(&self) -> impl Iterator<Item = (RowKey, &Slot)> {
-        self.rows.iter().map(|(&(table, key), row)| ((table, key.into()), &row.newest.slot))
+    /// Each table with the newest version of its rows, in key order.
+    pub(crate) fn newest(
+        &self,
+    ) -> impl Iterator<Item = (TableId, impl Iterator<Item = (Key, Option<&Bytes>)>)> {
+        self.tables.iter().map(|(&table, rows)| {
+            (table, rows.iter().map(|(&key, row)| (key.into(), row.newest.slot.as_ref())))
+        })
     }
 
     /// Roughly how much memory it takes, earlier versions included.
@@ -131,7 +132,7 @@ impl Memtable {
     /// How many versions of each row are kept beside its newest one.
     #[cfg(test)]
     pub(crate) fn older(&self) -> impl Iterator<Item = usize> {
-        self.rows.values().map(|row| row.older.len())
+        self.tables.values().flat_map(BTreeMap::values).map(|row| row.older.len())
     }
 }
 
@@ -168,7 +169,7 @@ mod tests {
     #[test]
     fn versions_that_nobody_can_ask_for_are_dropped() {
         let mut rows = Memtable::default();
-        let older = |rows: &Memtable| rows.rows[&sort_key(ROW_KEY)].older.len();
+        let older = |rows: &Memtable| rows.older().sum::<usize>();
         // One chunk of entries: only what the published revision 10 sees is kept.
         for revision in 5..10 {
             rows.set(ROW_KEY, value("x"), revision, readers(4, 4));

@@ -20,7 +20,7 @@ use crate::dir::OpenFile;
 use crate::error::Error;
 use crate::file::failed;
 use crate::live::{LiveIndexes, Walk};
-use crate::memtable::{Memtable, RowKey, Slot};
+use crate::memtable::{Memtable, Slot};
 use crate::packed;
 use crate::range::{BATCH_ROWS_MAX, LOOKED_AT_MAX, is_empty};
 use crate::table::{self, Table};
@@ -189,8 +189,8 @@ enum Source {
 struct Batch {
     source: Source,
     table: TableId,
-    low: Bound<RowKey>,
-    high: Bound<RowKey>,
+    low: Bound<Key>,
+    high: Bound<Key>,
     direction: Direction,
     revision: u64,
     ahead: VecDeque<(Key, Slot)>,
@@ -207,15 +207,6 @@ impl Batch {
         direction: Direction,
         revision: u64,
     ) -> Self {
-        let row_key = |bound: Bound<Key>| bound.map(|key| (table, key));
-        let low = match low {
-            Bound::Unbounded => Bound::Included((table, Key::EMPTY)),
-            bound => row_key(bound),
-        };
-        let high = match high {
-            Bound::Unbounded => Bound::Excluded((TableId(table.0 + 1), Key::EMPTY)),
-            bound => row_key(bound),
-        };
         let ahead = VecDeque::new();
         // Most scans want only the first row or two.
         let wanted = 4;
@@ -266,28 +257,19 @@ impl Batch {
         };
         {
             let rows = rows.read();
-            let mut range = rows.range(self.low, self.high, self.revision);
+            let mut range = rows.range(self.table, (self.low, self.high), self.revision);
             match self.direction {
                 Direction::Up => range.all(&mut look),
                 Direction::Down => range.rev().all(&mut look),
             };
         }
-        match (last.map(|last| Bound::Excluded((self.table, last))), self.direction) {
+        match (last.map(Bound::Excluded), self.direction) {
             (None, _) => self.ended = true,
             (Some(edge), Direction::Up) => self.low = edge,
             (Some(edge), Direction::Down) => self.high = edge,
         }
-        self.ended |= is_over(&self.low, &self.high);
+        self.ended |= is_empty(&self.low, &self.high);
     }
-}
-
-/// Whether nothing can lie between two bounds.
-fn is_over(low: &Bound<RowKey>, high: &Bound<RowKey>) -> bool {
-    let at = |bound: &Bound<RowKey>| match bound {
-        Bound::Included(row_key) | Bound::Excluded(row_key) => Some(*row_key),
-        Bound::Unbounded => None,
-    };
-    at(low) >= at(high)
 }
 
 /// The file's place in a scan.

@@ -32,9 +32,10 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
+use crate::backend::Backend;
 use crate::dir::{DataDir, LockedDir, OpenFile, STATE_FILE};
 use crate::error::Error;
-use crate::file::{self, Backend};
+use crate::file;
 use crate::hot::HotRows;
 use crate::log::Log;
 use crate::metrics::Durations;
@@ -234,7 +235,7 @@ impl State {
             load_meta(&look, &path).map(drop)
         })?;
         let handle = locked.disk.open(&path).map_err(|error| Error::missing(&path, error))?;
-        let db = file::open(Backend(handle), &path, options.cache_bytes)?;
+        let db = file::open(Backend::new(handle), &path, options.cache_bytes)?;
         let db = Arc::new(OpenFile::new(db, Arc::clone(&locked)));
         let meta = file::guarded(&path, || load_meta(&db, &path))?;
         let mut pages = match dir.take_unchecked() {

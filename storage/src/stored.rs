@@ -197,6 +197,9 @@ pub(crate) fn write_table<'a>(
     write_sorted(&mut stored, rows).map_err(|error| failed(path, error))
 }
 
+/// What one cursor appends. It buffers its rows, and large buffers come as fresh pages from the kernel.
+const CURSOR_BYTES: usize = 48 << 10;
+
 /// Most rows come after all that a table has. A cursor appends those without a search for each.
 fn write_sorted(
     stored: &mut redb::Table<'_, &'static [u8], &'static [u8]>,
@@ -210,11 +213,17 @@ fn write_sorted(
             None => stored.remove(key.as_slice())?,
         };
     }
-    let mut end = stored.upper_bound_mut(Bound::<&[u8]>::Unbounded)?;
-    for (key, value) in rows.filter_map(|(key, slot)| Some((key, slot?))) {
-        end.insert_before(key.as_slice(), value.as_ref())?;
+    let mut rows = rows.filter_map(|(key, slot)| Some((key, slot?))).peekable();
+    while rows.peek().is_some() {
+        let mut end = stored.upper_bound_mut(Bound::<&[u8]>::Unbounded)?;
+        let mut bytes = 0;
+        while let Some((key, value)) = rows.next_if(|_| bytes < CURSOR_BYTES) {
+            end.insert_before(key.as_slice(), value.as_ref())?;
+            bytes += key.as_slice().len() + value.as_ref().len();
+        }
+        end.close()?;
     }
-    Ok(end.close()?)
+    Ok(())
 }
 
 /// Takes keys, in ascending order, out of the packed rows that hold them.

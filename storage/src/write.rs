@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
 use std::sync::Arc;
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use firstcome_domain::Change;
 use firstcome_domain::cluster::FeatureLevel;
 use firstcome_domain::kernel::key::Key;
@@ -29,6 +29,9 @@ use crate::view::{Seen, row_hash};
 /// Hashes remembered for comparing nodes: a few seconds at full speed, a few megabytes.
 const HASHES_MAX: usize = 100_000;
 
+/// New rows share blocks of this size, because the next checkpoint frees them together.
+const ARENA_BYTES: usize = 32 << 10;
+
 /// What apply owns: the layers it writes to, how far they are, and what it keeps beside them.
 pub(crate) struct Head {
     pub(crate) layers: Layers,
@@ -38,6 +41,8 @@ pub(crate) struct Head {
     pub(crate) events: BTreeMap<&'static str, u64>,
     hashes: VecDeque<(Revision, u128)>,
     scratch: Vec<u8>,
+    /// The unused rest of the block that new rows are cut from.
+    arena: BytesMut,
     /// Empty between entries; kept for its room.
     writes: Writes,
 }
@@ -58,18 +63,14 @@ impl Writes {
     }
 }
 
-/// Encodes a row of whatever kind. The bytes stay in memory until the next checkpoint, so they get
-/// no more room than they need.
+/// Appends the bytes of a row of whatever kind.
 struct Encode<'a>(Level, &'a mut Vec<u8>);
 
 impl RowVisitor for Encode<'_> {
-    type Output = Bytes;
+    type Output = ();
 
-    fn row<R: Declared>(self, row: &R) -> Bytes {
-        let Self(level, scratch) = self;
-        scratch.clear();
-        codec::encode_at_onto(row, level, scratch);
-        Bytes::copy_from_slice(scratch)
+    fn row<R: Declared>(self, row: &R) {
+        codec::encode_at_onto(row, self.0, self.1);
     }
 }
 
@@ -93,6 +94,7 @@ impl Head {
             events: BTreeMap::new(),
             hashes: VecDeque::new(),
             scratch: Vec::new(),
+            arena: BytesMut::new(),
             writes: Writes::default(),
         };
         head.remember_hash();
@@ -137,7 +139,7 @@ impl Head {
                 None => None,
                 Some(_) => Some(self.hash_of(seen, table, &key)?),
             };
-            let bytes = after.as_ref().map(|row| row.visit(Encode(level, &mut self.scratch)));
+            let bytes = after.as_ref().map(|row| self.encode(row, level, before.is_none()));
             let new_hash = bytes
                 .as_ref()
                 .map(|bytes| row_hash(&mut self.scratch, table, key.as_slice(), bytes));
@@ -183,6 +185,20 @@ impl Head {
         drop(active);
         self.writes = writes;
         Ok(())
+    }
+
+    fn encode(&mut self, row: &AnyRow, level: Level, is_new: bool) -> Bytes {
+        self.scratch.clear();
+        row.visit(Encode(level, &mut self.scratch));
+        // A row that changes may change again at once, and would leave a hole in its block each time.
+        if !is_new || self.scratch.len() > ARENA_BYTES / 8 {
+            return Bytes::copy_from_slice(&self.scratch);
+        }
+        if self.arena.capacity() < self.scratch.len() {
+            self.arena = BytesMut::with_capacity(ARENA_BYTES);
+        }
+        self.arena.extend_from_slice(&self.scratch);
+        self.arena.split().freeze()
     }
 
     fn hash_of(&mut self, seen: &Seen, table: TableId, key: &Key) -> Result<u128, Error> {

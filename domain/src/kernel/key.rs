@@ -165,6 +165,7 @@ impl KeyPart for () {
 
 impl KeyPart for bool {
     const WIDTH: usize = 1;
+    #[inline]
     fn put(&self, key: &mut Key) {
         key.push(&[u8::from(*self)]);
     }
@@ -181,6 +182,7 @@ macro_rules! numbers {
     ($($number:ty),*) => {$(
         impl KeyPart for $number {
             const WIDTH: usize = size_of::<$number>();
+            #[inline]
             fn put(&self, key: &mut Key) {
                 key.push(&self.to_be_bytes());
             }
@@ -197,6 +199,7 @@ macro_rules! ids {
     ($($id:ty),*) => {$(
         impl KeyPart for $id {
             const WIDTH: usize = 16;
+            #[inline]
             fn put(&self, key: &mut Key) {
                 self.get().put(key);
             }
@@ -222,6 +225,7 @@ ids!(
 
 impl KeyPart for Revision {
     const WIDTH: usize = 8;
+    #[inline]
     fn put(&self, key: &mut Key) {
         self.get().put(key);
     }
@@ -233,6 +237,7 @@ impl KeyPart for Revision {
 /// Instants before 1970 sort before those after: the sign bit is flipped.
 impl KeyPart for Millis {
     const WIDTH: usize = 8;
+    #[inline]
     fn put(&self, key: &mut Key) {
         key.push(&(self.get() ^ i64::MIN).to_be_bytes());
     }
@@ -243,6 +248,7 @@ impl KeyPart for Millis {
 
 impl<const N: usize> KeyPart for [u8; N] {
     const WIDTH: usize = N;
+    #[inline]
     fn put(&self, key: &mut Key) {
         key.push(self);
     }
@@ -256,6 +262,7 @@ macro_rules! tuples {
         impl<$($part: KeyPart),+> KeyPart for ($($part,)+) {
             const WIDTH: usize = 0 $(+ $part::WIDTH)+;
             #[expect(non_snake_case, reason = "each value is named after its type")]
+            #[inline]
             fn put(&self, key: &mut Key) {
                 let ($($part,)+) = self;
                 $($part.put(key);)+

@@ -110,6 +110,10 @@ pub struct IndexRows(pub Vec<IndexRow>);
 impl IndexRows {
     /// Adds a key to an index.
     pub fn add<I: Index>(&mut self, key: I::Key) {
+        if self.0.is_empty() {
+            // Enough for an order.
+            self.0.reserve(12);
+        }
         self.0.push(IndexRow { table: I::TABLE, key: Key::of(&key) });
     }
 }

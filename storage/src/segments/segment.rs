@@ -261,6 +261,11 @@ pub(crate) type Open = fn(&dyn Disk, &Path) -> std::io::Result<Arc<dyn DiskFile>
 pub(crate) fn load(disk: &dyn Disk, dir: &Path, open: Open) -> Result<Loaded, Error> {
     let names = disk.list(dir).map_err(|error| Error::io(dir, error))?.unwrap_or_default();
     let mut numbers: Vec<u64> = names.iter().filter_map(number).collect();
+    if numbers.is_empty() && names.iter().any(|name| name == "log.redb") {
+        let detail = "a development build before 0.1.0 wrote this directory, in a format that no \
+                      release reads; start with a new one";
+        return Err(Error::Foreign { path: dir.join("log.redb"), detail: detail.into() });
+    }
     numbers.sort_unstable();
     let mut replay = Replay::default();
     let mut expected = numbers.first().copied().unwrap_or(FIRST);

@@ -21,13 +21,10 @@ use crate::write::Head;
 
 fn write_rows(db: &Database, path: &Path, rows: &Memtable, meta: &StateMeta) -> Result<(), Error> {
     let txn = begin_durable(db, path)?;
-    let mut rows = rows.newest().peekable();
-    while let Some((first, _)) = rows.peek() {
-        let id = first.0;
+    for (id, changed) in rows.newest() {
         let table = table::find(id)
             .ok_or_else(|| Error::Invariant(format!("a row of table {} was written", id.0)))?;
-        let changed = std::iter::from_fn(|| rows.next_if(|((table, _), _)| *table == id));
-        write_table(&txn, path, table, changed.map(|((_, key), slot)| (key, slot.as_ref())))?;
+        write_table(&txn, path, table, changed)?;
     }
     let txn = seeded::before_position(txn, db, path)?;
     put_meta(&txn, path, meta)?;

@@ -284,7 +284,7 @@ fn a_start_does_not_read_the_journal_behind_the_mark_of_receipts() {
     let path = dir.locked().file(STATE_FILE);
     let put = |table: TableId, key: Key, bytes: &[u8]| {
         let handle = dir.locked().disk.open(&path).unwrap();
-        let db = file::open(Backend(handle), &path, OPTIONS.cache_bytes).unwrap();
+        let db = file::open(Backend::new(handle), &path, OPTIONS.cache_bytes).unwrap();
         let txn = db.begin_write().unwrap();
         let definition = table::find(table).unwrap().definition();
         txn.open_table(definition).unwrap().insert(key.as_slice(), bytes).unwrap();

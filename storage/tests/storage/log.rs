@@ -361,6 +361,15 @@ fn an_append_larger_than_a_file_gets_one_of_its_own() {
 }
 
 #[test]
+fn a_log_from_before_the_first_release_is_not_called_damaged() {
+    let disk = several_files();
+    for path in files(&disk) {
+        firstcome_storage::Disk::rename(&disk, &path, &path.with_extension("redb")).unwrap();
+    }
+    refused(open(&disk), "development build");
+}
+
+#[test]
 fn a_missing_file_of_the_log_is_noticed() {
     let whole = several_files();
     let count = files(&whole).len();

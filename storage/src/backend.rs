@@ -1,0 +1,182 @@
+//! A [`DiskFile`] as redb wants it, with write coalescing.
+//!
+//! redb writes the pages of a commit one by one, in no order. Most of them are neighbours, and the
+//! kernel takes and syncs a few long writes much faster; see `docs/performance.md`. So writes wait here
+//! until the next sync. Before that, a disk promises neither their order nor that they last.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+
+use parking_lot::{RwLock, RwLockUpgradableReadGuard};
+use redb::StorageBackend;
+
+use crate::disk::DiskFile;
+
+/// Bytes that may wait: those of a usual checkpoint.
+const PENDING_BYTES_MAX: usize = if cfg!(test) { 128 } else { 16 << 20 };
+/// Neighbours are joined until a write is this long.
+const RUN_BYTES: usize = if cfg!(test) { 16 } else { 128 << 10 };
+/// What is written between two syncs. Syncs of the log wait behind it in the queue of the disk.
+const SYNC_BYTES: usize = 4 * RUN_BYTES;
+
+/// The file under a redb database.
+#[derive(Debug)]
+pub(crate) struct Backend {
+    file: Arc<dyn DiskFile>,
+    pending: RwLock<Pending>,
+}
+
+/// Writes that the file has not seen yet. None overlaps another.
+#[derive(Debug, Default)]
+struct Pending {
+    /// By offset in the file: where each is in `bytes`.
+    writes: BTreeMap<u64, Range<usize>>,
+    bytes: Vec<u8>,
+}
+
+impl Pending {
+    fn overlaps(&self, offset: u64, len: usize) -> bool {
+        let before = self.writes.range(..offset + len as u64).next_back();
+        before.is_some_and(|(at, range)| at + range.len() as u64 > offset)
+    }
+
+    fn write_to(&self, file: &dyn DiskFile) -> io::Result<()> {
+        let mut writes = self.writes.iter().peekable();
+        let (mut run, mut unsynced) = (Vec::new(), 0);
+        while let Some(&(&start, _)) = writes.peek() {
+            run.clear();
+            while run.len() < RUN_BYTES
+                && let Some((_, range)) = writes.next_if(|(at, _)| **at == start + run.len() as u64)
+            {
+                run.extend_from_slice(&self.bytes[range.clone()]);
+            }
+            if unsynced >= SYNC_BYTES {
+                file.sync()?;
+                unsynced = 0;
+            }
+            file.write_at(start, &run)?;
+            unsynced += run.len();
+        }
+        Ok(())
+    }
+}
+
+impl Backend {
+    pub(crate) fn new(file: Arc<dyn DiskFile>) -> Self {
+        Self { file, pending: RwLock::default() }
+    }
+
+    /// Hands what waits to the file. Readers of other pages go on meanwhile.
+    fn flush(&self) -> io::Result<()> {
+        let pending = self.pending.upgradable_read();
+        pending.write_to(&*self.file)?;
+        let mut pending = RwLockUpgradableReadGuard::upgrade(pending);
+        pending.writes.clear();
+        pending.bytes.clear();
+        Ok(())
+    }
+}
+
+impl StorageBackend for Backend {
+    /// redb sets the length before it writes there, so waiting writes do not change it.
+    fn len(&self) -> io::Result<u64> {
+        self.file.len()
+    }
+
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        if self.pending.read().overlaps(offset, out.len()) {
+            self.flush()?;
+        }
+        self.file.read_at(offset, out)
+    }
+
+    fn set_len(&self, len: u64) -> io::Result<()> {
+        self.flush()?;
+        self.file.set_len(len)
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        self.flush()?;
+        self.file.sync()
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        loop {
+            let mut pending = self.pending.write();
+            let start = pending.bytes.len();
+            if start < PENDING_BYTES_MAX && !pending.overlaps(offset, data.len()) {
+                pending.bytes.extend_from_slice(data);
+                pending.writes.insert(offset, start..start + data.len());
+                return Ok(());
+            }
+            drop(pending);
+            self.flush()?;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::disk::Disk as _;
+    use crate::disk::sim::SimDisk;
+
+    const PATH: &str = "/data/file";
+
+    fn backend(len: u64) -> (SimDisk, Backend) {
+        let disk = SimDisk::new();
+        disk.make_dir(Path::new("/data")).unwrap();
+        let backend = Backend::new(disk.create(Path::new(PATH)).unwrap());
+        backend.set_len(len).unwrap();
+        (disk, backend)
+    }
+
+    proptest! {
+        #[test]
+        fn it_behaves_like_the_file_itself(
+            steps in prop::collection::vec((0..12u8, 0..60usize, 1..12usize), 0..200),
+        ) {
+            let ((disk, backend), mut model) = (backend(256), vec![0; 256]);
+            for (byte, (step, place, len)) in (1..).zip(steps) {
+                let at = place * 4;
+                let mut bytes = vec![byte; len];
+                match step {
+                    0 => {
+                        backend.sync_data()?;
+                        prop_assert_eq!(&disk.bytes_of(Path::new(PATH))?, &model);
+                    }
+                    1 => {
+                        backend.set_len(at as u64)?;
+                        backend.set_len(256)?;
+                        model[at..].fill(0);
+                    }
+                    2 | 3 => {
+                        backend.read(at as u64, &mut bytes)?;
+                        prop_assert_eq!(bytes, &model[at..at + len]);
+                    }
+                    _ => {
+                        backend.write(at as u64, &bytes)?;
+                        model[at..at + len].fill(byte);
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn neighbours_are_written_together() {
+        let (disk, backend) = backend(64);
+        let before = disk.calls();
+        for offset in [8, 40, 0, 4] {
+            backend.write(offset, b"page").unwrap();
+        }
+        backend.sync_data().unwrap();
+        assert_eq!(disk.calls() - before, 3, "two writes and a sync");
+    }
+}
