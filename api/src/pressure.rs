@@ -77,7 +77,7 @@ impl Pressure {
 
     /// Waits before a refusal is sent, if the threads are behind.
     pub(crate) async fn hold_back(&self) {
-        if self.refused() > 0 {
+        if self.refused.load(Ordering::Relaxed) > 0 {
             tokio::time::sleep(HELD_BACK).await;
         }
     }
@@ -101,11 +101,17 @@ impl Pressure {
 
 /// Measures until the API is gone.
 pub(crate) async fn watch(app: Weak<App>) {
+    let mut applied = None;
     loop {
         let due = Instant::now() + PERIOD;
         tokio::time::sleep_until(due).await;
         let Some(app) = app.upgrade() else { return };
         let pressure = &app.budgets.pressure;
+        // Purchases that came through other nodes need this one too.
+        let revision = app.node.applied().revision;
+        if applied.replace(revision).is_some_and(|before| before != revision) {
+            pressure.give_way();
+        }
         pressure.measured(due.elapsed());
         if pressure.gives_way.load(Ordering::Relaxed) == 0
             && pressure.refused.load(Ordering::Relaxed) == 0
