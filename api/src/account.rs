@@ -2,21 +2,15 @@
 
 use std::sync::Arc;
 
-use firstcome_domain::command::LoginFail;
-use firstcome_domain::email_code::{CodePurpose, EmailCode};
-use firstcome_domain::throttle::{Device, LoginFailures};
+use firstcome_domain::View;
 use firstcome_domain::user::{Account, User, by_email};
 use firstcome_domain::value::{EmailIndex, Language, Sealed};
-use firstcome_domain::{Action, Actor, View};
 use hmac::Mac as _;
 use serde::{Deserialize, Serialize};
 
-use crate::call::Call;
 use crate::email::EmailAddress;
-use crate::fields::{Fields, phone};
 use crate::issuer::ExternalName;
 use crate::keys::{Keys, OwnKeys, feed};
-use crate::password::Password;
 use crate::problem::{Code, Problem};
 use crate::seal::{AccountField, DataKey};
 
@@ -48,51 +42,6 @@ pub(crate) fn find(rows: &impl View, own: &OwnKeys, email: &EmailAddress) -> Opt
     let mut indexes = email_indexes(own, email);
     let id = indexes.find_map(|(_, index)| by_email(rows, index))?;
     rows.get::<User>(id)
-}
-
-/// The hash under which rows about an address are: its account, or else a code that was sent to it.
-pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<EmailIndex, Problem> {
-    let not_ready = || Problem::new(Code::NotReady);
-    let ring = call.app.keys.ring().ok_or_else(not_ready)?;
-    let newest = email_indexes(&ring.own, email).next().map(|(_, index)| index);
-    let newest = newest.ok_or_else(not_ready)?;
-    if !ring.own.email.is_changing() {
-        return Ok(newest);
-    }
-    call.read_current(|_| ()).await?;
-    call.app.keyring.follow()?;
-    let ring = call.app.keys.ring().ok_or_else(not_ready)?;
-    let all: Vec<_> = email_indexes(&ring.own, email).map(|(_, index)| index).collect();
-    let found = call.app.node.read(|rows| {
-        let has_code = |index: &&EmailIndex| {
-            let key = |purpose| EmailCode::key_of((purpose, **index));
-            let purposes = [CodePurpose::SignUp, CodePurpose::PasswordReset];
-            purposes.into_iter().any(|purpose| rows.get::<EmailCode>(key(purpose)).is_some())
-        };
-        let with_account = all.iter().find(|index| by_email(rows, **index).is_some());
-        with_account.or_else(|| all.iter().find(has_code)).copied()
-    })?;
-    Ok(found.or_else(|| all.first().copied()).unwrap_or(newest))
-}
-
-/// What a person enters for a new account.
-pub(crate) struct NewAccount<'b> {
-    pub(crate) email: &'b str,
-    pub(crate) password: &'b Password,
-    pub(crate) name: &'b str,
-    pub(crate) phone: &'b str,
-}
-
-impl NewAccount<'_> {
-    /// Checks every field. There is no address only if `fields` says so.
-    pub(crate) fn check(self, call: &Call, fields: &mut Fields) -> (Option<EmailAddress>, Profile) {
-        let email = EmailAddress::read(self.email, "/email", fields);
-        let local = email.as_ref().map_or("", EmailAddress::local);
-        let shop_name = call.app.options.mail.shop_name.as_str();
-        self.password.check("/password", &[local, shop_name], fields);
-        let name = fields.text("/name", self.name, 50, false);
-        (email, Profile { name, phone: phone("/phone", self.phone, fields) })
-    }
 }
 
 /// Seals a new account under its owner's key.
@@ -171,29 +120,4 @@ impl<'u> Opened<'u> {
         let plain = self.key.open_field(field, sealed)?;
         String::from_utf8(plain).map_err(|_| Problem::new(Code::Internal))
     }
-}
-
-/// Checks a password that was typed for an address, with an account or without: both take as long,
-/// are counted the same way, and get the same responses. Returns the hash to store from now on if
-/// the one of the account is outdated. The rows of this node must be current.
-pub(crate) async fn verify_password(
-    call: &Call,
-    (email, device): (EmailIndex, Device),
-    opened: Option<&Opened<'_>>,
-    password: Password,
-) -> Result<Option<Sealed>, Problem> {
-    let (now, slot) = (call.now(), LoginFailures::slot_of(email, device));
-    let failures = call.app.node.read(|rows| rows.get::<LoginFailures>(slot))?;
-    if let Some(until) = failures.and_then(|row| row.wait(now)) {
-        return Err(Problem::new(Code::LoginThrottled).retry_from(until, now));
-    }
-    let hash = opened.map(Opened::password).transpose()?;
-    let verified = call.app.passwords.verify(password, hash).await?;
-    let (Some(opened), true) = (opened, verified.ok) else {
-        let fail = Action::LoginFail(LoginFail { email, device });
-        call.propose_as(Actor::Anyone, &email.0, fail).await?;
-        return Err(Problem::new(Code::LoginRefused));
-    };
-    let rehashed = verified.rehashed.as_ref();
-    rehashed.map(|hash| opened.key.seal(AccountField::Password, hash.as_bytes())).transpose()
 }

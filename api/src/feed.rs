@@ -16,8 +16,8 @@ use utoipa::ToSchema;
 
 use crate::resource::sale::{SaleContext, phase, stock};
 use crate::resource::stock::StockBody;
-use crate::resource::words::{self, phase_word};
 use crate::rfc3339;
+use crate::words::{self, phase_word};
 
 /// How often a watched sale is looked at: what happens in between is told as one change.
 const PERIOD: Duration = Duration::from_millis(250);

@@ -9,9 +9,9 @@
 //!
 //! | layer | files |
 //! |---|---|
-//! | tables and values | [`options`], [`problem`], [`access`], [`budget`], [`coalesce`], [`spec`], [`rfc3339`], [`language`], [`negotiate`], [`keys`], [`issuer`], [`breaker`], [`outbound`], [`mail`], [`payment`] |
+//! | tables and values | [`options`], [`words`], [`problem`], [`access`], [`budget`], [`coalesce`], [`spec`], [`rfc3339`], [`language`], [`negotiate`], [`keys`], [`issuer`], [`breaker`], [`outbound`], [`mail`], [`payment`] |
 //! | parts of a request | [`token`], [`api_key`], [`body`], [`query`], [`paging`], [`fields`], [`email`], [`password`], [`secret`], [`refresh`], [`seal`], [`account`], [`keyring`], [`json`], [`idempotency`], [`sheet`] |
-//! | what a handler works with | [`resource`] (response bodies), [`stream`], [`feed`], [`app`], [`identity`], [`call`] |
+//! | what a handler works with | [`resource`] (response bodies), [`stream`], [`feed`], [`app`], [`identity`], [`call`], [`credentials`] |
 //! | what every request passes through | [`serve`], [`connection`], [`door`], [`edge`] |
 //! | the list of routes and their handlers | [`route`] |
 //! | web pages, which ask those routes like any client | [`pages`] |
@@ -37,6 +37,7 @@ mod certificate;
 mod coalesce;
 mod connection;
 mod country;
+mod credentials;
 mod device;
 mod door;
 mod edge;
@@ -86,6 +87,7 @@ mod spec;
 mod stream;
 mod token;
 mod webhook;
+mod words;
 
 pub use after_restore::AfterRestore;
 pub use alarm::{RESTART_LOOP_STARTS, log_alarms};
@@ -104,7 +106,7 @@ pub use mail::{
     SmtpOptions, SmtpTls,
 };
 pub use negotiate::{NoOrigin, Origins};
-pub use options::{ApiOptions, Consistency, Faces};
+pub use options::{ApiOptions, Faces};
 pub use order_archive::archive_orders;
 #[cfg(feature = "otlp")]
 pub use otlp::Traces;
@@ -114,6 +116,7 @@ pub use payment::{
     Reconciler, StripeOptions, TossOptions,
 };
 pub use problem::CODES;
+pub use query::Consistency;
 pub use rate::{Rate, RateLimits};
 pub use recent_log::keep_log_line;
 pub use serve::{serve, serve_health};

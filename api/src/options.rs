@@ -10,18 +10,9 @@ use crate::issuer::Issuers;
 use crate::mail::{MailOptions, Mailer};
 use crate::negotiate::Origins;
 use crate::payment::Providers;
+use crate::query::Consistency;
 use crate::rate::RateLimits;
 use crate::webhook::WebhookSender;
-
-/// How fresh a read must be when the request does not say.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Consistency {
-    /// Sees every write that was acknowledged before the request.
-    #[default]
-    Linearizable,
-    /// Sees what this node has applied.
-    Local,
-}
 
 /// Which pages a node serves.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -6,17 +6,16 @@
 //! for a second, because a client that gets them at once only asks again. Reads are not refused while
 //! there is nobody else to serve.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::sync::Notify;
-use tokio::time::Instant;
 
-use crate::app::App;
 use crate::problem::{Code, Problem};
 
-const PERIOD: Duration = Duration::from_millis(10);
+/// How often the queue is measured.
+pub(crate) const PERIOD: Duration = Duration::from_millis(10);
 /// The period of a node without requests.
 const IDLE: Duration = Duration::from_secs(10);
 /// A thread that fires a timer this late is behind; the timer itself is exact to a millisecond.
@@ -83,7 +82,7 @@ impl Pressure {
     }
 
     /// Takes note of how late the timer was after a period.
-    fn measured(&self, late: Duration) {
+    pub(crate) fn measured(&self, late: Duration) {
         self.gives_way.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));
         let requests = self.requests.swap(0, Ordering::Relaxed);
         let refused = self.refused.load(Ordering::Relaxed);
@@ -97,34 +96,23 @@ impl Pressure {
         };
         self.refused.store(refused, Ordering::Relaxed);
     }
-}
 
-/// Measures until the API is gone.
-pub(crate) async fn watch(app: Weak<App>) {
-    let mut applied = None;
-    loop {
-        let due = Instant::now() + PERIOD;
-        tokio::time::sleep_until(due).await;
-        let Some(app) = app.upgrade() else { return };
-        let pressure = &app.budgets.pressure;
-        // Purchases that came through other nodes need this one too.
-        let revision = app.node.applied().revision;
-        if applied.replace(revision).is_some_and(|before| before != revision) {
-            pressure.give_way();
+    /// With nothing to measure: a wait for the next request, which does not keep the API alive.
+    pub(crate) fn rest(&self) -> Option<impl Future<Output = ()> + use<>> {
+        if self.gives_way.load(Ordering::Relaxed) > 0 || self.refused.load(Ordering::Relaxed) > 0 {
+            return None;
         }
-        pressure.measured(due.elapsed());
-        if pressure.gives_way.load(Ordering::Relaxed) == 0
-            && pressure.refused.load(Ordering::Relaxed) == 0
-        {
-            let asked = Arc::clone(&pressure.asked);
-            drop(app);
+        let asked = Arc::clone(&self.asked);
+        Some(async move {
             tokio::time::timeout(IDLE, asked.notified()).await.ok();
-        }
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use tokio::time::Instant;
+
     use super::*;
 
     const BEHIND: Duration = Duration::from_millis(20);

@@ -5,10 +5,19 @@ use std::str::FromStr;
 use firstcome_domain::Millis;
 use firstcome_storage::query::Direction;
 
-use crate::options::Consistency;
 use crate::problem::{Code, Problem};
 use crate::rfc3339;
 use crate::spec::Spec;
+
+/// How fresh a read must be when the request does not say.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Consistency {
+    /// Sees every write that was acknowledged before the request.
+    #[default]
+    Linearizable,
+    /// Sees what this node has applied.
+    Local,
+}
 
 /// The query parameters of one request.
 #[derive(Default)]

@@ -2,7 +2,7 @@
 //!
 //! - `remote`: the arguments that say which node, and as which user
 //! - `http`: requests and responses; `problem`: refusals as error messages
-//! - `renew`: a session goes on when its access token has expired
+//! - `http::renew`: a session goes on when its access token has expired
 //! - `tls`: certificates for https
 //! - `save`: responses that become files
 //! - `show`: prints a response; `list`: lists, one page at a time
@@ -11,7 +11,6 @@ mod http;
 mod list;
 mod problem;
 mod remote;
-mod renew;
 mod save;
 mod show;
 mod tls;
@@ -19,7 +18,6 @@ mod tls;
 pub(crate) use self::http::{Client, Request, Response};
 pub(crate) use self::list::{more, page, query, rows};
 pub(crate) use self::remote::{DEFAULT_URL, Endpoint, Remote};
-pub(crate) use self::renew::SessionEnded;
 pub(crate) use self::save::save;
 pub(crate) use self::show::{print, show};
 pub(crate) use self::tls::ClientTls;

@@ -5,8 +5,6 @@ use std::process::ExitCode;
 use firstcome_raft::StartError;
 use firstcome_storage::Error as StorageError;
 
-use crate::client::SessionEnded;
-
 /// How a command ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Exit {
@@ -129,6 +127,17 @@ impl Stop {
     pub fn config(message: impl Into<String>) -> Self {
         Self::new(Exit::Config, message)
     }
+}
+
+/// A session that cannot go on: closed, expired, or of a blocked user.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "the session of {email} at {url} has ended; log in again: firstcome login --url {url}\n  {why}"
+)]
+pub(crate) struct SessionEnded {
+    pub(crate) email: String,
+    pub(crate) url: String,
+    pub(crate) why: String,
 }
 
 /// Exits at once, without unwinding.

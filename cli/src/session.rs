@@ -56,6 +56,12 @@ impl Session {
     }
 }
 
+/// A session of `firstcome login`, and where it is kept.
+pub(crate) struct Kept {
+    pub(crate) file: SessionFile,
+    pub(crate) session: Session,
+}
+
 /// The file. By the URL of a node, without a slash at its end.
 #[derive(Default, Serialize, Deserialize)]
 struct Sessions {

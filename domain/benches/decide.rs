@@ -2,10 +2,10 @@
 use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use firstcome_domain::command::{OrderCreate, ProductCreate, SaleCreate, ShipTo, WantedLine};
+use firstcome_domain::command::{OrderCreate, ProductCreate, ShipTo, WantedLine};
 use firstcome_domain::receipt::{ReceiptKey, Scope};
-use firstcome_domain::sale::Disclosure;
 use firstcome_domain::stock::PoolId;
+use firstcome_domain::testing::fixture;
 use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::value::{Currency, Money, Revision, Sealed};
 use firstcome_domain::{
@@ -29,34 +29,14 @@ fn hot_sale(units: u64, orders: u32) -> Memory {
     let mut memory = Memory::new();
     memory.step(
         &staff(Action::ProductCreate(ProductCreate {
-            id: product,
             name: "A pair of shoes".into(),
             description: Some("Red, with white soles.".into()),
-            image_url: None,
-            no_shipping: false,
             price,
-            stock: units,
-            waitlist: false,
+            ..fixture::product(product, units)
         })),
         Millis::new(0),
     );
-    memory.step(
-        &staff(Action::SaleCreate(SaleCreate {
-            id: sale,
-            product,
-            title: "Drop".into(),
-            units,
-            price: None,
-            opens_at: Millis::new(0),
-            closes_at: None,
-            per_customer_limit: 1,
-            pay_within_ms: None,
-            disclosure: Disclosure::Exact,
-            waitlist: false,
-            allow_past: true,
-        })),
-        Millis::new(0),
-    );
+    memory.step(&staff(Action::SaleCreate(fixture::sale(sale, product, units))), Millis::new(0));
     for number in 0..orders {
         memory.step(&order(number), Millis::new(1));
     }

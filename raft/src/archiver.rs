@@ -11,7 +11,6 @@ use std::time::{Duration, Instant};
 use firstcome_domain::{Millis, Revision};
 use firstcome_storage::archive::{ArchiveWriter, Batch};
 use firstcome_storage::{Error, Log};
-use parking_lot::Mutex;
 
 use crate::core::Core;
 use crate::log_format::LogId;
@@ -20,37 +19,6 @@ use crate::{files, offline};
 
 /// Entries in one file, before compression: 8 MiB.
 const BATCH_BYTES_MAX: usize = 8 << 20;
-/// A write that takes this long is stuck, as on a network disk that has gone away.
-const STUCK_AFTER: Duration = Duration::from_mins(1);
-
-/// How far the archive of this node is.
-#[derive(Default)]
-pub(crate) struct Archiver(Mutex<Progress>);
-
-#[derive(Default)]
-struct Progress {
-    archived: u64,
-    busy_since: Option<Instant>,
-    error: Option<String>,
-}
-
-impl Archiver {
-    /// Why the archive is falling behind, if it is.
-    pub(crate) fn trouble(&self) -> Option<String> {
-        let progress = self.0.lock();
-        let is_stuck = progress.busy_since.is_some_and(|since| since.elapsed() > STUCK_AFTER);
-        if is_stuck {
-            Some("the directory does not respond".into())
-        } else {
-            progress.error.clone()
-        }
-    }
-
-    fn reach(&self, archived: u64) {
-        let mut progress = self.0.lock();
-        (progress.archived, progress.busy_since) = (archived, Some(Instant::now()));
-    }
-}
 
 /// How much of the log up to `wanted` may be purged.
 pub(crate) fn purgeable(core: &Core, wanted: u64) -> u64 {
@@ -58,7 +26,7 @@ pub(crate) fn purgeable(core: &Core, wanted: u64) -> u64 {
     let waits = !options.dir.is_empty()
         && core.log.file_bytes() <= options.backlog_bytes
         && !core.space.is_low();
-    if waits { wanted.min(core.archiver.0.lock().archived) } else { wanted }
+    if waits { wanted.min(core.archiver.archived()) } else { wanted }
 }
 
 /// Archives for as long as the node runs.
@@ -72,7 +40,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         // The earlier of two clocks, so that one jump does not empty the archive.
         let now = started_at.plus(ms(started.elapsed())).min(core.state.applied().now);
         let expired = Millis::new(now.get().saturating_sub(ms(options.keep)));
-        core.archiver.0.lock().busy_since = Some(Instant::now());
+        core.archiver.begin_round();
         let (node, writer) = (Arc::clone(&core), writer.clone());
         // Pruning comes first, because it makes room. Neither step depends on the other.
         let round = move || writer.prune(expired).and(catch_up(&node, &writer));
@@ -81,10 +49,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             Some(cause) => format!("{error}: {cause}"),
             None => error.to_string(),
         });
-        {
-            let mut progress = core.archiver.0.lock();
-            (progress.error, progress.busy_since) = (error, None);
-        }
+        core.archiver.end_round(error);
         tokio::time::sleep(options.every).await;
     }
 }
@@ -92,7 +57,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 /// Archives everything that is applied.
 fn catch_up(core: &Core, writer: &ArchiveWriter) -> Result<(), Error> {
     let mut archived = writer.resume()?;
-    if archived.is_none() && core.archiver.0.lock().archived > 0 {
+    if archived.is_none() && core.archiver.archived() > 0 {
         tracing::error!(
             "the archive of this node has vanished: check its disk, and take a backup now"
         );

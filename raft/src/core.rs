@@ -1,5 +1,10 @@
 //! What all parts of a running node share. Each part keeps its own state behind its own methods.
 
+pub(crate) mod archiver;
+pub(crate) mod order_archive;
+pub(crate) mod outage;
+pub(crate) mod space;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,11 +15,14 @@ use openraft::async_runtime::WatchReceiver as _;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
+use self::archiver::Archiver;
+use self::order_archive::OrderArchive;
+use self::outage::Outage;
+use self::space::Space;
 use crate::admission::Admission;
 use crate::answer::{Failure, FailureReason, not_executed};
 use crate::application::Application;
 use crate::applied::AppliedIndex;
-use crate::archiver::Archiver;
 use crate::batches::Queued;
 use crate::clock::Clock;
 use crate::counters::Counters;
@@ -23,13 +31,10 @@ use crate::health::Health;
 use crate::in_flight::InFlight;
 use crate::leadership::Leadership;
 use crate::log_format;
-use crate::members::Members;
+use crate::network::members::Members;
 use crate::options::Options;
-use crate::order_archive::OrderArchive;
-use crate::outage::Outage;
 use crate::protocol::{Request, Response};
 use crate::readers::Readers;
-use crate::space::Space;
 use crate::state_machine::{Raft, meta_of};
 use crate::transfers::Transfers;
 use crate::types::StoredMembership;

@@ -39,7 +39,6 @@ mod in_flight;
 mod leadership;
 mod log_format;
 mod log_store;
-mod members;
 mod metrics;
 mod network;
 pub mod node;
@@ -58,12 +57,15 @@ mod recover;
 mod report;
 mod restore;
 mod seeded;
+mod server;
 #[cfg(simulation)]
 pub mod simulation;
 mod space;
 mod stages;
 mod state_machine;
 pub mod status;
+#[cfg(test)]
+mod stub;
 #[cfg(test)]
 mod suite;
 mod timers;

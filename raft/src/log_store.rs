@@ -195,7 +195,7 @@ mod tests {
 
     use super::*;
     use crate::failure::exit;
-    use crate::network::stub;
+    use crate::stub;
     use crate::types::{LeaderId, LogId, Payload};
 
     fn log(folder: &tempfile::TempDir) -> Log {

@@ -26,9 +26,12 @@ use crate::admission::Admission;
 use crate::answer::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::application::Application;
 use crate::applied::AppliedIndex;
-use crate::archiver::{self, Archiver};
 use crate::clock::Clock;
 use crate::core::Core;
+use crate::core::archiver::Archiver;
+use crate::core::order_archive::OrderArchive;
+use crate::core::outage::Outage;
+use crate::core::space::Space;
 use crate::counters::Counters;
 use crate::failure::{FailureSlot, exit};
 use crate::files;
@@ -37,26 +40,23 @@ use crate::in_flight::InFlight;
 use crate::leadership::Leadership;
 use crate::log_format;
 use crate::log_store::LogStore;
-use crate::members::Members;
+use crate::network::Dialer;
 use crate::network::addresses::Addresses;
 use crate::network::listener::Listener;
+use crate::network::members::Members;
 use crate::network::peer::Factory;
 use crate::network::stranger::Strangers;
-use crate::network::{Dialer, server};
 use crate::options::Options;
-use crate::order_archive::{self, OrderArchive};
-use crate::outage::Outage;
 use crate::plan::Change;
 use crate::protocol::Admin;
 use crate::readers::Readers;
-use crate::space::Space;
 use crate::state_machine::Raft;
 use crate::state_machine::StateMachine;
 use crate::status::{ClusterStatus, NodeHash, Notes};
 use crate::transfers::Transfers;
 use crate::{
-    admin, autopilot, batches, bootstrap, failover, hashes, outage, propose, read_index, report,
-    space, timers,
+    admin, archiver, autopilot, batches, bootstrap, failover, hashes, order_archive, outage,
+    propose, read_index, report, server, space, timers,
 };
 
 /// A running node; cheap to clone.

@@ -7,21 +7,10 @@ use std::time::Duration;
 
 use firstcome_storage::{Disk, PageCheck, system_disk};
 use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
 
+pub use crate::network::addresses::Peer;
 use crate::network::tls::PeerKeys;
 use crate::status::CertificateStore;
-
-/// A configured node: first contact and bootstrap only; afterwards membership lives in the log.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Peer {
-    /// Label, unique in the cluster.
-    pub name: String,
-    /// Where its REST API is reached, `host:port`.
-    pub api: String,
-    /// Where its peer protocol is reached, `host:port`.
-    pub peer: String,
-}
 
 /// How a node with an empty directory joins a running cluster.
 #[derive(Clone, Debug)]

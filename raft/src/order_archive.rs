@@ -11,12 +11,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use firstcome_domain::View as _;
 use firstcome_domain::order_archive::{ArchiveFile, Contents, FileId};
-use firstcome_storage::Error;
-use firstcome_storage::order_archive::{OrderFiles, pack};
+use firstcome_storage::order_archive::pack;
 use futures_util::StreamExt as _;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
-use parking_lot::Mutex;
 
 use crate::core::Core;
 use crate::files;
@@ -31,59 +29,6 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 const ASK_MAX: Duration = Duration::from_secs(4);
 /// Files that are checked in one go.
 const CHECKED_AT_ONCE: usize = 100;
-
-/// The files of this node, and what it knows about them.
-pub(crate) struct OrderArchive {
-    pub(crate) files: OrderFiles,
-    inventory: Mutex<Inventory>,
-}
-
-#[derive(Default)]
-struct Inventory {
-    /// Files up to this number have been checked since the node started.
-    checked: u64,
-    /// Absent or damaged.
-    missing: BTreeSet<FileId>,
-}
-
-impl OrderArchive {
-    pub(crate) fn new(files: OrderFiles) -> Self {
-        Self { files, inventory: Mutex::default() }
-    }
-
-    /// Whether no file is known to be missing or damaged.
-    pub(crate) fn is_complete(&self) -> bool {
-        self.inventory.lock().missing.is_empty()
-    }
-
-    /// Reads a file that the rows name, and notes whether it has to be fetched.
-    pub(crate) async fn read<T: Send + 'static>(
-        &self,
-        id: FileId,
-        read: fn(&OrderFiles, FileId) -> Result<T, Error>,
-    ) -> Option<T> {
-        let files = self.files.clone();
-        let found = files::apart(move || read(&files, id)).await.ok()?;
-        let missing = &mut self.inventory.lock().missing;
-        if found.is_ok() {
-            missing.remove(&id);
-        } else if missing.insert(id)
-            && let Err(error @ Error::Corrupt { .. }) = &found
-        {
-            tracing::warn!(%error, "a file of the order archive will be fetched again");
-        }
-        found.ok()
-    }
-
-    /// Whether each of these files is intact here.
-    pub(crate) async fn check(&self, ids: &[FileId]) -> Vec<bool> {
-        let mut intact = Vec::new();
-        for id in ids {
-            intact.push(self.read(*id, OrderFiles::read).await.is_some());
-        }
-        intact
-    }
-}
 
 /// What this node has of the files that its rows name.
 pub(crate) fn copies(core: &Core) -> Copies {

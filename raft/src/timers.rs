@@ -13,10 +13,10 @@ use futures_util::future::join_all;
 use crate::clock;
 use crate::core::{Core, IDLE_PAUSE};
 use crate::failure::exit;
-use crate::network::server::is_removed;
 use crate::network::stranger::Stranger;
 use crate::propose;
 use crate::protocol::{Failed, Request, Response};
+use crate::server::is_removed;
 use crate::{admin, archiver, log_format};
 
 /// How often the leader asks whether something is due, which is how late due work may be.

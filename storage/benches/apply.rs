@@ -5,13 +5,11 @@ use std::hint::black_box;
 
 use bytes::Bytes;
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
-use firstcome_domain::command::{
-    Action, OrderCreate, ProductCreate, SaleCreate, ShipTo, WantedLine,
-};
+use firstcome_domain::command::{Action, OrderCreate, ProductCreate, ShipTo, WantedLine};
 use firstcome_domain::id::{OrderId, ProductId, SaleId, UserId};
 use firstcome_domain::receipt::{ReceiptKey, Scope};
-use firstcome_domain::sale::Disclosure;
 use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Millis, Money, Revision, Sealed, Stamp};
 use firstcome_domain::{Actor, Command, Role, View as _};
 use firstcome_storage::dir::IdentityState;
@@ -32,29 +30,11 @@ fn opening() -> Vec<Committed> {
     let staff = Actor::User { id: UserId::new(1), role: Role::Admin };
     let price = Money { amount: 100, currency: Currency::new("KRW").expect("three capitals") };
     let product = Action::ProductCreate(ProductCreate {
-        id: ProductId::new(1),
         name: "thing".into(),
-        description: None,
-        image_url: None,
-        no_shipping: false,
         price,
-        stock: 1_000_000_000,
-        waitlist: false,
+        ..fixture::product(ProductId::new(1), 1_000_000_000)
     });
-    let sale = Action::SaleCreate(SaleCreate {
-        id: SALE,
-        product: ProductId::new(1),
-        title: "drop".into(),
-        units: 1_000_000_000,
-        price: None,
-        opens_at: Millis::new(0),
-        closes_at: None,
-        per_customer_limit: 1,
-        pay_within_ms: None,
-        disclosure: Disclosure::Exact,
-        waitlist: false,
-        allow_past: true,
-    });
+    let sale = Action::SaleCreate(fixture::sale(SALE, ProductId::new(1), 1_000_000_000));
     [product, sale]
         .into_iter()
         .zip(1..)

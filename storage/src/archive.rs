@@ -44,7 +44,7 @@ pub struct Batch {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Head {
+struct BatchHeader {
     /// `CLUSTER.INCARNATION`
     history: String,
     first: u64,
@@ -80,7 +80,7 @@ impl ArchiveWriter {
             return Ok(());
         };
         let hash = batch.hash.map(|hash| hash.0);
-        let head = Head { history: self.history.clone(), first: first.index, hash };
+        let head = BatchHeader { history: self.history.clone(), first: first.index, hash };
         let name = format!("{:020}-{:020}-{}.log", first.index, last.index, time.get());
         let part = self.folder.join(PART);
         let write = || {
@@ -185,7 +185,7 @@ impl ArchiveFile {
     }
 }
 
-fn encode(head: &Head, entries: &[Entry]) -> io::Result<Vec<u8>> {
+fn encode(head: &BatchHeader, entries: &[Entry]) -> io::Result<Vec<u8>> {
     let mut parts = with_length(&serde_json::to_vec(head)?);
     for entry in entries {
         parts.append(&mut with_length(&entry.bytes));
@@ -195,13 +195,13 @@ fn encode(head: &Head, entries: &[Entry]) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn decode(packed: &[u8]) -> Option<(Head, Vec<Entry>)> {
+fn decode(packed: &[u8]) -> Option<(BatchHeader, Vec<Entry>)> {
     let mut rest = Bytes::from(zstd::decode_all(packed).ok()?);
     let mut parts = std::iter::from_fn(|| {
         let length = rest.try_get_u32_le().ok()? as usize;
         (length <= rest.len()).then(|| rest.split_to(length))
     });
-    let head: Head = serde_json::from_slice(&parts.next()?).ok()?;
+    let head: BatchHeader = serde_json::from_slice(&parts.next()?).ok()?;
     let entries = parts.zip(head.first..).map(|(bytes, index)| Entry { index, bytes }).collect();
     Some((head, entries))
 }

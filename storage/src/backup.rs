@@ -37,7 +37,7 @@ pub(crate) const ZSTD_LEVEL: i32 = 3;
 
 /// What a backup says about itself.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Head {
+pub struct BackupHeader {
     /// Of the file.
     pub format: u32,
     /// The release that wrote it.
@@ -61,7 +61,7 @@ pub struct Head {
 /// Makes the parts of a backup.
 pub struct BackupWriter {
     rows: SnapshotReader,
-    head: Option<Head>,
+    head: Option<BackupHeader>,
     files: OrderFiles,
     files_left: std::vec::IntoIter<FileId>,
     rows_have_ended: bool,
@@ -78,7 +78,7 @@ impl BackupWriter {
         next_node_id: u64,
     ) -> Self {
         let applied = rows.applied();
-        let head = Head {
+        let head = BackupHeader {
             format: FORMAT,
             release: RELEASE.to_owned(),
             cluster_uuid: identity.cluster_uuid.clone(),
@@ -143,7 +143,7 @@ pub(crate) fn with_length(bytes: &[u8]) -> Vec<u8> {
 
 /// A backup that is read. Every error about its content names the file.
 pub struct Backup {
-    head: Head,
+    head: BackupHeader,
     input: Input,
 }
 
@@ -172,7 +172,7 @@ impl Backup {
     }
 
     /// What it says about itself.
-    pub const fn head(&self) -> &Head {
+    pub const fn head(&self) -> &BackupHeader {
         &self.head
     }
 

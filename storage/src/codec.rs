@@ -162,7 +162,7 @@ fn unknown_version(what: &str, version: u8) -> DecodeError {
 const COMMAND_HEAD_BYTES: usize = 3;
 
 /// What every command has in front of its fields.
-type Head = (Actor, Option<ReceiptKey>, Option<Box<Newcomer>>);
+type CommandEnvelope = (Actor, Option<ReceiptKey>, Option<Box<Newcomer>>);
 
 /// Encodes a command: tag (u16, little endian), version of its fields, actor, receipt key and
 /// newcomer, fields.
@@ -180,7 +180,7 @@ pub fn encode_command(command: &Command, level: Level) -> Bytes {
 /// Decodes what [`encode_command`] wrote.
 pub fn decode_command(bytes: &[u8]) -> Result<Command, DecodeError> {
     let (tag, version, body) = command_head(bytes)?;
-    let ((actor, receipt, newcomer), used): (Head, usize) = front(body)?;
+    let ((actor, receipt, newcomer), used): (CommandEnvelope, usize) = front(body)?;
     let fields = body.get(used..).unwrap_or_default();
     let unknown = || Err(unknown_version(&format!("command {tag}"), version));
     let action = Action::decode(tag, version, Whole(fields)).unwrap_or_else(unknown)?;

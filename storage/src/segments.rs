@@ -3,6 +3,7 @@
 //! [`segment`] reads and writes the files, [`frame`] is what one commit adds to one, and [`index`]
 //! remembers where which entry is.
 
+mod file;
 pub(crate) mod frame;
 pub(crate) mod index;
 pub(crate) mod segment;

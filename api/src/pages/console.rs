@@ -6,6 +6,7 @@
 mod audit;
 mod catalogue;
 mod cluster;
+mod delivery;
 mod drop;
 mod edit;
 mod field;
@@ -26,12 +27,6 @@ use super::look;
 use super::model::List;
 use super::visit::{Trouble, Visit};
 use super::words::word;
-
-/// The pages in the navigation.
-pub(super) const SECTIONS: [&str; 10] = [
-    "sales", "products", "orders", "outbox", "webhooks", "users", "api-keys", "audit", "settings",
-    "cluster",
-];
 
 /// Every page and form of the console.
 pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Page, Trouble> {

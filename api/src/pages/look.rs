@@ -10,7 +10,7 @@ use maud::{DOCTYPE, Markup, html};
 use super::model::{Money, Problem, Stock};
 use super::visit::Visit;
 use super::words::word;
-use super::{Shown, assets, console};
+use super::{Shown, assets};
 use crate::negotiate::Wishes;
 
 /// Only files of this site, no script inside a page, and no page inside that of another site.
@@ -18,6 +18,12 @@ use crate::negotiate::Wishes;
 pub(crate) const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
                       img-src 'self' data: https: http:; connect-src 'self'; form-action 'self'; \
                       base-uri 'none'; frame-ancestors 'none'";
+
+/// The pages in the navigation of the console.
+const CONSOLE_SECTIONS: [&str; 10] = [
+    "sales", "products", "orders", "outbox", "webhooks", "users", "api-keys", "audit", "settings",
+    "cluster",
+];
 
 /// The whole page as text.
 pub(super) fn document(v: &Visit, shown: &Shown) -> Bytes {
@@ -75,7 +81,7 @@ fn console_navigation(v: &Visit) -> Markup {
     let current = v.path().split('/').nth(2).unwrap_or("sales");
     html! {
         nav aria-label=(v.say("Console", "콘솔")) {
-            @for name in console::SECTIONS {
+            @for name in CONSOLE_SECTIONS {
                 a href={ "/console/" (name) } aria-current=[(name == current).then_some("page")] { (word(v, name)) }
             }
         }

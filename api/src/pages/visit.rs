@@ -16,7 +16,7 @@ use tower::ServiceExt as _;
 
 use super::cookies::Cookies;
 use super::model::{Login, Problem, Tokens};
-use super::{look, recent};
+use super::recent;
 use crate::body;
 use crate::language::prefers_korean;
 use crate::rate::PeerAddress;
@@ -55,13 +55,13 @@ pub(super) enum Trouble {
 
 /// A request to the API.
 #[derive(Default)]
-struct Call<'c> {
+struct Question<'q> {
     method: Method,
-    path: &'c str,
-    key: Option<&'c str>,
-    body: Option<&'c Value>,
+    path: &'q str,
+    key: Option<&'q str>,
+    body: Option<&'q Value>,
     /// For `If-Match`.
-    version: Option<&'c str>,
+    version: Option<&'q str>,
 }
 
 impl Visit {
@@ -150,7 +150,11 @@ impl Visit {
 
     /// Those of these parameters that the address has, each after an `&`.
     pub(super) fn parameters(&self, names: &[&str]) -> String {
-        let pair = |name: &&str| Some(format!("&{name}={}", look::escaped(&self.parameter(name)?)));
+        let pair = |name: &&str| {
+            let value = self.parameter(name)?;
+            let escaped: String = form_urlencoded::byte_serialize(value.as_bytes()).collect();
+            Some(format!("&{name}={escaped}"))
+        };
         names.iter().filter_map(pair).collect()
     }
 
@@ -162,7 +166,7 @@ impl Visit {
 
     /// Reads what everyone may see.
     pub(super) async fn public<T: DeserializeOwned>(&self, path: &str) -> Result<T, Trouble> {
-        parsed(&self.ask(&Call { path, ..Call::default() }, None).await?)
+        parsed(&self.ask(&Question { path, ..Question::default() }, None).await?)
     }
 
     /// The same without asking the leader, unless it is too new to have reached this node.
@@ -175,18 +179,18 @@ impl Visit {
 
     /// Reads something public that is not JSON.
     pub(super) async fn public_bytes(&self, path: &str) -> Result<Bytes, Trouble> {
-        Ok(self.ask(&Call { path, ..Call::default() }, None).await?.into_body())
+        Ok(self.ask(&Question { path, ..Question::default() }, None).await?.into_body())
     }
 
     /// Reads something of the customer's.
     pub(super) async fn own<T: DeserializeOwned>(&self, path: &str) -> Result<T, Trouble> {
-        parsed(&self.ask_as_customer(&Call { path, ..Call::default() }).await?)
+        parsed(&self.ask_as_customer(&Question { path, ..Question::default() }).await?)
     }
 
     /// Reads something with its `ETag`, to edit it.
     pub(super) async fn versioned(&self, path: &str) -> Result<(Value, String), Trouble> {
         let path = &format!("{path}?consistency=linearizable");
-        let response = self.ask_as_customer(&Call { path, ..Call::default() }).await?;
+        let response = self.ask_as_customer(&Question { path, ..Question::default() }).await?;
         let tag = response.headers().get(header::ETAG).and_then(|tag| tag.to_str().ok());
         Ok((parsed(&response)?, tag.unwrap_or_default().to_owned()))
     }
@@ -199,8 +203,8 @@ impl Visit {
         body: &Value,
     ) -> Result<(), Trouble> {
         let (key, version) = (Some(self.entered("key")), Some(version));
-        let call = Call { method: Method::PATCH, path, key, body: Some(body), version };
-        self.ask_as_customer(&call).await.map(drop)
+        let question = Question { method: Method::PATCH, path, key, body: Some(body), version };
+        self.ask_as_customer(&question).await.map(drop)
     }
 
     /// Has something done for the customer.
@@ -212,7 +216,7 @@ impl Visit {
         body: &Value,
     ) -> Result<T, Trouble> {
         let body = Some(body).filter(|body| !body.is_null());
-        parsed(&self.ask_as_customer(&Call { method, path, key, body, version: None }).await?)
+        parsed(&self.ask_as_customer(&Question { method, path, key, body, version: None }).await?)
     }
 
     /// Has something done for somebody who is not logged in.
@@ -221,8 +225,9 @@ impl Visit {
         path: &str,
         body: &Value,
     ) -> Result<T, Trouble> {
-        let call = Call { method: Method::POST, path, body: Some(body), ..Call::default() };
-        parsed(&self.ask(&call, None).await?)
+        let question =
+            Question { method: Method::POST, path, body: Some(body), ..Question::default() };
+        parsed(&self.ask(&question, None).await?)
     }
 
     /// What the last login left in this browser.
@@ -257,10 +262,10 @@ impl Visit {
     }
 
     /// Asks as the customer. If the access token has ended, the session gets a new one.
-    async fn ask_as_customer(&self, call: &Call<'_>) -> Result<Response<Bytes>, Trouble> {
+    async fn ask_as_customer(&self, question: &Question<'_>) -> Result<Response<Bytes>, Trouble> {
         let kept = self.cookies.lock().access.clone();
         if let Some(token) = kept {
-            match self.ask(call, Some(&token)).await {
+            match self.ask(question, Some(&token)).await {
                 // A wrong password in a form says nothing about the session, and must count only once.
                 Err(Trouble::Refused(problem))
                     if problem.status == 401 && problem.code != "login_refused" => {}
@@ -268,7 +273,7 @@ impl Visit {
             }
         }
         let token = self.renew().await?;
-        self.ask(call, Some(&token)).await
+        self.ask(question, Some(&token)).await
     }
 
     /// Gives the session new tokens.
@@ -288,8 +293,12 @@ impl Visit {
         }
     }
 
-    async fn ask(&self, call: &Call<'_>, token: Option<&str>) -> Result<Response<Bytes>, Trouble> {
-        let mut request = Request::builder().method(&call.method).uri(call.path);
+    async fn ask(
+        &self,
+        question: &Question<'_>,
+        token: Option<&str>,
+    ) -> Result<Response<Bytes>, Trouble> {
+        let mut request = Request::builder().method(&question.method).uri(question.path);
         let language = if self.is_korean { "ko" } else { "en" };
         request = request.header(header::ACCEPT_LANGUAGE, language);
         // Whom the limits count is decided as if the browser had asked.
@@ -299,14 +308,14 @@ impl Visit {
         if let Some(token) = token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
         }
-        if let Some(key) = call.key {
+        if let Some(key) = question.key {
             request = request.header("idempotency-key", key);
         }
-        if let Some(version) = call.version {
+        if let Some(version) = question.version {
             request = request.header(header::IF_MATCH, version);
         }
-        let body = call.body.map_or_else(Body::empty, |body| Body::from(body.to_string()));
-        if call.body.is_some() {
+        let body = question.body.map_or_else(Body::empty, |body| Body::from(body.to_string()));
+        if question.body.is_some() {
             request = request.header(header::CONTENT_TYPE, "application/json");
         }
         let mut request = request.body(body).map_err(|_| Trouble::NoPage)?;

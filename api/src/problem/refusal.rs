@@ -10,8 +10,8 @@ use serde_json::json;
 
 use super::code::Code;
 use super::document::Problem;
-use crate::resource::words::payment_word;
 use crate::rfc3339;
+use crate::words::payment_word;
 
 impl Problem {
     /// A refusal, as it was decided. An `early` one was read from applied state, without a log

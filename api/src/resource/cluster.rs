@@ -5,9 +5,9 @@ use firstcome_raft::{CertificateUsage, ClusterStatus, Member, MemberRole, NodeHa
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::words;
 use crate::alarm::{self, Alarm};
 use crate::rfc3339;
+use crate::words;
 
 /// The cluster as one node sees it.
 #[derive(Serialize, ToSchema)]

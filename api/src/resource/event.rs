@@ -11,8 +11,8 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
 
-use super::words::{actor_text, phase_word, pool_text, source_word};
 use crate::rfc3339;
+use crate::words::{actor_text, phase_word, pool_text, source_word};
 
 /// A published event.
 #[derive(Serialize, ToSchema)]

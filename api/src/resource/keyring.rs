@@ -6,8 +6,8 @@ use firstcome_domain::keyring::{KeptKey, Keyring, MasterVersion};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::words;
 use crate::rfc3339;
+use crate::words;
 
 /// Which versions of the master key the cluster knows, and which keys of its own it has.
 #[derive(Serialize, ToSchema)]

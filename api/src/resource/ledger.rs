@@ -4,8 +4,8 @@ use firstcome_domain::stock::LedgerRow;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::words::{self, account_word, actor_text, pool_text};
 use crate::rfc3339;
+use crate::words::{self, account_word, actor_text, pool_text};
 
 /// One movement of units.
 #[derive(Serialize, ToSchema)]

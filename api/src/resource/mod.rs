@@ -17,4 +17,3 @@ pub(crate) mod user;
 pub(crate) mod waitlist;
 pub(crate) mod webhook;
 pub(crate) mod wishlist;
-pub(crate) mod words;

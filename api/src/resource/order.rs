@@ -6,11 +6,11 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::payment::PaymentBody;
-use super::words::{self, end_reason_word, source_word};
 use crate::fields::MoneyBody;
 use crate::issuer::ExternalName;
 use crate::rfc3339;
 use crate::seal::DeliveryAddress;
+use crate::words::{self, end_reason_word, source_word};
 
 /// A purchase.
 #[derive(Serialize, ToSchema)]

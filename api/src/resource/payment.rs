@@ -4,9 +4,9 @@ use firstcome_domain::order::{Capture, Order, PaymentStatus};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::words::{self, payment_word, refund_word};
 use crate::fields::MoneyBody;
 use crate::rfc3339;
+use crate::words::{self, payment_word, refund_word};
 
 /// The payment of an order.
 #[derive(Serialize, ToSchema)]

@@ -7,9 +7,9 @@ use utoipa::ToSchema;
 
 use super::sale::SaleBody;
 use super::stock::StockBody;
-use super::words;
 use crate::fields::MoneyBody;
 use crate::rfc3339;
+use crate::words;
 
 /// A product with its price and general stock.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]

@@ -7,9 +7,9 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::stock::StockBody;
-use super::words::{self, disclosure_word, phase_word};
 use crate::fields::MoneyBody;
 use crate::rfc3339;
+use crate::words::{self, disclosure_word, phase_word};
 
 /// A sale of a limited number of units of one product.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]

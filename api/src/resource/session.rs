@@ -5,8 +5,8 @@ use firstcome_domain::session::{Session, SessionKind};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::words;
 use crate::rfc3339;
+use crate::words;
 
 /// The tokens of a session. Keep the refresh token secret: anyone who has it can act as the user.
 #[derive(Serialize, ToSchema)]

@@ -5,7 +5,7 @@ use firstcome_domain::stock::{Pool, PoolId};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::words::{self, disclosure_word, phase_word};
+use crate::words::{self, disclosure_word, phase_word};
 
 /// The stock of a product or a sale. A `bucketed` sale shows only `level`, and a `hidden` one only
 /// its `state`. Staff always see the numbers.

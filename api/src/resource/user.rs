@@ -4,12 +4,12 @@ use firstcome_domain::user::{User, UserStatus};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::words;
 use crate::access::role_word;
 use crate::account::{Opened, external_name};
 use crate::keys::Keys;
 use crate::problem::Problem;
 use crate::rfc3339;
+use crate::words;
 
 /// The caller. A user without an account, such as a shop's own, has neither address nor name here.
 #[derive(Serialize, ToSchema)]

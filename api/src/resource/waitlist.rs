@@ -5,9 +5,9 @@ use firstcome_domain::waitlist::{EntryEnd, WaitlistEntry};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::words;
 use crate::rfc3339;
 use crate::seal::DeliveryAddress;
+use crate::words;
 
 /// Positions are counted up to here.
 pub(crate) const POSITION_MAX: u32 = 1_000;

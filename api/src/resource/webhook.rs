@@ -4,9 +4,9 @@ use firstcome_domain::webhook::{Delivery, DisabledBy, Webhook, WebhookProgress};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::words;
 use crate::paging::position_text;
 use crate::rfc3339;
+use crate::words;
 
 /// A webhook, without its secret.
 #[derive(Serialize, ToSchema)]

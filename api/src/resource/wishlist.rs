@@ -8,9 +8,9 @@ use utoipa::ToSchema;
 use super::product::status_word;
 use super::sale::{SaleContext, phase, stock};
 use super::stock::StockBody;
-use super::words::{self, phase_word, pool_text};
 use crate::fields::MoneyBody;
 use crate::rfc3339;
+use crate::words::{self, phase_word, pool_text};
 
 /// A sale or product on a wishlist, with what it costs now. Nothing is held for it.
 #[derive(Serialize, ToSchema)]

@@ -12,9 +12,9 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read};
 use crate::paging::ListName;
 use crate::problem::Problem;
-use crate::resource::words;
 use crate::rfc3339;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::words;
 
 const LIST: Spec = Spec {
     path: "/v1/admin/effects",

@@ -29,11 +29,11 @@ use crate::call::{Answer, Call};
 use crate::fields::Fields;
 use crate::problem::{Code, Problem};
 use crate::resource::product::status_word;
-use crate::resource::words::{account_word, actor_text, pool_text};
 use crate::rfc3339;
 use crate::seal::seal_reason;
 use crate::sheet::{self, Sheet};
 use crate::spec::{Form, Parameter, Spec, Success, parameter};
+use crate::words::{account_word, actor_text, pool_text};
 
 /// Rows that are read at a time.
 const PAGE_ROWS: usize = 200;

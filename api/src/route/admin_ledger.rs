@@ -16,8 +16,8 @@ use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::query::wrong;
 use crate::resource::ledger::LedgerRowBody;
-use crate::resource::words::pool_of;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::words::pool_of;
 
 const LIST: Spec = Spec {
     path: "/v1/admin/stock-ledger",

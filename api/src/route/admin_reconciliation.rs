@@ -16,9 +16,9 @@ use crate::paging::ListName;
 use crate::payment::day_text;
 use crate::problem::Problem;
 use crate::query::wrong;
-use crate::resource::words;
 use crate::rfc3339;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::words;
 
 const LIST: Spec = Spec {
     path: "/v1/admin/reconciliations",

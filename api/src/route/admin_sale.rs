@@ -22,8 +22,8 @@ use crate::call::{Answer, Call, unexpected};
 use crate::fields::{Fields, MoneyBody, nullable};
 use crate::problem::{Code, Problem};
 use crate::resource::sale::{SaleBody, SaleContext};
-use crate::resource::words;
 use crate::spec::{KeyRule, Spec, Success, schema_of};
+use crate::words;
 
 const CREATE: Spec = Spec {
     path: "/v1/admin/sales",

@@ -16,9 +16,10 @@ use uuid::Uuid;
 use super::me::sessions_of;
 use super::routes::Routes;
 use crate::access::{Permission, role_of};
-use crate::account::{self, NewAccount, email_index};
+use crate::account;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest, Read, unexpected};
+use crate::credentials::{NewAccount, email_index};
 use crate::email::EmailAddress;
 use crate::fields::Fields;
 use crate::paging::ListName;
@@ -26,11 +27,11 @@ use crate::password::Password;
 use crate::problem::{Code, Problem};
 use crate::resource::session::{IssuedTokenBody, SessionBody};
 use crate::resource::user::{StaffUserBody, UserBody};
-use crate::resource::words;
 use crate::rfc3339;
 use crate::seal::DataKey;
 use crate::spec::{Form, IfMatch, KeyRule, SETUP, Spec, Success, parameter, schema_of};
 use crate::token::{Life, SessionClaim};
+use crate::words;
 
 const TAG: &str = "staff: users";
 

@@ -25,10 +25,11 @@ use uuid::Uuid;
 
 use super::routes::Routes;
 use crate::access::Permission;
-use crate::account::{self, NewAccount, Opened, email_index, verify_password};
+use crate::account::{self, Opened};
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Read, unexpected};
+use crate::credentials::{NewAccount, email_index, verify_password};
 use crate::email::EmailAddress;
 use crate::fields::Fields;
 use crate::keys::{Mac, Ring};

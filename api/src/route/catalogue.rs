@@ -23,8 +23,8 @@ use crate::query::wrong;
 use crate::resource::product::ProductBody;
 use crate::resource::sale::{SaleBody, SaleContext, phase, stock};
 use crate::resource::stock::StockBody;
-use crate::resource::words::PHASES;
 use crate::spec::{Form, Reads, Spec, Success, parameter, schema_of};
+use crate::words::PHASES;
 use crate::{feed, rfc3339, stream};
 
 const READ: Spec = Spec {

@@ -23,8 +23,8 @@ use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
-use crate::options::Consistency;
 use crate::problem::{Code, Problem};
+use crate::query::Consistency;
 use crate::resource::cluster::{ClusterBody, HashBody, MemberBody};
 use crate::spec::{Form, KeyRule, Reads, Spec, Success, parameter, schema_of};
 

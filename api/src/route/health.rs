@@ -14,8 +14,8 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::metrics::{process, sales};
 use crate::problem::{Code, Problem};
-use crate::resource::words;
 use crate::spec::{Reads, Spec, Success, schema_of};
+use crate::words;
 
 const OPEN: Spec = Spec {
     tag: "health",

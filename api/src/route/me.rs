@@ -18,9 +18,10 @@ use utoipa::ToSchema;
 use super::auth::{new_password_hash, seal_password};
 use super::routes::Routes;
 use super::waitlist;
-use crate::account::{Opened, Profile, seal_profile, verify_password};
+use crate::account::{Opened, Profile, seal_profile};
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read};
+use crate::credentials::verify_password;
 use crate::fields::{Fields, phone};
 use crate::paging::ListName;
 use crate::password::Password;
@@ -30,9 +31,9 @@ use crate::resource::order::OrderBody;
 use crate::resource::session::SessionBody;
 use crate::resource::user::UserBody;
 use crate::resource::waitlist::WaitlistEntryBody;
-use crate::resource::words;
 use crate::seal::{DataKey, open_address};
 use crate::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
+use crate::words;
 
 const TAG: &str = "accounts and sessions";
 

@@ -43,11 +43,10 @@ use axum::Router;
 use firstcome_raft::Node;
 use tokio::runtime::Handle;
 
-use crate::app::App;
+use crate::app::{App, watch_pressure};
 use crate::keys::Keys;
 use crate::options::ApiOptions;
 use crate::pages;
-use crate::pressure;
 use crate::spec::Spec;
 use routes::Routes;
 
@@ -83,7 +82,7 @@ pub(crate) fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
     let app = Arc::new(App::new(node, keys, options, specs()));
     // A simulation has no threads that could fall behind, and no runtime here.
     if let Ok(runtime) = Handle::try_current() {
-        runtime.spawn(pressure::watch(Arc::downgrade(&app)));
+        runtime.spawn(watch_pressure(Arc::downgrade(&app)));
     }
     let api = routes.into_router(app);
     pages::with_pages(api, faces, &shop_name)

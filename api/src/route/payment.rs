@@ -22,8 +22,8 @@ use crate::fields::Fields;
 use crate::payment::{Checkout, Providers, TOKENS, attempt_of};
 use crate::problem::{Code, Problem};
 use crate::resource::payment::{CheckoutBody, PaymentBody};
-use crate::resource::words;
 use crate::spec::{Form, KeyRule, Reads, Spec, Success, parameter, schema_of};
+use crate::words;
 
 const SELECT: Spec = Spec {
     path: "/v1/orders/{id}/payments",

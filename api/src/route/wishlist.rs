@@ -20,9 +20,9 @@ use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::resource::order::OrderBody;
 use crate::resource::wishlist::WishBody;
-use crate::resource::words;
 use crate::seal::DeliveryAddress;
 use crate::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
+use crate::words;
 
 const TAG: &str = "wishlist";
 

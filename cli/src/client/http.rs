@@ -1,5 +1,7 @@
 //! JSON over HTTP/1.1 to one node.
 
+mod renew;
+
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -21,11 +23,11 @@ use tokio::sync::Mutex;
 use tokio_rustls::rustls::{self, AlertDescription, ClientConfig};
 
 use super::problem::refusal;
-use super::renew::Kept;
 use super::tls::ClientTls;
 use crate::credentials::fresh_user;
 use crate::exit::{Exit, Stop};
 use crate::output::field;
+use crate::session::Kept;
 
 /// No API response is larger.
 const BODY_BYTES_MAX: usize = 16 << 20;
@@ -209,7 +211,7 @@ impl Client {
     }
 
     /// Sends a request once, with this access token.
-    pub(super) async fn send_as(
+    async fn send_as(
         &self,
         request: &Request<'_>,
         token: Option<&str>,

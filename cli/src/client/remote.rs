@@ -7,13 +7,12 @@ use firstcome_api::Keys;
 use firstcome_domain::{Role, UserId};
 
 use super::http::{Client, Request};
-use super::renew::Kept;
 use super::tls::ClientTls;
 use crate::config::value::parse_seconds;
 use crate::credentials::{self, fresh_user, parse_role};
 use crate::exit::{Exit, Stop};
 use crate::output::field;
-use crate::session::SessionFile;
+use crate::session::{Kept, SessionFile};
 
 /// Where a development node serves.
 pub(crate) const DEFAULT_URL: &str = "http://127.0.0.1:7400";

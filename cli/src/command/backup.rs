@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use firstcome_domain::Role;
-use firstcome_storage::backup::Head;
+use firstcome_storage::backup::BackupHeader;
 use serde_json::json;
 
 use self::restore::{Source, open};
@@ -71,7 +71,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     }
 }
 
-fn show(head: &Head, json: bool) {
+fn show(head: &BackupHeader, json: bool) {
     let shown = json!({
         "object": "backup",
         "cluster": head.cluster_uuid,

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::client::{Endpoint, Request, SessionEnded};
-use crate::exit::Exit;
+use crate::client::{Endpoint, Request};
+use crate::exit::{Exit, SessionEnded};
 use crate::output;
 use crate::session::SessionFile;
 

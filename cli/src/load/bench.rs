@@ -11,6 +11,7 @@ mod catalogue;
 mod phase;
 mod plan;
 mod readers;
+mod reads;
 mod report;
 mod round;
 mod target;
@@ -25,9 +26,7 @@ use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::LocalSet;
 
-pub(crate) use self::abuse::Abuse;
-pub(crate) use self::plan::{Plan, Through};
-pub(crate) use self::readers::Beside;
+pub(crate) use self::plan::{Abuse, Beside, Plan, Through};
 
 use self::phase::Load;
 use self::target::{ADMIN_LIMIT, Target};

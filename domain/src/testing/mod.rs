@@ -1,4 +1,5 @@
-//! For tests: rows in memory, and scripts that run against any store of rows.
+//! For tests: fixtures, rows in memory, and scripts that run against any store of rows.
 
+pub mod fixture;
 pub mod memory;
 pub mod script;

@@ -75,10 +75,12 @@ fn named(module: &Module, code: &str, files: &BTreeMap<Module, String>) -> Vec<M
         all.extend(paths(&mut &code[start + "crate::".len()..]));
     }
     for (start, _) in code.match_indices("super::") {
-        let parent = &module[..module.len() - 1];
-        for tail in paths(&mut &code[start + "super::".len()..]) {
-            assert_ne!(tail[0], "super", "{module:?} climbs up twice");
-            all.push([parent, &tail].concat());
+        if code[..start].ends_with("super::") {
+            continue;
+        }
+        for path in paths(&mut &code[start..]) {
+            let up = path.iter().take_while(|word| *word == "super").count();
+            all.push([&module[..module.len() - up], &path[up..]].concat());
         }
     }
     for (start, _) in code.match_indices("use ") {
@@ -134,13 +136,19 @@ fn module(path: &str) -> Module {
     path.split('/').map(str::to_owned).collect()
 }
 
-/// The files below a file are parts of it, and may name what it has.
+/// Imports between the files of each folder. The files below a file are parts of it, and may name what
+/// it has.
 fn with_parts(imports: BTreeMap<Module, BTreeSet<Module>>) -> BTreeMap<Module, BTreeSet<Module>> {
-    let whole = |module: &Module| module.iter().take(1).cloned().collect::<Module>();
     let mut joined: BTreeMap<Module, BTreeSet<Module>> = BTreeMap::new();
     for (module, targets) in imports {
-        let all = joined.entry(whole(&module)).or_default();
-        all.extend(targets.iter().map(whole).filter(|target| *target != whole(&module)));
+        for target in targets {
+            if let Some(fork) = module.iter().zip(&target).position(|(own, other)| own != other) {
+                joined
+                    .entry(module[..=fork].to_vec())
+                    .or_default()
+                    .insert(target[..=fork].to_vec());
+            }
+        }
     }
     joined
 }
@@ -200,4 +208,18 @@ fn no_two_files_of_storage_import_each_other() {
     ];
     assert_contains(&imports, &some);
     assert_no_circle(imports);
+}
+
+#[test]
+fn no_two_files_of_the_other_crates_import_each_other() {
+    for (name, one) in [
+        ("raft", ("network/peer", "network/stream")),
+        ("api", ("edge", "call")),
+        ("cli", ("command", "load")),
+        ("jepsen", ("drive", "record")),
+    ] {
+        let imports = with_parts(imports(name));
+        assert_contains(&imports, &[one]);
+        assert_no_circle(imports);
+    }
 }

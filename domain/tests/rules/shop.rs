@@ -16,8 +16,9 @@ use firstcome_domain::payment::Provider;
 use firstcome_domain::receipt::{ReceiptKey, Scope};
 use firstcome_domain::reconciliation::Report;
 use firstcome_domain::registry::Declared;
-use firstcome_domain::sale::{Disclosure, Sale};
+use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::{Accounts, PoolId};
+use firstcome_domain::testing::fixture;
 use firstcome_domain::testing::memory::{Look as _, Memory, Step};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
@@ -206,33 +207,11 @@ pub(crate) fn to_saved(order: Action, id: u128) -> Action {
 }
 
 pub(crate) fn product_of(id: ProductId, stock: u64) -> ProductCreate {
-    ProductCreate {
-        id,
-        name: "Thing".into(),
-        description: None,
-        image_url: None,
-        no_shipping: false,
-        price: won(PRICE),
-        stock,
-        waitlist: false,
-    }
+    ProductCreate { price: won(PRICE), ..fixture::product(id, stock) }
 }
 
 pub(crate) fn sale_of(id: SaleId, units: u64) -> SaleCreate {
-    SaleCreate {
-        id,
-        product: PRODUCT,
-        title: "Drop".into(),
-        units,
-        price: None,
-        opens_at: Millis::new(0),
-        closes_at: None,
-        per_customer_limit: 1,
-        pay_within_ms: None,
-        disclosure: Disclosure::Exact,
-        waitlist: false,
-        allow_past: true,
-    }
+    fixture::sale(id, PRODUCT, units)
 }
 
 pub(crate) const fn no_update(id: SaleId, if_version: u64) -> SaleUpdate {

@@ -75,12 +75,12 @@ pub struct Outcome {
 }
 
 /// The clients' machine.
-struct Desk {
+struct ClientRuntime {
     runtime: Runtime,
     axis: Axis,
 }
 
-impl Desk {
+impl ClientRuntime {
     fn new(axis: Axis, seed: u64) -> anyhow::Result<Self> {
         let seed = RngSeed::from_bytes(&seed.to_le_bytes());
         let mut builder = Builder::new_current_thread();
@@ -101,7 +101,7 @@ struct Run {
     cluster: Cluster,
     observer: Observer,
     nemesis: Nemesis,
-    desk: Desk,
+    client_runtime: ClientRuntime,
     office: Arc<Office>,
     trace: Arc<Trace>,
     dice: Dice,
@@ -162,7 +162,7 @@ impl Run {
             observer: Observer::new(Arc::clone(trace), config.nodes),
             nemesis: Nemesis::new(config, Arc::clone(&office)),
             office,
-            desk: Desk::new(axis.clone(), dice.draw())?,
+            client_runtime: ClientRuntime::new(axis.clone(), dice.draw())?,
             trace: Arc::clone(trace),
             dice,
             inspect_at: 0,
@@ -215,7 +215,7 @@ impl Run {
         let mut working = Vec::new();
         for number in 0..clients {
             let client = Client::numbered(&stage, seed, number);
-            working.push(self.desk.runtime.spawn(client.work(number)));
+            working.push(self.client_runtime.runtime.spawn(client.work(number)));
         }
 
         let operator = Operator::new(
@@ -224,7 +224,7 @@ impl Run {
             Arc::clone(&self.trace),
             Dice::of(seed, 6),
         );
-        drop(self.desk.runtime.spawn(operator.work()));
+        drop(self.client_runtime.runtime.spawn(operator.work()));
 
         self.cluster.disks_lie.store(lying_disks, Ordering::Relaxed);
         self.chaos()?;
@@ -266,7 +266,7 @@ impl Run {
             .map(|(sales, number)| {
                 let (mut seller, staff) = (client(number), staff.clone());
                 let (sales, fresh) = (sales.to_vec(), fresh.clone());
-                self.desk.runtime.spawn(async move {
+                self.client_runtime.runtime.spawn(async move {
                     closing::sell_out(&mut seller, &staff, &sales, &fresh).await
                 })
             })
@@ -291,7 +291,7 @@ impl Run {
 
     /// One tick of everything, then a look at it.
     fn tick(&mut self) -> anyhow::Result<()> {
-        self.desk.tick();
+        self.client_runtime.tick();
         let lost = self.office.lose.lock().take();
         if let Some(at) = lost {
             self.cluster.lose_disk(at);
@@ -399,9 +399,9 @@ impl Run {
         limit: Duration,
         work: impl Future<Output = anyhow::Result<T>> + Send + 'static,
     ) -> anyhow::Result<T> {
-        let working = self.desk.runtime.spawn(work);
+        let working = self.client_runtime.runtime.spawn(work);
         self.until(what, limit, |_| working.is_finished())?;
-        self.desk.runtime.block_on(working)?.with_context(|| what.to_owned())
+        self.client_runtime.runtime.block_on(working)?.with_context(|| what.to_owned())
     }
 
     fn chaos(&mut self) -> anyhow::Result<()> {

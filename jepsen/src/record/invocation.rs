@@ -6,7 +6,6 @@
 use serde_json::{Value, json};
 
 use crate::record::http::Request;
-use crate::record::{account, payment, waitlist};
 
 /// Reads log time, for clients that wait for a deadline. No specification covers it.
 pub const TIME: &str = "time";
@@ -370,39 +369,6 @@ impl Invocation {
         self.request = self.request.with("min-revision", revision.to_string());
         self
     }
-}
-
-/// The part of an answer that the model predicts; `None` if it is missing.
-pub fn answer(f: &str, body: &Value) -> Option<Value> {
-    let text = |name: &str| body.get(name).and_then(Value::as_str);
-    let version = || body.get("version").and_then(Value::as_u64);
-    Some(match f {
-        "product" => json!({"product": text("id")?, "version": version()?}),
-        "read" | "price" => {
-            let price = body.get("price").and_then(|price| price.get("amount")?.as_u64());
-            json!({"price": price?, "version": version()?})
-        }
-        "sale" => json!({"sale": text("id")?}),
-        "order" => {
-            json!({"order": text("id")?, "status": text("status")?, "pay_by": text("pay_by")?})
-        }
-        "stock" | "adjust" => accounts(body)?,
-        "allot" | "close" => accounts(body.get("stock")?)?,
-        "orders" => {
-            let whole = body.get("next_cursor").is_some_and(Value::is_null);
-            let rows = body.get("data").and_then(Value::as_array).filter(|_| whole)?;
-            let row = |row: &Value| Some((row.get("id")?.clone(), row.get("status")?.clone()));
-            json!({"orders": rows.iter().map(row).collect::<Option<Vec<_>>>()?})
-        }
-        TIME => json!({"now": text("now")?}),
-        _ if account::covers(f) => account::answer(f, body)?,
-        _ if payment::covers(f) => payment::answer(f, body)?,
-        _ if waitlist::covers(f) => waitlist::answer(f, body)?,
-        _ => {
-            let nested = body.get("order").and_then(|order| order.get("status")?.as_str());
-            json!({"status": nested.or_else(|| text("status"))?})
-        }
-    })
 }
 
 /// The accounts of a stock answer.

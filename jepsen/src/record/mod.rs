@@ -16,6 +16,7 @@ pub mod invocation;
 
 pub mod account;
 
+mod answer;
 pub mod classify;
 mod codes;
 

@@ -12,10 +12,11 @@ use std::time::Instant;
 use serde_json::{Value, json};
 
 use crate::record::account;
+use crate::record::answer::answer;
 use crate::record::classify::{BREACH, Class, classify};
 use crate::record::history::{self, Event, Kind, Process};
 use crate::record::http::{Lost, Response};
-use crate::record::invocation::{Invocation, Reply, answer};
+use crate::record::invocation::{Invocation, Reply};
 
 struct Lines {
     out: Box<dyn Write + Send>,

@@ -12,6 +12,7 @@
 mod html;
 mod plot;
 mod summary;
+mod text;
 mod timeline;
 
 pub use summary::unit;

@@ -4,7 +4,7 @@ use crate::judge::check::Evidence;
 use crate::record::history::{Attempt, End, Event};
 use crate::record::run_event::{NODE_EXITED, STILL_OPEN, UNEXPECTED};
 
-use super::html::{escape, seconds};
+use super::text::{escape, seconds};
 
 /// Number of columns on the time axis.
 const COLUMNS: u64 = 120;

@@ -8,8 +8,8 @@ use serde_json::Value;
 use crate::judge::check::{Evidence, Finding, Judgement, Verdict};
 use crate::record::history::{End, Event};
 
-use super::html::{number, seconds};
 use super::plot::{bands, whole};
+use super::text::{number, seconds};
 
 /// The claims, and the checkers that look for the opposite.
 pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use crate::judge::check::Evidence;
 use crate::record::history::{Attempt, End};
 
-use super::html::{escape, seconds};
 use super::plot::{Axis, LEFT, bands, draw_bands, error_mark, float};
+use super::text::{escape, seconds};
 
 /// More bars would not be readable.
 const OPERATIONS_MAX: usize = 10_000;

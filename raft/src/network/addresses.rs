@@ -7,12 +7,23 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
-use crate::options::Peer;
 use crate::types::Address;
 
 /// How often a member that does not answer is named in the log.
 const COMPLAINT_PERIOD: Duration = Duration::from_mins(1);
+
+/// A configured node: first contact and bootstrap only; afterwards membership lives in the log.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Peer {
+    /// Label, unique in the cluster.
+    pub name: String,
+    /// Where its REST API is reached, `host:port`.
+    pub api: String,
+    /// Where its peer protocol is reached, `host:port`.
+    pub peer: String,
+}
 
 struct Place {
     peer: String,

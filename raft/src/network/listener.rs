@@ -9,7 +9,8 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 
 use super::HELLO_MAX;
-use super::stream::{self, Connection, TcpListener};
+use super::socket::{TcpListener, TcpStream};
+use super::stream::{self, Connection};
 use super::tls::PeerKeys;
 
 /// How many callers from one network may be proving who they are. A cluster needs a few for each
@@ -70,7 +71,7 @@ impl Listener {
         }
     }
 
-    fn prove(&mut self, socket: stream::TcpStream, from: IpAddr) {
+    fn prove(&mut self, socket: TcpStream, from: IpAddr) {
         self.callers.retain(|_, entry| Arc::strong_count(entry) > 1);
         let entry = Arc::clone(self.callers.entry(network(from)).or_default());
         let is_full = self.proving.len() >= PROVING_IN_ALL_MAX;

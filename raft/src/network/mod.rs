@@ -8,13 +8,12 @@ pub(crate) mod certificate;
 pub(crate) mod frame;
 pub(crate) mod greeting;
 pub(crate) mod listener;
+pub(crate) mod members;
 pub(crate) mod peer;
 pub(crate) mod rpc;
-pub(crate) mod server;
+pub(crate) mod socket;
 pub(crate) mod stranger;
 pub(crate) mod stream;
-#[cfg(test)]
-pub(crate) mod stub;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls;

@@ -25,11 +25,11 @@ use tokio::time::Instant;
 
 use super::Dialer;
 use super::frame::Frame as _;
+use super::members::Members;
 use super::rpc::CallError;
-use super::stream::{FrameReader, FrameWriter};
+use super::stream::Connection;
 use crate::config::{AppendRequest, AppendResult, RpcError, TypeConfig};
 use crate::log_format;
-use crate::members::Members;
 use crate::protocol::{self, Appended, Channel, Request, Response, SnapshotHead};
 use crate::seeded;
 use crate::state_machine::Snapshot;
@@ -90,8 +90,6 @@ pub(crate) struct PeerNetwork {
     /// which on a slow network is less than a dial takes: the next heartbeat continues it.
     dialling: Option<JoinHandle<io::Result<Connection>>>,
 }
-
-type Connection = (FrameReader, FrameWriter);
 
 fn unreachable(error: &io::Error) -> RpcError {
     RPCError::Unreachable(Unreachable::new(error))
@@ -322,7 +320,7 @@ fn is_local(error: &io::Error) -> bool {
 
 /// One running append stream: requests go out as they come, answers come back in order.
 struct Flow<'s, S> {
-    connection: Option<(FrameReader, FrameWriter)>,
+    connection: Option<Connection>,
     input: Option<S>,
     /// What is left of an append that was too large.
     rest: Option<AppendRequest>,

@@ -1,4 +1,4 @@
-//! Sockets and frames: the one file that names TCP.
+//! Connections, and the frames that they carry.
 //!
 //! A frame is `length u32 LE | body`, within TLS: see [`super::tls`].
 
@@ -7,14 +7,11 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
-#[cfg(not(simulation))]
-pub(crate) use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsStream;
 
 use super::frame::Frame;
+use super::socket::TcpStream;
 use super::tls::{PeerKeys, Proved};
-#[cfg(simulation)]
-pub(crate) use crate::simulation::{TcpListener, TcpStream};
 
 /// 16 MiB: an append of 4096 entries of 4 KiB.
 pub(crate) const FRAME_BYTES_MAX: usize = 16 << 20;

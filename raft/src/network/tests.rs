@@ -12,16 +12,16 @@ use openraft::raft::AppendEntriesRequest;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::listener::Listener;
+use super::members::Members;
 use super::rpc::Rpc;
-use super::stub::DEADLINE;
 use super::*;
 use crate::Node;
 use crate::application::Idle;
 use crate::config::{AppendRequest, TypeConfig};
 use crate::entry::Entry;
 use crate::log_format;
-use crate::members::Members;
 use crate::protocol::{Admin, Appended, Failed, Request, Response, SnapshotHead};
+use crate::stub::{self, DEADLINE};
 use crate::types::{Address, LogId, Payload, Proposal, Vote};
 
 /// 24 MiB: loopback takes about 10 each way before a writer waits.
@@ -130,7 +130,7 @@ async fn a_link_outlives_the_runtime_of_its_first_caller() {
 /// (found by runs under SIGKILL).
 #[tokio::test]
 async fn a_peer_is_not_dialled_before_there_is_a_request() {
-    let listener = stream::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let listener = socket::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let peer = listener.local_addr().unwrap().to_string();
     let mut network = network_to(peer).await;
     let (go, gone) = tokio::sync::oneshot::channel();
@@ -399,7 +399,7 @@ async fn a_caller_without_the_master_key_gets_no_answer() {
         channel: Channel::Control,
     };
     stream::put_frame(&mut contact, |body| frame::Frame::put(&Greeting::own(hello), body)).unwrap();
-    let mut socket = stream::TcpStream::connect(&address).await.unwrap();
+    let mut socket = socket::TcpStream::connect(&address).await.unwrap();
     socket.write_all(&contact).await.unwrap();
     let mut answer = Vec::new();
     let ended = tokio::time::timeout(DEADLINE, socket.read_to_end(&mut answer)).await;

@@ -30,8 +30,8 @@ use rustls::{
 use tokio_rustls::{LazyConfigAcceptor, TlsAcceptor, TlsConnector, TlsStream, rustls};
 
 use super::certificate::{self, NodeCertificate, explain};
+use super::socket::TcpStream;
 use super::stranger::Stranger;
-use super::stream::TcpStream;
 
 /// What stands before the 32 secret bytes of an Ed25519 key in PKCS #8 (RFC 8410, section 7).
 const PKCS8_HEAD: [u8; 16] =

@@ -19,8 +19,8 @@ use crate::application::{EarlyAnswer, Idle};
 use crate::config::ServerMetrics;
 use crate::failure::exit;
 use crate::network::greeting::Greeting;
-use crate::network::stub::{self, DEADLINE};
 use crate::protocol::{Channel, Failed, Request, Response, Welcome};
+use crate::stub::{self, DEADLINE};
 use crate::types::{Address, Vote};
 
 async fn alone() -> (TempDir, Node) {

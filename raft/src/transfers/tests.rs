@@ -15,8 +15,8 @@ use crate::log_format::{self, LogId};
 use crate::network::greeting::Greeting;
 use crate::network::listener::Listener;
 use crate::network::stream::{FrameReader, FrameWriter};
-use crate::network::stub::{self, DEADLINE};
 use crate::protocol::{Appended, Channel, SnapshotHead, Welcome};
+use crate::stub::{self, DEADLINE};
 
 const PATIENCE: Duration = Duration::from_mins(2);
 

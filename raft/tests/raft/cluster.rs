@@ -4,14 +4,13 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
-use firstcome_domain::command::{OrderCreate, ProductCreate, SaleCreate, WantedLine};
+use firstcome_domain::command::{OrderCreate, ProductCreate, WantedLine};
 use firstcome_domain::receipt::{ReceiptKey, Scope};
-use firstcome_domain::sale::Disclosure;
 use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Money};
 use firstcome_domain::{
-    Action, Actor, Command, Done, Millis, OrderId, Outcome, ProductId, Revision, Role, SaleId,
-    UserId,
+    Action, Actor, Command, Done, OrderId, Outcome, ProductId, Revision, Role, SaleId, UserId,
 };
 use firstcome_raft::{Failure, Member, Node, Options, Peer, PeerKeys, Reply};
 use prometheus_client::encoding::prometheus_text;
@@ -199,29 +198,12 @@ pub(crate) const PRODUCT: ProductId = ProductId::new(7);
 pub(crate) async fn open_sale(node: &Node, units: u64) {
     let price = Money { amount: 15_000, currency: Currency::new("KRW").expect("three letters") };
     let product = Action::ProductCreate(ProductCreate {
-        id: PRODUCT,
         name: "cup".to_owned(),
-        description: None,
-        image_url: None,
         no_shipping: true,
         price,
-        stock: units,
-        waitlist: false,
+        ..fixture::product(PRODUCT, units)
     });
-    let sale = Action::SaleCreate(SaleCreate {
-        id: SALE,
-        product: PRODUCT,
-        title: "spring".to_owned(),
-        units,
-        price: None,
-        opens_at: Millis::new(0),
-        closes_at: None,
-        per_customer_limit: 1,
-        pay_within_ms: None,
-        disclosure: Disclosure::Exact,
-        waitlist: false,
-        allow_past: true,
-    });
+    let sale = Action::SaleCreate(fixture::sale(SALE, PRODUCT, units));
     for action in [product, sale] {
         let mut command = command(staff(), action);
         command.receipt = Some(key(command.action.name().len() as u128));

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use firstcome_domain::command::ProductCreate;
 use firstcome_domain::outcome::Kind;
 use firstcome_domain::stock::PoolId;
+use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Money};
 use firstcome_domain::{Action, Command, Outcome, ProductId, Refusal};
 use firstcome_raft::{Executed, FailureReason};
@@ -77,14 +78,10 @@ async fn what_was_just_created_is_never_not_found() {
         buyer.linearize().await.expect("a leader");
         let product = ProductId::new(1000 + n);
         let create = Action::ProductCreate(ProductCreate {
-            id: product,
             name: "cup".to_owned(),
-            description: None,
-            image_url: None,
             no_shipping: true,
             price: Money { amount: 1, currency: Currency::new("KRW").expect("three letters") },
-            stock: 1,
-            waitlist: false,
+            ..fixture::product(product, 1)
         });
         let create = Command { receipt: Some(key(2_000_000 + n)), ..command(staff(), create) };
         insist(&creator, create).await;

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::segment::Segment;
+use super::file::Segment;
 use super::{Entry, frame};
 use crate::error::Error;
 

@@ -16,6 +16,7 @@ use firstcome_domain::kernel::row::{Index as _, Row as _};
 use firstcome_domain::order::row::OrdersByPool;
 use firstcome_domain::product::row::ProductsByName;
 use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Millis, Money};
 use firstcome_domain::{OrderId, ProductId, UserId, View as _};
 
@@ -51,14 +52,10 @@ fn directory() -> DataDir {
 fn product(revision: u64) -> Committed {
     let price = Money { amount: 100, currency: Currency::new("KRW").unwrap() };
     let action = Action::ProductCreate(ProductCreate {
-        id: ProductId::new(u128::from(revision)),
         name: "cup".into(),
-        description: None,
-        image_url: None,
         no_shipping: true,
         price,
-        stock: 1000,
-        waitlist: false,
+        ..fixture::product(ProductId::new(u128::from(revision)), 1000)
     });
     let actor = Actor::User { id: UserId::new(1), role: Role::Admin };
     let stamp = Stamp { revision: Revision::new(revision), now: Millis::new(0) };

@@ -21,8 +21,8 @@ use firstcome_domain::id::{
 use firstcome_domain::payment::Provider;
 use firstcome_domain::receipt::{ReceiptKey, Scope};
 use firstcome_domain::reconciliation::Report;
-use firstcome_domain::sale::Disclosure;
 use firstcome_domain::stock::PoolId;
+use firstcome_domain::testing::fixture;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
 use firstcome_domain::value::{
@@ -120,31 +120,18 @@ pub(crate) fn by_customer(n: u128, key: Option<u64>, action: Action) -> Command 
 
 pub(crate) fn create_product(n: u128, stock: u64) -> Command {
     by_staff(Action::ProductCreate(ProductCreate {
-        id: product(n),
         name: format!("product {n}"),
-        description: None,
-        image_url: None,
-        no_shipping: false,
         price: money(100),
-        stock,
         waitlist: true,
+        ..fixture::product(product(n), stock)
     }))
 }
 
 pub(crate) fn create_sale(n: u128, of: u128, units: u64, limit: u32) -> Command {
     by_staff(Action::SaleCreate(SaleCreate {
-        id: sale(n),
-        product: product(of),
         title: format!("sale {n}"),
-        units,
-        price: None,
-        opens_at: Millis::new(0),
-        closes_at: None,
         per_customer_limit: limit,
-        pay_within_ms: None,
-        disclosure: Disclosure::Exact,
-        waitlist: false,
-        allow_past: true,
+        ..fixture::sale(sale(n), product(of), units)
     }))
 }
 

@@ -1,8 +1,9 @@
 //! What the shop still has to tell others: mail, calls to payment providers, and webhooks.
 
-use maud::{Markup, html};
+use maud::html;
 use serde::Deserialize;
 
+use super::delivery::{Delivery, deliveries};
 use super::{cell, edit, link, more, or_dash, table, titled, verb};
 use crate::pages::Page;
 use crate::pages::look::exact_time;
@@ -40,15 +41,6 @@ impl Webhook {
             (true, _) => "failing",
         }
     }
-}
-
-#[derive(Deserialize)]
-pub(super) struct Delivery {
-    at: String,
-    event: Option<String>,
-    code: Option<String>,
-    status: Option<u16>,
-    took_ms: u64,
 }
 
 pub(super) async fn show(v: &Visit) -> Result<Page, Trouble> {
@@ -108,17 +100,4 @@ pub(super) async fn webhook(v: &Visit, id: &str) -> Result<Page, Trouble> {
         (deliveries(v, latest.data))
     };
     Ok(titled(&hook.url, &body))
-}
-
-pub(super) fn deliveries(v: &Visit, all: impl IntoIterator<Item = Delivery>) -> Markup {
-    let rows = all.into_iter().map(|it| {
-        [
-            exact_time(&it.at),
-            or_dash(it.event),
-            badge(v, if it.code.is_some() { "failed" } else { "sent" }),
-            or_dash(it.status.map(|status| status.to_string()).or(it.code)),
-            html! { (it.took_ms) " ms" },
-        ]
-    });
-    table(v, ["time", "event", "status", "response", "duration"], rows)
 }

@@ -6,6 +6,7 @@ use maud::{Markup, html};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
+use super::delivery::deliveries;
 use super::field::Kind::{
     Flag, Given, Number, Paragraphs, Password, Price, Scopes, Text, Time, Words,
 };
@@ -230,10 +231,7 @@ pub(super) async fn submit(v: &Visit, path: &str) -> Result<Page, Trouble> {
     } else if path.ends_with("/reveals") {
         (v.say("Personal data", "개인 정보"), row(["name", "email", "phone"]))
     } else if path.ends_with("/tests") {
-        (
-            v.say("Test event", "테스트 이벤트"),
-            super::outbox::deliveries(v, serde_json::from_value(done).ok()),
-        )
+        (v.say("Test event", "테스트 이벤트"), deliveries(v, serde_json::from_value(done).ok()))
     } else if let ("sales", Some(id)) = (path, text("id")) {
         return Ok(Page::Moved(format!("/console/sales/{id}")));
     } else {

@@ -2,6 +2,7 @@ use firstcome_domain::command::{
     OrderCreate, PaymentBegin, PaymentSelect, ProductCreate, WantedLine,
 };
 use firstcome_domain::stock::PoolId;
+use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Money};
 use firstcome_domain::{EffectId, OrderId, ProductId, Role, UserId};
 use firstcome_raft::Options;
@@ -33,14 +34,10 @@ async fn confirmed(token: &str) -> (TempDir, PaymentRunner) {
     let buyer = Actor::User { id: UserId::new(1), role: Role::Customer };
     let target = ProductId::new(1);
     let product = ProductCreate {
-        id: target,
         name: "Lamp".into(),
-        description: None,
-        image_url: None,
         no_shipping: true,
         price: Money { amount: PRICE, currency: Currency::new("KRW").unwrap() },
-        stock: 1,
-        waitlist: false,
+        ..fixture::product(target, 1)
     };
     let lines = vec![WantedLine { target: PoolId::Product(target), quantity: 1 }];
     let order = OrderCreate { id: ORDER, lines, address: None, expected_total: None };

@@ -14,9 +14,9 @@ use crate::fields::Fields;
 use crate::problem::{Code, Problem};
 use crate::query;
 use crate::resource::cluster::QuorumBody;
-use crate::resource::words;
 use crate::route::routes::Routes;
 use crate::spec::{Form, Parameter, Reads, Spec, Success, Verb, parameter, schema_of};
+use crate::words;
 
 const ADD: Spec = Spec {
     path: "/v1/cluster/members",

@@ -7,7 +7,7 @@ use firstcome_domain::command::RestoreSource;
 use firstcome_domain::{Command, Millis};
 use firstcome_raft::{Peer, RestoreError, Target};
 use firstcome_storage::archive::Archive;
-use firstcome_storage::backup::{Backup, Head};
+use firstcome_storage::backup::{Backup, BackupHeader};
 use firstcome_storage::inspect::Inspection;
 use firstcome_storage::query::ReadView;
 use firstcome_storage::state::Applied;
@@ -105,9 +105,9 @@ impl Source {
         })
     }
 
-    fn open_archive(&self, head: &Head) -> anyhow::Result<Option<(Archive, Target)>> {
+    fn open_archive(&self, head: &BackupHeader) -> anyhow::Result<Option<(Archive, Target)>> {
         let Some(dir) = &self.archive else { return Ok(None) };
-        let Head { cluster_uuid, incarnation, .. } = head;
+        let BackupHeader { cluster_uuid, incarnation, .. } = head;
         let Some(archive) = Archive::open(dir, cluster_uuid, *incarnation)? else {
             let message = format!(
                 "{} has no log for this backup: pass the directory that has the folders \

@@ -9,41 +9,11 @@ use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{sleep, timeout};
 
 use super::phase::{CONNECT_LIMIT, RECONNECT_PAUSE, count, label};
-use super::readers::Reads;
+use super::plan::Abuse;
+use super::reads::Reads;
 use crate::load::connection::{Connection, Post};
 
-/// A way to misuse the API. Each client does one of them, over and over.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Abuse {
-    /// Searches the whole catalogue for something that is not there.
-    Scan,
-    /// Asks for a revision that is far away.
-    Wait,
-    /// Asks for long lists, and reads none of them.
-    Mute,
-    /// Sends a byte of a body now and then.
-    SlowBody,
-    /// Orders what there is not, with a valid token.
-    Junk,
-    /// Connects for every request.
-    Reconnect,
-}
-
 impl Abuse {
-    pub(crate) const ALL: [Self; 6] =
-        [Self::Scan, Self::Wait, Self::Mute, Self::SlowBody, Self::Junk, Self::Reconnect];
-
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Scan => "scans",
-            Self::Wait => "waits for a far revision",
-            Self::Mute => "responses that are not read",
-            Self::SlowBody => "slow bodies",
-            Self::Junk => "orders for nothing",
-            Self::Reconnect => "a connection per request",
-        }
-    }
-
     /// Goes on until it is stopped.
     pub(super) async fn go_on(self, address: String, token: String, seen: Rc<RefCell<Reads>>) {
         let get = |path: &str, more: &str| {

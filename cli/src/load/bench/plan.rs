@@ -3,8 +3,6 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::readers::Beside;
-
 /// Which nodes receive the requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Through {
@@ -14,6 +12,58 @@ pub(crate) enum Through {
     Followers,
     /// All nodes.
     All,
+}
+
+/// What the clients beside the purchases do.
+#[derive(Clone, Debug)]
+pub(crate) enum Beside {
+    /// Read a path.
+    Read(String),
+    /// Misuse the API.
+    Abuse(Abuse),
+}
+
+impl Beside {
+    /// For reports.
+    pub(super) fn name(&self) -> &str {
+        match self {
+            Self::Read(path) => path,
+            Self::Abuse(abuse) => abuse.name(),
+        }
+    }
+}
+
+/// A way to misuse the API. Each client does one of them, over and over.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Abuse {
+    /// Searches the whole catalogue for something that is not there.
+    Scan,
+    /// Asks for a revision that is far away.
+    Wait,
+    /// Asks for long lists, and reads none of them.
+    Mute,
+    /// Sends a byte of a body now and then.
+    SlowBody,
+    /// Orders what there is not, with a valid token.
+    Junk,
+    /// Connects for every request.
+    Reconnect,
+}
+
+impl Abuse {
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Scan, Self::Wait, Self::Mute, Self::SlowBody, Self::Junk, Self::Reconnect];
+
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Scan => "scans",
+            Self::Wait => "waits for a far revision",
+            Self::Mute => "responses that are not read",
+            Self::SlowBody => "slow bodies",
+            Self::Junk => "orders for nothing",
+            Self::Reconnect => "a connection per request",
+        }
+    }
 }
 
 /// What to measure.

@@ -5,57 +5,27 @@
 //! before it reaches a node.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Instant;
 
 use anyhow::Context as _;
 use firstcome_domain::Role;
-use serde_json::{Value, json};
 use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, LocalSet};
 use tokio::time::sleep;
 
-use super::abuse::Abuse;
 use super::phase::{CONNECT_LIMIT, RECONNECT_PAUSE, count, label};
+use super::plan::Beside;
+use super::reads::Reads;
 use super::target::Target;
 use super::tokens::TOKEN_SECONDS;
 use crate::credentials::fresh_user;
 use crate::load::connection::Connection;
 
-/// What the clients beside the purchases do.
-#[derive(Clone, Debug)]
-pub(crate) enum Beside {
-    /// Read a path.
-    Read(String),
-    /// Misuse the API.
-    Abuse(Abuse),
-}
-
-impl Beside {
-    /// For reports.
-    pub(super) fn name(&self) -> &str {
-        match self {
-            Self::Read(path) => path,
-            Self::Abuse(abuse) => abuse.name(),
-        }
-    }
-}
-
 /// Readers at work; dropping them stops them.
 pub(super) struct Readers {
     stop: oneshot::Sender<()>,
     thread: JoinHandle<anyhow::Result<Reads>>,
-}
-
-/// What the readers were told.
-#[derive(Default)]
-pub(super) struct Reads {
-    /// Responses by status and code.
-    pub(super) answers: BTreeMap<String, u64>,
-    /// Requests without a response.
-    pub(super) lost: u64,
-    seconds: f64,
 }
 
 impl Readers {
@@ -118,33 +88,5 @@ async fn connection(address: String, path: String, reads: Rc<RefCell<Reads>>) {
             }
             Err(_) => reads.borrow_mut().lost += 1,
         }
-    }
-}
-
-impl Reads {
-    /// Successful reads per second.
-    #[expect(clippy::cast_precision_loss, reason = "a rounded figure for display")]
-    pub(super) fn rate(&self) -> f64 {
-        let read: u64 = self.succeeded().map(|(_, count)| *count).sum();
-        (read as f64 / self.seconds).round()
-    }
-
-    /// Responses that were not successful.
-    pub(super) fn failed(&self) -> u64 {
-        let all: u64 = self.answers.values().sum();
-        let read: u64 = self.succeeded().map(|(_, count)| *count).sum();
-        all - read
-    }
-
-    fn succeeded(&self) -> impl Iterator<Item = (&String, &u64)> {
-        self.answers.iter().filter(|(label, _)| label.starts_with('2'))
-    }
-
-    /// The reads as JSON.
-    pub(super) fn to_json(&self) -> Value {
-        json!({
-            "per_second": self.rate(), "answers": self.answers, "lost": self.lost,
-            "seconds": self.seconds,
-        })
     }
 }

@@ -3,8 +3,9 @@
 use std::rc::Rc;
 
 use super::phase::{self, Load, Measured};
-use super::plan::Plan;
-use super::readers::{Beside, Readers, Reads};
+use super::plan::{Beside, Plan};
+use super::readers::Readers;
+use super::reads::Reads;
 use super::target::Target;
 use super::tokens::Tokens;
 use crate::load::local_cluster::LocalCluster;

@@ -7,8 +7,7 @@ use firstcome_api::Keys;
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use super::plan::{Plan, Through};
-use super::readers::Beside;
+use super::plan::{Beside, Plan, Through};
 use crate::client::{Client, ClientTls, Request};
 use crate::credentials;
 use crate::exit::{Exit, Stop};

@@ -4,23 +4,13 @@ use std::time::Instant;
 
 use serde_json::Value;
 
+use super::plan::Intent;
 use super::sale::Sale;
 use crate::load::connection::Post;
 use crate::load::retry_client::{Response, RetryClient};
 
 /// How often a customer may try to pay (the setting `pay_attempts`).
 const ATTEMPTS: u64 = 3;
-
-/// What a buyer does with an order.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Intent {
-    /// Pays for it.
-    Pay,
-    /// Tries until the order is lost, with a card that is declined.
-    BeDeclined,
-    /// Leaves, and the order expires.
-    Abandon,
-}
 
 /// Does with an order what the buyer intends.
 pub(super) async fn settle(

@@ -2,14 +2,23 @@
 
 use std::time::Duration;
 
-use super::paying::Intent;
-
 /// Shortest time over which buyers arrive; long enough to see the effect of the killed leader.
 const ARRIVALS: Duration = Duration::from_millis(3500);
 /// With more buyers per second than this, they arrive over a longer time.
 const ARRIVALS_PER_SECOND: usize = 4000;
 /// Timeout of an administrative request.
 pub(super) const ADMIN_LIMIT: Duration = Duration::from_secs(10);
+
+/// What a buyer does with an order.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Intent {
+    /// Pays for it.
+    Pay,
+    /// Tries until the order is lost, with a card that is declined.
+    BeDeclined,
+    /// Leaves, and the order expires.
+    Abandon,
+}
 
 /// What to run.
 pub(crate) struct Plan {

@@ -9,8 +9,7 @@ use hdrhistogram::Histogram;
 use serde_json::Value;
 use tokio::sync::watch;
 
-use super::paying::Intent;
-use super::plan::Plan;
+use super::plan::{Intent, Plan};
 use crate::credentials::fresh_user;
 use crate::load::connection::Post;
 use crate::load::latency::histogram;

@@ -1,6 +1,5 @@
 //! Real nodes: processes of the product's binary, observed and broken only from outside.
 
-pub mod certs;
 pub mod control;
 pub mod netns;
 pub mod network;

@@ -4,6 +4,8 @@
 //! The run starts with the founders. Spare nodes have ports of their own and join when a fault adds
 //! them. A `silent` cluster ignores every fault: runs that claim faults with it must not count.
 
+pub mod certs;
+
 use std::fs::{self, File};
 use std::net::SocketAddr;
 use std::os::unix::process::ExitStatusExt as _;
@@ -15,10 +17,10 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, bail, ensure};
 use serde_json::{Value, json};
 
-use super::certs::Authority;
+use self::certs::Authority;
+use super::control;
 use super::network::Network;
 use super::tmpfs::Tmpfs;
-use super::{control, watch};
 use crate::drive::http_client::HttpClient;
 use crate::record::http::{Request, Response};
 
@@ -442,11 +444,6 @@ impl Cluster {
             ensure!(started.elapsed() < limit, "not ready after {limit:?}: {first}");
             thread::sleep(POLL_EVERY);
         }
-    }
-
-    /// The index of the leader, if one is known.
-    pub fn leader(&self, token: &str) -> Option<usize> {
-        watch::leader(self, token)
     }
 }
 

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, ensure};
 
 use super::Nemesis;
-use crate::drive::cluster::certs::{self, Authority};
 use crate::drive::cluster::netns::{self, Netns};
 use crate::drive::cluster::network::{Backend, Direct, Network, NoopNetwork};
+use crate::drive::cluster::process::certs::{self, Authority};
 use crate::drive::cluster::process::{Cluster, ClusterConfig};
 use crate::drive::cluster::proxy::Proxy;
 use crate::drive::cluster::tmpfs::Tmpfs;

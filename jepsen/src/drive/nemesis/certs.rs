@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::context::FaultContext;
 use super::{FaultInjector, Outcome};
-use crate::drive::cluster::certs::Authority;
+use crate::drive::cluster::process::certs::Authority;
 
 pub(super) struct Rotation {
     pub(super) first: usize,

@@ -83,7 +83,7 @@ impl<'a> FaultContext<'a> {
     }
 
     pub(super) fn leader(&self) -> Option<usize> {
-        self.cluster.leader(&self.live.staff)
+        watch::leader(self.cluster, &self.live.staff)
     }
 
     pub(super) fn statuses(&self) -> BTreeMap<String, NodeStatus> {

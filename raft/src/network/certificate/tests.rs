@@ -11,9 +11,9 @@ use crate::failure::FailureSlot;
 use crate::network::addresses::Addresses;
 use crate::network::stranger::Strangers;
 use crate::network::stream::Connection;
-use crate::network::stub::{self, DEADLINE};
 use crate::network::{Dialer, listener::Listener};
 use crate::protocol::Channel;
+use crate::stub::{self, DEADLINE};
 use crate::{Change, Node, PeerKeys};
 
 struct Authority(CertifiedIssuer<'static, KeyPair>);

@@ -1,4 +1,4 @@
-//! What somebody does with an account: errands, each of which ends a session in another way and then
+//! What somebody does with an account: actions, each of which ends a session in another way and then
 //! tries it on every node.
 
 use std::time::Duration;
@@ -9,8 +9,8 @@ use super::{Batch, Next, Story};
 use crate::record::account::{self, Change, Login, Person};
 use crate::record::invocation::Reply;
 
-/// Errands of one life.
-const ERRANDS: u64 = 6;
+/// Actions of one life.
+const ACTIONS: u64 = 6;
 /// A role of staff, with what `staff_uses` needs.
 const OPERATOR: &str = "operator";
 const CUSTOMER: &str = "customer";
@@ -26,8 +26,8 @@ enum Step {
     Copied,
     Logout,
     /// For staff: which version the user has, and the change.
-    Look(Errand),
-    Change(Errand),
+    Look(AdminAction),
+    Change(AdminAction),
     Issue,
     Reset,
     Mail,
@@ -40,14 +40,14 @@ enum Step {
 
 /// What staff do to a user.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Errand {
+enum AdminAction {
     Block,
     Unblock,
     Promote,
     Demote,
 }
 
-impl Errand {
+impl AdminAction {
     const fn change(self) -> Change {
         match self {
             Self::Block => Change::Blocked(true),
@@ -69,7 +69,7 @@ pub(super) struct Life {
     /// A token without a refresh token.
     issued: Login,
     reset: String,
-    errands: u64,
+    actions: u64,
     was_reset: bool,
     tries: u64,
     mail_until: Duration,
@@ -84,7 +84,7 @@ impl Life {
             old: Login::default(),
             issued: Login::default(),
             reset: String::new(),
-            errands: 0,
+            actions: 0,
             was_reset: false,
             tries: 0,
             mail_until: Duration::ZERO,
@@ -111,16 +111,16 @@ impl Life {
         self.retry(Step::LogIn, batch)
     }
 
-    /// The next errand.
-    fn errand(&mut self, cast: &mut Cast) -> Next {
-        (self.errands, self.tries) = (self.errands + 1, 0);
-        if self.errands > ERRANDS {
+    /// The next action.
+    fn act(&mut self, cast: &mut Cast) -> Next {
+        (self.actions, self.tries) = (self.actions + 1, 0);
+        if self.actions > ACTIONS {
             return Next::Over;
         }
         match cast.seed.below(6) {
             0 | 1 => self.renew(cast),
             2 => self.log_out(cast),
-            3 => self.look(cast, Errand::Block),
+            3 => self.look(cast, AdminAction::Block),
             4 if !self.was_reset => {
                 self.was_reset = true;
                 self.issued = Login {
@@ -131,7 +131,7 @@ impl Life {
                 let ask = account::issue(&cast.staff, &self.issued.user, &self.issued.session);
                 self.send(Step::Issue, cast.send(ask))
             }
-            _ => self.look(cast, Errand::Promote),
+            _ => self.look(cast, AdminAction::Promote),
         }
     }
 
@@ -146,9 +146,9 @@ impl Life {
         self.retry(Step::Logout, batch)
     }
 
-    fn look(&mut self, cast: &mut Cast, errand: Errand) -> Next {
+    fn look(&mut self, cast: &mut Cast, action: AdminAction) -> Next {
         let batch = cast.send(account::user(&cast.staff, &self.login.user));
-        self.retry(Step::Look(errand), batch)
+        self.retry(Step::Look(action), batch)
     }
 
     /// Everything that a session can do.
@@ -164,36 +164,36 @@ impl Life {
         self.send(Step::Ended, batch)
     }
 
-    fn change(&mut self, cast: &mut Cast, errand: Errand, version: u64) -> Next {
-        let change = errand.change();
+    fn change(&mut self, cast: &mut Cast, action: AdminAction, version: u64) -> Next {
+        let change = action.change();
         let manage = account::manage(Ok(&cast.staff), &self.login.user, version, change);
         let mut batch = cast.send(manage);
         // Meanwhile the user goes on.
-        match errand {
-            Errand::Block => batch.extend(cast.uses(&self.login)),
-            Errand::Demote => batch.extend(cast.staff_uses(&self.login)),
-            Errand::Unblock | Errand::Promote => {}
+        match action {
+            AdminAction::Block => batch.extend(cast.uses(&self.login)),
+            AdminAction::Demote => batch.extend(cast.staff_uses(&self.login)),
+            AdminAction::Unblock | AdminAction::Promote => {}
         }
-        self.send(Step::Change(errand), batch)
+        self.send(Step::Change(action), batch)
     }
 
-    fn changed(&mut self, cast: &mut Cast, errand: Errand, reply: Option<&Reply>) -> Next {
+    fn changed(&mut self, cast: &mut Cast, action: AdminAction, reply: Option<&Reply>) -> Next {
         match reply {
             Some(Reply::Done { .. } | Reply::Unknown) => {}
-            _ => return self.look(cast, errand),
+            _ => return self.look(cast, action),
         }
-        match errand {
-            Errand::Block => {
+        match action {
+            AdminAction::Block => {
                 let mut batch = self.attempts(cast);
                 batch.extend(cast.send(account::login(self.person())));
                 self.send(Step::Unblock, batch)
             }
-            Errand::Unblock => self.end(cast),
-            Errand::Promote => {
+            AdminAction::Unblock => self.end(cast),
+            AdminAction::Promote => {
                 let batch = cast.staff_uses(&self.login);
                 self.send(Step::Demoted, batch)
             }
-            Errand::Demote => {
+            AdminAction::Demote => {
                 self.tries = 0;
                 let batch = cast.staff_uses(&self.login);
                 self.send(Step::LogIn, batch)
@@ -203,7 +203,7 @@ impl Life {
 
     fn issued(&mut self, cast: &mut Cast, reply: Option<&Reply>) -> Next {
         let Some(access) = reply.and_then(|reply| reply.text("access")) else {
-            return self.errand(cast);
+            return self.act(cast);
         };
         access.clone_into(&mut self.issued.access);
         let mut batch = cast.send(account::reset(&self.person().email));
@@ -221,7 +221,7 @@ impl Life {
                 self.step = Step::Mail;
                 Next::Wait
             }
-            None => self.errand(cast),
+            None => self.act(cast),
         }
     }
 
@@ -258,13 +258,13 @@ impl Story for Life {
                 Progress::Next(next) => next,
                 Progress::In(login) => {
                     self.login = login;
-                    self.errand(cast)
+                    self.act(cast)
                 }
             },
             Step::LogIn => match login_of(replies) {
                 Some(login) => {
                     self.login = login;
-                    self.errand(cast)
+                    self.act(cast)
                 }
                 None => self.log_in(cast),
             },
@@ -295,15 +295,15 @@ impl Story for Life {
             }
             Step::Logout if first == Some(&Reply::Never) => self.log_out(cast),
             Step::Copied | Step::Logout => self.end(cast),
-            Step::Look(errand) => match first.and_then(|reply| reply.number("version")) {
-                Some(version) => self.change(cast, errand, version),
-                None => self.look(cast, errand),
+            Step::Look(action) => match first.and_then(|reply| reply.number("version")) {
+                Some(version) => self.change(cast, action, version),
+                None => self.look(cast, action),
             },
-            Step::Change(errand) => self.changed(cast, errand, first),
-            Step::Unblock => self.look(cast, Errand::Unblock),
-            Step::Demoted => self.look(cast, Errand::Demote),
+            Step::Change(action) => self.changed(cast, action, first),
+            Step::Unblock => self.look(cast, AdminAction::Unblock),
+            Step::Demoted => self.look(cast, AdminAction::Demote),
             Step::Issue => self.issued(cast, first),
-            Step::Reset if first == Some(&Reply::Never) => self.errand(cast),
+            Step::Reset if first == Some(&Reply::Never) => self.act(cast),
             Step::Reset => {
                 self.mail_until = mail_until(cast.now, first);
                 self.mail(cast)

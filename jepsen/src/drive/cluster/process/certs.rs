@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::process::Cluster;
+use super::Cluster;
 
 /// One certificate authority of a run.
 #[derive(Clone, Debug)]

@@ -13,14 +13,14 @@ use firstcome_storage::dir::IdentityState;
 use tempfile::TempDir;
 use tokio::sync::Notify;
 
-use super::greeting::Greeting;
-use super::listener::Listener;
-use super::stream::{Connection, FrameReader, FrameWriter};
-use super::tls::PeerKeys;
-use crate::Options;
 use crate::clock::Clock;
 use crate::config::AppendRequest;
 use crate::log_format;
+use crate::network::greeting::Greeting;
+use crate::network::listener::Listener;
+use crate::network::stream::{Connection, FrameReader, FrameWriter};
+use crate::network::tls::PeerKeys;
+use crate::options::Options;
 use crate::protocol::{
     self, Appended, Channel, Contact, ContactReply, Hello, Request, Response, VoteReply, Welcome,
 };

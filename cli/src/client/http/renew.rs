@@ -5,25 +5,9 @@
 
 use serde_json::json;
 
-use super::http::{Client, Request};
-use crate::session::{Session, SessionFile};
-
-/// A session of `firstcome login`, and where it is kept.
-pub(crate) struct Kept {
-    pub(crate) file: SessionFile,
-    pub(crate) session: Session,
-}
-
-/// A session that cannot go on: closed, expired, or of a blocked user.
-#[derive(Debug, thiserror::Error)]
-#[error(
-    "the session of {email} at {url} has ended; log in again: firstcome login --url {url}\n  {why}"
-)]
-pub(crate) struct SessionEnded {
-    email: String,
-    url: String,
-    why: String,
-}
+use super::{Client, Request};
+use crate::exit::SessionEnded;
+use crate::session::{Kept, Session};
 
 impl Client {
     /// Replaces the access token that a node no longer takes.

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use parking_lot::Mutex;
 use tokio::task::{AbortHandle, JoinHandle};
 
-use crate::network::Dialer;
-use crate::network::rpc::Rpc;
-use crate::network::stranger::Strangers;
+use super::Dialer;
+use super::rpc::Rpc;
+use super::stranger::Strangers;
 use crate::protocol::Channel;
 use crate::types::Address;
 

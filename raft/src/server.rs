@@ -13,15 +13,15 @@ use openraft::errors::Fatal;
 use openraft::raft::{TransferLeaderRequest, VoteRequest};
 use tokio::sync::{mpsc, oneshot};
 
-use super::certificate::require_id;
-use super::greeting::Greeting;
-use super::listener::Listener;
-use super::stream::{Connection, FrameReader, FrameWriter};
-use super::{HELLO_MAX, take_introduction};
 use crate::answer::{Failure, FailureReason};
 use crate::config::{AppendRequest, AppendResult, TypeConfig};
 use crate::core::Core;
 use crate::log_format::{Vote, log_id, raft_log_id};
+use crate::network::certificate::require_id;
+use crate::network::greeting::Greeting;
+use crate::network::listener::Listener;
+use crate::network::stream::{Connection, FrameReader, FrameWriter};
+use crate::network::{HELLO_MAX, take_introduction};
 use crate::protocol::{
     Admin, Appended, Channel, Contact, ContactReply, Failed, Hello, Request, Response,
     SnapshotHead, VoteReply, Welcome,

@@ -1,0 +1,39 @@
+//! The product and the sale that tests begin with. A test overrides the fields that it is about.
+
+use crate::kernel::id::{ProductId, SaleId};
+use crate::kernel::value::{Currency, Millis, Money};
+use crate::product::command::ProductCreate;
+use crate::sale::command::SaleCreate;
+use crate::sale::row::Disclosure;
+
+/// A product that is shipped, for 1 000 won.
+pub fn product(id: ProductId, stock: u64) -> ProductCreate {
+    ProductCreate {
+        id,
+        name: "Thing".into(),
+        description: None,
+        image_url: None,
+        no_shipping: false,
+        price: Money { amount: 1000, currency: Currency::new("KRW").expect("three capitals") },
+        stock,
+        waitlist: false,
+    }
+}
+
+/// A sale that is always open, with one unit for each customer.
+pub fn sale(id: SaleId, product: ProductId, units: u64) -> SaleCreate {
+    SaleCreate {
+        id,
+        product,
+        title: "Drop".into(),
+        units,
+        price: None,
+        opens_at: Millis::new(0),
+        closes_at: None,
+        per_customer_limit: 1,
+        pay_within_ms: None,
+        disclosure: Disclosure::Exact,
+        waitlist: false,
+        allow_past: true,
+    }
+}

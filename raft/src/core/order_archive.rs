@@ -1,0 +1,63 @@
+//! Which files of the order archive this node has. [`crate::order_archive`] fetches the others.
+
+use std::collections::BTreeSet;
+
+use firstcome_domain::order_archive::FileId;
+use firstcome_storage::Error;
+use firstcome_storage::order_archive::OrderFiles;
+use parking_lot::Mutex;
+
+use crate::files;
+
+/// The files of this node, and what it knows about them.
+pub(crate) struct OrderArchive {
+    pub(crate) files: OrderFiles,
+    pub(crate) inventory: Mutex<Inventory>,
+}
+
+#[derive(Default)]
+pub(crate) struct Inventory {
+    /// Files up to this number have been checked since the node started.
+    pub(crate) checked: u64,
+    /// Absent or damaged.
+    pub(crate) missing: BTreeSet<FileId>,
+}
+
+impl OrderArchive {
+    pub(crate) fn new(files: OrderFiles) -> Self {
+        Self { files, inventory: Mutex::default() }
+    }
+
+    /// Whether no file is known to be missing or damaged.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.inventory.lock().missing.is_empty()
+    }
+
+    /// Reads a file that the rows name, and notes whether it has to be fetched.
+    pub(crate) async fn read<T: Send + 'static>(
+        &self,
+        id: FileId,
+        read: fn(&OrderFiles, FileId) -> Result<T, Error>,
+    ) -> Option<T> {
+        let files = self.files.clone();
+        let found = files::apart(move || read(&files, id)).await.ok()?;
+        let missing = &mut self.inventory.lock().missing;
+        if found.is_ok() {
+            missing.remove(&id);
+        } else if missing.insert(id)
+            && let Err(error @ Error::Corrupt { .. }) = &found
+        {
+            tracing::warn!(%error, "a file of the order archive will be fetched again");
+        }
+        found.ok()
+    }
+
+    /// Whether each of these files is intact here.
+    pub(crate) async fn check(&self, ids: &[FileId]) -> Vec<bool> {
+        let mut intact = Vec::new();
+        for id in ids {
+            intact.push(self.read(*id, OrderFiles::read).await.is_some());
+        }
+        intact
+    }
+}

@@ -1,0 +1,77 @@
+//! When this node last knew of a majority. [`crate::outage`] keeps it up to date.
+
+use std::time::{Duration, Instant};
+
+use firstcome_domain::Millis;
+use firstcome_storage::quorum::QuorumNote;
+use parking_lot::Mutex;
+
+/// Shorter interruptions are none: an election takes about as long.
+pub(crate) const GAP: Duration = Duration::from_secs(2);
+
+/// How often a node writes down that there is a majority.
+const SAVE_PERIOD: Duration = Duration::from_secs(2);
+
+/// How long a follower waits before it takes an outage for over: by then the leader has told the
+/// application, or another node will.
+const FOLLOWER_PATIENCE: Duration = Duration::from_secs(2);
+
+/// What a node knows about the last majority.
+pub(crate) struct Outage {
+    pub(crate) note: QuorumNote,
+    known: Mutex<Known>,
+}
+
+struct Known {
+    /// The last instant at which this node knew of a majority.
+    at: Instant,
+    /// How much earlier than that it was, as a node knows that has just started.
+    before: Duration,
+    /// When it was last written down.
+    saved: Option<Instant>,
+    /// When a follower first heard a leader again.
+    back: Option<Instant>,
+}
+
+impl Outage {
+    /// As a node knows that starts: from its note, or from the last entry that it applied.
+    pub(crate) fn new(note: QuorumNote, applied: Millis, wall_ms: i64) -> Self {
+        let known = note.read().into_iter().chain([applied]).map(Millis::get).max().unwrap_or(0);
+        let ago_ms = if known > 0 { wall_ms.saturating_sub(known) } else { 0 };
+        let before = Duration::from_millis(u64::try_from(ago_ms).unwrap_or(0));
+        let known = Known { at: Instant::now(), before, saved: None, back: None };
+        Self { note, known: Mutex::new(known) }
+    }
+
+    /// How long ago this node last knew of a majority.
+    pub(crate) fn silence(&self) -> Duration {
+        let known = self.known.lock();
+        known.at.elapsed().saturating_add(known.before)
+    }
+
+    /// Whether there was no majority for a while, and nobody has told the application yet.
+    pub(crate) fn is_untold(&self) -> bool {
+        self.silence() > GAP
+    }
+
+    pub(crate) fn know(&self, ago: Duration) {
+        let mut known = self.known.lock();
+        (known.at, known.before, known.back) = (Instant::now(), ago, None);
+    }
+
+    /// Whether a follower has heard a leader for long enough.
+    pub(crate) fn is_over_for_follower(&self) -> bool {
+        let mut known = self.known.lock();
+        known.back.get_or_insert_with(Instant::now).elapsed() >= FOLLOWER_PATIENCE
+    }
+
+    /// Whether to write down again that there is a majority.
+    pub(crate) fn is_save_due(&self) -> bool {
+        let mut known = self.known.lock();
+        let is_due = known.saved.is_none_or(|at| at.elapsed() >= SAVE_PERIOD);
+        if is_due {
+            known.saved = Some(Instant::now());
+        }
+        is_due
+    }
+}

@@ -1,0 +1,53 @@
+//! One open file of the log, read and written as plain bytes.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::frame;
+use crate::disk::DiskFile;
+use crate::error::Error;
+
+static ZEROS: [u8; 64 * 1024] = [0; 64 * 1024];
+
+/// One file of the log.
+#[derive(Debug)]
+pub(crate) struct Segment {
+    pub(crate) number: u64,
+    pub(crate) path: PathBuf,
+    pub(super) file: Arc<dyn DiskFile>,
+}
+
+impl Segment {
+    pub(crate) fn read(&self, offset: u64, len: usize) -> Result<Vec<u8>, Error> {
+        let mut bytes = vec![0; len];
+        self.file.read_at(offset, &mut bytes).map_err(|error| Error::io(&self.path, error))?;
+        Ok(bytes)
+    }
+
+    /// Its size in bytes, as far as that can be told.
+    pub(crate) fn size(&self) -> u64 {
+        self.file.len().unwrap_or(0)
+    }
+
+    pub(super) fn read_all(&self) -> Result<Vec<u8>, Error> {
+        let len = self.file.len().map_err(|error| Error::io(&self.path, error))?;
+        self.read(0, usize::try_from(len).unwrap_or(usize::MAX))
+    }
+
+    pub(super) fn write(&self, offset: u64, bytes: &[u8]) -> Result<(), Error> {
+        self.file.write_at(offset, bytes).map_err(|error| Error::io(&self.path, error))
+    }
+
+    pub(super) fn sync(&self) -> Result<(), Error> {
+        self.file.sync().map_err(|error| Error::io(&self.path, error))
+    }
+
+    pub(super) fn zero(&self, mut offset: u64, end: u64) -> Result<(), Error> {
+        while offset < end {
+            let len = usize::try_from(end - offset).unwrap_or(usize::MAX).min(ZEROS.len());
+            self.write(offset, ZEROS.get(..len).unwrap_or_default())?;
+            offset += frame::to_u64(len);
+        }
+        Ok(())
+    }
+}
