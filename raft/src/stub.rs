@@ -121,9 +121,7 @@ async fn agree_and_tell(
     }
     if hello.channel == Channel::Append {
         while let Some(append) = reader.read::<AppendRequest>().await? {
-            let last = append.entries.last().map(|entry| entry.log_id).or(append.prev_log_id);
-            let answer = Appended::Matches(log_format::log_id(last.as_ref()));
-            writer.write_within(&answer, DEADLINE).await?;
+            acknowledge(&mut writer, &append).await?;
         }
     }
     while let Some(questions) = reader.read::<Vec<(u64, Request)>>().await? {
@@ -135,6 +133,15 @@ async fn agree_and_tell(
         writer.write_within(&answers, DEADLINE).await?;
     }
     Ok(())
+}
+
+/// Says that an append is stored.
+pub(crate) async fn acknowledge(
+    writer: &mut FrameWriter,
+    append: &AppendRequest,
+) -> io::Result<()> {
+    let last = append.entries.last().map(|entry| entry.log_id).or(append.prev_log_id);
+    writer.write_within(&Appended::Matches(log_format::log_id(last.as_ref())), DEADLINE).await
 }
 
 /// Only a peer whose name begins with `odd` tells a state hash, and a wrong one.

@@ -324,20 +324,37 @@ struct Flow<'s, S> {
     input: Option<S>,
     /// What is left of an append that was too large.
     rest: Option<AppendRequest>,
-    sent: VecDeque<Instant>,
+    sent: VecDeque<Sent>,
     /// The last response.
     heard: Instant,
     peer: &'s mut PeerNetwork,
+}
+
+/// An append that is not answered yet.
+struct Sent {
+    at: Instant,
+    /// It carries only a commit index.
+    is_empty: bool,
 }
 
 impl<S> Flow<'_, S>
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
 {
+    /// Whether openraft would count the answer that just came for the next append too.
+    ///
+    /// A leader serves a read once a majority has answered something that was sent after the read arrived.
+    /// openraft 0.10.0-alpha.37 pairs answers with appends by log id (`InflightAppendQueue::drain_acked`),
+    /// and an empty append ends at the same log id as the one before it. So an old answer could confirm a
+    /// read on a deposed leader. It is skipped: the answer to the empty append says the same.
+    fn would_count_twice(&self) -> bool {
+        self.sent.front().is_some_and(|next| next.is_empty)
+    }
+
     async fn next(&mut self) -> Option<Result<AppendResult, RpcError>> {
         let (mut reader, mut writer) = self.connection.take()?;
         loop {
-            let oldest = self.sent.front().copied();
+            let oldest = self.sent.front().map(|sent| sent.at);
             let has_more = self.rest.is_some() || self.input.is_some();
             let may_send = has_more && self.sent.len() < PIPELINE_MAX;
             if oldest.is_none() && !has_more {
@@ -348,48 +365,50 @@ where
             let since = oldest.map_or_else(Instant::now, |oldest| oldest.max(self.heard));
             let limit = since + self.peer.rpc_timeout;
             tokio::select! {
-                biased;
-                frame = reader.read::<Appended>(), if oldest.is_some() => {
-                    let appended = match frame {
-                        Ok(Some(appended)) => appended,
-                        Ok(None) => {
-                            return Some(Err(unreachable(&io::ErrorKind::UnexpectedEof.into())));
+                            biased;
+                            frame = reader.read::<Appended>(), if oldest.is_some() => {
+                                let appended = match frame {
+                                    Ok(Some(appended)) => appended,
+                                    Ok(None) => {
+                                        return Some(Err(unreachable(&io::ErrorKind::UnexpectedEof.into())));
+                                    }
+                                    Err(error) => return Some(Err(unreachable(&error))),
+                                };
+                                self.sent.pop_front();
+                                self.heard = Instant::now();
+                                if oldest.is_some_and(|at| at.elapsed() < self.peer.rpc_timeout / 8) {
+                                    let larger = self.peer.append_bytes.saturating_mul(2);
+                                    self.peer.append_bytes = larger.min(APPEND_BYTES_MAX);
+                                }
+                                let Some(result) = appended.into_raft() else {
+                                    let stopped = io::Error::other("the peer has stopped");
+                                    return Some(Err(unreachable(&stopped)));
+                                };
+                                if result.is_ok() {
+            if self.would_count_twice() { continue; }
+                                    self.connection = Some((reader, writer));
+                                }
+                                return Some(Ok(result));
+                            }
+                            () = tokio::time::sleep_until(limit), if oldest.is_some() => {
+                                self.peer.send_less();
+                                return Some(Err(self.peer.timeout(RPCTypes::AppendEntries)));
+                            }
+                            request = next_of(&mut self.rest, &mut self.input), if may_send => {
+                                let Some(mut request) = request else {
+                                    self.input = None;
+                                    continue;
+                                };
+                                self.rest = cut(&mut request, self.peer.append_bytes);
+                                let written = writer.write_within(&request, self.peer.rpc_timeout).await;
+                                if let Err(error) = written {
+                                    self.peer.send_less();
+                                    return Some(Err(unreachable(&error)));
+                                }
+                                let is_empty = request.entries.is_empty();
+            self.sent.push_back(Sent { at: Instant::now(), is_empty });
+                            }
                         }
-                        Err(error) => return Some(Err(unreachable(&error))),
-                    };
-                    self.sent.pop_front();
-                    self.heard = Instant::now();
-                    if oldest.is_some_and(|at| at.elapsed() < self.peer.rpc_timeout / 8) {
-                        let larger = self.peer.append_bytes.saturating_mul(2);
-                        self.peer.append_bytes = larger.min(APPEND_BYTES_MAX);
-                    }
-                    let Some(result) = appended.into_raft() else {
-                        let stopped = io::Error::other("the peer has stopped");
-                        return Some(Err(unreachable(&stopped)));
-                    };
-                    if result.is_ok() {
-                        self.connection = Some((reader, writer));
-                    }
-                    return Some(Ok(result));
-                }
-                () = tokio::time::sleep_until(limit), if oldest.is_some() => {
-                    self.peer.send_less();
-                    return Some(Err(self.peer.timeout(RPCTypes::AppendEntries)));
-                }
-                request = next_of(&mut self.rest, &mut self.input), if may_send => {
-                    let Some(mut request) = request else {
-                        self.input = None;
-                        continue;
-                    };
-                    self.rest = cut(&mut request, self.peer.append_bytes);
-                    let written = writer.write_within(&request, self.peer.rpc_timeout).await;
-                    if let Err(error) = written {
-                        self.peer.send_less();
-                        return Some(Err(unreachable(&error)));
-                    }
-                    self.sent.push_back(Instant::now());
-                }
-            }
         }
     }
 }

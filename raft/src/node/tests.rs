@@ -11,14 +11,15 @@ use firstcome_storage::disk::sim::SimDisk;
 use openraft::ChangeMembers::AddVoterIds;
 use openraft::raft::AppendEntriesRequest;
 use tempfile::TempDir;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, mpsc};
 
 use super::*;
 use crate::Executed;
 use crate::application::{EarlyAnswer, Idle};
-use crate::config::ServerMetrics;
+use crate::config::{AppendRequest, ServerMetrics};
 use crate::failure::exit;
 use crate::network::greeting::Greeting;
+use crate::network::stream::Connection;
 use crate::protocol::{Channel, Failed, Request, Response, Welcome};
 use crate::stub::{self, DEADLINE};
 use crate::types::{Address, Vote};
@@ -392,5 +393,86 @@ async fn writes_stop_until_a_state_hash_has_a_majority() {
     node.change(Change::Remove(2)).await.unwrap();
     hashes::compare(&node.core).await;
     decides(&node).await;
+    node.shutdown().await;
+}
+
+/// A voter that agrees to everything, until it is told to lag.
+struct Lagging {
+    /// The next append with entries is handed over, with its connection.
+    lags: AtomicBool,
+    handed_over: mpsc::UnboundedSender<(AppendRequest, Connection)>,
+    /// Heartbeats get no answer.
+    is_silent: AtomicBool,
+}
+
+impl Lagging {
+    async fn serve(self: Arc<Self>, (mut reader, mut writer): Connection) -> std::io::Result<()> {
+        let hello = stub::greeted(&mut reader).await?;
+        if hello.channel != Channel::Append {
+            return stub::agree_on("n2", &hello, reader, writer).await;
+        }
+        writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await?;
+        while let Some(append) = reader.read::<AppendRequest>().await? {
+            if !append.entries.is_empty() && self.lags.load(Ordering::SeqCst) {
+                drop(self.handed_over.send((append, (reader, writer))));
+                break;
+            }
+            if !self.is_silent.load(Ordering::SeqCst) {
+                stub::acknowledge(&mut writer, &append).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Story: openraft counted the answer to an append for the empty append behind it, which was sent after
+/// the read had arrived. The voter may have elected another leader since it answered.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn answers_to_appends_from_before_a_read_do_not_confirm_it() {
+    let mut listener = stub::listener().await;
+    let (folder, own) = (tempfile::tempdir().unwrap(), stub::own_address());
+    let mut options = stub::options(&folder, &own);
+    options.peers = vec![peer("n1", &own), peer("n2", &listener.address())];
+    options.rpc_timeout = DEADLINE;
+    let (handed_over, mut taken) = mpsc::unbounded_channel();
+    let voter = Arc::new(Lagging { lags: false.into(), handed_over, is_silent: false.into() });
+    let serving = Arc::clone(&voter);
+    let accepting = tokio::spawn(async move {
+        loop {
+            tokio::spawn(Arc::clone(&serving).serve(listener.accept().await));
+        }
+    });
+    let node = Node::start(options, Idle).await.unwrap();
+    decides(&node).await;
+
+    voter.lags.store(true, Ordering::SeqCst);
+    let propose = |node: Node| tokio::spawn(async move { decides(&node).await });
+    let one = propose(node.clone());
+    let first = tokio::time::timeout(DEADLINE, taken.recv()).await.unwrap();
+    let (first, (mut reader, mut writer)) = first.unwrap();
+    let two = propose(node.clone());
+    // The commit index of earlier entries may come first.
+    let mut earlier = vec![first];
+    let second = loop {
+        let append: AppendRequest = reader.expect(DEADLINE).await.unwrap();
+        if !append.entries.is_empty() {
+            break append;
+        }
+        earlier.push(append);
+    };
+
+    voter.is_silent.store(true, Ordering::SeqCst);
+    let mut read = pin!(read_index::local_index(&node.core));
+    assert!(futures_util::poll!(&mut read).is_pending());
+    // Requests are handled in order, so the read has arrived after this.
+    node.core.raft.with_raft_state(|_| ()).await.unwrap();
+    for append in &earlier {
+        stub::acknowledge(&mut writer, append).await.unwrap();
+    }
+    // The first is committed now, and an empty append says so.
+    while !reader.expect::<AppendRequest>(DEADLINE).await.unwrap().entries.is_empty() {}
+    stub::acknowledge(&mut writer, &second).await.unwrap();
+    assert_eq!(read.await, Err(Failed::NoQuorum));
+    [one, two, accepting].iter().for_each(JoinHandle::abort);
     node.shutdown().await;
 }
