@@ -53,7 +53,7 @@ pub(crate) async fn become_voter(core: Arc<Core>) {
 pub(crate) async fn lead(core: Arc<Core>) {
     let mut silent_since = BTreeMap::new();
     loop {
-        tokio::time::sleep(PERIOD).await;
+        core.next_period(PERIOD).await;
         if !core.leadership.is_leader() || core.admission.is_draining() {
             silent_since.clear();
             continue;

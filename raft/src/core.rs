@@ -14,6 +14,7 @@ use firstcome_storage::{DataDir, Identity, Log, State};
 use openraft::async_runtime::WatchReceiver as _;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use self::archiver::Archiver;
 use self::order_archive::OrderArchive;
@@ -62,6 +63,7 @@ pub(crate) struct Core {
     pub(crate) leadership: Leadership,
     pub(crate) readers: Readers,
     pub(crate) clock: Clock,
+    pub(crate) started: Instant,
     pub(crate) outage: Outage,
     pub(crate) space: Space,
     pub(crate) archiver: Archiver,
@@ -138,13 +140,25 @@ impl Core {
         self.wait_index(index, limit).await
     }
 
+    /// Waits for the next multiple of `period` since the start. Periodic work that waits this way shares
+    /// its wake-ups, which are most of what an idle node costs.
+    pub(crate) async fn next_period(&self, period: Duration) {
+        let (now, period_ns) = (Instant::now(), period.as_nanos().max(1));
+        let passed = Duration::from_nanos_u128((now - self.started).as_nanos() % period_ns);
+        tokio::time::sleep_until(now + period - passed).await;
+    }
+
     /// Waits for `period`, and without work until the rows change, for [`IDLE_PAUSE`] at most.
     pub(crate) async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
         let shortest = tokio::time::sleep(period);
         // Before the rows are read, so that no change is missed.
         let changed = self.applied.advanced();
         if !self.read(has_work).unwrap_or(false) {
-            tokio::time::timeout(IDLE_PAUSE, changed).await.ok();
+            tokio::select! {
+                biased;
+                () = changed => {}
+                () = self.next_period(IDLE_PAUSE) => {}
+            }
         }
         shortest.await;
     }

@@ -68,6 +68,7 @@ pub mod status;
 mod stub;
 #[cfg(test)]
 mod suite;
+mod ticks;
 mod timers;
 mod transfers;
 mod types;

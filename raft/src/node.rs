@@ -56,7 +56,7 @@ use crate::status::{ClusterStatus, NodeHash, Notes};
 use crate::transfers::Transfers;
 use crate::{
     admin, archiver, autopilot, batches, bootstrap, failover, hashes, order_archive, outage,
-    propose, read_index, report, server, space, timers,
+    propose, read_index, report, server, space, ticks, timers,
 };
 
 /// A running node; cheap to clone.
@@ -139,6 +139,7 @@ impl Node {
         let core = Arc::new(Core {
             leadership: Leadership::new(identity.node_id, &raft, options.election_max),
             clock,
+            started: tokio::time::Instant::now(),
             outage,
             space: Space::new(options.disk_low_bytes),
             health: Health::default(),
@@ -167,6 +168,7 @@ impl Node {
             tokio::spawn(read_index::run(Arc::clone(&core), queue)),
             tokio::spawn(outage::run(Arc::clone(&core))),
             tokio::spawn(space::run(Arc::clone(&core))),
+            tokio::spawn(ticks::run(Arc::clone(&core))),
             tokio::spawn(timers::run_due(Arc::clone(&core))),
             tokio::spawn(timers::run_snapshots(Arc::clone(&core))),
             tokio::spawn(timers::run_changes(Arc::clone(&core))),

@@ -110,7 +110,11 @@ pub(crate) async fn run(core: Arc<Core>) {
     loop {
         catch_up(&core).await;
         let is_complete = core.order_archive.is_complete();
-        tokio::time::sleep(if is_complete { PERIOD } else { RETRY_PAUSE }).await;
+        if is_complete {
+            core.next_period(PERIOD).await;
+        } else {
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
         let next = listed(&core, scrubbed, 1);
         core.order_archive.check(&next).await;
         scrubbed = next.first().map_or(0, |id| id.number);

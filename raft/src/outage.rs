@@ -25,7 +25,7 @@ const CALM_PERIOD: Duration = Duration::from_millis(200);
 pub(crate) async fn run(core: Arc<Core>) {
     loop {
         let outage = &core.outage;
-        tokio::time::sleep(if outage.silence() < CALM_PERIOD { CALM_PERIOD } else { PERIOD }).await;
+        core.next_period(if outage.silence() < CALM_PERIOD { CALM_PERIOD } else { PERIOD }).await;
         let Some(ago) = core.leadership.majority_ago().filter(|ago| *ago < GAP) else { continue };
         if outage.silence().saturating_sub(ago) <= GAP {
             outage.know(ago);

@@ -42,7 +42,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             // Refused if no other voter has more room.
             drop(admin::transfer(&core, None).await);
         }
-        tokio::time::sleep(PERIOD).await;
+        core.next_period(PERIOD).await;
         has_started = true;
     }
 }

@@ -91,7 +91,7 @@ pub(crate) async fn run_snapshots(core: Arc<Core>) {
     let period = options.snapshot_interval.min(Duration::from_secs(1));
     let mut marked_at = Instant::now();
     loop {
-        tokio::time::sleep(period).await;
+        core.next_period(period).await;
         let applied = core.applied.get();
         let marked = core.leadership.metrics().borrow_watched().snapshot.map_or(0, |id| id.index);
         let new = applied.saturating_sub(marked);
@@ -159,7 +159,7 @@ pub(crate) async fn run_clock(core: Arc<Core>) {
             }
             last = Some(fit);
         }
-        tokio::time::sleep(if last.is_some() { CLOCK_PERIOD } else { CLOCK_PERIOD_FIRST }).await;
+        core.next_period(if last.is_some() { CLOCK_PERIOD } else { CLOCK_PERIOD_FIRST }).await;
     }
 }
 
@@ -234,7 +234,7 @@ pub(crate) async fn run_changes(core: Arc<Core>) {
 }
 
 /// How often Raft's own state is checked when nothing else changes.
-const WATCH_PERIOD: Duration = Duration::from_millis(200);
+const WATCH_PERIOD: Duration = Duration::from_secs(1);
 
 /// Counts voters, closes links to former members, and ends the node when Raft has stopped, the
 /// node was removed, or its release cannot talk to a majority.
@@ -283,9 +283,13 @@ pub(crate) async fn run_watch(core: Arc<Core>) {
             Some(_) => {}
             None => has_other_key = false,
         }
-        let changed = tokio::time::timeout(WATCH_PERIOD, server.changed()).await;
+        let is_gone = tokio::select! {
+            biased;
+            changed = server.changed() => changed.is_err(),
+            () = core.next_period(WATCH_PERIOD) => false,
+        };
         let running = core.leadership.metrics().borrow_watched().running_state.clone();
-        if running.is_err() || matches!(changed, Ok(Err(_))) {
+        if running.is_err() || is_gone {
             if !core.admission.is_draining() {
                 let reason = running.err().map_or("it is gone".to_owned(), |f| f.to_string());
                 core.fatal(format!("raft stopped: {reason}"));
