@@ -7,6 +7,7 @@
 //! LOCK             flock, held by the kernel; a leftover file means nothing
 //! CREATING         there while a directory is being made: it holds no node yet
 //! CLOSED           there while `state.redb` is as it was when it was closed; `crate::pages`
+//! live-indexes     the indexes in memory, between a stop and a start; `crate::live_file`
 //! log.00000001     Raft's log, vote and marks, from this number up; names cluster, node and format
 //! state.redb       the rows; names cluster and format
 //! state.new.N.redb a snapshot being received; deleted at start

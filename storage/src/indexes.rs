@@ -1,4 +1,4 @@
-//! Indexes made from rows: those in memory at each start, those on disk when a release has one that
+//! Indexes made from rows: those in memory at a start, those on disk when a release has one that
 //! the file has not.
 
 use std::collections::BinaryHeap;

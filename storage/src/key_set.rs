@@ -1,31 +1,39 @@
-//! A sorted set of keys of one width, in hardly more bytes than they have.
+//! A sorted set of keys of one width, mostly in fewer bytes than they have.
 //!
 //! Keys lie side by side in chunks. Most keys ascend with the log, and for those a `BTreeSet` is at its
 //! worst: it compares each with some thirty others, and leaves its nodes half empty.
 
+mod chunk;
+
 use std::cmp::Ordering;
+use std::collections::VecDeque;
 use std::ops::Bound;
 
-/// Keys in one chunk at most. An insert moves half of them, and a split half of the list of chunks.
+use firstcome_domain::kernel::key::Key;
+
+pub(crate) use self::chunk::Chunk;
+
+/// Keys in one chunk at most. An insert moves half of them, and a split a part of the list of chunks.
 const CHUNK_KEYS_MAX: usize = if cfg!(test) { 8 } else { 256 };
 
 /// The set. All keys given to it have its width; bounds may have any.
 #[derive(Debug)]
 pub(crate) struct KeySet {
     width: usize,
-    /// In order; none is empty.
-    chunks: Vec<Vec<u8>>,
+    /// In order.
+    chunks: VecDeque<Chunk>,
     /// The [`prefix`] of each chunk's last key. A search reads these instead of one cold cache line in
     /// each of a dozen chunks.
-    fences: Vec<u64>,
+    fences: VecDeque<u64>,
 }
 
-/// The gap before a key: its chunk, and its offset there. Behind the last key, that is the end of the
+/// The gap before a key: its chunk, and its place there. Behind the last key, that is the end of the
 /// last chunk.
 type Gap = (usize, usize);
 
 /// The first bytes of a key, padded with zeros. Keys whose prefixes differ sort like those.
-fn prefix(key: &[u8]) -> u64 {
+fn prefix(key: &Key) -> u64 {
+    let key = key.as_slice();
     let padded = || std::array::from_fn(|at| key.get(at).copied().unwrap_or(0));
     u64::from_be_bytes(key.first_chunk().copied().unwrap_or_else(padded))
 }
@@ -47,108 +55,106 @@ fn partition_point(end: usize, is_before: impl Fn(usize) -> bool) -> usize {
 impl KeySet {
     pub(crate) fn new(width: usize) -> Self {
         assert!(width > 0, "an index in memory has a key");
-        Self { width, chunks: Vec::new(), fences: Vec::new() }
+        Self { width, chunks: VecDeque::new(), fences: VecDeque::new() }
     }
 
-    fn last_key(&self, chunk: usize) -> &[u8] {
-        let keys = &self.chunks[chunk];
-        &keys[keys.len() - self.width..]
+    /// Counts the keys, chunk by chunk.
+    pub(crate) fn len(&self) -> usize {
+        self.chunks().map(Chunk::len).sum()
+    }
+
+    pub(crate) fn chunks(&self) -> impl Iterator<Item = &Chunk> {
+        self.chunks.iter()
+    }
+
+    /// Adds keys that come after all others.
+    pub(crate) fn push(&mut self, chunk: Chunk) {
+        self.fences.push_back(prefix(chunk.last()));
+        self.chunks.push_back(chunk);
     }
 
     fn end(&self) -> Gap {
-        self.chunks.last().map_or((0, 0), |last| (self.chunks.len() - 1, last.len()))
+        self.chunks.back().map_or((0, 0), |last| (self.chunks.len() - 1, last.len()))
     }
 
     /// The gap behind all keys that compare with `bound` as `is_before` wants.
-    fn gap(&self, bound: &[u8], is_before: impl Fn(Ordering) -> bool) -> Gap {
-        let (width, wanted) = (self.width, prefix(bound));
+    fn gap(&self, bound: &Key, is_before: impl Fn(Ordering) -> bool) -> Gap {
+        let wanted = prefix(bound);
         let chunk_is_before = |at: usize| {
-            is_before(self.fences[at].cmp(&wanted).then_with(|| self.last_key(at).cmp(bound)))
-        };
-        let key_is_before = |chunk: usize, at: usize| {
-            let key = &self.chunks[chunk][at * width..][..width];
-            is_before(prefix(key).cmp(&wanted).then_with(|| key.cmp(bound)))
+            is_before(self.fences[at].cmp(&wanted).then_with(|| self.chunks[at].last().cmp(bound)))
         };
         // Most keys are added at the end, and looked for at the beginning.
         let Some(last) = self.chunks.len().checked_sub(1).filter(|last| !chunk_is_before(*last))
         else {
             return self.end();
         };
-        if !key_is_before(0, 0) {
+        let is_in_first = !chunk_is_before(0);
+        if is_in_first && !is_before(self.chunks[0].compare(0, bound)) {
             return (0, 0);
         }
         let is_in_last = last == 0 || chunk_is_before(last - 1);
-        let chunk = if is_in_last { last } else { partition_point(last, chunk_is_before) };
-        let keys = self.chunks[chunk].len() / width;
-        (chunk, width * partition_point(keys, |at| key_is_before(chunk, at)))
+        let at = if is_in_last { last } else { partition_point(last, chunk_is_before) };
+        let chunk = &self.chunks[at];
+        (at, partition_point(chunk.len(), |place| is_before(chunk.compare(place, bound))))
     }
 
-    pub(crate) fn insert(&mut self, key: &[u8]) {
-        assert_eq!(key.len(), self.width);
-        let full = CHUNK_KEYS_MAX * self.width;
-        let (at, offset) = self.gap(key, Ordering::is_lt);
-        let Some(chunk) = self.chunks.get_mut(at).filter(|_| offset < full) else {
-            self.fences.push(prefix(key));
-            return self.chunks.push(key.to_vec());
-        };
-        if chunk[offset..].starts_with(key) {
-            return;
-        }
-        if chunk.len() == full {
-            // The lower half gets no spare room: if keys roughly ascend, it would never be used.
-            let lower = chunk[..full / 2].to_vec();
-            chunk.drain(..full / 2);
+    /// Where a key is, or else where it would be.
+    fn find(&self, key: &Key) -> Result<Gap, Gap> {
+        let (at, place) = self.gap(key, Ordering::is_lt);
+        let has = |chunk: &Chunk| place < chunk.len() && chunk.compare(place, key).is_eq();
+        if self.chunks.get(at).is_some_and(has) { Ok((at, place)) } else { Err((at, place)) }
+    }
+
+    pub(crate) fn insert(&mut self, key: Key) {
+        assert_eq!(key.as_slice().len(), self.width);
+        let Err((at, place)) = self.find(&key) else { return };
+        let Some(chunk) = self.chunks.get_mut(at) else { return self.push(Chunk::new(key)) };
+        chunk.insert(place, key);
+        self.fences[at] = prefix(chunk.last());
+        if chunk.len() >= CHUNK_KEYS_MAX {
+            let lower = chunk.split();
+            self.fences.insert(at, prefix(lower.last()));
             self.chunks.insert(at, lower);
-            self.fences.insert(at, prefix(self.last_key(at)));
-            return self.insert(key);
         }
-        let end = chunk.len();
-        chunk.extend_from_slice(key);
-        chunk.copy_within(offset..end, offset + key.len());
-        chunk[offset..][..key.len()].copy_from_slice(key);
-        self.fences[at] = prefix(self.last_key(at));
     }
 
     /// Returns whether the key was there.
-    pub(crate) fn remove(&mut self, key: &[u8]) -> bool {
-        let (at, offset) = self.gap(key, Ordering::is_lt);
-        let found = self.chunks.get_mut(at).filter(|chunk| chunk[offset..].starts_with(key));
-        let Some(chunk) = found else { return false };
-        chunk.drain(offset..offset + self.width);
-        if chunk.is_empty() {
+    pub(crate) fn remove(&mut self, key: &Key) -> bool {
+        let Ok((at, place)) = self.find(key) else { return false };
+        let chunk = &mut self.chunks[at];
+        if chunk.len() == 1 {
             self.chunks.remove(at);
             self.fences.remove(at);
-            return true;
+        } else {
+            chunk.remove(place);
+            self.fences[at] = prefix(chunk.last());
         }
-        if chunk.len() <= chunk.capacity() / 4 {
-            chunk.shrink_to(chunk.capacity() / 2);
-        }
-        self.fences[at] = prefix(self.last_key(at));
         true
     }
 
     /// The keys from a bound on, ascending.
-    pub(crate) fn up_from(&self, low: Bound<&[u8]>) -> impl Iterator<Item = &[u8]> {
-        let (at, offset) = match low {
+    pub(crate) fn up_from(&self, low: Bound<&Key>) -> impl Iterator<Item = Key> {
+        let (at, mut start) = match low {
             Bound::Included(low) => self.gap(low, Ordering::is_lt),
             Bound::Excluded(low) => self.gap(low, Ordering::is_le),
             Bound::Unbounded => (0, 0),
         };
-        let first = self.chunks.get(at).map(|chunk| &chunk[offset..]);
-        let later = self.chunks.iter().skip(at + 1).map(Vec::as_slice);
-        first.into_iter().chain(later).flat_map(|chunk| chunk.chunks_exact(self.width))
+        self.chunks.range(at..).flat_map(move |chunk| {
+            (std::mem::take(&mut start)..chunk.len()).map(|place| chunk.key(place))
+        })
     }
 
     /// The keys from a bound on, descending.
-    pub(crate) fn down_from(&self, high: Bound<&[u8]>) -> impl Iterator<Item = &[u8]> {
-        let (at, offset) = match high {
+    pub(crate) fn down_from(&self, high: Bound<&Key>) -> impl Iterator<Item = Key> {
+        let (at, end) = match high {
             Bound::Included(high) => self.gap(high, Ordering::is_le),
             Bound::Excluded(high) => self.gap(high, Ordering::is_lt),
             Bound::Unbounded => self.end(),
         };
-        let first = self.chunks.get(at).map(|chunk| &chunk[..offset]);
-        let earlier = self.chunks[..at].iter().rev().map(Vec::as_slice);
-        first.into_iter().chain(earlier).flat_map(|chunk| chunk.rchunks_exact(self.width))
+        let first = self.chunks.get(at).map(|chunk| (chunk, end));
+        let earlier = self.chunks.range(..at).rev().map(|chunk| (chunk, chunk.len()));
+        let chunks = first.into_iter().chain(earlier);
+        chunks.flat_map(|(chunk, end)| (0..end).rev().map(|place| chunk.key(place)))
     }
 }
 
@@ -156,51 +162,54 @@ impl KeySet {
 mod tests {
     use std::collections::BTreeSet;
 
+    use firstcome_domain::kernel::key::KEY_BYTES_MAX;
     use proptest::prelude::*;
 
     use super::*;
 
     proptest! {
+        /// Keys differ in few columns, so that chunks are compressed, and now and then in one more.
         #[test]
         fn it_behaves_like_a_btree_set(
-            steps in prop::collection::vec((0..3u8, 0..8u8, 0..8u8, 0..10usize), 0..200),
-            width in 2..10usize,
+            steps in prop::collection::vec(
+                (0..3u8, 0..6u8, 0..8u8, 0..8 * KEY_BYTES_MAX, 0..2 * KEY_BYTES_MAX),
+                0..200,
+            ),
+            width in prop_oneof![2..10usize, Just(KEY_BYTES_MAX)],
         ) {
             let (mut set, mut model) = (KeySet::new(width), BTreeSet::new());
-            for (step, high, low, bound_bytes) in steps {
-                let mut key = vec![high; width];
-                key[width - 1] = low;
+            for (step, high, low, odd_column, bound_bytes) in steps {
+                let mut bytes = vec![3; width];
+                (bytes[width / 3], bytes[width - 1]) = (high, low);
+                if let Some(odd) = bytes.get_mut(odd_column) {
+                    *odd = low;
+                }
+                let key = Key::from_slice(&bytes).unwrap();
                 if step == 0 {
                     prop_assert_eq!(set.remove(&key), model.remove(&key));
                 } else {
-                    set.insert(&key);
-                    model.insert(key.clone());
+                    set.insert(key);
+                    model.insert(key);
                 }
-                let (at, open) = (&key[..bound_bytes.min(width)], Bound::Unbounded);
-                for bound in [Bound::Included(at), Bound::Excluded(at), open] {
-                    let up = model.range::<[u8], _>((bound, open));
-                    let down = model.range::<[u8], _>((open, bound)).rev();
-                    prop_assert!(set.up_from(bound).eq(up.map(Vec::as_slice)));
-                    prop_assert!(set.down_from(bound).eq(down.map(Vec::as_slice)));
+                let at = Key::from_slice(&bytes[..(bound_bytes % (2 * width)).min(width)]).unwrap();
+                let open = Bound::Unbounded;
+                for bound in [Bound::Included(&at), Bound::Excluded(&at), open] {
+                    prop_assert!(set.up_from(bound).eq(model.range((bound, open)).copied()));
+                    let down = model.range((open, bound)).rev();
+                    prop_assert!(set.down_from(bound).eq(down.copied()));
                 }
             }
         }
     }
 
     #[test]
-    fn keys_that_roughly_ascend_waste_little_memory() {
-        let mut set = KeySet::new(8);
-        (1..1024u64).for_each(|n| set.insert(&(n ^ 1).to_be_bytes()));
-        assert!(set.chunks.iter().map(Vec::capacity).sum::<usize>() < 1100 * 8);
-    }
-
-    #[test]
-    fn ascending_keys_waste_no_memory_and_removed_ones_give_it_back() {
-        let mut set = KeySet::new(8);
-        let room = |set: &KeySet| set.chunks.iter().map(Vec::capacity).sum::<usize>();
-        (0..1024u64).for_each(|n| set.insert(&n.to_be_bytes()));
-        assert_eq!(room(&set), 1024 * 8);
-        assert!((0..1024u64).filter(|n| n % 8 > 0).all(|n| set.remove(&n.to_be_bytes())));
-        assert_eq!(room(&set), 2 * 128 * 8);
+    fn keys_that_roughly_ascend_take_only_the_bytes_that_vary_and_give_them_back() {
+        let key = |n: u64| Key::of(&(u128::MAX, n ^ 1, 7u64, n));
+        let room = |set: &KeySet| set.chunks().map(Chunk::capacity_bytes).sum::<usize>();
+        let mut set = KeySet::new(40);
+        (0..4096).for_each(|n| set.insert(key(n)));
+        assert!(room(&set) < 4096 * 3, "{}", room(&set));
+        assert!((0..4096).filter(|n| n % 4 > 0).all(|n| set.remove(&key(n))));
+        assert!(room(&set) < 1024 * 3, "{}", room(&set));
     }
 }

@@ -1,6 +1,6 @@
-//! Indexes that live in memory: keys of rows that do not stay long, found again at each start.
+//! Indexes that live in memory: keys of rows that do not stay long, found again at a start.
 //!
-//! A million unpaid orders have six keys each, so a key is kept in hardly more bytes than it has.
+//! A million unpaid orders have six keys each, so keys are kept compressed.
 //! Besides the current keys there is a note of each key that was added or removed since the oldest open
 //! view began; such a view sees the keys as they were.
 
@@ -32,10 +32,20 @@ impl LiveIndexes {
         self.0.iter_mut().find(|(id, _)| *id == table).map(|(_, index)| index)
     }
 
+    /// The current keys of each index, in the order of the registry.
+    pub(crate) fn sets(&self) -> impl Iterator<Item = &KeySet> {
+        self.0.iter().map(|(_, index)| &index.now)
+    }
+
+    /// The same, to be filled before there is a view.
+    pub(crate) fn sets_mut(&mut self) -> impl Iterator<Item = &mut KeySet> {
+        self.0.iter_mut().map(|(_, index)| &mut index.now)
+    }
+
     /// Adds a key.
     pub(crate) fn add(&mut self, table: TableId, key: Key, revision: u64) {
         if let Some(index) = self.index(table) {
-            index.now.insert(key.as_slice());
+            index.now.insert(key);
             index.notes.push_back(Note { revision, key, added: true });
         }
     }
@@ -43,14 +53,14 @@ impl LiveIndexes {
     /// Adds a key that every view sees.
     pub(crate) fn fill(&mut self, table: TableId, key: &Key) {
         if let Some(index) = self.index(table) {
-            index.now.insert(key.as_slice());
+            index.now.insert(*key);
         }
     }
 
     /// Removes a key.
     pub(crate) fn remove(&mut self, table: TableId, key: Key, revision: u64) {
         if let Some(index) = self.index(table)
-            && index.now.remove(key.as_slice())
+            && index.now.remove(&key)
         {
             index.notes.push_back(Note { revision, key, added: false });
         }
@@ -189,15 +199,16 @@ impl Walk {
     fn unchanged(&self, now: &KeySet, wanted: usize, found: &mut Vec<Key>) -> Option<Key> {
         let enough = found.len().saturating_add(wanted);
         let (mut looked_at, mut last) = (0, None);
-        let look = |key: &[u8]| {
-            let key = Key::from_slice(key);
-            found.extend(key.filter(|key| !self.was_there.contains_key(key)));
+        let look = |key: Key| {
+            if !self.was_there.contains_key(&key) {
+                found.push(key);
+            }
             looked_at += 1;
-            last = key.filter(|_| found.len() == enough || looked_at == LOOKED_AT_MAX);
+            last = (found.len() == enough || looked_at == LOOKED_AT_MAX).then_some(key);
             last.is_none()
         };
-        let [low, high] = [&self.low, &self.high].map(|bound| bound.as_ref().map(Key::as_slice));
-        let within = |key: &&[u8]| RangeBounds::<[u8]>::contains(&(low, high), *key);
+        let (low, high) = (self.low.as_ref(), self.high.as_ref());
+        let within = |key: &Key| RangeBounds::<Key>::contains(&(low, high), key);
         match self.direction {
             Direction::Up => now.up_from(low).take_while(within).all(look),
             Direction::Down => now.down_from(high).take_while(within).all(look),

@@ -12,6 +12,8 @@ use bytes::Bytes;
 use firstcome_domain::kernel::key::{Key, SortKey};
 use firstcome_domain::kernel::row::TableId;
 
+use crate::sorted_map::SortedMap;
+
 /// What a row costs beside key and value: its share of tree nodes and the allocator.
 const ROW_OVERHEAD_BYTES: usize = 96;
 
@@ -64,7 +66,7 @@ pub(crate) struct Readers {
 /// Written rows.
 #[derive(Default, Debug)]
 pub(crate) struct Memtable {
-    tables: BTreeMap<TableId, BTreeMap<SortKey, Row>>,
+    tables: BTreeMap<TableId, SortedMap<SortKey, Row>>,
     bytes: usize,
 }
 
@@ -74,13 +76,13 @@ impl Memtable {
         let size = |slot: &Slot| slot.as_ref().map_or(0, Bytes::len);
         let new = Version { revision, slot };
         self.bytes += size(&new.slot);
-        match self.tables.entry(row_key.0).or_default().entry(row_key.1.into()) {
-            std::collections::btree_map::Entry::Vacant(entry) => {
+        let (rows, key) = (self.tables.entry(row_key.0).or_default(), row_key.1.into());
+        match rows.find(&key) {
+            Err(position) => {
                 self.bytes += row_key.1.as_slice().len() + ROW_OVERHEAD_BYTES;
-                entry.insert(Row { newest: new, older: Vec::new() });
+                rows.insert(position, key, Row { newest: new, older: Vec::new() });
             }
-            std::collections::btree_map::Entry::Occupied(entry) => {
-                let row = entry.into_mut();
+            Ok(row) => {
                 let old = std::mem::replace(&mut row.newest, new);
                 if old.revision <= readers.newest {
                     self.bytes += VERSION_OVERHEAD_BYTES;
@@ -110,9 +112,9 @@ impl Memtable {
         (low, high): (Bound<Key>, Bound<Key>),
         revision: u64,
     ) -> impl DoubleEndedIterator<Item = (Key, Option<&Slot>)> {
-        let bounds = (low.map(SortKey::from), high.map(SortKey::from));
-        let rows = self.tables.get(&table).map(|rows| rows.range(bounds)).unwrap_or_default();
-        rows.map(move |(&key, row)| (key.into(), row.at(revision)))
+        let (low, high) = (low.map(SortKey::from), high.map(SortKey::from));
+        let rows = self.tables.get(&table).into_iter().flat_map(move |rows| rows.range(low, high));
+        rows.map(move |(key, row)| (Key::from(*key), row.at(revision)))
     }
 
     /// Each table with the newest version of its rows, in key order.
@@ -120,7 +122,7 @@ impl Memtable {
         &self,
     ) -> impl Iterator<Item = (TableId, impl Iterator<Item = (Key, Option<&Bytes>)>)> {
         self.tables.iter().map(|(&table, rows)| {
-            (table, rows.iter().map(|(&key, row)| (key.into(), row.newest.slot.as_ref())))
+            (table, rows.iter().map(|(key, row)| (Key::from(*key), row.newest.slot.as_ref())))
         })
     }
 
@@ -132,7 +134,7 @@ impl Memtable {
     /// How many versions of each row are kept beside its newest one.
     #[cfg(test)]
     pub(crate) fn older(&self) -> impl Iterator<Item = usize> {
-        self.tables.values().flat_map(BTreeMap::values).map(|row| row.older.len())
+        self.tables.values().flat_map(SortedMap::iter).map(|(_, row)| row.older.len())
     }
 }
 

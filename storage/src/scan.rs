@@ -8,13 +8,13 @@
 use std::collections::VecDeque;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;
 use parking_lot::RwLock;
-use redb::{AccessGuard, ReadOnlyTable, ReadableDatabase, TableError};
+use redb::{AccessGuard, ReadOnlyTable, ReadableDatabase, ReadableTable as _, TableError};
 
 use crate::dir::OpenFile;
 use crate::error::Error;
@@ -30,11 +30,13 @@ pub use crate::range::Direction;
 type Rows = ReadOnlyTable<&'static [u8], &'static [u8]>;
 type DiskRange = redb::Range<'static, &'static [u8], &'static [u8]>;
 type Guard = AccessGuard<'static, &'static [u8]>;
+/// The greatest key of a table, once it was asked for.
+type LastKey = OnceLock<Option<Key>>;
 
 /// The rows of the last checkpoint: one read transaction, its tables opened once.
 pub(crate) struct Base {
     path: PathBuf,
-    tables: Vec<(TableId, Option<Rows>)>,
+    tables: Vec<(TableId, Option<Rows>, LastKey)>,
     /// redb reads nothing more once its file is closed.
     _file: Arc<OpenFile>,
 }
@@ -43,8 +45,8 @@ impl Base {
     pub(crate) fn open(file: &Arc<OpenFile>, path: &Path) -> Result<Self, Error> {
         let txn = file.begin_read().map_err(|error| failed(path, error))?;
         let open = |table: Table| match txn.open_table(table.definition()) {
-            Ok(rows) => Ok((table.id, Some(rows))),
-            Err(TableError::TableDoesNotExist(_)) => Ok((table.id, None)),
+            Ok(rows) => Ok((table.id, Some(rows), LastKey::new())),
+            Err(TableError::TableDoesNotExist(_)) => Ok((table.id, None, LastKey::new())),
             Err(error) => Err(failed(path, error)),
         };
         let tables = table::all().filter(|table| table.is_stored()).map(open);
@@ -53,7 +55,7 @@ impl Base {
     }
 
     fn rows(&self, table: TableId) -> Option<&Rows> {
-        self.tables.iter().find(|(id, _)| *id == table)?.1.as_ref()
+        self.tables.iter().find(|(id, ..)| *id == table)?.1.as_ref()
     }
 
     /// Whether the file has this table. One without rows may lack it.
@@ -66,9 +68,20 @@ impl Base {
     }
 
     fn get(&self, table: TableId, key: &Key) -> Result<Option<Guard>, Error> {
-        self.rows(table).map_or(Ok(None), |rows| {
-            rows.get(key.as_slice()).map_err(|error| failed(&self.path, error))
-        })
+        let Some((_, Some(rows), last)) = self.tables.iter().find(|(id, ..)| *id == table) else {
+            return Ok(None);
+        };
+        // Ids ascend with time, so the check that a new one is free needs no search.
+        let last = if let Some(last) = last.get() {
+            last
+        } else {
+            let row = rows.last().map_err(|error| failed(&self.path, error))?;
+            last.get_or_init(|| Key::from_slice(row?.0.value()))
+        };
+        if last.is_some_and(|last| last < *key) {
+            return Ok(None);
+        }
+        rows.get(key.as_slice()).map_err(|error| failed(&self.path, error))
     }
 
     fn range(

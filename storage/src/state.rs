@@ -37,6 +37,7 @@ use crate::dir::{DataDir, LockedDir, OpenFile, STATE_FILE};
 use crate::error::Error;
 use crate::file;
 use crate::hot::HotRows;
+use crate::live::LiveIndexes;
 use crate::log::Log;
 use crate::metrics::Durations;
 use crate::pages::{self, PageCheck, Unchecked};
@@ -45,7 +46,7 @@ use crate::snapshot::{SnapshotReader, SnapshotWriter};
 use crate::stored::{StateMeta, load_meta};
 use crate::view::{OpenViews, Seen, Working};
 use crate::write::Head;
-use crate::{codec, indexes, panics, seeded, table};
+use crate::{codec, indexes, live_file, panics, seeded, table};
 
 pub use crate::stored::{Applied, StateHash};
 pub use crate::view::ReadView;
@@ -252,9 +253,11 @@ impl State {
             pages = Pages::Checked;
         }
         let meta = file::guarded(&path, || indexes::ensure(&db, &path, meta))?;
-        let mut saved = Saved { db, meta, pages };
-        let Saved { db, meta, .. } = &mut saved;
-        let head = load_head(db, &path, meta.clone(), None)?;
+        // After a crash, and when asked to verify, only the rows are trusted.
+        let was_closed = !matches!(pages, Pages::Checked);
+        let live = live_file::take(&locked, was_closed.then_some(&meta));
+        let head = load_head(&db, &path, meta.clone(), live, None)?;
+        let saved = Saved { db, meta, pages };
         Ok(Arc::new(Shared {
             locked,
             log,
@@ -442,7 +445,7 @@ impl State {
         // Before the swap: a state that cannot be read must not replace one that works.
         let meta = file::guarded(&shared.path, || indexes::ensure(&db, &shared.path, meta))?;
         let without = seeded::index_lost_with_snapshot();
-        let mut loaded = load_head(&db, &shared.path, meta.clone(), without)?;
+        let mut loaded = load_head(&db, &shared.path, meta.clone(), None, without)?;
         let mut head = shared.head.lock();
         if meta.revision < head.meta.revision {
             return Err(Error::Invariant(format!(
@@ -481,20 +484,28 @@ impl State {
                 ),
             }
         }
+        let head = shared.head.lock();
+        if head.meta == saved.meta && shared.check().is_ok() {
+            live_file::save(&shared.locked, &head.meta, &head.layers.live.read());
+        }
         Ok(())
     }
 }
 
-/// The rows of a file, with the indexes that live in memory.
+/// The rows of a file, with the indexes that live in memory; those are rebuilt unless they are given.
 fn load_head(
     db: &Arc<OpenFile>,
     path: &Path,
     meta: StateMeta,
+    live: Option<LiveIndexes>,
     without: Option<TableId>,
 ) -> Result<Head, Error> {
     let layers = file::guarded(path, || {
         let layers = Layers::over(Base::open(db, path)?);
-        indexes::fill_live(&layers, without)?;
+        match live {
+            Some(live) => *layers.live.write() = live,
+            None => indexes::fill_live(&layers, without)?,
+        }
         Ok(layers)
     })?;
     Ok(Head::new(layers, meta))

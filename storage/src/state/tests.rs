@@ -10,7 +10,7 @@ use firstcome_domain::command::{
     Action, Actor, OrderCancel, OrderCreate, ProductCreate, Role, WantedLine,
 };
 use firstcome_domain::journal::Journal;
-use firstcome_domain::journal::row::Retention;
+use firstcome_domain::journal::row::{ReceiptsByScope, Retention};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Index as _, Row as _};
 use firstcome_domain::order::row::OrdersByPool;
@@ -37,6 +37,10 @@ const OPTIONS: StateOptions = StateOptions {
 };
 
 fn directory() -> DataDir {
+    directory_on(SimDisk::new())
+}
+
+fn directory_on(disk: SimDisk) -> DataDir {
     let identity = Identity {
         format: 1,
         cluster_uuid: "0192f0c1-2345-7abc-8def-0123456789ab".into(),
@@ -45,7 +49,7 @@ fn directory() -> DataDir {
         name: "n7".into(),
         state: IdentityState::Active,
     };
-    DataDir::create_on(Arc::new(SimDisk::new()), "/data".as_ref(), &identity).unwrap()
+    DataDir::create_on(Arc::new(disk), "/data".as_ref(), &identity).unwrap()
 }
 
 /// A new product at each revision.
@@ -332,4 +336,105 @@ fn an_index_of_many_keys_is_the_same_as_one_of_few() {
             assert_eq!(keys(index), before, "{} by {keys_max}", index.name);
         }
     }
+}
+
+/// A stopped node with enough open orders for `live-indexes`.
+struct Stopped {
+    disk: SimDisk,
+    dir: DataDir,
+    log: Log,
+    keys: Vec<Vec<Key>>,
+}
+
+fn live_keys(state: &State) -> Vec<Vec<Key>> {
+    let live = Arc::clone(&state.shared().head.lock().layers.live);
+    live.read().sets().map(|set| set.up_from(Bound::Unbounded).collect()).collect()
+}
+
+impl Stopped {
+    fn new() -> Self {
+        let disk = SimDisk::new();
+        let dir = directory_on(disk.clone());
+        let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
+        let state = State::open_inline(&dir, OPTIONS, log.clone()).unwrap();
+        apply(&state, 1);
+        state.apply(&orders(2..60).step_by(2).collect::<Vec<_>>(), Bytes::new()).unwrap();
+        state.close().unwrap();
+        Self { disk, dir, log, keys: live_keys(&state) }
+    }
+
+    fn start(&self) -> State {
+        State::open_inline(&self.dir, OPTIONS, self.log.clone()).unwrap()
+    }
+
+    fn file(&self) -> Option<Vec<u8>> {
+        let dir = self.dir.locked();
+        dir.disk.read(&dir.file(live_file::NAME)).ok()
+    }
+
+    fn put_file(&self, bytes: &[u8]) {
+        let dir = self.dir.locked();
+        dir.disk.create(&dir.file(live_file::NAME)).unwrap().write_at(0, bytes).unwrap();
+    }
+}
+
+#[test]
+fn saved_indexes_are_used_after_an_orderly_stop_and_only_then() {
+    let node = Stopped::new();
+    let state = node.start();
+    assert_eq!((live_keys(&state), node.file()), (node.keys.clone(), None));
+    // A key that follows from no row shows where the keys of a start come from.
+    let mark = Key::of(&(1u128, Revision::new(1)));
+    state.shared().head.lock().layers.live.write().fill(ReceiptsByScope::TABLE, &mark);
+    state.close().unwrap();
+    drop(state);
+    let marked = node.file().unwrap();
+    assert!(live_keys(&node.start()).concat().contains(&mark));
+
+    node.put_file(&marked);
+    pages::unmark_closed(&*node.dir.locked().disk, node.dir.path()).unwrap();
+    assert_eq!((live_keys(&node.start()), node.file()), (node.keys, None));
+}
+
+#[test]
+fn saved_indexes_of_other_rows_are_rebuilt() {
+    let node = Stopped::new();
+    let old = node.file().unwrap();
+    let state = node.start();
+    state.apply(&orders(60..61).collect::<Vec<_>>(), Bytes::new()).unwrap();
+    state.close().unwrap();
+    let keys = live_keys(&state);
+    drop(state);
+    assert_ne!(keys, node.keys);
+    node.put_file(&old);
+    assert_eq!(live_keys(&node.start()), keys);
+}
+
+#[test]
+fn saved_indexes_that_are_cut_or_damaged_anywhere_are_not_used() {
+    let node = Stopped::new();
+    let whole = node.file().unwrap();
+    let meta = node.start().shared().head.lock().meta.clone();
+    let is_used = |bytes: &[u8]| {
+        node.put_file(bytes);
+        live_file::take(node.dir.locked(), Some(&meta)).is_some()
+    };
+    assert!(is_used(&whole));
+    for at in 0..whole.len() {
+        let mut damaged = whole.clone();
+        damaged[at] ^= 1 << (at % 8);
+        assert!(!is_used(&damaged) && !is_used(&whole[..at]), "byte {at}");
+    }
+}
+
+#[test]
+fn a_disk_that_fills_up_while_indexes_are_saved_gets_its_room_back() {
+    const ENOSPC: i32 = 28;
+    let node = Stopped::new();
+    let state = node.start();
+    let head = state.shared().head.lock();
+    node.disk.fail_call(node.disk.calls() + 3, ENOSPC);
+    live_file::save(node.dir.locked(), &head.meta, &head.layers.live.read());
+    assert!(node.disk.has_failed());
+    assert_eq!(node.file(), None);
 }

@@ -1,0 +1,173 @@
+//! Neighbouring keys of one width, side by side.
+//!
+//! Keys that ascend with the log share most of their bytes with their neighbours: the pool, the status,
+//! the high bytes of times and tickets. Seen as a table of one key per line, most columns are constant.
+//! A compressed chunk keeps only the others, so its keys still have one width, and are searched and
+//! removed in place.
+
+use std::cmp::Ordering;
+
+use firstcome_domain::kernel::key::{KEY_BYTES_MAX, Key};
+
+/// A set of positions in a key, one bit each.
+type Columns = u64;
+
+/// The columns of a chunk that is not compressed.
+const ALL: Columns = Columns::MAX;
+
+/// A chunk grows by this many keys. Doubling would leave a third of the memory of random keys unused.
+const GROWTH_KEYS: usize = if cfg!(test) { 2 } else { 32 };
+
+/// At least one key, in ascending order.
+#[derive(Debug)]
+pub(crate) struct Chunk {
+    /// It also supplies the columns that are not kept.
+    last: Key,
+    /// Never empty.
+    kept: Columns,
+    /// The kept columns of each key.
+    bytes: Vec<u8>,
+}
+
+fn positions(mut columns: Columns) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let lowest = columns.trailing_zeros() as usize;
+        columns &= columns.checked_sub(1)?;
+        Some(lowest)
+    })
+}
+
+fn differing(a: &[u8], b: &[u8]) -> Columns {
+    a.iter().zip(b).rev().fold(0, |columns, (a, b)| columns << 1 | Columns::from(a != b))
+}
+
+fn key_of(bytes: &[u8]) -> Key {
+    Key::from_slice(bytes).expect("it is as wide as the last key")
+}
+
+impl Chunk {
+    pub(super) fn new(key: Key) -> Self {
+        Self { last: key, kept: ALL, bytes: key.as_slice().to_vec() }
+    }
+
+    /// Its fields as bytes.
+    pub(crate) fn parts(&self) -> (&[u8], [u8; 8], &[u8]) {
+        (self.last.as_slice(), self.kept.to_le_bytes(), &self.bytes)
+    }
+
+    /// The inverse of [`Chunk::parts`]. The caller verifies a checksum before any key is read.
+    pub(crate) fn from_parts(last: &[u8], kept: &[u8], bytes: Vec<u8>) -> Option<Self> {
+        let kept = Columns::from_le_bytes(kept.try_into().ok()?);
+        Some(Self { last: Key::from_slice(last)?, kept, bytes })
+    }
+
+    pub(super) const fn last(&self) -> &Key {
+        &self.last
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.bytes.len() / self.stride()
+    }
+
+    #[cfg(test)]
+    pub(super) const fn capacity_bytes(&self) -> usize {
+        self.bytes.capacity()
+    }
+
+    /// Bytes that are kept of each key.
+    fn stride(&self) -> usize {
+        if self.kept == ALL { self.last.as_slice().len() } else { self.kept.count_ones() as usize }
+    }
+
+    fn line(&self, at: usize) -> &[u8] {
+        let stride = self.stride();
+        &self.bytes[at * stride..][..stride]
+    }
+
+    pub(super) fn key(&self, at: usize) -> Key {
+        if self.kept == ALL {
+            return key_of(self.line(at));
+        }
+        let last = self.last.as_slice();
+        let key = &mut [0; KEY_BYTES_MAX][..last.len()];
+        key.copy_from_slice(last);
+        positions(self.kept).zip(self.line(at)).for_each(|(to, byte)| key[to] = *byte);
+        key_of(key)
+    }
+
+    /// How one of its keys compares with a bound of any width.
+    pub(super) fn compare(&self, at: usize, bound: &Key) -> Ordering {
+        if self.kept == ALL { self.line(at).cmp(bound.as_slice()) } else { self.key(at).cmp(bound) }
+    }
+
+    pub(super) fn insert(&mut self, at: usize, key: Key) {
+        if self.kept != ALL {
+            self.keep(self.kept | differing(key.as_slice(), self.last.as_slice()));
+        }
+        let (stride, end) = (self.stride(), self.bytes.len());
+        if end + stride > self.bytes.capacity() {
+            self.bytes.reserve_exact(GROWTH_KEYS * stride);
+        }
+        self.push(&key);
+        if at * stride == end {
+            self.last = key;
+        } else {
+            self.bytes[at * stride..].rotate_right(stride);
+        }
+    }
+
+    fn push(&mut self, key: &Key) {
+        let key = key.as_slice();
+        if self.kept == ALL {
+            self.bytes.extend_from_slice(key);
+        } else {
+            self.bytes.extend(positions(self.kept).map(|at| key[at]));
+        }
+    }
+
+    /// Removes one of at least two keys.
+    pub(super) fn remove(&mut self, at: usize) {
+        let stride = self.stride();
+        self.bytes.drain(at * stride..(at + 1) * stride);
+        if at == self.len() {
+            self.last = self.key(at - 1);
+        }
+        let room = self.bytes.capacity();
+        if self.bytes.len() <= room / 4 && room - self.bytes.len() > GROWTH_KEYS * stride {
+            self.bytes = self.bytes.clone();
+        }
+    }
+
+    /// Takes the lower half out, without spare room, and compressed if that saves a third: where keys
+    /// roughly ascend, no more will come there.
+    pub(super) fn split(&mut self) -> Self {
+        let (half, stride) = (self.len() / 2, self.stride());
+        let last = self.key(half - 1);
+        let bytes = self.bytes.drain(..half * stride).as_slice().to_vec();
+        let mut lower = Self { last, kept: self.kept, bytes };
+        let varying = lower.varying();
+        if varying.count_ones() as usize * 3 <= stride * 2 {
+            lower.keep(varying);
+        }
+        lower
+    }
+
+    fn varying(&self) -> Columns {
+        let (first, mut changed) = (self.line(0), [0; KEY_BYTES_MAX]);
+        for line in self.bytes.chunks_exact(first.len()) {
+            changed.iter_mut().zip(line).zip(first).for_each(|((bits, a), b)| *bits |= a ^ b);
+        }
+        let columns = positions(self.kept).zip(changed);
+        columns.filter(|(_, bits)| *bits != 0).map(|(at, _)| 1 << at).sum()
+    }
+
+    /// Keeps other columns from now on; they include all that vary.
+    fn keep(&mut self, kept: Columns) {
+        if kept != self.kept {
+            let mut new = Self { last: self.last, kept, bytes: Vec::new() };
+            new.bytes.reserve_exact(self.len() * new.stride());
+            (0..self.len()).for_each(|at| new.push(&self.key(at)));
+            *self = new;
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! A sorted map that only grows, and is fastest at its end, where most new rows go.
+//!
+//! `BTreeMap` searches each node from the front, so it compares a key that comes last with all keys on
+//! its path, and leaves its nodes half empty.
+
+use std::ops::Bound;
+
+/// Entries in one leaf at most. An insert in the middle moves half of them.
+const LEAF_MAX: usize = if cfg!(test) { 4 } else { 32 };
+
+#[derive(Debug)]
+pub(crate) struct SortedMap<K, V> {
+    /// In order; none is empty.
+    leaves: Vec<Vec<(K, V)>>,
+}
+
+impl<K, V> Default for SortedMap<K, V> {
+    fn default() -> Self {
+        Self { leaves: Vec::new() }
+    }
+}
+
+/// A leaf and a place in it. The end is the first place of a leaf that does not exist.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Position(usize, usize);
+
+impl<K: Ord, V> SortedMap<K, V> {
+    /// The first entry for whose key `is_before` does not hold.
+    fn position(&self, is_before: impl Fn(&K) -> bool) -> Position {
+        let is_all_before = |leaf: &Vec<(K, V)>| leaf.last().is_some_and(|(key, _)| is_before(key));
+        if self.leaves.last().is_none_or(is_all_before) {
+            return Position(self.leaves.len(), 0);
+        }
+        let leaf = self.leaves.partition_point(is_all_before);
+        Position(leaf, self.leaves[leaf].partition_point(|(key, _)| is_before(key)))
+    }
+
+    pub(crate) fn get(&self, key: &K) -> Option<&V> {
+        let Position(leaf, at) = self.position(|other| other < key);
+        let (found, value) = &self.leaves.get(leaf)?[at];
+        (found == key).then_some(value)
+    }
+
+    /// The value of a key, or else where to [`insert`](Self::insert) it.
+    pub(crate) fn find(&mut self, key: &K) -> Result<&mut V, Position> {
+        let position @ Position(leaf, at) = self.position(|other| other < key);
+        match self.leaves.get_mut(leaf).map(|leaf| &mut leaf[at]) {
+            Some((found, value)) if found == key => Ok(value),
+            _ => Err(position),
+        }
+    }
+
+    /// Adds an entry where [`find`](Self::find) has just said.
+    pub(crate) fn insert(&mut self, Position(mut leaf, mut at): Position, key: K, value: V) {
+        const HALF: usize = LEAF_MAX / 2;
+        if leaf == self.leaves.len() {
+            match self.leaves.last().filter(|last| last.len() < LEAF_MAX) {
+                Some(last) => (leaf, at) = (leaf - 1, last.len()),
+                None => self.leaves.push(Vec::with_capacity(LEAF_MAX)),
+            }
+        } else if self.leaves[leaf].len() == LEAF_MAX {
+            let upper = self.leaves[leaf].split_off(HALF);
+            self.leaves.insert(leaf + 1, upper);
+            if at > HALF {
+                (leaf, at) = (leaf + 1, at - HALF);
+            }
+        }
+        self.leaves[leaf].insert(at, (key, value));
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &(K, V)> {
+        self.leaves.iter().flatten()
+    }
+
+    /// The entries between two bounds; none if `low` is above `high`.
+    pub(crate) fn range(
+        &self,
+        low: Bound<K>,
+        high: Bound<K>,
+    ) -> impl DoubleEndedIterator<Item = &(K, V)> {
+        let Position(first, start) = match low {
+            Bound::Included(low) => self.position(|key| *key < low),
+            Bound::Excluded(low) => self.position(|key| *key <= low),
+            Bound::Unbounded => Position(0, 0),
+        };
+        let Position(last, end) = match high {
+            Bound::Included(high) => self.position(|key| *key <= high),
+            Bound::Excluded(high) => self.position(|key| *key < high),
+            Bound::Unbounded => Position(self.leaves.len(), 0),
+        };
+        let part = move |at: usize| {
+            let leaf = self.leaves.get(at)?;
+            let start = if at == first { start } else { 0 };
+            leaf.get(start..if at == last { end } else { leaf.len() })
+        };
+        (first..=last).filter_map(part).flatten()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+    use std::ops::RangeBounds as _;
+
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn it_behaves_like_a_btree_map(steps: Vec<(u8, Bound<u8>, Bound<u8>)>) {
+            let (mut map, mut model) = (SortedMap::default(), BTreeMap::new());
+            for (value, (key, low, high)) in steps.into_iter().enumerate() {
+                prop_assert_eq!(map.get(&key).copied(), model.insert(key, value));
+                match map.find(&key) {
+                    Ok(old) => *old = value,
+                    Err(position) => map.insert(position, key, value),
+                }
+                let wanted = || model.clone().into_iter().filter(|(key, _)| (low, high).contains(key));
+                prop_assert!(map.range(low, high).copied().eq(wanted()));
+                prop_assert!(map.range(low, high).rev().copied().eq(wanted().rev()));
+            }
+            prop_assert!(map.iter().copied().eq(model));
+        }
+    }
+}
