@@ -22,6 +22,8 @@ const IDLE: Duration = Duration::from_secs(10);
 const LATE: Duration = Duration::from_millis(3);
 /// Fewer requests than this in a period are no flood: 2 000 a second. Something else is slow then.
 const FLOOD: u32 = 20;
+/// So many requests ahead of the timer are a flood at any rate: expensive ones are served slowly.
+const QUEUE_LONG: u32 = 100;
 /// The refused part, in thousandths of all anonymous reads: by how much it rises for each millisecond
 /// that the timer is late, and falls in a period in which it is not.
 const RISE: u32 = 30;
@@ -87,7 +89,7 @@ impl Pressure {
         let requests = self.requests.swap(0, Ordering::Relaxed);
         let refused = self.refused.load(Ordering::Relaxed);
         // In the time that has really passed.
-        let is_flood = PERIOD * requests > (PERIOD + late) * FLOOD;
+        let is_flood = requests > QUEUE_LONG || PERIOD * requests > (PERIOD + late) * FLOOD;
         let refused = if late > LATE && is_flood {
             let late_ms = u32::try_from(late.as_millis()).unwrap_or(u32::MAX);
             refused.saturating_add(late_ms.saturating_mul(RISE)).min(REFUSED_MAX)
@@ -151,6 +153,16 @@ mod tests {
             pressure.measured(BEHIND);
         }
         assert_eq!(admitted(&pressure).await, 1000);
+    }
+
+    /// Story: long lists were served too slowly to count as a flood, and each purchase took a second.
+    #[test]
+    fn a_long_queue_of_expensive_reads_is_a_flood() {
+        let pressure = Pressure::default();
+        pressure.give_way();
+        (0..500).for_each(|_| pressure.count());
+        pressure.measured(Duration::from_millis(700));
+        assert_eq!(pressure.refused(), REFUSED_MAX);
     }
 
     #[tokio::test]
