@@ -22,7 +22,7 @@ const IDLE: Duration = Duration::from_secs(10);
 const LATE: Duration = Duration::from_millis(3);
 /// Fewer requests than this in a period are no flood: 2 000 a second. Something else is slow then.
 const FLOOD: u32 = 20;
-/// So many requests ahead of the timer are a flood at any rate: expensive ones are served slowly.
+/// A queue longer than this is a flood too. Expensive requests are too slow to reach [`FLOOD`].
 const QUEUE_LONG: u32 = 100;
 /// The refused part, in thousandths of all anonymous reads: by how much it rises for each millisecond
 /// that the timer is late, and falls in a period in which it is not.
