@@ -93,6 +93,7 @@ mod draft;
 pub mod expiry;
 mod field;
 pub mod invariant;
+mod level1;
 #[cfg(feature = "next")]
 pub mod next;
 pub mod outcome;

@@ -32,9 +32,6 @@ pub enum Outcome {
     Refused(Refusal),
 }
 
-#[cfg(not(feature = "next"))]
-impl crate::kernel::version::Versioned for Outcome {}
-
 /// What was done: the rows as the decision left them.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Done {

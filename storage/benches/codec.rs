@@ -5,7 +5,7 @@ use std::hint::black_box;
 use criterion::{Criterion, criterion_group, criterion_main};
 use firstcome_domain::id::{OrderId, ProductId, SaleId, UserId};
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::order::{Line, Order, Payment, Source, Status};
+use firstcome_domain::order::{Line, Order, OrderExtra, Payment, Source, Status};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::{Currency, Millis, Money, RowStamp, Sealed, Stamp};
 use firstcome_storage::codec;
@@ -35,10 +35,9 @@ fn order() -> Order {
         payment: Payment::default(),
         tracking_no: None,
         reason: None,
-        #[cfg(feature = "next")]
-        noted_at: None,
         ticket: Stamp::default(),
         row: RowStamp::default(),
+        extra: OrderExtra::default(),
     }
 }
 

@@ -81,8 +81,10 @@ fn naming(words: &[&str], own: &[&str]) -> Vec<String> {
     let files = folders.into_iter().flat_map(sources).filter(|file| {
         // `next` is what a later release could add, for the tests of upgrades.
         let tests = ["domain/src/testing/", "domain/src/next/"];
+        // The frozen shapes never gain an aggregate.
+        let is_frozen = file.starts_with("domain/src/level1/");
         let is_test = file.ends_with("/tests.rs") || tests.iter().any(|at| file.starts_with(at));
-        !is_test && !own.iter().any(|own| file.starts_with(own))
+        !is_test && !is_frozen && !own.iter().any(|own| file.starts_with(own))
     });
     files.filter(|file| names_one(&read(file), words)).collect()
 }

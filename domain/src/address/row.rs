@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::{AddressId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Revision, RowStamp, Sealed};
-use crate::kernel::version::Versioned;
 
 /// One address row. Its key begins with the owner, so nobody else's command can name it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -27,8 +26,6 @@ indexes! {
     AddressesByCustomer(1061, "addresses_by_customer", IndexKind::Stored):
         (UserId, Revision, AddressId);
 }
-
-impl Versioned for Address {}
 
 impl Row for Address {
     const TABLE: TableId = TableId(31);

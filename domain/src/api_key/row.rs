@@ -8,7 +8,6 @@ use crate::kernel::actor::Scopes;
 use crate::kernel::id::{ApiKeyId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, RowStamp};
-use crate::kernel::version::Versioned;
 
 /// How long an expired key is still listed, so that staff see why a program was refused: 30 days.
 const LISTED_MS: i64 = 30 * 24 * 60 * 60 * 1000;
@@ -56,8 +55,6 @@ indexes! {
     /// API keys by the instant from which on they are no longer listed.
     ApiKeysByEnd(1064, "api_keys_by_end", IndexKind::Stored): (Millis, ApiKeyId);
 }
-
-impl Versioned for ApiKey {}
 
 impl Row for ApiKey {
     const TABLE: TableId = TableId(24);

@@ -5,9 +5,8 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::{EffectId, OrderId, PaymentId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
-use crate::kernel::version::Versioned;
 use crate::order::row::Status;
-use crate::payment::row::Call;
+use crate::payment::row::{Call, Provider};
 
 /// What is to be done.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -48,6 +47,8 @@ pub struct PaymentCall {
     pub not_after: Option<Millis>,
     /// When a node last began the call: it may have happened.
     pub begun_at: Option<Millis>,
+    /// Who is asked; absent at level 1, where only the order says so.
+    pub provider: Option<Provider>,
 }
 
 /// What a mail says.
@@ -131,8 +132,6 @@ impl Effect {
         }
     }
 }
-
-impl Versioned for Effect {}
 
 impl Row for Effect {
     const TABLE: TableId = TableId(23);

@@ -20,8 +20,10 @@ pub struct Level(pub u16);
 impl Level {
     /// The level of a cluster that was never raised.
     pub const FIRST: Self = Self(1);
+    /// The level after release 0.1.0. `level1/` has the shapes of the one before.
+    pub const SECOND: Self = Self(2);
     /// The highest level this release knows.
-    pub const KNOWN: Self = if cfg!(feature = "next") { Self(2) } else { Self(1) };
+    pub const KNOWN: Self = if cfg!(feature = "next") { Self(3) } else { Self::SECOND };
 }
 
 /// Turns values into bytes; storage's codec is one.

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::email_code::row::{CODE_LIFE_MS, PROOF_LIFE_MS};
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
-use crate::kernel::version::Versioned;
 
 /// What a version of the master key is used for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -200,8 +199,6 @@ impl Keyring {
         self.keys.iter().any(|kept| kept.until.is_some_and(|until| until <= now))
     }
 }
-
-impl Versioned for Keyring {}
 
 impl Row for Keyring {
     const TABLE: TableId = TableId(40);

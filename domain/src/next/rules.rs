@@ -31,7 +31,8 @@ impl Rule for OrderAnnotate {
         };
         field::text("/text", &self.text, NOTE_CHARS_MAX)?;
         let order = draft.get::<Order>(self.order).ok_or(Refusal::NotFound(Kind::Order))?;
-        let order = Order { noted_at: Some(draft.now()), ..(*order).clone() };
+        let mut order = (*order).clone();
+        order.extra.noted_at = Some(draft.now());
         let (id, text) = (order.id, self.text.clone());
         draft.put(OrderNote { order: id, author, text, row: RowStamp::default() });
         Ok(Done::Order(draft.put(order)))

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::command::{OrderCreate, OrderCreateFor, ShipTo, WantedLine};
-use super::row::{Line, Order, Source, Status};
+use super::row::{Line, Order, OrderExtra, Source, Status};
 use super::unpaid;
 use crate::address::row::Address;
 use crate::draft::Draft;
@@ -172,10 +172,9 @@ pub(crate) fn create<V: View>(
         payment: Payment::default(),
         tracking_no: None,
         reason: None,
-        #[cfg(feature = "next")]
-        noted_at: None,
         ticket: draft.stamp(),
         row: RowStamp::default(), // The draft sets it.
+        extra: OrderExtra::default(),
     });
     Ok(Done::Order(order))
 }

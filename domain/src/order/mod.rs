@@ -12,4 +12,4 @@ pub(crate) mod steps;
 pub(crate) mod unpaid;
 
 pub use crate::payment::row::{Capture, Payment, PaymentStatus, Refund};
-pub use row::{EndReason, Line, Order, Source, Status};
+pub use row::{EndReason, Line, Order, OrderExtra, Source, Status};

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{OrderId, PaymentId, ProductId, UserId};
 use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Index, IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
@@ -172,13 +173,25 @@ pub struct Order {
     pub tracking_no: Option<String>,
     /// Why it ended early.
     pub reason: Option<EndReason>,
-    /// When something was last noted on it.
-    #[cfg(feature = "next")]
-    pub noted_at: Option<Millis>,
     /// The log entry that placed it: its place in the line.
     pub ticket: Stamp,
     /// Version and stamps.
     pub row: RowStamp,
+    /// Its optional fields.
+    pub extra: OrderExtra,
+}
+
+optional_fields! {
+    /// The optional fields of an order, from level 2 on.
+    pub struct OrderExtra {
+        /// When the last attempt to pay began.
+        pub confirmed_at: Option<Millis>,
+        /// The end of the hold, if it was moved only to see whether the buyer authorised the payment.
+        pub last_look_until: Option<Millis>,
+        /// When something was last noted on it.
+        #[cfg(feature = "next")]
+        pub noted_at: Option<Millis>,
+    }
 }
 
 impl Order {
@@ -237,9 +250,6 @@ indexes! {
     OngoingOrders(1040, "ongoing_orders", IndexKind::Appended { term_bytes: 0 }):
         (Revision, OrderId);
 }
-
-#[cfg(not(feature = "next"))]
-impl crate::kernel::version::Versioned for Order {}
 
 impl Row for Order {
     const TABLE: TableId = TableId(5);

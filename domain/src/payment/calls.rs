@@ -32,6 +32,6 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
         let not_after = pay_by.filter(|_| confirms).map(|end| end.plus(-LAST_START_MS));
         // A look-up has to know since when the call that it is about may have happened.
         let begun_at = if call == Call::Lookup { effect::begun_at(draft, payment) } else { None };
-        effect::call(draft, PaymentCall { payment, call, not_after, begun_at });
+        effect::call(draft, PaymentCall { payment, call, not_after, begun_at, provider: None });
     }
 }

@@ -17,4 +17,4 @@ pub mod row;
 pub(crate) mod settle;
 pub(crate) mod state;
 
-pub use row::{Call, Capture, Method, Payment, PaymentStatus, Provider, Refund};
+pub use row::{Call, Capture, Method, Payment, PaymentExtra, PaymentStatus, Provider, Refund};

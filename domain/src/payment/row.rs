@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::kernel::extra::optional_fields;
 use crate::kernel::value::{Currency, Sealed};
 
 /// Where a payment stands.
@@ -136,6 +137,17 @@ pub struct Payment {
     pub captures: Vec<Capture>,
     /// The last decline's code.
     pub last_code: Option<String>,
+    /// Its optional fields.
+    pub extra: PaymentExtra,
+}
+
+optional_fields! {
+    /// The optional fields of a payment, from level 2 on.
+    pub struct PaymentExtra {
+        /// The last attempt began because the provider reported the buyer's authorisation, and the
+        /// buyer has not confirmed it yet.
+        pub is_unconfirmed: bool,
+    }
 }
 
 /// What a provider is to be asked.

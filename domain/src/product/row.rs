@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::ProductId;
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Money, Revision, RowStamp};
-use crate::kernel::version::Versioned;
 
 /// One product row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -65,8 +64,6 @@ pub fn words(text: &str) -> Vec<String> {
     let words = lower.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
     words.map(str::to_owned).collect()
 }
-
-impl Versioned for Product {}
 
 impl Row for Product {
     const TABLE: TableId = TableId(2);

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::PaymentId;
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Money, RowStamp};
-use crate::kernel::version::Versioned;
 use crate::payment::row::Provider;
 
 /// Findings that a report lists; the others are only counted.
@@ -102,8 +101,6 @@ indexes! {
     /// Reports that are wanted.
     ReconciliationsWanted(1075, "reconciliations_wanted", IndexKind::Stored): (u8, u32);
 }
-
-impl Versioned for Reconciliation {}
 
 impl Row for Reconciliation {
     const TABLE: TableId = TableId(77);

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Money, Revision, RowStamp};
-use crate::kernel::version::Versioned;
 
 /// How much of a sale's stock the public sees.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -117,8 +116,6 @@ indexes! {
     SalesByProduct(1022, "sales_by_product", IndexKind::Stored):
         (ProductId, bool, Revision, SaleId);
 }
-
-impl Versioned for Sale {}
 
 impl Row for Sale {
     const TABLE: TableId = TableId(3);

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::{SessionId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, RowStamp};
-use crate::kernel::version::Versioned;
 use crate::user::row::User;
 
 /// How long the token before the last one still gives the same successor.
@@ -80,8 +79,6 @@ indexes! {
     /// Sessions by the instant at which they end.
     SessionsByEnd(1055, "sessions_by_end", IndexKind::Stored): (Millis, SessionId);
 }
-
-impl Versioned for Session {}
 
 impl Row for Session {
     const TABLE: TableId = TableId(21);

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 use super::row::Settings;
-use crate::kernel::version::Versioned;
 
 /// `PATCH /v1/admin/settings`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -13,5 +12,3 @@ pub struct SettingsUpdate {
     /// All values; the row stamp is ignored.
     pub settings: Settings,
 }
-
-impl Versioned for SettingsUpdate {}

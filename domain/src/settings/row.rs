@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::RowStamp;
-use crate::kernel::version::Versioned;
 use crate::order::row::Status;
 
 const SECOND: i64 = 1_000;
@@ -160,8 +159,6 @@ impl Settings {
         }
     }
 }
-
-impl Versioned for Settings {}
 
 impl Row for Settings {
     const TABLE: TableId = TableId(1);

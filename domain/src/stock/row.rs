@@ -214,8 +214,6 @@ impl KeyPart for PoolId {
     }
 }
 
-impl Versioned for Pool {}
-
 impl Row for Pool {
     const TABLE: TableId = TableId(4);
     const NAME: &'static str = "pools";

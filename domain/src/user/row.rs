@@ -6,7 +6,6 @@ use crate::kernel::actor::Role;
 use crate::kernel::id::UserId;
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{EmailIndex, Language, Millis, Revision, RowStamp, Sealed};
-use crate::kernel::version::Versioned;
 
 /// Whether a user may act.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -104,8 +103,6 @@ indexes! {
     /// Users by the number of the key that their e-mail address is hashed with.
     UsersByEmailKey(1068, "users_by_email_key", IndexKind::Stored): (u32, UserId);
 }
-
-impl Versioned for User {}
 
 impl Row for User {
     const TABLE: TableId = TableId(20);

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::id::{OrderId, UserId, WaitlistEntryId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
-use crate::kernel::version::Versioned;
 use crate::stock::row::PoolId;
 
 /// Where an entry is in its life. It leaves `Waiting` once, for good.
@@ -114,8 +113,6 @@ indexes! {
     /// Ended entries, by the instant at which they ended.
     WaitlistEnded(1083, "waitlist_ended", IndexKind::Stored): (Millis, WaitlistEntryId);
 }
-
-impl Versioned for WaitlistEntry {}
 
 impl Row for WaitlistEntry {
     const TABLE: TableId = TableId(60);

@@ -8,7 +8,6 @@ use crate::journal::event::EventPosition;
 use crate::kernel::id::{EventId, WebhookId};
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
-use crate::kernel::version::Versioned;
 
 /// Attempts that are kept of each webhook: this many that succeeded, and this many that failed.
 pub const DELIVERIES_MAX: usize = 20;
@@ -60,8 +59,6 @@ impl Webhook {
         self.events.is_empty() || self.events.iter().any(|wanted| wanted == event)
     }
 }
-
-impl Versioned for Webhook {}
 
 impl Row for Webhook {
     const TABLE: TableId = TableId(75);
@@ -127,8 +124,6 @@ pub struct Delivery {
     /// Why it failed; `None` for a success.
     pub code: Option<String>,
 }
-
-impl Versioned for WebhookProgress {}
 
 impl Row for WebhookProgress {
     const TABLE: TableId = TableId(76);

@@ -285,7 +285,8 @@ fn every_command_survives_being_encoded() {
 #[test]
 fn commands_of_a_later_release_are_not_decoded() {
     for (tag, name) in Action::ALL {
-        assert_eq!(Action::decode(*tag, 2, Untouched), None, "version 2 of {name}");
+        let later = if *name == "SettingsUpdate" { 3 } else { 2 };
+        assert_eq!(Action::decode(*tag, later, Untouched), None, "version {later} of {name}");
         assert_eq!(Action::decode(*tag, 0, Untouched), None, "version 0 of {name}");
     }
     let known: BTreeSet<_> = Action::ALL.iter().map(|(tag, _)| *tag).collect();

@@ -280,7 +280,8 @@ fn e1_a_forgotten_or_needless_call_is_found() {
     let payment = order.payment_id();
     memory.put(order);
     assert_eq!(rules(&memory), [Rule::E1], "nobody would look");
-    let call = PaymentCall { payment, call: Call::Void, not_after: None, begun_at: None };
+    let call =
+        PaymentCall { payment, call: Call::Void, not_after: None, begun_at: None, provider: None };
     memory.put(Effect {
         id: EffectId::new(payment.get()),
         work: Work::Payment(call),

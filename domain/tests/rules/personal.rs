@@ -77,7 +77,7 @@ fn collect(directory: &Path, found: &mut BTreeSet<(String, String)>) {
     for entry in fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_stem().unwrap().to_str().unwrap().to_owned();
-        if path.is_dir() && !["next", "testing"].contains(&name.as_str()) {
+        if path.is_dir() && !["level1", "next", "testing"].contains(&name.as_str()) {
             collect(&path, found);
         } else if path.is_file() {
             let folder = path.parent().unwrap().file_name().unwrap().to_str().unwrap();

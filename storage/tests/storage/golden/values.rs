@@ -42,11 +42,11 @@ use firstcome_domain::keyring::{
     ClusterKey, KeptKey, KeyState, Keyring, MasterState, MasterVersion, Purpose,
 };
 use firstcome_domain::order::{
-    Capture, EndReason, Line, Order, Payment, PaymentStatus, Refund, Source, Status,
+    Capture, EndReason, Line, Order, OrderExtra, Payment, PaymentStatus, Refund, Source, Status,
 };
 use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
 use firstcome_domain::outcome::{Done, Kind, Outcome, Refusal};
-use firstcome_domain::payment::{Call, Method, Provider};
+use firstcome_domain::payment::{Call, Method, PaymentExtra, Provider};
 use firstcome_domain::product::Product;
 use firstcome_domain::receipt::{OutcomeBytes, Receipt, ReceiptKey, Scope};
 use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
@@ -181,13 +181,13 @@ fn order() -> Order {
                 refund: Refund::Done,
             }],
             last_code: Some("insufficient_funds".into()),
+            extra: PaymentExtra::default(),
         },
         tracking_no: Some("TR-9".into()),
         reason: Some(EndReason::PaymentRefused),
-        #[cfg(feature = "next")]
-        noted_at: None,
         ticket: stamp(6),
         row: row(),
+        extra: OrderExtra::default(),
     }
 }
 
@@ -995,6 +995,7 @@ pub(super) fn all() -> Values {
         call: Call::Confirm { attempt: 2 },
         not_after: Some(Millis::new(36)),
         begun_at: Some(Millis::new(37)),
+        provider: None,
     };
     add(all, "effects.payment", &effect(Work::Payment(call)));
     let notice = Mail::Notice { user: USER, notice: Notice::Promoted { order: ORDER } };

@@ -1,0 +1,90 @@
+//! Products, sales, their stock, and what customers wait for or wish for.
+
+use serde::{Deserialize, Serialize};
+
+use super::shape::{frozen, shapes, two_versions};
+use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
+use crate::kernel::value::{Millis, Money, RowStamp, Sealed};
+use crate::product::row::Product;
+use crate::sale::row::{Disclosure, Sale};
+use crate::stock::row::{Accounts, Pool, PoolId};
+use crate::waitlist::row::{EntryEnd, EntryStatus, WaitlistEntry};
+use crate::wishlist::row::{Wish, WishlistItem};
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Product")]
+struct ProductV1 {
+    id: ProductId,
+    name: String,
+    description: Option<String>,
+    image_url: Option<String>,
+    no_shipping: bool,
+    price: Money,
+    discontinued: bool,
+    waitlist: bool,
+    due_at: Option<Millis>,
+    row: RowStamp,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Sale")]
+struct SaleV1 {
+    id: SaleId,
+    product: ProductId,
+    title: String,
+    opens_at: Millis,
+    closes_at: Option<Millis>,
+    per_customer_limit: u32,
+    pay_within_ms: Option<i64>,
+    price: Money,
+    disclosure: Disclosure,
+    paused: bool,
+    waitlist: bool,
+    closed: bool,
+    opened: bool,
+    due_at: Option<Millis>,
+    row: RowStamp,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Pool")]
+struct PoolV1 {
+    id: PoolId,
+    accounts: Accounts,
+    waiting: u32,
+    row: RowStamp,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "WaitlistEntry")]
+struct WaitlistEntryV1 {
+    id: WaitlistEntryId,
+    pool: PoolId,
+    customer: UserId,
+    quantity: u32,
+    address: Option<Sealed>,
+    status: EntryStatus,
+    order: Option<OrderId>,
+    reason: Option<EntryEnd>,
+    row: RowStamp,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Wish")]
+struct WishV1 {
+    item: WishlistItem,
+    product: ProductId,
+    name: String,
+    unit_price: Money,
+    discontinued: bool,
+    #[serde(with = "frozen")]
+    sale: Option<Box<Sale>>,
+    #[serde(with = "frozen")]
+    pool: Pool,
+}
+
+shapes! {
+    Product as ProductV1, Sale as SaleV1, Pool as PoolV1, WaitlistEntry as WaitlistEntryV1,
+    Wish as WishV1
+}
+two_versions! { Product, Sale, Pool, WaitlistEntry }

@@ -1,0 +1,71 @@
+//! Outcomes, which receipts store.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::shape::{frozen, shapes, two_versions};
+use crate::address::row::Address;
+use crate::api_key::row::ApiKey;
+use crate::extension::row::MoreTime;
+use crate::kernel::id::{SaleId, UserId};
+use crate::kernel::value::Millis;
+use crate::keyring::row::Keyring;
+use crate::order::row::Order;
+use crate::outcome::{Done, Outcome, Refusal};
+use crate::product::row::Product;
+use crate::reconciliation::row::Reconciliation;
+use crate::sale::row::Sale;
+use crate::session::row::Session;
+use crate::settings::row::Settings;
+use crate::stock::row::Pool;
+use crate::waitlist::row::WaitlistEntry;
+use crate::webhook::row::{Webhook, WebhookProgress};
+use crate::wishlist::row::Wish;
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Outcome")]
+enum OutcomeV1 {
+    Done(#[serde(with = "frozen")] Done),
+    Refused(Refusal),
+}
+
+/// A variant of a later level goes at the end, with `#[serde(skip)]`.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Done")]
+enum DoneV1 {
+    Product(#[serde(with = "frozen")] Box<Product>, #[serde(with = "frozen")] Pool),
+    Sale(#[serde(with = "frozen")] Box<Sale>, #[serde(with = "frozen")] Pool, bool),
+    Stock(#[serde(with = "frozen")] Pool),
+    Order(#[serde(with = "frozen")] Arc<Order>),
+    Settings(#[serde(with = "frozen")] Box<Settings>),
+    FeatureLevel(u16),
+    Ticked {
+        more: bool,
+        next_due: Option<Millis>,
+    },
+    Wish(#[serde(with = "frozen")] Box<Wish>),
+    WishesRemoved,
+    Address(#[serde(with = "frozen")] Arc<Address>),
+    AddressRemoved,
+    Keyring(#[serde(with = "frozen")] Box<Keyring>),
+    Accepted,
+    User(UserId),
+    Session(#[serde(with = "frozen")] Arc<Session>),
+    ApiKey(#[serde(with = "frozen")] Arc<ApiKey>),
+    WaitlistEntry {
+        #[serde(with = "frozen")]
+        entry: Arc<WaitlistEntry>,
+        position: u32,
+    },
+    SaleExtended {
+        sale: SaleId,
+        more: MoreTime,
+    },
+    Noted(String),
+    Webhook(#[serde(with = "frozen")] Arc<Webhook>, #[serde(with = "frozen")] Arc<WebhookProgress>),
+    Reconciliation(#[serde(with = "frozen")] Arc<Reconciliation>),
+}
+
+shapes! { Outcome as OutcomeV1, Done as DoneV1 }
+two_versions! { Outcome }

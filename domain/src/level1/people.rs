@@ -1,0 +1,67 @@
+//! Users, their addresses, and their credentials.
+
+use serde::{Deserialize, Serialize};
+
+use super::shape::{shapes, two_versions};
+use crate::address::row::Address;
+use crate::api_key::row::{ApiKey, Network};
+use crate::kernel::actor::{Role, Scopes};
+use crate::kernel::id::{AddressId, ApiKeyId, SessionId, UserId};
+use crate::kernel::value::{Millis, RowStamp, Sealed};
+use crate::session::row::{Session, SessionKind};
+use crate::user::row::{Account, User, UserStatus};
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "User")]
+struct UserV1 {
+    id: UserId,
+    role: Role,
+    status: UserStatus,
+    token_epoch: u32,
+    epoch_at: Option<Millis>,
+    data_key: Option<Sealed>,
+    account: Option<Account>,
+    external: Option<Sealed>,
+    row: RowStamp,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Address")]
+struct AddressV1 {
+    customer: UserId,
+    id: AddressId,
+    body: Sealed,
+    is_default: bool,
+    row: RowStamp,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Session")]
+struct SessionV1 {
+    id: SessionId,
+    user: UserId,
+    kind: SessionKind,
+    epoch: u32,
+    refresh_key: u32,
+    generation: u32,
+    rotated_at: Millis,
+    idle_until: Millis,
+    expires_at: Millis,
+    row: RowStamp,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "ApiKey")]
+struct ApiKeyV1 {
+    id: ApiKeyId,
+    owner: UserId,
+    name: String,
+    secret: [u8; 32],
+    scopes: Scopes,
+    networks: Vec<Network>,
+    expires_at: Millis,
+    row: RowStamp,
+}
+
+shapes! { User as UserV1, Address as AddressV1, Session as SessionV1, ApiKey as ApiKeyV1 }
+two_versions! { User, Address, Session, ApiKey }

@@ -1,0 +1,154 @@
+//! How a type is encoded in its frozen shape.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// A type that has a frozen shape.
+pub(crate) trait Frozen: Sized {
+    fn write<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error>;
+
+    fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error>;
+}
+
+/// A value that serde writes or reads in its frozen shape.
+pub(super) struct V1<T>(pub(super) T);
+
+impl<T: Frozen> Serialize for V1<&T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.0.write(serializer)
+    }
+}
+
+impl<'de, T: Frozen> Deserialize<'de> for V1<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        T::read(deserializer).map(Self)
+    }
+}
+
+impl<T: Frozen> Frozen for Box<T> {
+    fn write<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        T::write(self, serializer)
+    }
+
+    fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        T::read(deserializer).map(Self::new)
+    }
+}
+
+impl<T: Frozen> Frozen for Arc<T> {
+    fn write<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        T::write(self, serializer)
+    }
+
+    fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        T::read(deserializer).map(Self::new)
+    }
+}
+
+impl<T: Frozen> Frozen for Option<T> {
+    fn write<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.as_ref().map(V1).serialize(serializer)
+    }
+
+    fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(Option::<V1<T>>::deserialize(deserializer)?.map(|value| value.0))
+    }
+}
+
+impl<T: Frozen> Frozen for Vec<T> {
+    fn write<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.iter().map(V1))
+    }
+
+    fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(Vec::<V1<T>>::deserialize(deserializer)?.into_iter().map(|value| value.0).collect())
+    }
+}
+
+/// `#[serde(with = "frozen")]`: a field that has a frozen shape itself.
+pub(super) mod frozen {
+    use serde::{Deserializer, Serializer};
+
+    use super::Frozen;
+
+    pub(crate) fn serialize<T: Frozen, S: Serializer>(
+        value: &T,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        value.write(serializer)
+    }
+
+    pub(crate) fn deserialize<'de, T: Frozen, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<T, D::Error> {
+        T::read(deserializer)
+    }
+}
+
+/// `#[serde(with = "absent")]`: a field that level 1 lacks. It takes no bytes and is read as its
+/// default.
+pub(super) mod absent {
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    /// Panics if a rule has set the field: dropping it would let a node that has the row in memory
+    /// decide differently from one that reads it back.
+    pub(crate) fn serialize<T: Default + PartialEq, S: Serializer>(
+        value: &T,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        assert!(*value == T::default(), "a field of a later level is set at level 1");
+        serializer.serialize_unit()
+    }
+
+    pub(crate) fn deserialize<'de, T: Default, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<T, D::Error> {
+        <()>::deserialize(deserializer).map(|()| T::default())
+    }
+}
+
+/// Names the frozen shape of each type.
+macro_rules! shapes {
+    ($($name:ident as $shape:ident),*) => {$(
+        impl super::shape::Frozen for $name {
+            fn write<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                $shape::serialize(self, serializer)
+            }
+
+            fn read<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                $shape::deserialize(deserializer)
+            }
+        }
+    )*};
+}
+pub(super) use shapes;
+
+/// Gives each type two versions: its frozen shape at level 1, and the type itself from level 2 on.
+macro_rules! two_versions {
+    ($($name:ident),*) => {$(const _: () = {
+        use super::shape::V1;
+        use crate::kernel::version::{Decoder, Encoder, Level, Versioned};
+
+        impl Versioned for $name {
+            const VERSION: u8 = 2;
+
+            fn version_at(level: Level) -> u8 {
+                if level < Level::SECOND { 1 } else { 2 }
+            }
+
+            fn encode<E: Encoder>(&self, version: u8, encoder: E) -> E::Output {
+                if version == 1 { encoder.value(&V1(self)) } else { encoder.value(self) }
+            }
+
+            fn decode<D: Decoder>(version: u8, decoder: D) -> Option<Result<Self, D::Error>> {
+                match version {
+                    1 => Some(decoder.value().map(|V1(value)| value)),
+                    2 => Some(decoder.value()),
+                    _ => None,
+                }
+            }
+        }
+    };)*};
+}
+pub(super) use two_versions;
