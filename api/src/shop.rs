@@ -1,12 +1,18 @@
 //! The shop, as agreement asks for it: what is refused early, and what the leader does by itself.
 
-use firstcome_domain::command::{AutomaticChange, ClusterChange, ClusterRequest, OutageEnd, Tick};
+use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::command::{
+    AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, OutageEnd, Tick,
+};
 use firstcome_domain::extension::later;
 use firstcome_domain::journal::retention;
+use firstcome_domain::kernel::version::{Level, RELEASE};
+use firstcome_domain::keyring::Keyring;
 use firstcome_domain::restore::Restored;
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::{
-    Action, Actor, Command, Done, Millis, Outcome, View as _, adds_rows, early_refusal, expiry,
+    Action, Actor, Command, Done, Millis, Outcome, Role, View as _, adds_rows, early_refusal,
+    expiry,
 };
 use firstcome_raft::{Application, EarlyAnswer};
 use firstcome_storage::query::ReadView;
@@ -55,6 +61,18 @@ impl Application for Shop {
         let action =
             Action::ClusterChange(ClusterChange { request: ClusterRequest::Automatic(change) });
         Some(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
+    }
+
+    /// The keyring is the first thing that a cluster stores.
+    ///
+    /// The actor is an admin, because earlier releases refuse the command from a node, and would go
+    /// on at the old level instead of stopping.
+    fn raise_new_cluster(&self, rows: &ReadView, to: Level) -> Option<Command> {
+        let raise = FeatureLevelRaise { to: to.0, release: RELEASE.to_owned() };
+        let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
+        let action = Action::FeatureLevelRaise(raise);
+        let is_new = rows.get::<Keyring>(()).is_none();
+        is_new.then_some(Command { actor, receipt: None, newcomer: None, action })
     }
 
     fn due(&self, rows: &ReadView, now: Millis) -> Option<Command> {

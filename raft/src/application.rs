@@ -4,6 +4,7 @@
 //! and what the leader should propose by itself.
 
 use firstcome_domain::command::AutomaticChange;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Command, Millis, Outcome};
 use firstcome_storage::query::ReadView;
 
@@ -45,6 +46,12 @@ pub trait Application: Send + Sync + 'static {
 
     /// What to propose before a change of members that no user asked for.
     fn audit(&self, _change: AutomaticChange) -> Option<Command> {
+        None
+    }
+
+    /// What raises the feature level of a new cluster by one, to `to`. `None` once the cluster is in
+    /// use: from then on that is up to an operator.
+    fn raise_new_cluster(&self, _rows: &ReadView, _to: Level) -> Option<Command> {
         None
     }
 

@@ -40,11 +40,14 @@ fn identity(uuid: &str, incarnation: u32, node_id: u64, name: &str) -> Identity 
         node_id,
         name: name.to_owned(),
         state: IdentityState::Active,
+        first_level: None,
     }
 }
 
 fn create(options: &Options, identity: &Identity) -> Result<DataDir, StartError> {
-    Ok(DataDir::create_on(Arc::clone(&options.disk), &options.data_dir, identity)?)
+    let first_level = options.bootstrap.then_some(options.first_level.0);
+    let identity = Identity { first_level, ..identity.clone() };
+    Ok(DataDir::create_on(Arc::clone(&options.disk), &options.data_dir, &identity)?)
 }
 
 /// Whether a log was ever written, which means that the node belongs to a cluster.

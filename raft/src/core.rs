@@ -6,6 +6,7 @@ pub(crate) mod outage;
 pub(crate) mod space;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use firstcome_storage::dir::IdentityState;
@@ -65,6 +66,8 @@ pub(crate) struct Core {
     pub(crate) clock: Clock,
     pub(crate) started: Instant,
     pub(crate) outage: Outage,
+    /// See [`crate::first_level`].
+    pub(crate) awaits_first_level: AtomicBool,
     pub(crate) space: Space,
     pub(crate) archiver: Archiver,
     pub(crate) order_archive: OrderArchive,

@@ -8,7 +8,7 @@
 //! [`Application`].
 //!
 //! Reading order: [`node`] (the surface), `propose` (the path of one command), `read_index`,
-//! `timers`, `report`, `plan`, `admin`, `autopilot`, `bootstrap`,
+//! `timers`, `report`, `plan`, `admin`, `autopilot`, `bootstrap`, `first_level`,
 //! then the formats (`entry`, `log_format`, `protocol`) and the
 //! adaptors for openraft.
 
@@ -31,6 +31,7 @@ mod entry;
 mod failover;
 mod failure;
 mod files;
+mod first_level;
 #[doc(hidden)]
 pub mod fuzz;
 mod hashes;

@@ -6,6 +6,7 @@ mod tests;
 use openraft::async_runtime::WatchReceiver;
 use std::borrow::Borrow;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use firstcome_domain::order_archive::{ArchiveFile, Contents, FileId};
@@ -55,8 +56,8 @@ use crate::state_machine::StateMachine;
 use crate::status::{ClusterStatus, NodeHash, Notes};
 use crate::transfers::Transfers;
 use crate::{
-    admin, archiver, autopilot, batches, bootstrap, failover, hashes, order_archive, outage,
-    propose, read_index, report, server, space, ticks, timers,
+    admin, archiver, autopilot, batches, bootstrap, failover, first_level, hashes, order_archive,
+    outage, propose, read_index, report, server, space, ticks, timers,
 };
 
 /// A running node; cheap to clone.
@@ -141,6 +142,7 @@ impl Node {
             clock,
             started: tokio::time::Instant::now(),
             outage,
+            awaits_first_level: AtomicBool::new(identity.first_level > Some(state.level().0)),
             space: Space::new(options.disk_low_bytes),
             health: Health::default(),
             changing: tokio::sync::Mutex::default(),
@@ -166,6 +168,7 @@ impl Node {
         let mut tasks = vec![
             tokio::spawn(batches::run(core.raft.clone(), proposed)),
             tokio::spawn(read_index::run(Arc::clone(&core), queue)),
+            tokio::spawn(first_level::run(Arc::clone(&core))),
             tokio::spawn(outage::run(Arc::clone(&core))),
             tokio::spawn(space::run(Arc::clone(&core))),
             tokio::spawn(ticks::run(Arc::clone(&core))),
@@ -344,6 +347,9 @@ impl Node {
         }
         if leader.is_none() {
             reasons.push("no leader is known".to_owned());
+        }
+        if leader.is_some() && core.awaits_first_level.load(Ordering::Acquire) {
+            reasons.push("a new cluster starts once all its nodes answer".to_owned());
         }
         if committed > applied + READY_LAG_MAX {
             reasons.push(format!("{} decided entries are not applied yet", committed - applied));

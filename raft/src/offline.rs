@@ -8,12 +8,11 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use firstcome_domain::command::ArchiveCommit;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order_archive::Contents;
 use firstcome_domain::{Action, Command, Millis, Revision, Stamp};
 use firstcome_storage::dir::IdentityState;
 use firstcome_storage::log::{self, Mark};
-use firstcome_storage::order_archive::{OrderFiles, pack};
+use firstcome_storage::order_archive::{OrderFiles, repack};
 use firstcome_storage::query::ReadView;
 use firstcome_storage::state::Committed;
 use firstcome_storage::{DataDir, Error, Identity, Log, LogOptions, State, StateOptions, codec};
@@ -91,14 +90,8 @@ impl Offline {
         let Some(contents) = self.state.read(|rows| Contents::named(rows, commit))? else {
             return Ok(());
         };
-        // The level may have been raised after the file was made.
-        for level in (Level::FIRST.0..=self.state.level().0).map(Level) {
-            let (id, packed) = pack(commit.file.number, &contents, level)?;
-            if id == commit.file {
-                return self.files.write(id, &packed);
-            }
-        }
-        Ok(())
+        let packed = repack(commit.file, &contents, self.state.level())?;
+        packed.map_or(Ok(()), |packed| self.files.write(commit.file, &packed))
     }
 
     /// Makes `own` the only member of a new incarnation. `follow_up` gives the commands that have to
@@ -141,7 +134,9 @@ impl Offline {
         self.log.close();
         let by_clock = u32::try_from(seconds).unwrap_or(u32::MAX);
         let incarnation = by_clock.max(identity.incarnation.saturating_add(1));
-        self.dir.set_identity(Identity { incarnation, state: IdentityState::Active, ..identity })
+        let state = IdentityState::Active;
+        // It is no new cluster: the level stays that of the data.
+        self.dir.set_identity(Identity { incarnation, state, first_level: None, ..identity })
     }
 }
 

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_domain::kernel::version::Level;
 use firstcome_storage::{Disk, PageCheck, system_disk};
 use parking_lot::Mutex;
 
@@ -91,6 +92,8 @@ pub struct Options {
     pub peers: Vec<Peer>,
     /// Form a new cluster of `peers` when every directory is empty (a lone node: of itself).
     pub bootstrap: bool,
+    /// The feature level at which a new cluster begins, if all its nodes know it.
+    pub first_level: Level,
     /// Join a running cluster instead of waiting to be added.
     pub join: Option<Join>,
     /// How long a node that joins must be in sync before it becomes a voter.
@@ -164,6 +167,7 @@ impl Options {
             certificates: None,
             peers: Vec::new(),
             bootstrap: false,
+            first_level: Level::KNOWN,
             join: None,
             promote_after: Duration::from_secs(10),
             remove_dead_learner_after: Duration::from_hours(72),

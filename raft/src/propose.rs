@@ -6,6 +6,7 @@
 //! finds the receipt of the first.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -182,8 +183,8 @@ pub(crate) async fn take_forwarded(
     .await;
 }
 
-/// Proposes on the leader what comes before everything else after an outage; answers whether it was
-/// decided.
+/// Proposes on the leader what comes before everything else, after an outage or in a new cluster;
+/// answers whether it was decided.
 pub(crate) async fn propose_first(core: &Arc<Core>, command: &Command) -> bool {
     let bytes = command::encode(command, core.state.level(), &core.counters);
     let (tx, rx) = oneshot::channel();
@@ -197,6 +198,10 @@ async fn append(
     command: Bytes,
     answer: impl FnOnce(Result<Decided, Failed>) + Send + 'static,
 ) {
+    if core.awaits_first_level.load(Ordering::Acquire) {
+        // Callers try again until their deadline.
+        return answer(Err(Failed::NotLeader));
+    }
     if core.leadership.is_leader() && core.outage.is_untold() {
         return answer(Err(Failed::NoQuorum));
     }

@@ -77,6 +77,7 @@ pub fn restore(
         node_id: head.next_node_id,
         name: own.name.clone(),
         state: IdentityState::Restoring,
+        first_level: None,
     };
     let node = Offline::open(DataDir::create(dir, &identity)?)?;
     backup.install(&node.state, &node.files)?;

@@ -50,6 +50,7 @@ pub(crate) fn identity() -> Identity {
         node_id: 1,
         name: "n1".to_owned(),
         state: IdentityState::Active,
+        first_level: None,
     }
 }
 

@@ -36,6 +36,7 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine, (Option<TempDir>, DataDir)
             node_id: 1,
             name: "n1".to_owned(),
             state: firstcome_storage::dir::IdentityState::Active,
+            first_level: None,
         };
         let dir = DataDir::create_on(disk, &path, &identity).expect("a new directory");
         let log = Log::open(&dir, LogOptions { cache_bytes: 1 << 20, ..LogOptions::default() })

@@ -18,6 +18,7 @@ fn append(c: &mut Criterion) {
         node_id: 1,
         name: "n1".into(),
         state: IdentityState::Active,
+        first_level: None,
     };
     let dir = DataDir::create(&home.path().join("n1"), &identity).expect("a new directory");
     let log = Log::open(&dir, LogOptions::default()).expect("a new log");

@@ -45,6 +45,19 @@ pub fn pack(number: u64, contents: &Contents, level: Level) -> Result<(FileId, B
     Ok((FileId::of(number, &content), packed.into()))
 }
 
+/// Makes a file again from its rows, in a cluster at `level`; `None` if they are not its rows.
+pub fn repack(id: FileId, contents: &Contents, level: Level) -> Result<Option<Bytes>, Error> {
+    // The level may have been raised after the file was made. The highest comes first, because rows
+    // with its fields cannot be encoded below it.
+    for level in (Level::FIRST.0..=level.0).rev().map(Level) {
+        let (made, packed) = pack(id.number, contents, level)?;
+        if made == id {
+            return Ok(Some(packed));
+        }
+    }
+    Ok(None)
+}
+
 impl OrderFiles {
     /// The files of a data directory.
     pub fn of(dir: &DataDir) -> Self {

@@ -71,6 +71,7 @@ mod tests {
             node_id: 1,
             name: "n1".into(),
             state: IdentityState::Active,
+            first_level: None,
         };
         let dir = DataDir::create(here.path(), &identity).unwrap();
         let note = QuorumNote::of(&dir);

@@ -24,8 +24,8 @@ use crate::process::{OWN, code, program, stderr, stdout};
 const LONG_AGO: &str = "2026-01-01T00:00:00Z";
 
 /// Nodes of this release, and the one of the next.
-const PLAIN: [usize; 2] = [0, 1];
-const NEXT: usize = 2;
+const PLAIN: [usize; 2] = [1, 2];
+const NEXT: usize = 0;
 
 /// What `--version` prints.
 fn version(path: &str) -> String {
@@ -101,7 +101,7 @@ impl Shop {
     fn refuses_notes(&self, order: &str) {
         let refused = self.note(NEXT, order);
         assert_eq!((refused.status, refused.text("code")), (409, "feature_unavailable"));
-        assert_eq!((&refused.body["level"], &refused.body["early"]), (&json!(2), &json!(true)));
+        assert_eq!((&refused.body["level"], &refused.body["early"]), (&json!(3), &json!(true)));
         assert_eq!(self.note(PLAIN[0], order).text("code"), "not_found");
     }
 
@@ -139,9 +139,16 @@ fn the_version_names_the_build() {
 }
 
 #[test]
+fn a_new_cluster_of_the_later_release_starts_at_its_level() {
+    let shop = Shop::new(Cluster::start(&[]));
+    assert_eq!(shop.note(1, &shop.buy_through(&[0, 1])[0]).status, 201);
+}
+
+#[test]
 fn both_releases_agree_until_the_level_is_raised() {
     let plain = plain();
-    let mut shop = Shop::new(Cluster::start_programs([&plain, &plain, OWN], &[]));
+    // The later release forms the cluster and leads it first, and must leave it at level 2.
+    let mut shop = Shop::new(Cluster::start_programs([OWN, &plain, &plain], &[]));
     let all = [PLAIN[0], PLAIN[1], NEXT];
 
     // Whichever leads, all decide and store alike.
@@ -165,7 +172,7 @@ fn both_releases_agree_until_the_level_is_raised() {
 
     // An operator who raises the level too early ends the nodes that do not know it.
     shop.lead(NEXT);
-    let raise = Request::post("/v1/cluster/feature-levels", r#"{"to":2}"#).by(&shop.cluster.admin);
+    let raise = Request::post("/v1/cluster/feature-levels", r#"{"to":3}"#).by(&shop.cluster.admin);
     // The answer may be lost with the majority.
     drop(raise.send(shop.cluster.api(NEXT)));
     for at in PLAIN {
@@ -218,12 +225,12 @@ fn an_upgrade_can_be_rolled_back_until_it_is_finalized() {
     let finalize = Request::post("/v1/cluster/upgrade/finalizations", "{}").by(&shop.cluster.admin);
     assert_eq!(shop.ask(0, finalize).text("code"), "cluster_change_rejected");
     roll(&mut shop, &[2], OWN);
-    says(&shop, "upgrade finalize --dry-run", 0, "feature level 1\nready");
+    says(&shop, "upgrade finalize --dry-run", 0, "feature level 2\nready");
 
     roll(&mut shop, &[0, 1, 2], &plain);
     roll(&mut shop, &[0, 1, 2], OWN);
     for _twice in 0..2 {
-        says(&shop, "upgrade finalize", 0, "feature level 2\nnothing left");
+        says(&shop, "upgrade finalize", 0, "feature level 3\nnothing left");
     }
     assert_eq!(shop.note(1, &shop.buy_through(&[0, 1])[0]).status, 201);
     shop.agree();

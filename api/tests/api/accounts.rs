@@ -569,11 +569,13 @@ async fn requests_about_members_are_in_the_audit_log() {
     let add = site.post("/v1/cluster/members").token(&site.admin()).json(&node);
     add.send().await.is_problem(409, "cluster_change_rejected");
     let log = site.get("/v1/admin/audit-log?order=asc").token(&site.admin()).send().await.is(200);
-    let shown: Vec<_> = log["data"].as_array().unwrap().iter().map(|it| &it["target"]).collect();
+    // The first entry set the feature level.
+    let log = &log["data"].as_array().unwrap()[1..];
+    let shown: Vec<_> = log.iter().map(|it| &it["target"]).collect();
     let expected =
         ["promote member 99", "remove member 98", "transfer leadership to 97", "add member n9"];
     assert_eq!(shown, expected);
-    assert!(log["data"].as_array().unwrap().iter().all(|it| it["action"] == "ClusterChange"));
+    assert!(log.iter().all(|it| it["action"] == "ClusterChange"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -711,8 +713,8 @@ async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
         site.get(&format!("/v1/admin/audit-log{query}")).token(token).send()
     };
     list("", &support).await.is_problem(403, "permission_denied");
-    let log = list("?order=asc&limit=2", access(&root)).await.is(200);
-    let cursor = format!("?order=asc&limit=2&cursor={}", log["next_cursor"].as_str().unwrap());
+    let log = list("?order=asc&limit=3", access(&root)).await.is(200);
+    let cursor = format!("?order=asc&limit=3&cursor={}", log["next_cursor"].as_str().unwrap());
     let rest = list(&cursor, access(&root)).await.is(200);
     let entries: Vec<_> =
         [&log, &rest].iter().flat_map(|page| page["data"].as_array().unwrap().clone()).collect();
@@ -721,6 +723,7 @@ async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
     assert_eq!(
         entries.iter().map(said).collect::<Vec<_>>(),
         [
+            (json!("FeatureLevelRaise"), json!("feature_level"), Value::Null),
             (json!("AdminBootstrap"), root["user_id"].clone(), Value::Null),
             (json!("ProductCreate"), cup["id"].clone(), Value::Null),
             (json!("OrderReveal"), order["id"].clone(), json!("parcel came back")),
@@ -731,7 +734,7 @@ async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
         assert_eq!(pair[1]["previous"], pair[0]["hash"]);
     }
     let newest = list("?limit=1", access(&root)).await.is(200);
-    assert_eq!(newest["data"][0]["seq"], 4);
+    assert_eq!(newest["data"][0]["seq"], 5);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -8,6 +8,7 @@ use firstcome_api::{
     ApiOptions, Issuers, KeyUpkeep, Keyring, Keys, Mailer, MasterKey, Outbox, PaymentRunner,
     Reconciler, Shop, WebhookRunner, archive_orders,
 };
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Millis, Role, UserId, View as _, keyring};
 use firstcome_raft::{Node, Options};
 use firstcome_storage::{DataDir, Log, LogOptions, State, StateOptions};
@@ -147,9 +148,16 @@ impl Site {
     }
 
     pub(crate) async fn start_with(api: ApiOptions) -> Self {
+        Self::start_at(Level::KNOWN, api).await
+    }
+
+    /// A cluster at this feature level. At `Level::FIRST` it is one that was upgraded and not
+    /// finalized; `POST /v1/cluster/upgrade/finalizations` raises it.
+    pub(crate) async fn start_at(level: Level, api: ApiOptions) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let mut options = Options::new("n1", dir.path().join("n1"));
         options.bootstrap = true;
+        options.first_level = level;
         options.heartbeat = Duration::from_millis(20);
         options.election_min = Duration::from_millis(100);
         options.election_max = Duration::from_millis(200);

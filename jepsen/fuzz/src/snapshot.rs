@@ -177,6 +177,7 @@ fn empty_state() -> State {
         node_id: 1,
         name: "n1".to_owned(),
         state: IdentityState::Active,
+        first_level: None,
     };
     let dir = DataDir::create_on(Arc::new(SimDisk::new()), "/data".as_ref(), &identity);
     let dir = dir.expect("a directory");

@@ -91,6 +91,7 @@ impl World {
             node_id: 1,
             name: "n1".to_owned(),
             state: IdentityState::Active,
+            first_level: None,
         };
         let disk = SimDisk::new();
         let dir = DataDir::create_on(Arc::new(disk.clone()), Path::new(PATH), &identity);

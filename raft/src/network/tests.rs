@@ -435,7 +435,7 @@ async fn too_many_callers_from_one_address_do_not_keep_out_others() {
 }
 
 /// Of the build that stands in for a later release, at a level that this one does not know.
-const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/level-2.hex");
+const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/level-3.hex");
 
 /// It can never follow this leader, so it must not ask for the same rows again and again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -23,6 +23,7 @@ fn identity(node_id: u64) -> Identity {
         node_id,
         name,
         state: IdentityState::Active,
+        first_level: None,
     }
 }
 

@@ -82,6 +82,11 @@ impl Cluster {
             cluster.nodes.push(Some(node));
         }
         cluster.leader().await;
+        // Until then it needs every node.
+        eventually("the cluster has its first feature level", || async {
+            cluster.running().iter().all(|node| node.not_ready().is_empty()).then_some(())
+        })
+        .await;
         cluster
     }
 

@@ -1,10 +1,81 @@
-//! The feature level: what the cluster does not have yet must not get into the log.
+//! The feature level: where a new cluster begins, and what must not get into the log.
 
-use firstcome_domain::command::FeatureLevelRaise;
+use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::command::{FeatureLevelRaise, Tick};
 use firstcome_domain::kernel::version::{Level, RELEASE};
-use firstcome_domain::{Action, Actor, Outcome, Refusal, Role, UserId};
+use firstcome_domain::{Action, Actor, Outcome, Refusal, Role, UserId, View as _};
+use firstcome_raft::{Executed, Node};
+use firstcome_storage::{DataDir, Identity};
 
-use crate::cluster::{Cluster, command, insist, is_order, key, open_sale, order};
+use crate::cluster::{Cluster, command, eventually, insist, is_order, key, open_sale, order};
+
+async fn level(node: &Node) -> Level {
+    eventually("a linearizable read", || async { node.linearize().await.ok() }).await;
+    Level(node.cluster(true).await.expect("its own view").level)
+}
+
+/// The first entries of the audit log.
+fn audited(node: &Node) -> Vec<String> {
+    let entries = node.read(|rows| rows.rows::<AuditEntry>(0, 9)).expect("readable");
+    entries.iter().map(|entry| entry.action.clone()).collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_cluster_is_at_the_highest_level_before_its_first_command() {
+    let cluster = Cluster::start(3, |_| ()).await;
+    open_sale(&cluster.node(1), 10).await;
+    for node in cluster.running() {
+        assert_eq!(level(&node).await, Level::KNOWN);
+        assert_eq!(audited(&node), ["FeatureLevelRaise", "ProductCreate", "SaleCreate"]);
+    }
+    cluster.assert_equal_hashes().await;
+}
+
+/// Stops a cluster that has a log and no command in it, and sets what each `node.json` says.
+async fn stopped_before_the_raise(first_level: Option<Level>) -> Cluster {
+    let mut cluster = Cluster::start(3, |options| options.first_level = Level::FIRST).await;
+    for i in 0..3 {
+        assert_eq!(level(&cluster.node(i)).await, Level::FIRST);
+    }
+    for i in 0..3 {
+        cluster.stop(i).await;
+        let path = cluster.data_dir(i);
+        let mut dir = eventually("its directory", || async { DataDir::open(&path).ok() }).await;
+        let first_level = first_level.map(|level| level.0);
+        dir.set_identity(Identity { first_level, ..dir.identity().clone() }).expect("node.json");
+    }
+    cluster.tune = |_| ();
+    cluster
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_first_start_that_was_cut_short_is_finished_once_every_founder_answers() {
+    let mut cluster = stopped_before_the_raise(Some(Level::KNOWN)).await;
+    cluster.restart(1).await;
+    cluster.restart(2).await;
+    let leader = cluster.node(cluster.leader().await);
+    // The third may run an earlier release.
+    let tick = command(Actor::Node, Action::Tick(Tick));
+    let failure = leader.propose(tick).await.expect_err("nothing comes before the raise");
+    assert_eq!(failure.executed, Executed::No);
+    assert_eq!(level(&leader).await, Level::FIRST);
+    assert!(!leader.not_ready().is_empty());
+
+    cluster.restart(0).await;
+    open_sale(&leader, 10).await;
+    assert_eq!(level(&leader).await, Level::KNOWN);
+    assert_eq!(audited(&leader)[0], "FeatureLevelRaise");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_empty_cluster_of_an_earlier_release_keeps_its_level() {
+    let mut cluster = stopped_before_the_raise(None).await;
+    for i in 0..3 {
+        cluster.restart(i).await;
+    }
+    open_sale(&cluster.node(0), 10).await;
+    assert_eq!(level(&cluster.node(0)).await, Level::FIRST);
+}
 
 /// In the log, it would stop every node: none of them knows that level.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

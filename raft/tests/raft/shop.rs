@@ -1,9 +1,17 @@
 //! The rules of the shop for these tests: what `firstcome_api::Shop` does, less housekeeping.
 
-use firstcome_domain::command::{AutomaticChange, ClusterChange, ClusterRequest, Tick};
-use firstcome_domain::{Action, Actor, Command, Done, Millis, Outcome, View as _, early_refusal};
+use firstcome_domain::command::{
+    AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, Tick,
+};
+use firstcome_domain::kernel::version::{Level, RELEASE};
+use firstcome_domain::product::Product;
+use firstcome_domain::{
+    Action, Actor, Command, Done, Millis, Outcome, Role, UserId, View as _, early_refusal,
+};
 use firstcome_raft::{Application, EarlyAnswer};
 use firstcome_storage::query::ReadView;
+
+use crate::cluster::{PRODUCT, command};
 
 #[derive(Clone, Copy)]
 pub(crate) struct Shop;
@@ -29,7 +37,14 @@ impl Application for Shop {
 
     fn audit(&self, change: AutomaticChange) -> Option<Command> {
         let request = ClusterRequest::Automatic(change);
-        Some(crate::cluster::command(Actor::Node, Action::ClusterChange(ClusterChange { request })))
+        Some(command(Actor::Node, Action::ClusterChange(ClusterChange { request })))
+    }
+
+    fn raise_new_cluster(&self, rows: &ReadView, to: Level) -> Option<Command> {
+        let raise = FeatureLevelRaise { to: to.0, release: RELEASE.to_owned() };
+        let admin = Actor::User { id: UserId::new(0), role: Role::Admin };
+        let is_new = rows.get::<Product>(PRODUCT).is_none();
+        is_new.then(|| command(admin, Action::FeatureLevelRaise(raise)))
     }
 
     fn due(&self, rows: &ReadView, now: Millis) -> Option<Command> {

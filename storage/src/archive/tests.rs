@@ -8,7 +8,15 @@ use crate::dir::IdentityState;
 /// A node that has archived these ranges, each at the time of its last revision.
 fn node(dir: &Path, name: &str, incarnation: u32, ranges: &[(u32, u32)]) -> ArchiveWriter {
     let (cluster_uuid, name, state) = ("c".to_owned(), name.to_owned(), IdentityState::Active);
-    let identity = Identity { format: 1, cluster_uuid, incarnation, node_id: 1, name, state };
+    let identity = Identity {
+        format: 1,
+        cluster_uuid,
+        incarnation,
+        node_id: 1,
+        name,
+        state,
+        first_level: None,
+    };
     let writer = ArchiveWriter::new(dir, &identity, 0);
     assert_eq!(writer.resume().unwrap(), None);
     for &(first, last) in ranges {

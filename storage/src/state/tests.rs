@@ -48,6 +48,7 @@ fn directory_on(disk: SimDisk) -> DataDir {
         node_id: 7,
         name: "n7".into(),
         state: IdentityState::Active,
+        first_level: None,
     };
     DataDir::create_on(Arc::new(disk), "/data".as_ref(), &identity).unwrap()
 }

@@ -3,20 +3,19 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-mod shared;
+mod recorded;
 #[path = "../storage/shop.rs"]
 #[expect(dead_code, reason = "the other target uses more of it")]
 mod shop;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 use std::sync::Arc;
 
-use bytes::{BufMut, Bytes, BytesMut};
-use firstcome_domain::command::{FeatureLevelRaise, OrderAnnotate};
+use bytes::{BufMut, BytesMut};
+use firstcome_domain::command::OrderAnnotate;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::kernel::row::Row as _;
-use firstcome_domain::kernel::version::{Level, RELEASE};
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::next::index::{OrdersByProduct, OrdersByTotal};
 use firstcome_domain::next::row::OrderNote;
 use firstcome_domain::order::row::{Order, OrdersByTicket};
@@ -29,18 +28,14 @@ use firstcome_storage::log::Entry;
 use firstcome_storage::query::ReadView;
 use firstcome_storage::state::{Committed, Decided};
 
-use crate::shared::{
-    FILES, FURTHER, Home, Node, further, golden, recorded, unhex, unlogged, updating,
+use crate::recorded::{
+    FILES, FURTHER, Home, Node, further, golden, hex_lines, raised, recorded, unhex, unlogged,
+    updating,
 };
-use crate::shop::{buy, by_staff, committed, create_product, done, product, tick};
+use crate::shop::{buy, by_staff, committed, done, product, raise, tick};
 
 /// The level of notes.
-const NOTES: Level = Level(2);
-
-fn raise() -> Command {
-    let release = RELEASE.to_owned();
-    by_staff(Action::FeatureLevelRaise(FeatureLevelRaise { to: NOTES.0, release }))
-}
+const NOTES: Level = Level(3);
 
 fn annotate(order: OrderId) -> Command {
     let text = "called, wants it on Monday".to_owned();
@@ -70,17 +65,9 @@ fn orders(view: &ReadView) -> Vec<Order> {
     found.into_iter().map(|(_, id)| (*view.get::<Order>(id).unwrap()).clone()).collect()
 }
 
-/// The whole state, as another node would get it: one chunk is enough.
-fn snapshot(node: &Node) -> Bytes {
-    let mut reader = node.state.snapshot().unwrap();
-    let chunk = reader.next_chunk().unwrap().unwrap();
-    assert!(reader.next_chunk().unwrap().is_none());
-    chunk
-}
-
 /// The version in which each order is stored.
 fn versions(node: &Node) -> BTreeMap<OrderId, u8> {
-    let chunk = snapshot(node);
+    let chunk = node.snapshot();
     let mut versions = BTreeMap::new();
     // Format and sequence in front, a checksum behind.
     let mut rest = &chunk[9..chunk.len() - 8];
@@ -143,13 +130,7 @@ fn at_level_1() -> (Home, Node) {
 
 /// Goes on as the build of this release did, to the same hashes and answers.
 fn goes_on_alike(node: &Node) {
-    let entries = further(node.applied());
-    let account = node.account_of(&entries);
-    let expected = std::fs::read_to_string(golden("v1/further.txt")).unwrap();
-    for (now, then) in account.iter().zip(expected.lines()) {
-        assert_eq!(now, then, "revision, state hash, checksum of the outcome");
-    }
-    assert_eq!(account.len(), expected.lines().count());
+    node.goes_on_as_recorded(&further(node.applied()), "v1/further.txt");
 }
 
 #[test]
@@ -184,12 +165,25 @@ fn a_snapshot_of_this_release_gets_the_new_indexes_and_goes_on_alike() {
 }
 
 #[test]
+fn at_level_2_it_stores_what_this_release_does() {
+    let home = Home::copy_of("v1/node");
+    let node = home.open().unwrap();
+    node.goes_on_as_recorded(&raised(node.applied()), "v2/further.txt");
+    let other_home = Home::empty();
+    let other = other_home.create();
+    other.install(&unhex("v2/snapshot.hex")).unwrap();
+    assert_eq!(other.state.applied(), node.state.applied());
+    indexed(&other);
+}
+
+#[test]
 fn below_its_level_the_new_command_is_refused_and_leaves_nothing() {
     let (home, node) = at_level_1();
     let order = node.state.read(orders).unwrap().remove(0);
+    ask(&node, raise(Level::SECOND));
     let before = node.state.applied().hash;
     let refused = outcome(&node, annotate(order.id));
-    assert_eq!(refused, Outcome::Refused(Refusal::FeatureUnavailable { level: 2 }));
+    assert_eq!(refused, Outcome::Refused(Refusal::FeatureUnavailable { level: 3 }));
     assert_eq!(node.state.applied().hash, before);
     node.close();
     sound(&home);
@@ -204,7 +198,8 @@ fn from_its_level_on_there_are_new_rows_and_new_versions_and_old_ones_are_read()
     let bought = order_in(first.outcome().unwrap());
     assert_eq!(first.outcome.0[0], 1);
 
-    assert_eq!(outcome(&node, raise()), Outcome::Done(Done::FeatureLevel(2)));
+    ask(&node, raise(Level::SECOND));
+    assert_eq!(outcome(&node, raise(NOTES)), Outcome::Done(Done::FeatureLevel(3)));
     assert_eq!(node.state.level(), NOTES);
     assert!(versions(&node).values().all(|version| *version == 1), "nothing is rewritten");
 
@@ -212,7 +207,9 @@ fn from_its_level_on_there_are_new_rows_and_new_versions_and_old_ones_are_read()
     let now = node.state.applied().now;
     let row = noted.row;
     assert_eq!(row.version, bought.row.version + 1);
-    assert_eq!(noted, Order { noted_at: Some(now), row, ..bought.clone() });
+    let mut expected = Order { row, ..bought.clone() };
+    expected.extra.noted_at = Some(now);
+    assert_eq!(noted, expected);
     let later = order_in(outcome(&node, buy(900_002, 78, PoolId::Product(product(1)), 1, None)));
 
     let check = |node: &Node| {
@@ -224,7 +221,7 @@ fn from_its_level_on_there_are_new_rows_and_new_versions_and_old_ones_are_read()
             assert_eq!((written.author, written.row.version), (UserId::new(1), 1));
             assert_eq!(view.rows::<OrderNote>(OrderId::new(0), 9), [written]);
             let orders = orders(view);
-            let is_noted = |order: &&Order| order.noted_at.is_some();
+            let is_noted = |order: &&Order| order.extra.noted_at.is_some();
             assert_eq!(orders.iter().filter(is_noted).collect::<Vec<_>>(), [&noted]);
             assert!(orders.contains(&later) && orders.len() == versions.len());
         };
@@ -247,23 +244,13 @@ fn from_its_level_on_there_are_new_rows_and_new_versions_and_old_ones_are_read()
 
     let other_home = Home::empty();
     let other = other_home.create();
-    other.install(&snapshot(&node)).unwrap();
+    other.install(&node.snapshot()).unwrap();
     assert_eq!(other.state.applied(), applied);
     check(&other);
     assert_eq!(ask(&other, annotate(later.id)), ask(&node, annotate(later.id)));
     assert_eq!(other.state.applied(), node.state.applied());
     other.close();
     sound(&other_home);
-}
-
-/// Bytes in lines of hexadecimal digits.
-fn hex(bytes: &[u8]) -> String {
-    bytes.chunks(50).fold(String::new(), |mut text, line| {
-        for byte in line {
-            write!(text, "{byte:02x}").unwrap();
-        }
-        text + "\n"
-    })
 }
 
 /// An entry of the log; `unlogged` reads it.
@@ -276,23 +263,23 @@ fn logged(entry: &Committed, level: Level) -> Entry {
     Entry { index: entry.stamp.revision.get(), bytes: bytes.freeze() }
 }
 
-/// Stops the node and records what it leaves, or compares: what it leaves and its snapshot.
+/// Stops the node and records what it leaves and its snapshot, or compares with the record.
 fn record(home: &Home, node: Node, name: &str) {
-    let (applied, snapshot) = (node.state.applied(), hex(&snapshot(&node)));
+    let (applied, snapshot) = (node.state.applied(), hex_lines(&node.snapshot()));
     node.close();
     if updating() {
         std::fs::create_dir_all(golden("next").join(name)).unwrap();
         for file in FILES {
             std::fs::copy(home.path().join(file), golden("next").join(name).join(file)).unwrap();
         }
+        recorded(&format!("next/{name}.hex"), &snapshot);
     }
-    assert_eq!(recorded(&format!("next/{name}.hex"), &snapshot), snapshot);
     let home = Home::copy_of(&format!("next/{name}"));
     sound(&home);
     assert_eq!(Inspection::open(&home.path()).unwrap().applied(), applied);
 }
 
-/// For the plain build: a node that stopped at level 1, with the way to level 2 in its log.
+/// For the plain build: a node that stopped at level 1, with the way to level 3 in its log.
 #[test]
 fn a_node_at_level_1_is_recorded() {
     let home = Home::copy_of("v1/node");
@@ -300,7 +287,7 @@ fn a_node_at_level_1_is_recorded() {
     let old = &further(node.applied())[..20];
     let order = node.state.read(orders).unwrap().remove(0).id;
     let Committed { stamp, .. } = old[19];
-    let new = [raise(), annotate(order), tick()].map(Some);
+    let new = [raise(Level::SECOND), raise(NOTES), annotate(order), tick()].map(Some);
     let new: Vec<Committed> = (1..)
         .zip(new)
         .map(|(n, command)| committed(stamp.revision.get() + n, stamp.now.get(), command))
@@ -311,25 +298,23 @@ fn a_node_at_level_1_is_recorded() {
     node.account_of(&old[..10]);
     record(&home, node, "level-1");
 
-    // The log leads to level 2.
+    // The log leads to level 3.
     let node = Home::copy_of("next/level-1");
     let node = node.open().unwrap();
     let logged = node.log.read(node.applied() + 1..u64::MAX, usize::MAX).unwrap();
     let entries: Vec<_> = logged.iter().map(|entry| unlogged(entry).unwrap()).collect();
-    assert_eq!(entries.len(), 13);
+    assert_eq!(entries.len(), 14);
     node.account_of(&entries);
     assert_eq!(node.state.level(), NOTES);
     assert!(node.state.read(|view| view.get::<OrderNote>(order)).unwrap().is_some());
 }
 
-/// For the plain build: a node at level 2.
+/// For the plain build: a node at level 3.
 #[test]
-fn a_node_at_level_2_is_recorded() {
+fn a_node_at_level_3_is_recorded() {
     let home = Home::empty();
     let node = home.create();
-    node.apply(&committed(1, 1_000, Some(create_product(1, 9)))).unwrap();
-    assert_eq!(outcome(&node, raise()), Outcome::Done(Done::FeatureLevel(2)));
-    let bought = order_in(outcome(&node, buy(1, 1, PoolId::Product(product(1)), 1, None)));
-    order_in(outcome(&node, annotate(bought.id)));
-    record(&home, node, "level-2");
+    node.apply(&committed(1, 1_000, Some(raise(Level::SECOND)))).unwrap();
+    assert_eq!(outcome(&node, raise(NOTES)), Outcome::Done(Done::FeatureLevel(3)));
+    record(&home, node, "level-3");
 }

@@ -17,7 +17,7 @@ use firstcome_storage::{DataDir, Log, State, StateOptions, codec};
 use crate::contents::{Contents, contents};
 use crate::shop::{
     LOG, STATE, Stream, buy, committed, create_product, create_sale, entries, identity, meta,
-    order, product, refused, sale, sim_path, tick,
+    order, product, raise, refused, sale, sim_path, tick,
 };
 
 /// A state without threads on a simulated disk.
@@ -100,7 +100,11 @@ fn redb_view_and_memory_view_decide_alike() {
         let mut memory = Memory::new();
         let mut store = Store::new();
         for step in 0..400 {
-            let entry = stream.entry();
+            let mut entry = stream.entry();
+            // Half of the histories go on at level 2, with rows of both.
+            if step == 100 && seed % 2 == 1 {
+                entry.command = Some(raise(Level::SECOND));
+            }
             let decided = store.state.apply(std::slice::from_ref(&entry), meta(step)).unwrap();
             decide_in(&mut memory, &entry, |expected| {
                 let decided = &decided[0];
@@ -126,7 +130,7 @@ pub(crate) fn decide_in(memory: &mut Memory, entry: &Committed, check: impl FnOn
     let Some(command) = &entry.command else { return };
     let stamp = Stamp { now: memory.last().now.log_time(entry.stamp.now), ..entry.stamp };
     let decision = firstcome_domain::decide(memory, command, stamp);
-    let recorded = decision.record(|outcome| codec::encode_at(outcome, Level::FIRST));
+    let recorded = decision.record(|outcome| codec::encode_at(outcome, memory.level()));
     check(&recorded);
     memory.apply(stamp, &recorded.changes);
 }

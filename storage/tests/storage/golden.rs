@@ -1,36 +1,32 @@
 //! The format: bytes that a release wrote must be read by every later one, and bytes that
 //! change need another format number.
 //!
-//! `golden/v1/values.hex` holds one encoded value per line; `golden/v1/snapshot.hex` a snapshot;
-//! `golden/v1/node/` a whole directory. `UPDATE_GOLDENFILES=1` rewrites them: once a release is
-//! out, do that only for new versions, in a new folder.
+//! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
+//! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
+//! history that continues from it. It is released, so nothing rewrites it. `golden/v2` has the same
+//! for level 2; `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` rewrites that.
 
 mod values;
 
 use std::fmt::{Debug, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use firstcome_domain::command::SessionIssue;
+use firstcome_domain::Action;
 use firstcome_domain::kernel::row::IndexKind;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::Order;
+use firstcome_domain::order_archive::Contents;
 use firstcome_domain::registry::{INDEXES, TABLES};
-use firstcome_domain::{Action, SessionId, UserId};
 use firstcome_storage::inspect::Inspection;
+use firstcome_storage::order_archive::{OrderFiles, pack, repack};
 use firstcome_storage::{DataDir, Log, State};
 use serde::Deserialize;
 use serde::de::value::StrDeserializer;
 
-use crate::apply::Store;
+use self::values::{Values, level2};
 use crate::contents::contents;
-use crate::shop::{LOG, STATE, Stream, by_staff, done, entries, identity, meta};
-
-fn golden(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/v1").join(name)
-}
-
-fn updating() -> bool {
-    std::env::var_os("UPDATE_GOLDENFILES").is_some()
-}
+use crate::recorded::{Home, further, golden, hex_lines, raised, recorded, unhex, updating};
+use crate::shop::{LOG, STATE, entries, identity};
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::new(), |mut text, byte| {
@@ -39,38 +35,33 @@ fn hex(bytes: &[u8]) -> String {
     })
 }
 
-fn unhex(text: &str) -> Vec<u8> {
-    let digits: Vec<u8> =
-        text.chars().filter_map(|c| c.to_digit(16)).map(|d| u8::try_from(d).unwrap()).collect();
-    digits.chunks(2).map(|pair| pair[0] << 4 | pair[1]).collect()
-}
-
-/// What a golden file holds, or held before it was rewritten just now.
-fn kept(name: &str, now: &str) -> String {
-    if updating() {
-        std::fs::create_dir_all(golden("")).unwrap();
-        std::fs::write(golden(name), now).unwrap();
-    }
-    std::fs::read_to_string(golden(name)).unwrap()
-}
-
-#[test]
-fn encoded_values_are_byte_for_byte_what_they_were() {
-    let now: String = values::all().iter().fold(String::new(), |mut text, (name, bytes)| {
+#[track_caller]
+fn compare(name: &str, values: &Values) {
+    let now: String = values.encoded.iter().fold(String::new(), |mut text, (name, bytes)| {
         writeln!(text, "{name} {}", hex(bytes)).unwrap();
         text
     });
-    let kept = kept("values.hex", &now);
+    let kept = recorded(name, &now);
     for (now, kept) in now.lines().zip(kept.lines()) {
         assert_eq!(now, kept, "the format changed");
     }
     assert_eq!(now.lines().count(), kept.lines().count(), "a value is new or gone");
 }
 
+#[test]
+fn values_at_level_1_are_byte_for_byte_what_they_were() {
+    compare("v1/values.hex", &values::all(Level::FIRST));
+}
+
+#[test]
+fn values_at_level_2_are_byte_for_byte_what_they_were() {
+    compare("v2/values.hex", &level2::all());
+}
+
 /// A kind of row or a command without bytes on record could change unnoticed.
 #[test]
 fn every_row_kind_and_every_command_is_on_record() {
-    let values = values::all();
+    let values = level2::all().encoded;
     for table in TABLES {
         assert!(values.iter().any(|(name, _)| name == table.name), "{}", table.name);
     }
@@ -102,9 +93,9 @@ fn one_of_each<'de, T: Deserialize<'de> + Debug>(values: &[T]) {
 
 #[test]
 fn every_outcome_and_every_fact_is_on_record() {
-    one_of_each(&values::done());
-    one_of_each(&values::refusals());
-    one_of_each(&values::facts());
+    one_of_each(&[values::done(), level2::done()].concat());
+    one_of_each(&[values::refusals(), level2::refusals()].concat());
+    one_of_each(&[values::facts(), level2::facts()].concat());
 }
 
 #[test]
@@ -136,70 +127,71 @@ fn the_format_page_has_every_table() {
 /// Entries of the recorded snapshot and directory.
 const ENTRIES: u64 = 280;
 
-fn history() -> Vec<firstcome_storage::state::Committed> {
-    let mut stream = Stream::new(2024);
-    let mut entries: Vec<_> = (0..ENTRIES).map(|_| stream.entry()).collect();
-    // Such a session is over soon, so only the last entry is sure to leave one.
-    let issue = SessionIssue { id: SessionId::new(1), user: UserId::new(60), life_ms: 1_000 };
-    entries.last_mut().unwrap().command = Some(by_staff(Action::SessionIssue(issue)));
-    entries
-}
+/// The last index that level 1 had when it was recorded.
+const INDEX_MAX: u16 = 1095;
 
 #[test]
 fn a_snapshot_of_version_1_installs() {
-    let text = if updating() {
-        let sender = Store::new();
-        for entry in history() {
-            sender.apply(&entry);
-        }
-        let mut reader = sender.state.snapshot().unwrap();
-        let chunk = reader.next_chunk().unwrap().unwrap();
-        assert!(reader.next_chunk().unwrap().is_none(), "one chunk is enough");
-        let lines: Vec<String> = chunk.chunks(50).map(hex).collect();
-        kept("snapshot.hex", &lines.join("\n"))
-    } else {
-        kept("snapshot.hex", "")
-    };
-    let receiver = Store::new();
-    let mut writer = receiver.state.receive().unwrap();
-    writer.write_chunk(&unhex(&text)).unwrap();
+    let home = Home::empty();
+    let node = home.create();
     // The install recomputes the state hash over the rows.
-    let applied = receiver.state.install(writer).unwrap();
-    assert_eq!(applied.revision.unwrap().get(), ENTRIES);
-    let contents = contents(&receiver.state);
+    node.install(&unhex("v1/snapshot.hex")).unwrap();
+    assert_eq!(node.applied(), ENTRIES);
+    let contents = contents(&node.state);
     assert!(contents.count::<Order>() > 20);
-    for index in INDEXES {
+    assert_eq!(contents.indexes, contents.derived_indexes());
+    for index in INDEXES.iter().filter(|index| index.table.0 <= INDEX_MAX) {
         let rows = contents.indexes.iter().filter(|(table, _)| *table == index.table).count();
         assert!(rows > 0, "{} is empty", index.name);
     }
 }
 
 #[test]
-fn a_directory_of_version_1_opens_and_reaches_the_recorded_hash() {
-    let home = tempfile::tempdir().unwrap();
-    let path = home.path().join("n7");
+fn a_history_at_level_1_leads_to_the_recorded_hashes() {
+    let home = Home::copy_of("v1/node");
+    let node = home.open().unwrap();
+    node.goes_on_as_recorded(&further(node.applied()), "v1/further.txt");
+}
+
+#[test]
+fn a_history_that_is_raised_to_level_2_leads_to_the_recorded_hashes_and_snapshot() {
+    let home = Home::copy_of("v1/node");
+    let node = home.open().unwrap();
+    node.goes_on_as_recorded(&raised(node.applied()), "v2/further.txt");
+    assert_eq!(node.state.level(), Level::SECOND);
     if updating() {
-        let dir = DataDir::create(&path, &identity()).unwrap();
-        let log = Log::open_inline(&dir, LOG).unwrap();
-        let state = State::open_inline(&dir, STATE, log.clone()).unwrap();
-        log.append(entries(0..ENTRIES + 1, 1), done().0);
-        state.apply(&history(), meta(ENTRIES)).unwrap();
-        let hash = format!("{:032x}\n", state.applied().hash.0);
-        state.close().unwrap();
-        log.close();
-        drop((state, log, dir));
-        std::fs::create_dir_all(golden("node")).unwrap();
-        for name in ["node.json", "log.00000001", "state.redb"] {
-            std::fs::copy(path.join(name), golden("node").join(name)).unwrap();
-        }
-        kept("node.hash", &hash);
-        std::fs::remove_dir_all(&path).unwrap();
+        recorded("v2/snapshot.hex", &hex_lines(&node.snapshot()));
     }
-    std::fs::create_dir(&path).unwrap();
-    for name in ["node.json", "log.00000001", "state.redb"] {
-        std::fs::copy(golden("node").join(name), path.join(name)).unwrap();
+    let other_home = Home::empty();
+    let other = other_home.create();
+    other.install(&unhex("v2/snapshot.hex")).unwrap();
+    assert_eq!(other.state.applied(), node.state.applied());
+    assert_eq!(other.state.level(), Level::SECOND);
+    assert!(contents(&other.state) == contents(&node.state));
+    node.close();
+    assert_eq!(Inspection::open(&home.path()).unwrap().check().unwrap(), []);
+}
+
+/// A restore makes a file again from its rows, and cannot tell at which level it was made.
+/// Story: it tried level 1 first, which panics at an order with a field of level 2.
+#[test]
+fn a_file_of_the_order_archive_is_made_again_at_either_level() {
+    let home = Home::empty();
+    let files = OrderFiles::of(&DataDir::create(&home.path(), &identity()).unwrap());
+    for (order, level) in [(values::order(), Level::FIRST), (level2::full_order(), Level::SECOND)] {
+        let contents = Contents { orders: vec![order.into()], journal: Vec::new() };
+        let (id, packed) = pack(1, &contents, level).unwrap();
+        assert_eq!(repack(id, &contents, Level::SECOND).unwrap().as_ref(), Some(&packed));
+        files.write(id, &packed).unwrap();
+        assert_eq!(files.contents(id).unwrap(), contents);
     }
-    let hash = std::fs::read_to_string(golden("node.hash")).unwrap();
+}
+
+#[test]
+fn a_directory_of_version_1_opens_and_reaches_the_recorded_hash() {
+    let home = Home::copy_of("v1/node");
+    let path = home.path();
+    let hash = std::fs::read_to_string(golden("v1/node.hash")).unwrap();
     {
         let look = Inspection::open(&path).unwrap();
         assert_eq!(look.check().unwrap(), vec![]);

@@ -20,6 +20,8 @@ mod log;
 mod names;
 mod next_build;
 mod purchase;
+#[path = "../next/recorded.rs"]
+mod recorded;
 mod retention;
 mod snapshot;
 mod views;

@@ -7,17 +7,19 @@ use std::time::Duration;
 use bytes::Bytes;
 use firstcome_domain::command::{
     Action, AddressAdd, AddressRemove, AddressUpdate, Adjustment, AdminBootstrap, ApiKeyCreate,
-    Attempt, Command, EffectReport, EmailCodeConfirm, EmailCodeRequest, LoginFail, OrderCancel,
-    OrderCreate, OrderShip, PasswordChange, PasswordReset, PaymentSettle, Permission,
-    ProductCreate, ProductSetStatus, ReconciliationReport, ReconciliationRequest, SaleClose,
-    SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen, SessionRotate,
-    Settlement, ShipTo, StockAdjust, Tick, UserManage, UserSignUp, UserUpdate, WaitlistJoin,
-    WaitlistLeave, WantedLine, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
+    Attempt, Command, EffectReport, EmailCodeConfirm, EmailCodeRequest, FeatureLevelRaise,
+    LoginFail, OrderCancel, OrderCreate, OrderShip, PasswordChange, PasswordReset, PaymentSettle,
+    Permission, ProductCreate, ProductSetStatus, ReconciliationReport, ReconciliationRequest,
+    SaleClose, SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen,
+    SessionRotate, Settlement, ShipTo, StockAdjust, Tick, UserManage, UserSignUp, UserUpdate,
+    WaitlistJoin, WaitlistLeave, WantedLine, WishlistClear, WishlistOrder, WishlistRemove,
+    WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::id::{
     AddressId, ApiKeyId, EffectId, OrderId, ProductId, SaleId, SessionId, UserId, WaitlistEntryId,
 };
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::receipt::{ReceiptKey, Scope};
 use firstcome_domain::reconciliation::Report;
@@ -48,6 +50,7 @@ pub(crate) fn identity() -> Identity {
         node_id: 7,
         name: "n7".into(),
         state: IdentityState::Active,
+        first_level: None,
     }
 }
 
@@ -105,6 +108,12 @@ fn money(amount: i64) -> Money {
 pub(crate) fn by_staff(action: Action) -> Command {
     let actor = Actor::User { id: UserId::new(1), role: Role::Admin };
     Command { actor, receipt: None, newcomer: None, action }
+}
+
+/// Raises the feature level by one. The release is a constant, so that all builds store the same.
+pub(crate) fn raise(to: Level) -> Command {
+    let release = format!("0.{}.0-next", to.0 - 1);
+    by_staff(Action::FeatureLevelRaise(FeatureLevelRaise { to: to.0, release }))
 }
 
 pub(crate) fn by_customer(n: u128, key: Option<u64>, action: Action) -> Command {

@@ -1,4 +1,8 @@
+//! Values of feature level 1; new ones go into [`level2`].
+//!
 //! One value of every kind that is stored or proposed, each field different from its neighbours.
+
+pub(super) mod level2;
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
@@ -136,7 +140,7 @@ fn pool() -> Pool {
     Pool { id: PoolId::Sale(SALE), accounts: accounts(), waiting: 300, row: row() }
 }
 
-fn order() -> Order {
+pub(super) fn order() -> Order {
     Order {
         id: ORDER,
         customer: USER,
@@ -891,9 +895,9 @@ pub(super) fn done() -> Vec<Done> {
 
 /// Encodes, and checks on the way that decoding gives the value back.
 fn add<T: Versioned + PartialEq>(values: &mut Values, name: impl Into<String>, value: &T) {
-    let bytes = codec::encode_at(value, Level::FIRST);
+    let bytes = codec::encode_at(value, values.level);
     assert!(codec::decode_versioned::<T>(&bytes, "").is_ok_and(|decoded| decoded == *value));
-    values.push((name.into(), bytes));
+    values.encoded.push((name.into(), bytes));
 }
 
 /// Adds a row, under the name of its table.
@@ -902,12 +906,16 @@ fn add_row<R: Declared>(values: &mut Values, row: &R) {
 }
 
 fn add_command(values: &mut Values, name: String, command: &Command) {
-    let bytes = codec::encode_command(command, Level::FIRST);
+    let bytes = codec::encode_command(command, values.level);
     assert_eq!(codec::decode_command(&bytes).as_ref().ok(), Some(command));
-    values.push((name, bytes.to_vec()));
+    values.encoded.push((name, bytes.to_vec()));
 }
 
-type Values = Vec<(String, Vec<u8>)>;
+/// Values with their names, as a cluster at one level encodes them.
+pub(crate) struct Values {
+    level: Level,
+    pub(crate) encoded: Vec<(String, Vec<u8>)>,
+}
 
 fn journal() -> Journal {
     let outcome = Outcome::Refused(Refusal::SalePaused);
@@ -931,8 +939,8 @@ fn journal() -> Journal {
 }
 
 /// Every value with its name, encoded.
-pub(super) fn all() -> Values {
-    let mut values = Vec::new();
+pub(super) fn all(level: Level) -> Values {
+    let mut values = Values { level, encoded: Vec::new() };
     let all = &mut values;
     add_row(all, &Settings { row: row(), ..Settings::default() });
     add_row(all, &product());
@@ -1000,16 +1008,8 @@ pub(super) fn all() -> Values {
     add(all, "effects.payment", &effect(Work::Payment(call)));
     let notice = Mail::Notice { user: USER, notice: Notice::Promoted { order: ORDER } };
     add(all, "effects.promoted", &effect(Work::Mail(notice)));
-    for fact in facts() {
-        let name = format!("journal.{}", fact.name());
-        let facts = vec![fact];
-        add(all, name, &Journal { receipt: None, movements: Vec::new(), facts, ..journal() });
-    }
-    for (place, action) in actions().into_iter().enumerate() {
-        let actor = Actor::User { id: USER, role: Role::Customer };
-        let name = format!("command.{place}.{}", action.name());
-        add_command(all, name, &Command { actor, receipt: Some(key()), newcomer: None, action });
-    }
+    add_facts(all, facts());
+    add_actions(all, "", actions());
     let newcomer =
         Newcomer { id: USER, data_key: Sealed(vec![10; 66]), external: Some(Sealed(vec![18; 60])) };
     let command = Command {
@@ -1023,11 +1023,31 @@ pub(super) fn all() -> Values {
         let command = Command { actor, receipt: None, newcomer: None, action: Action::Tick(Tick) };
         add_command(all, format!("actor.{name}"), &command);
     }
-    for (place, done) in done().into_iter().enumerate() {
-        add(all, format!("done.{place}"), &Outcome::Done(done));
+    add_outcomes(all, "", done(), refusals());
+    values
+}
+
+fn add_facts(all: &mut Values, facts: Vec<Fact>) {
+    for fact in facts {
+        let name = format!("journal.{}", fact.name());
+        let facts = vec![fact];
+        add(all, name, &Journal { receipt: None, movements: Vec::new(), facts, ..journal() });
     }
-    for refusal in refusals() {
+}
+
+fn add_actions(all: &mut Values, prefix: &str, actions: Vec<Action>) {
+    for (place, action) in actions.into_iter().enumerate() {
+        let actor = Actor::User { id: USER, role: Role::Customer };
+        let name = format!("command.{prefix}{place}.{}", action.name());
+        add_command(all, name, &Command { actor, receipt: Some(key()), newcomer: None, action });
+    }
+}
+
+fn add_outcomes(all: &mut Values, prefix: &str, done: Vec<Done>, refusals: Vec<Refusal>) {
+    for (place, done) in done.into_iter().enumerate() {
+        add(all, format!("done.{prefix}{place}"), &Outcome::Done(done));
+    }
+    for refusal in refusals {
         add(all, format!("refused.{}", refusal.code()), &Outcome::Refused(refusal));
     }
-    values
 }

@@ -1,12 +1,15 @@
 //! What the tests of both builds share: recorded directories and snapshots, and one history that
 //! both go on with.
 //!
-//! The recorded files are in `tests/golden`: `v1` is what this release writes, `next` what the build
-//! with the feature `next` does. Write them anew in this order, with `UPDATE_GOLDENFILES=1`:
-//! `--test storage golden`, `--test storage next_build::the_history`, `--features next --test next`.
+//! The recorded files are in `tests/golden`: `v1` and `v2` are what this release writes at each level
+//! (`../storage/golden.rs`), `next` what the build with the feature `next` does. To write those anew:
+//! `UPDATE_GOLDENFILES=1 cargo test -p firstcome-storage --features next --test next is_recorded`.
 
+use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
+use bytes::Bytes;
+use firstcome_domain::kernel::version::Level;
 use firstcome_storage::codec;
 use firstcome_storage::log::Entry;
 use firstcome_storage::state::{Committed, Decided};
@@ -14,7 +17,7 @@ use firstcome_storage::{DataDir, Error, Log, State};
 use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::shop::{LOG, STATE, Stream, committed, identity, meta};
+use crate::shop::{LOG, STATE, Stream, committed, identity, meta, raise};
 
 /// Entries that both builds apply to what version 1 left: enough that every kind of command is done
 /// and refused, and that orders expire and keys are used again.
@@ -30,13 +33,23 @@ pub(crate) fn updating() -> bool {
     std::env::var_os("UPDATE_GOLDENFILES").is_some()
 }
 
-/// What a recorded text file holds, or held before it was rewritten just now.
+/// What a recorded text file holds, or held before it was rewritten just now. Level 1 is released.
 pub(crate) fn recorded(name: &str, now: &str) -> String {
-    if updating() {
+    if updating() && !name.starts_with("v1/") {
         std::fs::create_dir_all(golden(name).parent().unwrap()).unwrap();
         std::fs::write(golden(name), now).unwrap();
     }
     std::fs::read_to_string(golden(name)).unwrap()
+}
+
+/// Bytes in lines of hexadecimal digits.
+pub(crate) fn hex_lines(bytes: &[u8]) -> String {
+    bytes.chunks(50).fold(String::new(), |mut text, line| {
+        for byte in line {
+            write!(text, "{byte:02x}").unwrap();
+        }
+        text + "\n"
+    })
 }
 
 /// Reads the bytes that a file spells in hexadecimal digits.
@@ -121,6 +134,25 @@ impl Node {
         entries.iter().map(line).collect()
     }
 
+    /// Applies entries, and compares what they led to with a recorded file.
+    #[track_caller]
+    pub(crate) fn goes_on_as_recorded(&self, entries: &[Committed], name: &str) {
+        let account = self.account_of(entries);
+        let expected = recorded(name, &(account.join("\n") + "\n"));
+        for (now, then) in account.iter().zip(expected.lines()) {
+            assert_eq!(now, then, "{name}: revision, state hash, checksum of the outcome");
+        }
+        assert_eq!(account.len(), expected.lines().count());
+    }
+
+    /// The whole state, as another node would get it: one chunk is enough.
+    pub(crate) fn snapshot(&self) -> Bytes {
+        let mut reader = self.state.snapshot().unwrap();
+        let chunk = reader.next_chunk().unwrap().unwrap();
+        assert!(reader.next_chunk().unwrap().is_none());
+        chunk
+    }
+
     /// Takes a snapshot of one chunk.
     pub(crate) fn install(&self, chunk: &[u8]) -> Result<(), Error> {
         let mut writer = self.state.receive()?;
@@ -140,6 +172,13 @@ pub(crate) fn further(after: u64) -> Vec<Committed> {
     let mut stream = Stream::new(2024);
     (0..after).for_each(|_| drop(stream.entry()));
     (0..FURTHER).map(|_| stream.entry()).collect()
+}
+
+/// The same, but its first entry raises the level to 2.
+pub(crate) fn raised(after: u64) -> Vec<Committed> {
+    let mut entries = further(after);
+    entries[0].command = Some(raise(Level::SECOND));
+    entries
 }
 
 /// Reads an entry of the log: its time and its command, if it has one.
