@@ -16,6 +16,7 @@ mod first_hour;
 mod floods;
 mod http;
 mod keys;
+mod level_1_data;
 mod maintenance;
 #[path = "../fault/markers.rs"]
 mod markers;

@@ -1,0 +1,255 @@
+//! What the last release at feature level 1 stored (`tests/fixtures/level-1`), opened by this one.
+
+use std::path::Path;
+use std::process::Command;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::accounts::PASSWORD;
+use crate::cluster::until;
+use crate::http::{Request, Response};
+use crate::node::{SERVE, development_node, serving, terminate};
+use crate::process::{Running, code, firstcome, run, stderr, stdout};
+
+/// The unpacked files, and the node that runs on them.
+struct Shop {
+    here: TempDir,
+    facts: Value,
+    /// Sets the clock back to when the files were made, so that nothing in them has expired.
+    clock_offset_ms: i128,
+    address: String,
+    admin: String,
+    customer: String,
+}
+
+impl Shop {
+    fn unpack() -> Self {
+        let here = tempfile::tempdir().expect("a directory");
+        let packed =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/level-1/shop.tar.gz");
+        let mut tar = Command::new("tar");
+        tar.args(["--no-same-owner", "-xzf"]).arg(packed).current_dir(here.path());
+        assert!(tar.status().expect("tar").success());
+        let facts = std::fs::read(here.path().join("facts.json")).expect("the facts");
+        let facts: Value = serde_json::from_slice(&facts).expect("JSON");
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a time").as_millis();
+        let made_at = i128::from(facts["now_ms"].as_i64().expect("a time"));
+        let token = |words: &[&str]| {
+            let made = run(here.path(), &[&["token", "--key-file=master.key"], words].concat());
+            stdout(&made).trim().to_owned()
+        };
+        Self {
+            clock_offset_ms: made_at - now.cast_signed(),
+            address: String::new(),
+            admin: token(&["--role=admin"]),
+            customer: token(&["--role=customer", "--subject", text(&facts["customer"])]),
+            facts,
+            here,
+        }
+    }
+
+    fn start(&mut self) -> Running {
+        let mut serve = firstcome(self.here.path(), SERVE);
+        serve.args(["--test-clock", &format!("--clock-offset-ms={}", self.clock_offset_ms)]);
+        serve.env("FIRSTCOME_MASTER_KEY_FILE", "master.key");
+        let (node, address, _log) = serving(serve);
+        until("it is ready", || {
+            Request::get("/readyz").send(&address).ok().filter(|answer| answer.status == 200)
+        });
+        self.address = address;
+        node
+    }
+
+    /// Runs a command that must succeed; returns what it printed.
+    #[track_caller]
+    fn run(&self, line: &str) -> String {
+        let words: Vec<_> = line.split(' ').collect();
+        let mut command = firstcome(self.here.path(), &words);
+        command.env("FIRSTCOME_MASTER_KEY_FILE", "master.key");
+        command.env("FIRSTCOME_URL", format!("http://{}", self.address));
+        let output = command.output().expect("the program starts");
+        assert_eq!(code(&output), 0, "{line}: {}{}", stdout(&output), stderr(&output));
+        stdout(&output)
+    }
+
+    #[track_caller]
+    fn send(&self, request: Request<'_>) -> Response {
+        let answer = request.send(&self.address).expect("an answer");
+        assert!(answer.status < 300, "{answer:?}");
+        answer
+    }
+
+    #[track_caller]
+    fn get(&self, path: &str) -> Value {
+        self.send(Request::get(path).by(&self.admin)).body
+    }
+
+    /// Acts on one of the old orders, as its customer or as staff.
+    #[track_caller]
+    fn act(&self, token: &str, name: &str, verb: &str, body: &Value) -> Value {
+        let staff = if token == self.admin { "/admin" } else { "" };
+        let path = format!("/v1{staff}/orders/{}/{verb}", text(&self.facts["orders"][name]));
+        self.send(Request::post(&path, &body.to_string()).by(token).key(name)).body
+    }
+
+    fn order(&self, name: &str) -> Value {
+        self.get(&format!("/v1/admin/orders/{}", text(&self.facts["orders"][name])))
+    }
+
+    #[track_caller]
+    fn reaches(&self, name: &str, status: &str, payment: &str) {
+        until(&format!("{name} is {status}, and its payment {payment}"), || {
+            let order = self.order(name);
+            (order["status"] == status && order["payment"]["status"] == payment).then_some(())
+        });
+    }
+
+    fn level(&self) -> Value {
+        self.get("/v1/cluster")["feature_level"].clone()
+    }
+
+    /// Responses have everything that the old release showed, and may have more.
+    #[track_caller]
+    fn shows_what_it_did(&self, except: &str) {
+        for (who, token) in [("staff_saw", &self.admin), ("customer_saw", &self.customer)] {
+            let seen = self.facts[who].as_object().expect("responses by path");
+            for (path, old) in seen.iter().filter(|(path, _)| !path.contains(except)) {
+                contains(&self.send(Request::get(path).by(token)).body, old, path);
+            }
+        }
+    }
+
+    /// The archived orders are there, and all files are intact.
+    #[track_caller]
+    fn has_its_archive(&self) {
+        for order in self.facts["archived"].as_object().expect("orders by name").values() {
+            let path = format!("/v1/admin/archive/orders/{}", text(order));
+            contains(&self.get(&path), &self.facts["staff_saw"][&path], &path);
+        }
+        self.run("archive verify");
+    }
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().expect("a text")
+}
+
+#[track_caller]
+fn contains(new: &Value, old: &Value, place: &str) {
+    match (new, old) {
+        (Value::Object(_), Value::Object(members)) => {
+            for (name, old) in members.iter().filter(|(name, _)| *name != "next_cursor") {
+                contains(&new[name], old, &format!("{place} {name}"));
+            }
+        }
+        (Value::Array(new), Value::Array(old)) if new.len() == old.len() => {
+            for (at, (new, old)) in new.iter().zip(old).enumerate() {
+                contains(new, old, &format!("{place} {at}"));
+            }
+        }
+        _ => assert_eq!(new, old, "{place}"),
+    }
+}
+
+#[test]
+fn a_development_node_starts_at_level_2() {
+    let here = tempfile::tempdir().expect("a directory");
+    let (_node, address) = development_node(here.path());
+    let status = run(here.path(), &["upgrade", "status", &format!("--url=http://{address}")]);
+    assert!(stdout(&status).starts_with("feature level 2\nnothing left"), "{}", stderr(&status));
+}
+
+/// Every command of the shop's life is decided again, and must store the same bytes.
+#[test]
+fn the_old_log_leads_to_the_old_state_hash() {
+    let shop = Shop::unpack();
+    let point = format!("--archive=logs --to-revision={}", shop.facts["revision"]);
+    let checked = shop.run(&format!("backup verify empty.backup {point}"));
+    assert!(checked.contains("no problems found"), "{checked}");
+    let restored = shop.run(&format!("backup restore empty.backup {point} --data-dir=new --json"));
+    let restored: Value = serde_json::from_str(&restored).expect("JSON");
+    assert_eq!(restored["hash"], shop.facts["hash"]);
+    let files = |dir: &str| {
+        let files = std::fs::read_dir(shop.here.path().join(dir).join("order-archive"));
+        files.expect("a folder").map(|file| file.expect("a file").file_name()).collect::<Vec<_>>()
+    };
+    assert_eq!(files("new"), files("data"), "the names are checksums");
+}
+
+#[test]
+fn the_old_directory_stays_at_level_1_until_it_is_finalized_and_its_orders_go_on() {
+    let mut shop = Shop::unpack();
+    let node = shop.start();
+    assert_eq!(shop.level(), 1);
+    shop.shows_what_it_did("nothing is left out");
+    shop.run("upgrade finalize");
+    assert_eq!(shop.level(), 2);
+    shop.shows_what_it_did("audit-log");
+
+    // A receipt, a password, a session and an API key.
+    let (admin, customer, none) = (&shop.admin, &shop.customer, &json!({}));
+    let line = json!({"sale_id": shop.facts["sale"], "quantity": 1});
+    let buy = json!({"lines": [line], "address": shop.facts["address"]}).to_string();
+    let again = shop.send(Request::post("/v1/orders", &buy).by(customer).key("before-the-upgrade"));
+    assert_eq!(again.body["id"], shop.facts["orders"]["payment_pending"]);
+    let login = json!({"email": "kim@example.com", "password": PASSWORD}).to_string();
+    shop.send(Request::post("/v1/auth/login", &login));
+    let refresh = json!({"refresh_token": shop.facts["refresh_token"]}).to_string();
+    shop.send(Request::post("/v1/auth/refresh", &refresh));
+    shop.send(Request::get("/v1/admin/orders").by(text(&shop.facts["api_key"])));
+
+    let sandbox = json!({"provider": "sandbox", "token": "ok"});
+    let payment = shop.act(customer, "payment_pending", "payments", &sandbox);
+    let path = format!("/v1/payments/{}/confirmations", text(&payment["id"]));
+    shop.send(Request::post(&path, r#"{"amount":15000}"#).by(customer).key("pay"));
+    shop.reaches("payment_pending", "paid", "paid");
+    shop.act(admin, "paid", "refunds", none);
+    shop.reaches("paid", "canceled", "refunded");
+    assert_eq!(shop.act(admin, "shipping", "deliveries", none)["status"], "delivered");
+    assert_eq!(shop.act(customer, "delivered", "receptions", none)["status"], "confirmed");
+    shop.act(admin, "return_requested", "return-receipts", &json!({"restock": true}));
+    shop.reaches("return_requested", "returned", "refunded");
+    let owed = text(&shop.order("refund_pending")["payment"]["id"]).to_owned();
+    shop.run(&format!("payment resolve {owed} --outcome refunded --reason transferred"));
+    shop.reaches("refund_pending", "canceled", "refunded");
+    shop.act(admin, "blocks_the_waitlist", "cancellations", none);
+    let entry = format!("/v1/waitlist-entries/{}", text(&shop.facts["waitlist_entry"]));
+    assert_eq!(shop.send(Request::get(&entry).by(customer)).body["status"], "promoted");
+
+    // The sandbox answers at last, after the order has expired.
+    shop.run("clock advance 2h");
+    shop.reaches("confirming", "expired", "refunded");
+    // Rows of both levels go into one more file of the archive.
+    shop.run("clock advance 200h");
+    let path = format!("/v1/admin/archive/orders/{}", text(&shop.facts["orders"]["paid"]));
+    until("more orders are archived", || {
+        Request::get(&path).by(admin).send(&shop.address).ok().filter(|it| it.status == 200)
+    });
+    shop.has_its_archive();
+    shop.run("backup save new.backup");
+    assert_eq!(terminate(node), 0);
+    shop.run("inspect check");
+
+    std::fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
+    shop.run("backup restore new.backup");
+    let _node = shop.start();
+    assert_eq!(shop.level(), 2);
+    shop.has_its_archive();
+}
+
+#[test]
+fn the_old_backup_is_restored_at_level_1_and_goes_on() {
+    let mut shop = Shop::unpack();
+    std::fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
+    shop.run("backup restore shop.backup");
+    let node = shop.start();
+    assert_eq!(shop.level(), 1);
+    shop.has_its_archive();
+    shop.run("upgrade finalize");
+    assert_eq!(shop.level(), 2);
+    assert_eq!(shop.act(&shop.admin, "shipping", "deliveries", &json!({}))["status"], "delivered");
+    assert_eq!(terminate(node), 0);
+    shop.run("inspect check");
+}
