@@ -20,10 +20,10 @@ use serde_json::{Value, json};
 
 use crate::buying::path;
 use crate::clock::{advance, hurry};
-use crate::provider::stripe::Stripe;
+use crate::provider::stripe::{Stripe, intent_of};
 use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
-use crate::reconciliation::{morning, reconcile, report, text};
+use crate::reconciliation::{morning, reconcile, report, seconds, text};
 use crate::site::{Reply, Site};
 
 /// Late ones count twice: they are the hardest.
@@ -120,15 +120,8 @@ impl Shop {
             body["payment_key"] = self.toss.authenticate(order_id, amount.as_i64().unwrap()).into();
             body["provider_order_id"] = order_id.into();
         }
-        if let Some(id) =
-            checkout["client_secret"].as_str().and_then(|it| it.strip_suffix("_secret_1"))
-        {
-            self.stripe.books(|books| {
-                let intent = books.intents.get_mut(id).unwrap();
-                if intent.status == "requires_payment_method" {
-                    intent.status = "requires_capture";
-                }
-            });
+        if let Some(secret) = checkout["client_secret"].as_str() {
+            self.stripe.books(|books| books.authorize(intent_of(secret)));
         }
         let path = crate::buying::path(&payment, "/v1/payments", "/confirmations");
         self.ask(buyer, &path, &format!("pay{attempt}"), &body).await
@@ -155,7 +148,7 @@ impl Shop {
                 let all = self.orders();
                 let is_open = |order: &&Arc<Order>| order.status == Status::PaymentPending;
                 let is_asked = !effects.unwrap().items.is_empty();
-                let is_at_rest = self.toss.is_at_rest() && self.stripe.is_at_rest();
+                let is_at_rest = self.toss.running() + self.stripe.running() == 0;
                 if is_at_rest && !is_asked && !all.iter().any(|order| is_open(&order)) {
                     return;
                 }
@@ -186,13 +179,14 @@ impl Shop {
     fn kept(&self, payment: &str) -> i64 {
         let at_toss = self.toss.books(|books| {
             let all = books.payments.values().filter(|it| it.order_id.starts_with(payment));
-            all.filter(|it| it.status == "DONE").map(|it| it.balance).sum::<i64>()
+            let taken = all.filter(|it| matches!(it.status, "DONE" | "PARTIAL_CANCELED"));
+            taken.map(|it| it.balance).sum::<i64>()
         });
         let at_stripe = self.stripe.books(|books| {
-            let all = books.intents.values().filter(|it| it.payment == payment);
-            let kept = all.map(|it| match it.status {
+            let all = books.intents.iter().filter(|(_, it)| it.payment == payment);
+            let kept = all.map(|(id, it)| match it.status {
                 "requires_capture" => 1,
-                _ => it.received - it.refunded,
+                _ => it.received - books.refunded(id),
             });
             kept.sum::<i64>()
         });
@@ -207,8 +201,8 @@ async fn any_fault_script_settles() {
     let options = PaymentOptions { stripe: stripe.options().stripe, ..toss.options() };
     let payments = Providers::new(&options).unwrap().pausing(Duration::from_millis(20));
     let (site, day) = morning(payments).await;
-    toss.books(|books| books.day = format!("{}T09:00:00.000", text(day)));
-    stripe.books(|books| books.day = crate::reconciliation::seconds(day));
+    toss.stop_clock(seconds(day));
+    stripe.stop_clock(seconds(day));
     // Not enough for everybody, so that units that come back are sold again.
     let units = u64::from(scripts) * 3 / 4;
     let sale = site.sale(units, 1).await;

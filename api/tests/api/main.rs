@@ -20,6 +20,7 @@ mod order_archive;
 mod pages;
 mod payments;
 mod protocol;
+#[expect(dead_code, reason = "the tests of refunds, disputes and queues follow")]
 mod provider;
 mod quorum;
 mod reconciliation;

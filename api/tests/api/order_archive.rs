@@ -10,8 +10,7 @@ use serde_json::{Value, json};
 use crate::buying::path;
 use crate::clock::advance;
 use crate::provider::Provider;
-use crate::provider::toss::Payment;
-use crate::reconciliation::{findings, key_of, morning, reconcile, report, text};
+use crate::reconciliation::{findings, key_of, morning, reconcile, report, seconds, text};
 use crate::site::Site;
 use crate::toss::{becomes, cancel, choose, pay};
 
@@ -88,7 +87,7 @@ async fn an_archived_order_is_gone_for_its_owner_and_whole_for_staff() {
 async fn a_day_is_reconciled_with_its_archived_orders() {
     let toss = Provider::toss().await;
     let (site, day) = morning(Providers::new(&toss.options()).unwrap()).await;
-    toss.books(|books| books.day = format!("{}T09:00:00.000", text(day)));
+    toss.stop_clock(seconds(day));
     let sale = site.sale(10, 10).await;
     let mut payments = Vec::new();
     for key in ["fine", "gone", "twice"] {
@@ -104,15 +103,8 @@ async fn a_day_is_reconciled_with_its_archived_orders() {
     toss.books(|books| {
         let key = key_of(books, &payments[1]);
         books.payments.remove(&key);
-        books.transactions.retain(|(of, _)| *of != key);
-        let late = Payment {
-            order_id: format!("{twice}-2"),
-            status: "DONE",
-            total: 15_000,
-            balance: 15_000,
-        };
-        books.payments.insert("tk_late".to_owned(), late);
-        books.transactions.push(("tk_late".to_owned(), false));
+        books.transactions.retain(|it| it["paymentKey"] != key);
+        books.charge(&format!("{twice}-2"), 15_000);
     });
     reconcile(&site, &text(day), "toss").send().await.is(201);
     let expected =

@@ -1,26 +1,28 @@
-//! Payment providers on loopback, which follow the public contracts of the real ones: idempotency
-//! keys and replays, states, errors, signatures, listings. They fail as a script says.
+//! Stand-ins for payment providers, on loopback. They follow the providers' own documents, never
+//! our adapters, and they fail as a script says.
+//!
+//! This file is what a test controls: faults, gates, rate limits, the clock and webhooks. `server`
+//! carries requests, and `stripe` and `toss` decide what they do.
 
+mod server;
 pub(crate) mod stripe;
 pub(crate) mod toss;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Instant, SystemTime};
 
-use bytes::Bytes;
-use http::{Method, Request, Response};
-use http_body_util::{BodyExt as _, Full};
-use hyper::body::Incoming;
-use hyper::service::service_fn;
-use hyper_util::rt::TokioIo;
+use http::{HeaderMap, Method};
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
+use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
+
+use crate::site::{Reply, Site};
 
 /// What a provider is asked to do.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -57,6 +59,8 @@ pub(crate) enum Fault {
     WrongAmount,
     /// The card is declined.
     Decline,
+    /// Nothing happens, and the reply has this status and error code.
+    Refuse(u16, &'static str),
 }
 
 /// A call, as the provider saw it.
@@ -69,79 +73,127 @@ pub(crate) struct Seen {
 }
 
 /// A request, taken apart.
-pub(crate) struct Ask {
+#[derive(Clone, Debug)]
+pub(crate) struct Request {
     pub(crate) method: Method,
     pub(crate) path: String,
-    pub(crate) query: BTreeMap<String, String>,
-    pub(crate) authorization: String,
-    pub(crate) key: Option<String>,
+    pub(crate) query: String,
+    headers: HeaderMap,
     pub(crate) body: String,
+}
+
+impl Request {
+    pub(crate) fn header(&self, name: &str) -> Option<&str> {
+        self.headers.get(name).map(|value| value.to_str().unwrap())
+    }
+
+    /// The parts of the path after `/v1/`.
+    pub(crate) fn segments(&self) -> Vec<&str> {
+        self.path.trim_start_matches("/v1/").split('/').collect()
+    }
+}
+
+/// A status and a body.
+pub(crate) type Response = (u16, Value);
+
+/// Errors that every provider has, each in its own shape.
+#[derive(Clone, Copy)]
+pub(crate) enum Error {
+    RateLimit,
+    Internal,
+    /// The first request with this idempotency key is still running.
+    KeyInUse,
+    Other(u16, &'static str),
 }
 
 /// What a provider does, apart from failing.
 pub(crate) trait Books: Send + 'static {
     /// What a request is about.
-    fn operation(&self, ask: &Ask) -> Operation;
-    /// Does it. `twist` is a fault that changes what happens.
-    fn handle(&mut self, ask: &Ask, twist: Option<Fault>) -> (u16, Value);
+    fn operation(request: &Request) -> Operation;
+    /// What tells two requests with the same idempotency key apart.
+    fn key_scope(request: &Request) -> String;
+    fn error(error: Error) -> Response;
+    /// The headers of a webhook with this body, sent now.
+    fn webhook_headers(&self, body: &str) -> Vec<(&'static str, String)>;
+    /// Sets the time, in seconds since 1970.
+    fn set_time(&mut self, now: i64);
+    /// Refuses a request before it is executed. Such a response is not replayed.
+    fn validate(&self, request: &Request) -> Result<(), Response>;
+    /// The response to a request whose idempotency key was used before.
+    fn replay(request: &Request, first: &(Request, Response)) -> Response;
+    /// Executes a request. `twist` is a fault that changes what happens.
+    fn execute(&mut self, request: &Request, twist: Option<Fault>) -> Response;
+    /// All events so far, oldest first.
+    fn events(&self) -> &[Value];
+    /// The provider in our paths.
+    const NAME: &'static str;
 }
 
 /// The `nth` call of a kind about a payment, or about any with an empty name.
-type Place = (String, Operation, usize);
+type ScriptKey = (String, Operation, usize);
 
 /// A provider that listens on loopback.
 pub(crate) struct Provider<B> {
     pub(crate) url: String,
-    inside: Arc<Mutex<Inside<B>>>,
+    state: Arc<Mutex<State<B>>>,
     _serving: JoinSet<()>,
     dir: TempDir,
 }
 
-struct Inside<B> {
+struct State<B> {
     books: B,
-    script: BTreeMap<Place, Fault>,
+    clock: Box<dyn Fn() -> i64 + Send>,
+    script: BTreeMap<ScriptKey, Fault>,
+    /// What happens to every call that the script does not name.
+    outage: Option<Fault>,
     counts: BTreeMap<(String, Operation), usize>,
-    /// Replies by key and path.
-    replies: BTreeMap<(String, String), (u16, Value)>,
+    gates: BTreeMap<Operation, Arc<Semaphore>>,
+    /// Requests a second for each kind of call.
+    rate: Option<f64>,
+    /// The tokens that are left of it, and when they were counted.
+    buckets: BTreeMap<Operation, (f64, Instant)>,
+    /// The first request with each idempotency key and scope.
+    replays: BTreeMap<(String, String), (Request, Response)>,
+    keys_in_use: BTreeSet<(String, String)>,
     seen: Vec<Seen>,
-    /// Calls whose time has not come.
-    late: usize,
+    exchanges: Vec<(Request, Response)>,
+    /// Calls that were received and have not been executed yet.
+    running: usize,
+    /// How many events were sent as webhooks.
+    delivered: usize,
 }
 
-/// The connection ends without a reply.
-#[derive(Debug, thiserror::Error)]
-#[error("dropped")]
-struct Dropped;
+impl<B: Books> State<B> {
+    fn books(&mut self) -> &mut B {
+        self.books.set_time((self.clock)());
+        &mut self.books
+    }
+}
 
 impl<B: Books> Provider<B> {
     pub(crate) async fn start(books: B) -> Self {
-        let inside = Inside {
+        let now = || SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs().cast_signed();
+        let state = Arc::new(Mutex::new(State {
             books,
+            clock: Box::new(now),
             script: BTreeMap::new(),
+            outage: None,
             counts: BTreeMap::new(),
-            replies: BTreeMap::new(),
+            gates: BTreeMap::new(),
+            rate: None,
+            buckets: BTreeMap::new(),
+            replays: BTreeMap::new(),
+            keys_in_use: BTreeSet::new(),
             seen: Vec::new(),
-            late: 0,
-        };
-        let inside = Arc::new(Mutex::new(inside));
+            exchanges: Vec::new(),
+            running: 0,
+            delivered: 0,
+        }));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let (shared, mut serving) = (Arc::clone(&inside), JoinSet::new());
-        serving.spawn(async move {
-            let mut connections = JoinSet::new();
-            loop {
-                let (stream, _) = listener.accept().await.unwrap();
-                let shared = Arc::clone(&shared);
-                connections.spawn(async move {
-                    let service = service_fn(|request| answer(Arc::clone(&shared), request));
-                    let connection = hyper::server::conn::http1::Builder::new();
-                    // A client that gave up, or a fault.
-                    drop(connection.serve_connection(TokioIo::new(stream), service).await);
-                });
-                while connections.try_join_next().is_some() {}
-            }
-        });
-        Self { url, inside, _serving: serving, dir: tempfile::tempdir().unwrap() }
+        let mut serving = JoinSet::new();
+        serving.spawn(server::serve(listener, Arc::clone(&state)));
+        Self { url, state, _serving: serving, dir: tempfile::tempdir().unwrap() }
     }
 
     /// A file that only its owner can read.
@@ -153,6 +205,17 @@ impl<B: Books> Provider<B> {
         path.to_str().unwrap().to_owned()
     }
 
+    /// Takes the time from the test clock of a shop.
+    pub(crate) fn follow_clock(&self, site: &Site) {
+        let node = site.node.clone();
+        self.state.lock().clock = Box::new(move || node.log_time().get() / 1000);
+    }
+
+    /// Stops the clock at this many seconds since 1970.
+    pub(crate) fn stop_clock(&self, now: i64) {
+        self.state.lock().clock = Box::new(move || now);
+    }
+
     /// Has the `nth` call of a kind fail, from 0.
     pub(crate) fn fails(&self, operation: Operation, nth: usize, fault: Fault) {
         self.fails_for("", operation, nth, fault);
@@ -160,116 +223,89 @@ impl<B: Books> Provider<B> {
 
     /// The same for calls about one payment.
     pub(crate) fn fails_for(&self, payment: &str, operation: Operation, nth: usize, fault: Fault) {
-        self.inside.lock().script.insert((payment.to_owned(), operation, nth), fault);
+        self.state.lock().script.insert((payment.to_owned(), operation, nth), fault);
+    }
+
+    /// Has every call fail.
+    pub(crate) fn always_fails(&self, fault: Fault) {
+        self.state.lock().outage = Some(fault);
     }
 
     /// From now on, nothing fails.
     pub(crate) fn works(&self) {
-        self.inside.lock().script.clear();
+        let mut state = self.state.lock();
+        state.script.clear();
+        state.outage = None;
     }
 
-    /// Whether everything that was asked for has happened.
-    pub(crate) fn is_at_rest(&self) -> bool {
-        self.inside.lock().late == 0
+    /// Makes calls of a kind slow: they wait until they are released, and are executed then, even
+    /// if their client has given up.
+    pub(crate) fn hold(&self, operation: Operation) {
+        self.state.lock().gates.insert(operation, Arc::new(Semaphore::new(0)));
+    }
+
+    /// Lets the oldest held call through.
+    pub(crate) fn release_one(&self, operation: Operation) {
+        self.state.lock().gates[&operation].add_permits(1);
+    }
+
+    /// Lets all held calls through, and holds no more.
+    pub(crate) fn release(&self, operation: Operation) {
+        self.state.lock().gates.remove(&operation).unwrap().close();
+    }
+
+    /// Answers 429 above this many requests a second for each kind of call.
+    pub(crate) fn limit_rate(&self, rate: u32) {
+        self.state.lock().rate = Some(rate.into());
+    }
+
+    /// How many calls were received and have not been executed yet.
+    pub(crate) fn running(&self) -> usize {
+        self.state.lock().running
     }
 
     /// Looks into the books, or does something behind the shop's back.
     pub(crate) fn books<R>(&self, work: impl FnOnce(&mut B) -> R) -> R {
-        work(&mut self.inside.lock().books)
+        work(self.state.lock().books())
+    }
+
+    /// All calls so far.
+    pub(crate) fn calls(&self) -> Vec<Seen> {
+        self.state.lock().seen.clone()
     }
 
     /// The calls of a kind so far.
     pub(crate) fn seen(&self, operation: Operation) -> Vec<Seen> {
-        let inside = self.inside.lock();
-        inside.seen.iter().filter(|seen| seen.operation == operation).cloned().collect()
-    }
-}
-
-async fn answer<B: Books>(
-    inside: Arc<Mutex<Inside<B>>>,
-    request: Request<Incoming>,
-) -> Result<Response<Full<Bytes>>, Dropped> {
-    let (head, body) = request.into_parts();
-    let body = body.collect().await.map_err(|_| Dropped)?.to_bytes();
-    let header = |name: &str| head.headers.get(name).map(|it| it.to_str().unwrap().to_owned());
-    let query = form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes());
-    let ask = Ask {
-        method: head.method.clone(),
-        path: head.uri.path().to_owned(),
-        query: query.into_owned().collect(),
-        authorization: header("authorization").unwrap_or_default(),
-        key: header("idempotency-key"),
-        body: String::from_utf8(body.to_vec()).unwrap(),
-    };
-    let fault = inside.lock().fault(&ask);
-    let (status, body) = match fault {
-        Some(Fault::DropBefore) => return Err(Dropped),
-        Some(Fault::TooMany) => (429, json!({ "error": {}, "code": "TOO_MANY" })),
-        Some(Fault::Late(ms)) => {
-            inside.lock().late += 1;
-            tokio::spawn(async move {
-                tokio::time::sleep(Duration::from_millis(ms)).await;
-                let mut inside = inside.lock();
-                inside.reply(&ask, None);
-                inside.late -= 1;
-            });
-            return Err(Dropped);
-        }
-        Some(Fault::Delay(ms)) => {
-            tokio::time::sleep(Duration::from_millis(ms)).await;
-            inside.lock().reply(&ask, None)
-        }
-        fault => inside.lock().reply(&ask, fault),
-    };
-    if fault == Some(Fault::DropAfter) {
-        return Err(Dropped);
-    }
-    let mut text = body.to_string();
-    if fault == Some(Fault::Malformed) {
-        text.truncate(text.len() / 2);
-    }
-    let response = Response::builder().status(status).header("retry-after", "0");
-    Ok(response.body(Full::from(text)).unwrap())
-}
-
-impl<B: Books> Inside<B> {
-    /// Takes note of a call, and says what goes wrong with it.
-    fn fault(&mut self, ask: &Ask) -> Option<Fault> {
-        let operation = self.books.operation(ask);
-        let payment = payment_in(ask);
-        self.seen.push(Seen { operation, payment: payment.clone(), key: ask.key.clone() });
-        [payment, String::new()].into_iter().fold(None, |found, name| {
-            let count = self.counts.entry((name.clone(), operation)).or_default();
-            *count += 1;
-            found.or(self.script.get(&(name, operation, *count - 1)).copied())
-        })
+        self.calls().into_iter().filter(|seen| seen.operation == operation).collect()
     }
 
-    /// Does what was asked, once for each key.
-    fn reply(&mut self, ask: &Ask, fault: Option<Fault>) -> (u16, Value) {
-        let place = ask.key.clone().map(|key| (key, ask.path.clone()));
-        if let Some(reply) = place.as_ref().and_then(|place| self.replies.get(place)) {
-            return reply.clone();
-        }
-        let broken = || (500, json!({ "code": "FAILED_INTERNAL", "error": {} }));
-        let reply = match fault {
-            Some(Fault::FailBefore) => broken(),
-            Some(Fault::FailAfter) => {
-                self.books.handle(ask, None);
-                broken()
-            }
-            twist => self.books.handle(ask, twist),
-        };
-        if let Some(place) = place {
-            self.replies.insert(place, reply.clone());
-        }
-        reply
+    /// The requests that were answered, with their responses.
+    pub(crate) fn exchanges(&self) -> Vec<(Request, Response)> {
+        self.state.lock().exchanges.clone()
     }
-}
 
-/// The payment that a request names somewhere: all names in these books contain its id.
-fn payment_in(ask: &Ask) -> String {
-    let texts = [&ask.path, &ask.body];
-    let found = texts.into_iter().find_map(|text| text.get(text.find("pay_")?..)?.get(..30));
-    found.unwrap_or_default().to_owned()
+    /// Takes the events that were not sent as webhooks yet.
+    pub(crate) fn take_events(&self) -> Vec<Value> {
+        let mut state = self.state.lock();
+        let events = state.books.events()[state.delivered..].to_vec();
+        state.delivered += events.len();
+        events
+    }
+
+    /// Sends one event as a webhook.
+    pub(crate) async fn send(&self, site: &Site, event: &Value) -> Reply {
+        let body = event.to_string();
+        let mut ask = site.post(&format!("/v1/webhooks/{}", B::NAME));
+        for (name, value) in self.books(|books| books.webhook_headers(&body)) {
+            ask = ask.header(name, &value);
+        }
+        ask.raw("application/json", body.into_bytes()).send().await
+    }
+
+    /// Sends the events that were not sent yet, in order.
+    pub(crate) async fn deliver(&self, site: &Site) {
+        for event in self.take_events() {
+            self.send(site, &event).await.is(200);
+        }
+    }
 }

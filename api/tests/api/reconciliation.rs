@@ -9,8 +9,7 @@ use firstcome_domain::reconciliation::Reconciliation;
 use serde_json::{Value, json};
 
 use crate::clock::advance;
-use crate::provider::stripe::Stripe;
-use crate::provider::toss::{Payment, Toss};
+use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
 use crate::site::{Ask, Site};
 use crate::toss::{becomes, cancel, choose, pay, read};
@@ -85,7 +84,7 @@ pub(crate) fn key_of(toss: &Toss, payment: &Value) -> String {
 async fn reconcile_finds_each_class() {
     let toss = Provider::toss().await;
     let (site, day) = morning(Providers::new(&toss.options()).unwrap()).await;
-    toss.books(|books| books.day = format!("{}T09:00:00.000", text(day)));
+    toss.follow_clock(&site);
     let sale = site.sale(10, 10).await;
     let mut orders = Vec::new();
     for n in 0..7 {
@@ -108,30 +107,24 @@ async fn reconcile_finds_each_class() {
     let id = |payment: &Value| payment["id"].as_str().unwrap().to_owned();
     let foreign = id(fine).replace("pay_0", "pay_1");
     toss.books(|books| {
-        let done =
-            |order_id: String| Payment { order_id, status: "DONE", total: 15_000, balance: 15_000 };
-        for (key, order_id) in [
-            ("tk_unheard", format!("{}-1", id(unheard))),
-            ("tk_foreign", format!("{foreign}-1")),
-            ("tk_elsewhere", "invoice-7".to_owned()),
-        ] {
-            books.payments.insert(key.to_owned(), done(order_id));
-            books.transactions.push((key.to_owned(), false));
+        for order_id in [format!("{}-1", id(unheard)), format!("{foreign}-1"), "invoice-7".into()] {
+            books.charge(&order_id, 15_000);
         }
         // Staff wrote down another name for this money: it must not go back as a second payment.
-        let renamed = books.payments.remove(&key_of(books, gone)).unwrap();
-        books.payments.insert("tk_renamed".to_owned(), renamed);
-        books.transactions.push(("tk_renamed".to_owned(), false));
+        let key = key_of(books, gone);
+        books.charge(&format!("{}-1", id(gone)), 15_000);
+        books.payments.remove(&key);
+        books.transactions.retain(|it| it["paymentKey"] != key);
         let key = key_of(books, more);
         let changed = books.payments.get_mut(&key).unwrap();
         (changed.total, changed.balance) = (15_001, 15_001);
-        let key = key_of(books, returned);
-        let changed = books.payments.get_mut(&key).unwrap();
-        (changed.status, changed.balance) = ("CANCELED", 0);
-        books.transactions.push((key, true));
+        let moved = books.transactions.iter_mut().find(|it| it["paymentKey"] == key).unwrap();
+        moved["amount"] = 15_001.into();
+        books.cancel(&key_of(books, returned), 15_000, "In the dashboard");
         let key = key_of(books, back);
         let changed = books.payments.get_mut(&key).unwrap();
         (changed.status, changed.balance) = ("DONE", 15_000);
+        changed.cancels.clear();
     });
 
     let asked = reconcile(&site, &text(day), "toss").send().await.is(201);
@@ -161,7 +154,7 @@ async fn reconcile_finds_each_class() {
 async fn days_are_reconciled_by_themselves_an_hour_after_their_end() {
     let stripe = Provider::stripe().await;
     let (site, day) = morning(Providers::new(&stripe.options()).unwrap()).await;
-    stripe.books(|books| books.day = seconds(day));
+    stripe.follow_clock(&site);
     // Pages of two, and one of them fails at first.
     stripe.fails(Operation::List, 1, Fault::DropAfter);
     let sale = site.sale(10, 10).await;
@@ -175,10 +168,11 @@ async fn days_are_reconciled_by_themselves_an_hour_after_their_end() {
             becomes(&site, &payment, "refunded").await;
         }
     }
-    let lost = stripe.books(|books: &mut Stripe| {
-        let (_, lost) = books.intents.iter_mut().find(|(_, it)| it.refunded == 0).unwrap();
-        lost.refunded = lost.received;
-        lost.payment.clone()
+    let lost = stripe.books(|books| {
+        let (id, lost) = books.intents.iter().find(|(id, _)| books.refunded(id) == 0).unwrap();
+        let (id, payment) = (id.clone(), lost.payment.clone());
+        books.refund_in_dashboard(&id, 15_000);
+        payment
     });
     advance(&site, 24 * 60 * 60).await;
     // When the second report is there, all days that were due with the first one have theirs.

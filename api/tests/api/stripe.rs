@@ -65,7 +65,7 @@ async fn an_order_is_paid_with_stripe_and_refunded() {
     let key = format!("{}:1", payment["id"].as_str().unwrap());
     assert_eq!(stripe.seen(Operation::Confirm)[0].key.as_ref(), Some(&key));
     cancel(&site, &order).await;
-    until(&stripe, |books| books.intents.values().all(|it| it.refunded == 15_000)).await;
+    until(&stripe, |books| books.intents.keys().all(|id| books.refunded(id) == 15_000)).await;
 }
 
 #[tokio::test]

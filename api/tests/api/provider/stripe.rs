@@ -1,208 +1,193 @@
-//! Stripe.
+//! A Stripe account: its objects, and what buyers, banks and the dashboard do to them.
+//!
+//! Sources: the types and the changelog of npm `stripe` 23.4.0, which `payments::stripe_types` checks
+//! this stand-in against, and Stripe's guides to idempotency, rate limits and refunds.
+
+mod api;
+mod objects;
+pub(crate) mod params;
 
 use std::collections::BTreeMap;
 
-use firstcome_api::{PaymentOptions, StripeOptions};
+use firstcome_api::PaymentOptions;
 use hmac::{Hmac, KeyInit as _, Mac as _};
-use http::Method;
 use serde_json::{Value, json};
 use sha2::Sha256;
 
-use super::{Ask, Books, Fault, Operation, Provider};
+use super::Provider;
 
-/// What callbacks are signed with.
+/// What webhooks are signed with.
 pub(crate) const WEBHOOK_SECRET: &str = "whsec_1";
+/// The newest API version, which is the default of a new account.
+pub(crate) const VERSION: &str = "2026-12-16.endive";
 
-/// Rows of a page. Stripe may send fewer than it was asked for.
-const PAGE: usize = 2;
-
-/// A `PaymentIntent` in the books.
+/// A `PaymentIntent`, and its charge once it has one.
 #[derive(Clone, Debug)]
 pub(crate) struct Intent {
     pub(crate) status: &'static str,
-    amount: i64,
     pub(crate) received: i64,
-    pub(crate) refunded: i64,
+    /// `metadata[payment_id]`.
     pub(crate) payment: String,
+    /// What it was created with.
+    pub(crate) params: Value,
+    amount: i64,
+    created: i64,
+    has_charge: bool,
+    is_declined: bool,
 }
 
-/// `PaymentIntent`s by their id.
-#[derive(Default)]
+#[derive(Clone, Debug)]
+pub(crate) struct Refund {
+    pub(crate) intent: String,
+    pub(crate) amount: i64,
+    pub(crate) status: &'static str,
+    metadata: Value,
+    created: i64,
+}
+
+#[derive(Clone, Debug)]
+struct Dispute {
+    status: &'static str,
+    created: i64,
+}
+
 pub(crate) struct Stripe {
     pub(crate) intents: BTreeMap<String, Intent>,
-    /// Intents that were refunded, oldest first.
-    refunds: Vec<String>,
-    /// The day on which all of it was made, in seconds since 1970.
-    pub(crate) day: i64,
+    /// Oldest first.
+    pub(crate) refunds: Vec<Refund>,
+    /// By the id of the intent.
+    disputes: BTreeMap<String, Dispute>,
+    events: Vec<Value>,
+    /// The status that a new refund has.
+    pub(crate) refund_status: &'static str,
+    /// The resources that the key has no permission for, such as `refunds`.
+    pub(crate) forbidden: Vec<&'static str>,
+    /// The version of requests without `Stripe-Version`.
+    pub(crate) default_version: &'static str,
+    now: i64,
 }
 
 impl Provider<Stripe> {
     pub(crate) async fn stripe() -> Self {
-        Self::start(Stripe::default()).await
+        Self::start(Stripe {
+            intents: BTreeMap::new(),
+            refunds: Vec::new(),
+            disputes: BTreeMap::new(),
+            events: Vec::new(),
+            refund_status: "succeeded",
+            forbidden: Vec::new(),
+            default_version: "2026-08-26.dahlia",
+            now: 0,
+        })
+        .await
     }
 
     /// Settings of a shop that takes payments with this provider.
     pub(crate) fn options(&self) -> PaymentOptions {
+        let mut options = PaymentOptions::default();
         let secrets = format!("whsec_next\n{WEBHOOK_SECRET}");
-        let stripe = StripeOptions {
-            secret_file: self.secret_file("stripe.key", "sk_test_1"),
-            client_key: "pk_test_1".to_owned(),
-            webhook_secret_file: self.secret_file("webhook.key", &secrets),
-            url: self.url.parse().unwrap(),
-        };
-        PaymentOptions { stripe, ..PaymentOptions::default() }
+        options.stripe.secret_file = self.secret_file("stripe.key", "sk_test_1");
+        "pk_test_1".clone_into(&mut options.stripe.client_key);
+        options.stripe.webhook_secret_file = self.secret_file("webhook.key", &secrets);
+        options.stripe.url = self.url.parse().unwrap();
+        options
     }
 
-    /// What the page does with the client secret, once the buyer has typed in their card.
+    /// What Stripe.js does with the client secret, once the buyer has typed in their card.
     pub(crate) fn authorize(&self, client_secret: &str) {
-        let id = client_secret.strip_suffix("_secret_1").unwrap();
-        self.books(|books| {
-            let intent = books.intents.get_mut(id).unwrap();
-            assert_eq!(intent.status, "requires_payment_method");
-            intent.status = "requires_capture";
-        });
+        assert!(self.books(|books| books.authorize(intent_of(client_secret))));
     }
 }
 
-/// The header of a callback.
+/// The id of the intent that a client secret belongs to.
+pub(crate) fn intent_of(client_secret: &str) -> &str {
+    client_secret.split_once("_secret_").unwrap().0
+}
+
+/// The `Stripe-Signature` of a webhook.
 pub(crate) fn signature(seconds: i64, body: &str, secret: &str) -> String {
     let mut mac = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).unwrap();
     mac.update(format!("{seconds}.{body}").as_bytes());
     format!("t={seconds},v1={}", hex::encode(mac.finalize().into_bytes()))
 }
 
-fn refused(status: u16, code: &str) -> (u16, Value) {
-    let kind = if status == 402 { "card_error" } else { "invalid_request_error" };
-    (status, json!({ "error": { "type": kind, "code": code, "message": "a sentence" } }))
-}
-
 impl Stripe {
-    fn shown(&self, id: &str, is_expanded: bool) -> (u16, Value) {
-        let Some(intent) = self.intents.get(id) else { return refused(404, "resource_missing") };
-        let is_open = intent.status == "requires_capture";
-        let charge = json!({ "id": "ch_1", "amount_refunded": intent.refunded });
-        let body = json!({
-            "id": id, "object": "payment_intent", "status": intent.status,
-            "amount": intent.amount, "amount_received": intent.received, "currency": "krw",
-            "amount_capturable": if is_open { intent.amount } else { 0 },
-            "client_secret": format!("{id}_secret_1"),
-            "metadata": { "payment_id": intent.payment },
-            "latest_charge": if is_expanded { charge } else { json!("ch_1") },
-        });
-        (200, body)
+    /// The bank sets the money aside. Returns whether the intent was waiting for that.
+    pub(crate) fn authorize(&mut self, id: &str) -> bool {
+        let intent = self.intents.get_mut(id).unwrap();
+        if intent.status != "requires_payment_method" {
+            return false;
+        }
+        assert_eq!(intent.params["capture_method"], "manual", "else the money is taken here");
+        (intent.status, intent.has_charge, intent.is_declined) = ("requires_capture", true, false);
+        self.publish("charge.succeeded", &self.charge_json(id));
+        self.publish("payment_intent.amount_capturable_updated", &self.intent_json(id));
+        true
     }
 
-    fn create(&mut self, form: &BTreeMap<String, String>) -> (u16, Value) {
-        assert_eq!((form["capture_method"].as_str(), form["currency"].as_str()), ("manual", "krw"));
-        let (amount, payment) =
-            (form["amount"].parse().unwrap(), form["metadata[payment_id]"].clone());
-        let id = format!("pi_{payment}_{}", self.intents.len());
-        let status = "requires_payment_method";
-        let intent = Intent { status, amount, received: 0, refunded: 0, payment };
-        self.intents.insert(id.clone(), intent);
-        self.shown(&id, false)
+    /// The bank declines the card in Stripe's form.
+    pub(crate) fn decline(&mut self, id: &str) {
+        self.intents.get_mut(id).unwrap().is_declined = true;
+        self.publish("payment_intent.payment_failed", &self.intent_json(id));
     }
 
-    fn capture(&mut self, id: &str, twist: Option<Fault>) -> (u16, Value) {
-        let Some(intent) = self.intents.get_mut(id) else {
-            return refused(404, "resource_missing");
+    /// Refunds that did not fail, pending ones included, as in a charge's `amount_refunded`.
+    pub(crate) fn refunded(&self, id: &str) -> i64 {
+        let refunds = self.refunds.iter().filter(|refund| refund.intent == id);
+        refunds.filter(|it| !matches!(it.status, "failed" | "canceled")).map(|it| it.amount).sum()
+    }
+
+    /// Somebody refunds in the dashboard.
+    pub(crate) fn refund_in_dashboard(&mut self, id: &str, amount: i64) {
+        self.add_refund(id, amount, json!({}));
+    }
+
+    fn add_refund(&mut self, id: &str, amount: i64, metadata: Value) -> Value {
+        let (intent, status) = (id.to_owned(), self.refund_status);
+        self.refunds.push(Refund { intent, amount, status, metadata, created: self.now });
+        let refund = self.refund_json(self.refunds.len() - 1);
+        self.publish("refund.created", &refund);
+        self.publish("charge.refunded", &self.charge_json(id));
+        refund
+    }
+
+    /// The `nth` refund of the account becomes `succeeded`, `failed` or `canceled`.
+    pub(crate) fn end_refund(&mut self, nth: usize, status: &'static str) {
+        self.refunds[nth].status = status;
+        let refund = self.refund_json(nth);
+        self.publish("refund.updated", &refund);
+        self.publish("charge.refund.updated", &refund);
+        if status == "failed" {
+            self.publish("refund.failed", &refund);
+        }
+    }
+
+    /// The buyer disputes a charge, or the dispute gets another status.
+    pub(crate) fn dispute(&mut self, id: &str, status: &'static str) {
+        let known = self.disputes.get(id).map(|dispute| dispute.created);
+        let created = known.unwrap_or(self.now);
+        self.disputes.insert(id.to_owned(), Dispute { status, created });
+        let kind = match status {
+            _ if known.is_none() => "charge.dispute.created",
+            "won" | "lost" | "warning_closed" => "charge.dispute.closed",
+            _ => "charge.dispute.updated",
         };
-        if intent.status != "requires_capture" {
-            return refused(400, "payment_intent_unexpected_state");
-        }
-        if twist == Some(Fault::Decline) {
-            return refused(402, "expired_card");
-        }
-        intent.received = intent.amount + i64::from(twist == Some(Fault::WrongAmount));
-        intent.status = "succeeded";
-        self.shown(id, false)
+        self.publish(kind, &self.dispute_json(id));
     }
 
-    fn cancel(&mut self, id: &str) -> (u16, Value) {
-        let Some(intent) = self.intents.get_mut(id) else {
-            return refused(404, "resource_missing");
-        };
-        if matches!(intent.status, "succeeded" | "canceled") {
-            return refused(400, "payment_intent_unexpected_state");
-        }
-        intent.status = "canceled";
-        self.shown(id, false)
+    /// A charge can be refunded during an inquiry and after a dispute that was won.
+    fn is_refundable(&self, id: &str) -> bool {
+        self.disputes
+            .get(id)
+            .is_none_or(|it| it.status.starts_with("warning") || it.status == "won")
     }
 
-    fn refund(&mut self, id: &str) -> (u16, Value) {
-        match self.intents.get_mut(id) {
-            Some(intent) if intent.status != "succeeded" => refused(400, "charge_not_captured"),
-            Some(intent) if intent.refunded == intent.received => {
-                refused(400, "charge_already_refunded")
-            }
-            Some(intent) => {
-                intent.refunded = intent.received;
-                self.refunds.push(id.to_owned());
-                (200, json!({ "id": "re_1", "object": "refund", "status": "succeeded" }))
-            }
-            None => refused(404, "resource_missing"),
-        }
-    }
-}
-
-impl Stripe {
-    /// A page of what was made in a period, newest first. `all` has names, and what is shown.
-    fn listed(&self, query: &BTreeMap<String, String>, all: Vec<(String, Value)>) -> (u16, Value) {
-        let seconds = |name: &str| query[name].parse::<i64>().unwrap();
-        let is_day = (seconds("created[gte]")..seconds("created[lt]")).contains(&self.day);
-        let mut left: Vec<_> = all.into_iter().rev().filter(|_| is_day).collect();
-        if let Some(after) = query.get("starting_after") {
-            let place = left.iter().position(|(name, _)| name == after).unwrap();
-            left.drain(..=place);
-        }
-        let data: Vec<_> = left.iter().take(PAGE).map(|(_, shown)| shown).collect();
-        (200, json!({ "object": "list", "data": data, "has_more": left.len() > PAGE }))
-    }
-
-    fn all_intents(&self, query: &BTreeMap<String, String>) -> (u16, Value) {
-        let is_expanded = query["expand[]"] == "data.latest_charge";
-        let all = self.intents.keys().map(|id| (id.clone(), self.shown(id, is_expanded).1));
-        self.listed(query, all.collect())
-    }
-
-    fn all_refunds(&self, query: &BTreeMap<String, String>) -> (u16, Value) {
-        assert_eq!(query["expand[]"], "data.payment_intent.latest_charge");
-        let all = self.refunds.iter().map(|id| {
-            let name = format!("re_{id}");
-            let shown = json!({ "id": name, "payment_intent": self.shown(id, true).1 });
-            (name, shown)
-        });
-        self.listed(query, all.collect())
-    }
-}
-
-impl Books for Stripe {
-    fn operation(&self, ask: &Ask) -> Operation {
-        match (&ask.method, ask.path.as_str()) {
-            (&Method::GET, "/v1/payment_intents" | "/v1/refunds") => Operation::List,
-            (&Method::GET, _) => Operation::Look,
-            (_, "/v1/payment_intents") => Operation::Create,
-            (_, "/v1/refunds") => Operation::Refund,
-            (_, path) if path.ends_with("/capture") => Operation::Confirm,
-            _ => Operation::Void,
-        }
-    }
-
-    fn handle(&mut self, ask: &Ask, twist: Option<Fault>) -> (u16, Value) {
-        if ask.authorization != "Bearer sk_test_1" {
-            return refused(401, "invalid_api_key");
-        }
-        let form = form_urlencoded::parse(ask.body.as_bytes()).into_owned().collect();
-        let names: Vec<&str> = ask.path.trim_start_matches("/v1/").split('/').collect();
-        match names[..] {
-            ["payment_intents"] if ask.method == Method::POST => self.create(&form),
-            ["payment_intents"] => self.all_intents(&ask.query),
-            ["refunds"] if ask.method == Method::GET => self.all_refunds(&ask.query),
-            ["payment_intents", id] => self.shown(id, ask.query.contains_key("expand[]")),
-            ["payment_intents", id, "capture"] => self.capture(id, twist),
-            ["payment_intents", id, "cancel"] => self.cancel(id),
-            ["refunds"] => self.refund(&form["payment_intent"]),
-            _ => refused(404, "resource_missing"),
-        }
+    fn publish(&mut self, kind: &str, object: &Value) {
+        self.events.push(json!({
+            "id": format!("evt_{}", self.events.len()), "object": "event", "type": kind,
+            "api_version": self.default_version, "created": self.now, "livemode": false,
+            "pending_webhooks": 1, "request": { "id": null, "idempotency_key": null },
+            "data": { "object": object },
+        }));
     }
 }

@@ -1,30 +1,38 @@
-//! Toss Payments.
+//! A Toss Payments account, at API version 2022-11-16.
+//!
+//! Toss publishes no specification of its server API. Sources: public copies of its API reference,
+//! error codes and guide to idempotency keys, and the types of npm `@tosspayments/tosspayments-sdk`.
+
+mod api;
 
 use std::collections::BTreeMap;
 
-use firstcome_api::{PaymentOptions, TossOptions};
-use http::Method;
+use firstcome_api::{PaymentOptions, rfc3339};
+use firstcome_domain::Millis;
 use serde_json::{Value, json};
 
-use super::{Ask, Books, Fault, Operation, Provider};
+use super::Provider;
 
-/// A payment in the books.
 #[derive(Clone, Debug)]
 pub(crate) struct Payment {
     pub(crate) order_id: String,
     pub(crate) status: &'static str,
     pub(crate) total: i64,
     pub(crate) balance: i64,
+    /// Whether the buyer pays by a deposit, and not by card.
+    pub(crate) is_virtual_account: bool,
+    pub(crate) cancels: Vec<Value>,
+    approved_at: Option<String>,
 }
 
-/// Payments by their key.
 #[derive(Default)]
 pub(crate) struct Toss {
+    /// By payment key.
     pub(crate) payments: BTreeMap<String, Payment>,
-    /// Money that moved, oldest first: the key of the payment, and whether it went back.
-    pub(crate) transactions: Vec<(String, bool)>,
-    /// The day on which all of it moved: when it began in Korea, as `2026-12-22T09:00:00.000`.
-    pub(crate) day: String,
+    /// Oldest first.
+    pub(crate) transactions: Vec<Value>,
+    events: Vec<Value>,
+    now: i64,
 }
 
 impl Provider<Toss> {
@@ -34,138 +42,122 @@ impl Provider<Toss> {
 
     /// Settings of a shop that takes payments with this provider.
     pub(crate) fn options(&self) -> PaymentOptions {
-        let toss = TossOptions {
-            secret_file: self.secret_file("toss.key", "test_sk_1"),
-            client_key: "test_ck_1".to_owned(),
-            url: self.url.parse().unwrap(),
-        };
-        PaymentOptions { toss, ..PaymentOptions::default() }
+        let mut options = PaymentOptions::default();
+        options.toss.secret_file = self.secret_file("toss.key", "test_sk_1");
+        "test_ck_1".clone_into(&mut options.toss.client_key);
+        options.toss.url = self.url.parse().unwrap();
+        options
     }
 
     /// What the page of Toss does once the buyer has typed in their card: gives the payment key.
     pub(crate) fn authenticate(&self, order_id: &str, amount: i64) -> String {
-        self.books(|books| {
-            let key = format!("tk_{order_id}_{}", books.payments.len());
-            let order_id = order_id.to_owned();
-            let payment =
-                Payment { order_id, status: "IN_PROGRESS", total: amount, balance: amount };
-            books.payments.insert(key.clone(), payment);
-            key
+        self.books(|books| books.authenticate(order_id, amount))
+    }
+}
+
+impl Toss {
+    fn authenticate(&mut self, order_id: &str, amount: i64) -> String {
+        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_=".contains(&byte);
+        assert!((6..=64).contains(&order_id.len()) && order_id.bytes().all(is_allowed));
+        let key = format!("tk_{order_id}_{}", self.payments.len());
+        let payment = Payment {
+            order_id: order_id.to_owned(),
+            status: "IN_PROGRESS",
+            total: amount,
+            balance: amount,
+            is_virtual_account: false,
+            cancels: Vec::new(),
+            approved_at: None,
+        };
+        self.payments.insert(key.clone(), payment);
+        key
+    }
+
+    pub(crate) fn payment(&mut self, key: &str) -> &mut Payment {
+        self.payments.get_mut(key).unwrap()
+    }
+
+    /// Takes money without the shop. Gives the payment key.
+    pub(crate) fn charge(&mut self, order_id: &str, amount: i64) -> String {
+        let key = self.authenticate(order_id, amount);
+        self.approve(&key);
+        key
+    }
+
+    /// The card is charged, or the deposit arrives.
+    pub(crate) fn approve(&mut self, key: &str) {
+        let now = self.timestamp();
+        let payment = self.payment(key);
+        (payment.balance, payment.approved_at) = (payment.total, Some(now));
+        let amount = payment.total;
+        self.transact(key, "DONE", amount);
+    }
+
+    /// Gives money back, as the API and the dashboard do. A payment that was canceled in parts stays
+    /// `PARTIAL_CANCELED` when its balance reaches 0.
+    pub(crate) fn cancel(&mut self, key: &str, amount: i64, reason: &str) {
+        let (now, transaction) = (self.timestamp(), self.next_transaction());
+        let payment = self.payment(key);
+        payment.balance -= amount;
+        payment.cancels.push(json!({
+            "transactionKey": transaction, "cancelAmount": amount, "cancelReason": reason,
+            "refundableAmount": payment.balance, "canceledAt": now, "cancelStatus": "DONE",
+            "taxFreeAmount": 0, "taxExemptionAmount": 0, "easyPayDiscountAmount": 0,
+            "receiptKey": null, "cancelRequestId": null,
+        }));
+        let status = if amount == payment.total { "CANCELED" } else { "PARTIAL_CANCELED" };
+        self.transact(key, status, amount);
+    }
+
+    fn next_transaction(&self) -> String {
+        format!("TX{}", self.transactions.len())
+    }
+
+    fn transact(&mut self, key: &str, status: &'static str, amount: i64) {
+        let payment = self.payment_json(key);
+        self.transactions.push(json!({
+            "mId": "shop", "transactionKey": self.next_transaction(), "paymentKey": key,
+            "orderId": payment["orderId"], "method": payment["method"], "customerKey": null,
+            "useEscrow": false, "receiptUrl": null, "status": status,
+            "transactionAt": self.timestamp(), "currency": "KRW", "amount": amount,
+        }));
+        self.set_status(key, status);
+    }
+
+    pub(crate) fn set_status(&mut self, key: &str, status: &'static str) {
+        self.payment(key).status = status;
+        self.events.push(json!({
+            "eventType": "PAYMENT_STATUS_CHANGED", "data": self.payment_json(key),
+            "createdAt": format!("{}.000000", &self.timestamp()[..19]),
+        }));
+    }
+
+    /// The time in Korea.
+    fn timestamp(&self) -> String {
+        let shifted = rfc3339::format(Millis::new((self.now + 9 * 3600) * 1000));
+        format!("{}+09:00", &shifted[..19])
+    }
+
+    fn payment_json(&self, key: &str) -> Value {
+        let payment = &self.payments[key];
+        let failure = json!({ "code": "REJECT_CARD_PAYMENT", "message": "A sentence in Korean." });
+        let account = json!({ "accountNumber": "X123", "bankCode": "20", "refundStatus": "NONE" });
+        let last = self.transactions.iter().rfind(|it| it["paymentKey"] == key);
+        // "Virtual account" and "card".
+        let method = if payment.is_virtual_account {
+            "\u{ac00}\u{c0c1}\u{acc4}\u{c88c}"
+        } else {
+            "\u{ce74}\u{b4dc}"
+        };
+        json!({
+            "version": "2022-11-16", "mId": "shop", "type": "NORMAL", "paymentKey": key,
+            "orderId": payment.order_id, "status": payment.status, "method": method,
+            "totalAmount": payment.total, "balanceAmount": payment.balance, "currency": "KRW",
+            "approvedAt": payment.approved_at, "isPartialCancelable": true, "useEscrow": false,
+            "lastTransactionKey": last.map(|it| &it["transactionKey"]),
+            "cancels": (!payment.cancels.is_empty()).then_some(&payment.cancels),
+            "virtualAccount": payment.is_virtual_account.then_some(account),
+            "failure": (payment.status == "ABORTED").then_some(failure),
         })
-    }
-}
-
-fn refused(status: u16, code: &str) -> (u16, Value) {
-    (status, json!({ "code": code, "message": "a sentence in Korean" }))
-}
-
-impl Toss {
-    fn shown(&self, key: &str) -> (u16, Value) {
-        let Some(payment) = self.payments.get(key) else {
-            return refused(404, "NOT_FOUND_PAYMENT");
-        };
-        let body = json!({
-            "version": "2022-11-16", "paymentKey": key, "orderId": payment.order_id,
-            "status": payment.status, "totalAmount": payment.total,
-            "balanceAmount": payment.balance, "currency": "KRW", "method": "card", "cancels": null,
-        });
-        (200, body)
-    }
-
-    fn confirm(&mut self, body: &Value, twist: Option<Fault>) -> (u16, Value) {
-        let key = body["paymentKey"].as_str().unwrap_or_default().to_owned();
-        let Some(payment) = self.payments.get_mut(&key) else {
-            return refused(404, "NOT_FOUND_PAYMENT_SESSION");
-        };
-        if payment.order_id != body["orderId"] || payment.total != body["amount"] {
-            return refused(400, "INVALID_REQUEST");
-        }
-        if payment.status != "IN_PROGRESS" {
-            return refused(400, "ALREADY_PROCESSED_PAYMENT");
-        }
-        match twist {
-            Some(Fault::Decline) => {
-                payment.status = "ABORTED";
-                return refused(403, "REJECT_CARD_PAYMENT");
-            }
-            Some(Fault::WrongAmount) => payment.total += 1,
-            _ => {}
-        }
-        (payment.status, payment.balance) = ("DONE", payment.total);
-        self.transactions.push((key.clone(), false));
-        self.shown(&key)
-    }
-
-    fn cancel(&mut self, key: &str, body: &Value) -> (u16, Value) {
-        assert!(!body["cancelReason"].as_str().unwrap().is_empty());
-        match self.payments.get_mut(key) {
-            Some(payment) if payment.status == "DONE" => {
-                (payment.status, payment.balance) = ("CANCELED", 0);
-                self.transactions.push((key.to_owned(), true));
-                self.shown(key)
-            }
-            Some(payment) if payment.status == "CANCELED" => {
-                refused(400, "ALREADY_CANCELED_PAYMENT")
-            }
-            Some(_) => refused(403, "NOT_CANCELABLE_PAYMENT"),
-            None => refused(404, "NOT_FOUND_PAYMENT"),
-        }
-    }
-}
-
-impl Toss {
-    /// Moves of money in a period whose end is counted in.
-    fn moved(&self, query: &BTreeMap<String, String>) -> (u16, Value) {
-        let (first, last) = (&query["startDate"], &query["endDate"]);
-        assert!(first < last && last.ends_with(":59:59.999"), "{query:?}");
-        let is_day = |(key, _): &&(String, bool)| {
-            *first <= self.day && self.day <= *last && self.payments.contains_key(key)
-        };
-        let after = query.get("startingAfter").map_or(0, |key| key.parse::<usize>().unwrap());
-        let limit = query["limit"].parse().unwrap();
-        let moves = (1..).zip(&self.transactions).filter(|(_, it)| is_day(it));
-        let page = moves.skip_while(|(number, _)| *number <= after).take(limit);
-        let shown = page.map(|(number, (key, is_back))| {
-            let payment = &self.payments[key];
-            json!({
-                "transactionKey": number.to_string(), "paymentKey": key, "method": "card",
-                "orderId": payment.order_id, "useEscrow": false, "currency": "KRW",
-                "status": if *is_back { "CANCELED" } else { "DONE" }, "amount": payment.total,
-                "transactionAt": format!("{}+09:00", self.day),
-            })
-        });
-        (200, shown.collect())
-    }
-}
-
-impl Books for Toss {
-    fn operation(&self, ask: &Ask) -> Operation {
-        match (&ask.method, ask.path.as_str()) {
-            (&Method::GET, "/v1/transactions") => Operation::List,
-            (&Method::GET, _) => Operation::Look,
-            (_, "/v1/payments/confirm") => Operation::Confirm,
-            _ => Operation::Refund,
-        }
-    }
-
-    fn handle(&mut self, ask: &Ask, twist: Option<Fault>) -> (u16, Value) {
-        // base64 of `test_sk_1:`
-        if ask.authorization != "Basic dGVzdF9za18xOg==" {
-            return refused(401, "UNAUTHORIZED_KEY");
-        }
-        let body: Value = serde_json::from_str(&ask.body).unwrap_or_default();
-        let names: Vec<&str> = ask.path.trim_start_matches("/v1/").split('/').collect();
-        match names[..] {
-            ["payments", "confirm"] => self.confirm(&body, twist),
-            ["payments", "orders", order_id] => {
-                let found = self.payments.iter().rev().find(|(_, it)| it.order_id == order_id);
-                let key = found.map(|(key, _)| key.clone()).unwrap_or_default();
-                self.shown(&key)
-            }
-            ["transactions"] => self.moved(&ask.query),
-            ["payments", key] => self.shown(key),
-            ["payments", key, "cancel"] => self.cancel(key, &body),
-            _ => refused(404, "NOT_FOUND"),
-        }
     }
 }

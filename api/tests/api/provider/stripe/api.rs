@@ -1,0 +1,291 @@
+//! Stripe's endpoints.
+
+use http::Method;
+use serde_json::{Value, json};
+
+use super::objects::page;
+use super::{Intent, Stripe, VERSION, WEBHOOK_SECRET, params, signature};
+use crate::provider::{Books, Error, Fault, Operation, Request, Response};
+
+const VERSIONS: [&str; 5] =
+    ["2026-08-26.dahlia", "2026-09-30.endive", "2026-10-28.endive", "2026-11-18.endive", VERSION];
+/// The version that removed `payment_method_types`.
+const ENDIVE: &str = VERSIONS[1];
+/// The currencies of this account, and about 0.50 USD in each.
+const MINIMUMS: [(&str, i64); 4] = [("usd", 50), ("eur", 50), ("jpy", 75), ("krw", 700)];
+const AMOUNT_MAX: i64 = 99_999_999;
+/// Rows of a page of the whole account, so that a few payments need several pages.
+const PAGE: usize = 2;
+
+fn invalid(status: u16, code: Option<&str>, param: Option<&str>) -> Response {
+    let mut error = json!({ "type": "invalid_request_error", "message": "A sentence." });
+    for (name, value) in [("code", code), ("param", param)] {
+        if let Some(value) = value {
+            error[name] = value.into();
+        }
+    }
+    (status, json!({ "error": error }))
+}
+
+fn missing() -> Response {
+    invalid(404, Some("resource_missing"), None)
+}
+
+/// The parameters of an endpoint that this stand-in knows, apart from `expand`.
+fn known_params(request: &Request) -> Option<&'static str> {
+    Some(match (request.method.as_str(), &request.segments()[..]) {
+        ("POST", ["payment_intents"]) => {
+            "amount currency capture_method metadata description receipt_email
+            allowed_payment_method_types automatic_payment_methods payment_method_types"
+        }
+        ("POST", ["payment_intents", _, "capture"]) => "amount_to_capture",
+        ("POST", ["payment_intents", _, "cancel"]) => "cancellation_reason",
+        ("POST", ["refunds"]) => "payment_intent amount metadata reason",
+        ("GET", ["payment_intents"]) => "created limit starting_after",
+        ("GET", ["charges"]) => "created limit starting_after payment_intent",
+        ("GET", ["refunds" | "disputes"]) => "created limit starting_after payment_intent charge",
+        ("GET", ["events"]) => "created limit starting_after type types",
+        ("GET", ["payment_intents" | "charges" | "refunds" | "disputes", _]) => "",
+        _ => return None,
+    })
+}
+
+impl Books for Stripe {
+    const NAME: &'static str = "stripe";
+
+    fn operation(request: &Request) -> Operation {
+        let params = params::of(request);
+        let is_of_one = params.get("payment_intent").or_else(|| params.get("charge")).is_some();
+        match (request.method.as_str(), &request.segments()[..]) {
+            ("GET", [_]) if !is_of_one => Operation::List,
+            ("GET", _) => Operation::Look,
+            (_, ["payment_intents"]) => Operation::Create,
+            (_, ["refunds"]) => Operation::Refund,
+            (_, [.., "capture"]) => Operation::Confirm,
+            _ => Operation::Void,
+        }
+    }
+
+    /// A key belongs to the account, whatever the endpoint.
+    fn key_scope(_: &Request) -> String {
+        String::new()
+    }
+
+    fn error(error: Error) -> Response {
+        match error {
+            Error::RateLimit => invalid(429, Some("rate_limit"), None),
+            Error::KeyInUse => invalid(409, Some("idempotency_key_in_use"), None),
+            Error::Other(status, code) => invalid(status, Some(code), None),
+            Error::Internal => (500, json!({ "error": { "type": "api_error", "message": "Oh." } })),
+        }
+    }
+
+    fn webhook_headers(&self, body: &str) -> Vec<(&'static str, String)> {
+        vec![("stripe-signature", signature(self.now, body, WEBHOOK_SECRET))]
+    }
+
+    fn set_time(&mut self, now: i64) {
+        self.now = now;
+    }
+
+    fn validate(&self, request: &Request) -> Result<(), Response> {
+        if request.header("authorization") != Some("Bearer sk_test_1") {
+            return Err(invalid(401, None, None));
+        }
+        let version = request.header("stripe-version").unwrap_or(self.default_version);
+        let key = request.header("idempotency-key").unwrap_or_default();
+        if !VERSIONS.contains(&version) || key.len() > 255 {
+            return Err(invalid(400, None, None));
+        }
+        let known = known_params(request).ok_or_else(|| invalid(404, None, None))?;
+        if self.forbidden.contains(&request.segments()[0]) {
+            return Err(invalid(403, None, None));
+        }
+        let params = params::of(request);
+        for (name, value) in params.as_object().unwrap() {
+            let refuse = |code| Err(invalid(400, code, Some(name)));
+            let is_deep = |path: &Value| path.as_str().unwrap().split('.').count() > 4;
+            let is_email = |text: &str| text.contains('@') && !text.contains(' ');
+            match (name.as_str(), value) {
+                ("expand", Value::Array(paths)) if paths.iter().any(is_deep) => {
+                    return refuse(None);
+                }
+                ("expand", Value::Array(_)) => {}
+                _ if !known.split_whitespace().any(|it| it == name) => {
+                    return refuse(Some("parameter_unknown"));
+                }
+                ("payment_method_types", _) if version >= ENDIVE => {
+                    return refuse(Some("payment_method_types_no_longer_supported"));
+                }
+                (_, Value::String(text)) if text.is_empty() => {
+                    return refuse(Some("parameter_invalid_empty"));
+                }
+                ("amount" | "amount_to_capture" | "limit", _) if value.as_i64() < Some(1) => {
+                    return refuse(Some("parameter_invalid_integer"));
+                }
+                ("limit", _) if value.as_i64() > Some(100) => return refuse(None),
+                ("receipt_email", Value::String(text)) if !is_email(text) => {
+                    return refuse(Some("email_invalid"));
+                }
+                ("description", Value::String(text)) if text.chars().count() > 1000 => {
+                    return refuse(None);
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn replay(request: &Request, (first, response): &(Request, Response)) -> Response {
+        if (&request.path, params::of(request)) == (&first.path, params::of(first)) {
+            return response.clone();
+        }
+        let message = "Keys can only be used with the parameters that they were first used with.";
+        (400, json!({ "error": { "type": "idempotency_error", "message": message } }))
+    }
+
+    fn execute(&mut self, request: &Request, twist: Option<Fault>) -> Response {
+        let params = params::of(request);
+        let is_post = request.method == Method::POST;
+        let result = match request.segments()[..] {
+            ["payment_intents"] if is_post => self.create(&params),
+            ["refunds"] if is_post => self.refund(&params),
+            [_, id, "capture"] => self.capture(id, &params, twist),
+            [_, id, _] => self.cancel(id),
+            [_, id] => self.object(id).ok_or_else(missing),
+            _ => self.list(request, &params),
+        };
+        let expanded = result.and_then(|mut object| {
+            for path in params["expand"].as_array().into_iter().flatten() {
+                let expanded = self.expand(&mut object, path.as_str().unwrap());
+                expanded.map_err(|_| invalid(400, None, Some("expand")))?;
+            }
+            Ok(object)
+        });
+        expanded.map_or_else(|refusal| refusal, |object| (200, object))
+    }
+
+    fn events(&self) -> &[Value] {
+        &self.events
+    }
+}
+
+impl Stripe {
+    fn create(&mut self, params: &Value) -> Result<Value, Response> {
+        let absent = |name| invalid(400, Some("parameter_missing"), Some(name));
+        let amount = params["amount"].as_i64().ok_or_else(|| absent("amount"))?;
+        let currency = params["currency"].as_str().ok_or_else(|| absent("currency"))?;
+        let minimum = MINIMUMS.iter().find(|(known, _)| *known == currency);
+        // This error has no code.
+        let (_, minimum) = minimum.ok_or_else(|| invalid(400, None, Some("currency")))?;
+        if !(*minimum..=AMOUNT_MAX).contains(&amount) {
+            let code = if amount < *minimum { "amount_too_small" } else { "amount_too_large" };
+            return Err(invalid(400, Some(code), Some("amount")));
+        }
+        let payment = params["metadata"]["payment_id"].as_str().unwrap_or_default().to_owned();
+        let id = format!("pi_{payment}_{}", self.intents.len());
+        let intent = Intent {
+            status: "requires_payment_method",
+            received: 0,
+            payment,
+            params: params.clone(),
+            amount,
+            created: self.now,
+            has_charge: false,
+            is_declined: false,
+        };
+        self.intents.insert(id.clone(), intent);
+        Ok(self.changed(&id, "payment_intent.created"))
+    }
+
+    fn capture(
+        &mut self,
+        id: &str,
+        params: &Value,
+        twist: Option<Fault>,
+    ) -> Result<Value, Response> {
+        let intent = self.intents.get_mut(id).ok_or_else(missing)?;
+        if intent.status != "requires_capture" {
+            return Err(self.unexpected_state(id));
+        }
+        if twist == Some(Fault::Decline) {
+            let error = json!({ "type": "card_error", "code": "expired_card", "message": "No." });
+            return Err((402, json!({ "error": error })));
+        }
+        let amount = params["amount_to_capture"].as_i64().unwrap_or(intent.amount);
+        if amount > intent.amount {
+            return Err(invalid(400, Some("amount_too_large"), Some("amount_to_capture")));
+        }
+        intent.received = amount + i64::from(twist == Some(Fault::WrongAmount));
+        intent.status = "succeeded";
+        self.publish("charge.captured", &self.charge_json(id));
+        Ok(self.changed(id, "payment_intent.succeeded"))
+    }
+
+    fn cancel(&mut self, id: &str) -> Result<Value, Response> {
+        let intent = self.intents.get_mut(id).ok_or_else(missing)?;
+        if matches!(intent.status, "succeeded" | "canceled") {
+            return Err(self.unexpected_state(id));
+        }
+        intent.status = "canceled";
+        Ok(self.changed(id, "payment_intent.canceled"))
+    }
+
+    fn changed(&mut self, id: &str, event: &str) -> Value {
+        let intent = self.intent_json(id);
+        self.publish(event, &intent);
+        intent
+    }
+
+    /// This error comes with the intent.
+    fn unexpected_state(&self, id: &str) -> Response {
+        let (status, mut body) = invalid(400, Some("payment_intent_unexpected_state"), None);
+        body["error"]["payment_intent"] = self.intent_json(id);
+        (status, body)
+    }
+
+    fn refund(&mut self, params: &Value) -> Result<Value, Response> {
+        let id = params["payment_intent"].as_str().unwrap_or_default();
+        let intent = self.intents.get(id).ok_or_else(missing)?;
+        let left = intent.received - self.refunded(id);
+        let amount = params["amount"].as_i64().unwrap_or(left);
+        if intent.status != "succeeded" {
+            Err(invalid(400, None, None))
+        } else if !self.is_refundable(id) {
+            Err(invalid(400, Some("charge_disputed"), None))
+        } else if left == 0 {
+            Err(invalid(400, Some("charge_already_refunded"), None))
+        } else if amount > left {
+            Err(invalid(400, None, Some("amount")))
+        } else {
+            let metadata = params.get("metadata").cloned().unwrap_or_else(|| json!({}));
+            Ok(self.add_refund(id, amount, metadata))
+        }
+    }
+
+    fn list(&self, request: &Request, params: &Value) -> Result<Value, Response> {
+        let mut all = self.all(request.segments()[0]);
+        for name in ["payment_intent", "charge", "type"] {
+            all.retain(|object| params.get(name).is_none_or(|wanted| object[name] == *wanted));
+        }
+        if let Some(types) = params["types"].as_array() {
+            all.retain(|event| types.contains(&event["type"]));
+        }
+        for (comparison, bound) in params["created"].as_object().into_iter().flatten() {
+            let holds = match comparison.as_str() {
+                "gt" => i64::gt,
+                "gte" => i64::ge,
+                "lt" => i64::lt,
+                "lte" => i64::le,
+                _ => return Err(invalid(400, Some("parameter_unknown"), Some("created"))),
+            };
+            all.retain(|it| holds(&it["created"].as_i64().unwrap(), &bound.as_i64().unwrap()));
+        }
+        if let Some(after) = params.get("starting_after") {
+            all.drain(..=all.iter().position(|it| it["id"] == *after).ok_or_else(missing)?);
+        }
+        let limit = usize::try_from(params["limit"].as_u64().unwrap_or(10)).unwrap();
+        let is_whole_account = Self::operation(request) == Operation::List;
+        Ok(page(&all, if is_whole_account { limit.min(PAGE) } else { limit }, &request.path))
+    }
+}

@@ -1,0 +1,191 @@
+//! Stripe's objects as JSON, with every field that its types require.
+
+use serde_json::{Value, json};
+
+use super::Stripe;
+
+/// Adds fields that are `null`.
+fn with_nulls(mut object: Value, names: &str) -> Value {
+    for name in names.split_whitespace() {
+        object[name] = Value::Null;
+    }
+    object
+}
+
+/// The id of another object that belongs to an intent.
+fn sibling(prefix: &str, intent: &str) -> String {
+    intent.replacen("pi", prefix, 1)
+}
+
+impl Stripe {
+    /// The object with this id.
+    pub(super) fn object(&self, id: &str) -> Option<Value> {
+        let (prefix, rest) = id.split_once('_')?;
+        let intent = format!("pi_{rest}");
+        match prefix {
+            "pi" => self.intents.contains_key(id).then(|| self.intent_json(id)),
+            "ch" => self.intents.get(&intent)?.has_charge.then(|| self.charge_json(&intent)),
+            "du" => self.disputes.contains_key(&intent).then(|| self.dispute_json(&intent)),
+            "re" => self.all("refunds").into_iter().find(|refund| refund["id"] == id),
+            _ => None,
+        }
+    }
+
+    /// All objects of a resource, newest first.
+    pub(super) fn all(&self, resource: &str) -> Vec<Value> {
+        let ids = self.intents.keys();
+        let mut all: Vec<_> = match resource {
+            "payment_intents" => ids.map(|id| self.intent_json(id)).collect(),
+            "charges" => ids.filter_map(|id| self.object(&sibling("ch", id))).collect(),
+            "disputes" => self.disputes.keys().map(|id| self.dispute_json(id)).collect(),
+            "refunds" => (0..self.refunds.len()).map(|nth| self.refund_json(nth)).collect(),
+            _ => self.events.clone(),
+        };
+        all.sort_by_key(|object| object["created"].as_i64());
+        all.reverse();
+        all
+    }
+
+    pub(super) fn intent_json(&self, id: &str) -> Value {
+        let intent = &self.intents[id];
+        let params = &intent.params;
+        let error = json!({
+            "type": "card_error", "code": "card_declined", "decline_code": "insufficient_funds",
+            "message": "Your card has insufficient funds.",
+        });
+        let object = json!({
+            "id": id, "object": "payment_intent", "status": intent.status,
+            "amount": intent.amount, "amount_received": intent.received,
+            "amount_capturable": if intent.status == "requires_capture" { intent.amount } else { 0 },
+            "currency": params["currency"], "created": intent.created, "livemode": false,
+            "client_secret": format!("{id}_secret_1"), "confirmation_method": "automatic",
+            "capture_method": params["capture_method"].as_str().unwrap_or("automatic_async"),
+            "description": params["description"], "receipt_email": params["receipt_email"],
+            "metadata": params.get("metadata").unwrap_or(&json!({})),
+            "allowed_payment_method_types": params["allowed_payment_method_types"],
+            "payment_method_types": ["card"],
+            "latest_charge": intent.has_charge.then(|| sibling("ch", id)),
+            "last_payment_error": intent.is_declined.then_some(error),
+        });
+        with_nulls(
+            object,
+            "application application_fee_amount automatic_payment_methods canceled_at
+            cancellation_reason customer customer_account excluded_payment_method_types
+            managed_payments next_action on_behalf_of payment_method
+            payment_method_configuration_details payment_method_options payment_record processing
+            review setup_future_usage shipping source statement_descriptor
+            statement_descriptor_suffix transfer_group",
+        )
+    }
+
+    /// A charge has the metadata of its intent. Its `refunds` are only there when expanded.
+    pub(super) fn charge_json(&self, id: &str) -> Value {
+        let (intent, refunded) = (&self.intents[id], self.refunded(id));
+        let params = &intent.params;
+        let object = json!({
+            "id": sibling("ch", id), "object": "charge", "payment_intent": id,
+            "status": "succeeded", "paid": true, "captured": intent.status == "succeeded",
+            "amount": intent.amount, "amount_captured": intent.received,
+            "amount_refunded": refunded, "refunded": refunded > 0 && refunded == intent.received,
+            "disputed": self.disputes.contains_key(id), "currency": params["currency"],
+            "created": intent.created, "livemode": false,
+            "description": params["description"], "receipt_email": params["receipt_email"],
+            "metadata": params.get("metadata").unwrap_or(&json!({})),
+            "billing_details": with_nulls(json!({}), "address email name phone tax_id"),
+        });
+        with_nulls(
+            object,
+            "application application_fee application_fee_amount balance_transaction
+            calculated_statement_descriptor customer failure_balance_transaction failure_code
+            failure_message fraud_details on_behalf_of outcome payment_method payment_method_details
+            receipt_number receipt_url review shipping source source_transfer statement_descriptor
+            statement_descriptor_suffix transfer_data transfer_group",
+        )
+    }
+
+    /// A refund has only the metadata that it was created with.
+    pub(super) fn refund_json(&self, nth: usize) -> Value {
+        let refund = &self.refunds[nth];
+        let mut object = json!({
+            "id": format!("{}_{nth}", sibling("re", &refund.intent)), "object": "refund",
+            "payment_intent": refund.intent, "charge": sibling("ch", &refund.intent),
+            "amount": refund.amount, "currency": self.intents[&refund.intent].params["currency"],
+            "status": refund.status, "metadata": refund.metadata, "created": refund.created,
+        });
+        match refund.status {
+            "failed" => object["failure_reason"] = "expired_or_canceled_card".into(),
+            "pending" => object["pending_reason"] = "processing".into(),
+            _ => {}
+        }
+        with_nulls(
+            object,
+            "application balance_transaction customer customer_account payment_method reason
+            receipt_number source_transfer_reversal transfer_reversal",
+        )
+    }
+
+    /// A dispute has none of the shop's metadata.
+    pub(super) fn dispute_json(&self, id: &str) -> Value {
+        let (intent, dispute) = (&self.intents[id], &self.disputes[id]);
+        let evidence = with_nulls(
+            json!({ "enhanced_evidence": {} }),
+            "access_activity_log appeal billing_address cancellation_policy
+            cancellation_policy_disclosure cancellation_rebuttal customer_communication
+            customer_email_address customer_name customer_purchase_ip customer_signature
+            duplicate_charge_documentation duplicate_charge_explanation duplicate_charge_id
+            product_description receipt refund_policy refund_policy_disclosure
+            refund_refusal_explanation service_date service_documentation shipping_address
+            shipping_carrier shipping_date shipping_documentation shipping_tracking_number
+            uncategorized_file uncategorized_text",
+        );
+        json!({
+            "id": sibling("du", id), "object": "dispute", "status": dispute.status,
+            "payment_intent": id, "charge": sibling("ch", id), "reason": "fraudulent",
+            "amount": intent.received, "currency": intent.params["currency"],
+            "created": dispute.created, "livemode": false, "metadata": {},
+            "is_charge_refundable": self.is_refundable(id), "balance_transactions": [],
+            "enhanced_eligibility_types": [], "intended_submission_method": null,
+            "evidence": evidence,
+            "evidence_details": {
+                "due_by": null, "enhanced_eligibility": {}, "has_evidence": false,
+                "past_due": false, "submission_count": 0, "submission_method": "not_submitted",
+            },
+        })
+    }
+
+    /// Replaces the id at a path such as `data.latest_charge.refunds` by its object. Returns the
+    /// first name that cannot be expanded.
+    pub(super) fn expand<'p>(&self, object: &mut Value, path: &'p str) -> Result<(), &'p str> {
+        let (name, rest) = path.split_once('.').unwrap_or((path, ""));
+        match (object["object"].as_str().unwrap_or_default(), name) {
+            ("list", "data") => {
+                let mut items = object["data"].as_array_mut().unwrap().iter_mut();
+                return items.try_for_each(|item| self.expand(item, rest));
+            }
+            ("charge", "refunds") => {
+                let mut refunds = self.all("refunds");
+                refunds.retain(|refund| refund["charge"] == object["id"]);
+                // A list within an object has at most 10 items.
+                object[name] = page(&refunds, 10, "/v1/refunds");
+            }
+            ("payment_intent", "latest_charge")
+            | ("charge", "payment_intent")
+            | ("refund" | "dispute", "payment_intent" | "charge") => {
+                if let Some(id) = object[name].as_str() {
+                    object[name] = self.object(id).unwrap();
+                }
+            }
+            _ => return Err(name),
+        }
+        if rest.is_empty() || object[name].is_null() {
+            return Ok(());
+        }
+        self.expand(&mut object[name], rest)
+    }
+}
+
+/// The first page of a list.
+pub(super) fn page(all: &[Value], limit: usize, url: &str) -> Value {
+    let data = &all[..limit.min(all.len())];
+    json!({ "object": "list", "url": url, "data": data, "has_more": all.len() > limit })
+}
