@@ -36,7 +36,8 @@ pub use crate::order::command::{
 };
 pub use crate::order_archive::command::ArchiveCommit;
 pub use crate::payment::command::{
-    PaymentBegin, PaymentLook, PaymentResolve, PaymentSelect, PaymentSettle, Resolution, Settlement,
+    PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview, PaymentSelect,
+    PaymentSettle, ProviderReport, RefundRetry, Resolution, Settlement,
 };
 pub use crate::product::command::{ProductCreate, ProductSetStatus, ProductUpdate};
 pub use crate::reconciliation::command::{ReconciliationReport, ReconciliationRequest};
@@ -265,6 +266,9 @@ macro_rules! list_commands {
     126 WebhookReport,
     130 AddressExport,
     140 ArchiveCommit,
+    150 PaymentReport,
+    151 RefundRetry,
+    152 PaymentReview,
     $($more)*
     } };
 }

@@ -14,9 +14,10 @@
 //! | S6 | held + sold never exceed stocked |
 //! | S8 | nobody who could be served waits beside available units, unless promotion is due |
 //! | S9 | an order's units moved as its status says: held once, released at most once |
-//! | S10 | an order's units are sold exactly when its payment is paid |
+//! | S10 | an order's units are sold exactly when its payment is paid, unless all of it was refunded at the provider |
 //! | S11 | money kept equals the totals of the orders in sold |
 //! | S12 | a closed sale has nothing available, and nobody waits for it unless closing the line is due |
+//! | S13 | the refunds of a capture that have not failed add up to no more than the capture, and to all of it if it is given back |
 //! | W1 | a pool counts its waiting entries; a customer has one in each line, and at most 20 |
 //! | E1 | a payment has an effect exactly when its provider has to be asked something, and for that |
 //! | A1 | a customer with saved addresses has exactly one default |
@@ -73,6 +74,7 @@ pub enum Rule {
     S10,
     S11,
     S12,
+    S13,
     E1,
     W1,
     A1,
@@ -312,7 +314,20 @@ impl Check {
             self.calls.insert(order.payment_id(), call);
         }
         let paid = order.payment.status == PaymentStatus::Paid;
-        self.require(order.status.is_sold() == paid, Rule::S10, || {
+        let is_given_up = order.payment.captures.first().is_some_and(|first| {
+            first.refund != Refund::None && order.payment.going(0) == first.amount
+        });
+        let is_paid_for = order.status.is_sold() && !is_given_up;
+        for (position, capture) in (0u32..).zip(&order.payment.captures) {
+            let is_listed = order.payment.extra.refunds.iter().any(|it| it.capture == position);
+            let is_back = order.payment.succeeded(position) == capture.amount;
+            let adds_up = order.payment.going(position) <= capture.amount
+                && (!is_listed || is_back == (capture.refund == Refund::Done));
+            self.require(adds_up, Rule::S13, || {
+                format!("the refunds of capture {position} of {} do not add up", order.id)
+            });
+        }
+        self.require(is_paid_for == paid, Rule::S10, || {
             let status = order.status.as_str();
             format!("{} is {status} but its payment is {:?}", order.id, order.payment.status)
         });
@@ -321,7 +336,7 @@ impl Check {
         for capture in captures.filter(|capture| capture.refund == Refund::None) {
             *kept = kept.saturating_add(i128::from(capture.amount));
         }
-        if order.status.is_sold() {
+        if is_paid_for {
             *owed = owed.saturating_add(i128::from(order.total));
         }
     }

@@ -12,6 +12,7 @@ use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::value::{Millis, Money};
 use crate::keyring::row::Keyring;
 use crate::order::row::{Order, Status};
+use crate::payment::facts::Review;
 use crate::payment::row::PaymentStatus;
 use crate::product::row::Product;
 use crate::reconciliation::row::Reconciliation;
@@ -362,6 +363,13 @@ pub enum Refusal {
     Backlog,
     /// The order is in an archive file, and no longer changes.
     Archived,
+    /// Staff have to look at the payment before the order is shipped.
+    PaymentUnderReview {
+        /// Why.
+        review: Review,
+    },
+    /// The order has as many refunds as one may have.
+    TooManyRefunds,
 }
 
 impl Refusal {
@@ -455,6 +463,8 @@ impl Refusal {
             Self::WaitlistFull { .. } => "waitlist_full",
             Self::Backlog => "overloaded",
             Self::Archived => "archived",
+            Self::PaymentUnderReview { .. } => "payment_under_review",
+            Self::TooManyRefunds => "too_many_refunds",
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::address::row::{Address, AddressesByCustomer};
 use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
 use crate::cluster::row::FeatureLevel;
-use crate::effect::row::{Effect, EffectsByNext, EffectsByTicket, EffectsFailed};
+use crate::effect::row::{CallsByQueue, Effect, EffectsByNext, EffectsByTicket, EffectsFailed};
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
 use crate::extension::row::Extension;
 use crate::journal::row::{Journal, LedgerByPool, ReceiptsByScope, Retention};
@@ -23,7 +23,8 @@ use crate::keyring::row::Keyring;
 use crate::next::row::OrderNote;
 use crate::order::row::{
     EndedOrders, EndedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool, OngoingOrders, Order,
-    OrdersByCustomer, OrdersByPool, OrdersByTicket, PaidOrders, UnpaidOrders,
+    OrdersByCharge, OrdersByCustomer, OrdersByPool, OrdersByTicket, OrdersOwed, OrdersToReview,
+    PaidOrders, UnpaidOrders,
 };
 use crate::order_archive::row::{ArchiveFile, ArchivedOrder, CarryForward};
 use crate::product::row::{Product, ProductsByName, ProductsByTicket, ProductsOffered};
@@ -89,6 +90,10 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<WaitlistByCustomer>(),
     IndexDef::of::<WaitlistEnded>(),
     IndexDef::of::<LoginFailuresByEnd>(),
+    IndexDef::of::<CallsByQueue>(),
+    IndexDef::of::<OrdersOwed>(),
+    IndexDef::of::<OrdersToReview>(),
+    IndexDef::of::<OrdersByCharge>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]

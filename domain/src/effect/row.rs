@@ -6,7 +6,7 @@ use crate::kernel::id::{EffectId, OrderId, PaymentId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
 use crate::order::row::Status;
-use crate::payment::row::{Call, Provider};
+use crate::payment::row::{Call, CallKind, Provider};
 
 /// What is to be done.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -49,6 +49,13 @@ pub struct PaymentCall {
     pub begun_at: Option<Millis>,
     /// Who is asked; absent at level 1, where only the order says so.
     pub provider: Option<Provider>,
+}
+
+impl PaymentCall {
+    /// The queue of a provider's calls of one kind. Calls of level 1 name no provider.
+    pub fn queue(provider: Option<Provider>, kind: CallKind) -> (u8, u8) {
+        (provider.map_or(u8::MAX, Provider::number), kind.number())
+    }
 }
 
 /// What a mail says.
@@ -121,6 +128,8 @@ indexes! {
     EffectsFailed(1058, "effects_failed", IndexKind::Stored): (Millis, EffectId);
     /// Effects by the entry that asked for them.
     EffectsByTicket(1059, "effects_by_ticket", IndexKind::Stored): (Revision, EffectId);
+    /// Calls to payment providers, by [`PaymentCall::queue`] and the instant of the next attempt.
+    CallsByQueue(1101, "calls_by_queue", IndexKind::Live): ((u8, u8), Millis, EffectId);
 }
 
 impl Effect {
@@ -157,6 +166,10 @@ impl Row for Effect {
             rows.add::<EffectsFailed>((self.next_at, self.id));
         } else {
             rows.add::<EffectsByNext>((self.lane().number(), self.next_at, self.id));
+        }
+        if let Work::Payment(call) = &self.work {
+            let queue = PaymentCall::queue(call.provider, call.call.kind());
+            rows.add::<CallsByQueue>((queue, self.next_at, self.id));
         }
     }
 }

@@ -9,6 +9,7 @@ use crate::kernel::id::{EffectId, PaymentId, UserId};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Kind, Refusal};
+use crate::payment::row::Call;
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::user::row::User;
@@ -72,8 +73,29 @@ pub(crate) fn mail<V: View>(draft: &mut Draft<'_, V>, id: EffectId, mail: Mail) 
 
 /// Has a payment provider asked, instead of whatever it was to be asked before. That is tried until
 /// it is done.
-pub(crate) fn call<V: View>(draft: &mut Draft<'_, V>, call: PaymentCall) {
-    add(draft, EffectId::new(call.payment.get()), Work::Payment(call), Millis::MAX);
+pub(crate) fn call<V: View>(draft: &mut Draft<'_, V>, call: PaymentCall, wait_ms: i64) {
+    let id = EffectId::new(call.payment.get());
+    add(draft, id, Work::Payment(call), Millis::MAX);
+    if wait_ms > 0 {
+        move_to(draft, id, draft.now().plus(wait_ms));
+    }
+}
+
+/// There is news of a payment: a look-up that waits for its next attempt is due now.
+pub(crate) fn hurry_lookup<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) {
+    let (id, now) = (EffectId::new(payment.get()), draft.now());
+    let waits = |effect: &Effect| {
+        now < effect.next_at && matches!(effect.work, Work::Payment(it) if it.call == Call::Lookup)
+    };
+    if draft.get::<Effect>(id).as_deref().is_some_and(waits) {
+        move_to(draft, id, now);
+    }
+}
+
+fn move_to<V: View>(draft: &mut Draft<'_, V>, id: EffectId, next_at: Millis) {
+    if let Some(effect) = draft.get::<Effect>(id) {
+        draft.put(Effect { next_at, ..(*effect).clone() });
+    }
 }
 
 /// When the call that a payment waits for began, if it did.

@@ -48,6 +48,10 @@ pub const EVENT_NAMES: &[&str] = &[
     "payment.refund_requested",
     "payment.refunded",
     "payment.duplicate_capture",
+    "payment.refund_failed",
+    "payment.disputed",
+    "payment.dispute_closed",
+    "payment.reviewed",
     "stock.changed",
     "sale.created",
     "sale.updated",
@@ -248,6 +252,14 @@ pub enum PaymentFact {
     Refunded,
     /// A second capture is to be given back.
     DuplicateCapture,
+    /// A refund failed; the code says why.
+    RefundFailed,
+    /// A dispute was opened.
+    Disputed,
+    /// A dispute was decided; the code is `won` or `lost`.
+    DisputeClosed,
+    /// Staff closed a review; the code says what it was for.
+    Reviewed,
 }
 
 /// What happened to a sale.
@@ -309,6 +321,10 @@ impl Fact {
                 PaymentFact::RefundRequested => "payment.refund_requested",
                 PaymentFact::Refunded => "payment.refunded",
                 PaymentFact::DuplicateCapture => "payment.duplicate_capture",
+                PaymentFact::RefundFailed => "payment.refund_failed",
+                PaymentFact::Disputed => "payment.disputed",
+                PaymentFact::DisputeClosed => "payment.dispute_closed",
+                PaymentFact::Reviewed => "payment.reviewed",
             },
             Self::StockChanged { .. } => "stock.changed",
             Self::Sale { what, .. } => match what {

@@ -130,6 +130,8 @@ ids! {
     OrderId = "ord_";
     /// The one payment of an order. Its bits are the order's, so neither needs an index.
     PaymentId = "pay_";
+    /// A refund of a payment.
+    RefundId = "rfd_";
     /// A place in the line behind a sold-out pool.
     WaitlistEntryId = "wle_";
     /// An endpoint that is told of events.

@@ -10,11 +10,15 @@ use crate::journal::event::Fact;
 use crate::kernel::id::{OrderId, UserId};
 use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
-use crate::payment::state;
+use crate::payment::facts::RefundReason;
+use crate::payment::{hold, state};
 use crate::seeded::orders as seeded;
 use crate::stock::moves::{Cause, shift};
 use crate::stock::row::{PoolId, Reason, Usage};
 use crate::view::View;
+
+/// How long the shipping timer is put off, each time it finds the payment under review.
+const REVIEW_WAIT_MS: i64 = 60 * 60 * 1_000;
 
 /// Does what the order's timer asks for.
 pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
@@ -24,8 +28,13 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
         return; // It had got more time.
     }
     match order.status {
-        Status::PaymentPending => expire(draft, order),
-        Status::Canceled if seeded::expires_when_canceled() => expire(draft, order),
+        Status::PaymentPending if hold::extend(draft, &order) => {}
+        Status::PaymentPending => drop(expire(draft, order)),
+        Status::Canceled if seeded::expires_when_canceled() => drop(expire(draft, order)),
+        Status::Paid if order.payment.extra.review.is_some() => {
+            let due_at = Some(draft.now().plus(REVIEW_WAIT_MS));
+            draft.put(Order { due_at, ..order });
+        }
         Status::Paid => drop(enter(draft, order, Status::Shipping)),
         Status::Shipping => drop(enter(draft, order, Status::Delivered)),
         Status::Delivered => drop(enter(draft, order, Status::Confirmed)),
@@ -38,11 +47,11 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
     }
 }
 
-fn expire<V: View>(draft: &mut Draft<'_, V>, mut order: Order) {
+pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::Unpaid);
     give_back(draft, &order, Reason::Release);
     state::cancel(draft, &mut order);
-    enter(draft, order, Status::Expired);
+    enter(draft, order, Status::Expired)
 }
 
 pub(crate) fn take_back<V: View>(
@@ -51,7 +60,7 @@ pub(crate) fn take_back<V: View>(
     reason: Reason,
 ) -> Arc<Order> {
     give_back(draft, &order, reason);
-    state::refund(draft, &mut order);
+    state::refund(draft, &mut order, RefundReason::Returned);
     enter(draft, order, Status::Returned)
 }
 

@@ -7,7 +7,7 @@ use crate::kernel::id::{OrderId, PaymentId, ProductId, UserId};
 use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Index, IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
 use crate::kernel::value::{Currency, Millis, Money, Revision, RowStamp, Sealed, Stamp};
-use crate::payment::row::Payment;
+use crate::payment::row::{Payment, Provider};
 use crate::stock::row::PoolId;
 
 /// Where an order is in its life.
@@ -249,6 +249,17 @@ indexes! {
     /// Orders that go on: those that a start reads.
     OngoingOrders(1040, "ongoing_orders", IndexKind::Appended { term_bytes: 0 }):
         (Revision, OrderId);
+    /// Orders with money that has to go back and is not confirmed back, by ticket.
+    OrdersOwed(1102, "orders_owed", IndexKind::Stored): (Revision, OrderId);
+    /// Orders whose payment is under review, by ticket.
+    OrdersToReview(1103, "orders_to_review", IndexKind::Stored): (Revision, OrderId);
+    /// Orders by [`charge_key`] of what Stripe took: its refunds and disputes name nothing of ours.
+    OrdersByCharge(1104, "orders_by_charge", IndexKind::Stored): (u128, OrderId);
+}
+
+/// The last 16 bytes of a provider's name for a capture. Two names may share them.
+pub fn charge_key(provider_ref: &str) -> u128 {
+    provider_ref.bytes().fold(0, |key, byte| key.wrapping_shl(8) | u128::from(byte))
 }
 
 impl Row for Order {
@@ -295,6 +306,17 @@ impl Row for Order {
             }
             if let (true, Some(pay_by)) = (unpaid, self.pay_by) {
                 rows.add::<HoldsDue>((line.pool, pay_by, id));
+            }
+        }
+        if self.payment.owed() > 0 {
+            rows.add::<OrdersOwed>((ticket, id));
+        }
+        if self.payment.extra.review.is_some() {
+            rows.add::<OrdersToReview>((ticket, id));
+        }
+        for capture in &self.payment.captures {
+            if capture.provider == Some(Provider::Stripe) {
+                rows.add::<OrdersByCharge>((charge_key(&capture.provider_ref), id));
             }
         }
         #[cfg(feature = "next")]

@@ -11,8 +11,9 @@ use crate::kernel::actor::{Actor, Permission, Role};
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::value::TRACKING_CHARS_MAX;
 use crate::outcome::{Done, Refusal};
+use crate::payment::facts::RefundReason;
 use crate::payment::row::PaymentStatus;
-use crate::payment::state;
+use crate::payment::{refunds, review, state};
 use crate::permission::{Needs, may, user};
 use crate::rule::{Rule, Touch};
 use crate::stock::row::Reason;
@@ -133,7 +134,7 @@ fn cancel<V: View>(
     order.reason = Some(if own { EndReason::ByCustomer } else { EndReason::ByStaff });
     if status == Status::Paid {
         give_back(draft, &order, Reason::Cancel);
-        state::refund(draft, &mut order);
+        state::refund(draft, &mut order, RefundReason::Canceled);
     } else {
         give_back(draft, &order, Reason::Release);
         state::cancel(draft, &mut order);
@@ -142,7 +143,7 @@ fn cancel<V: View>(
 }
 
 /// Gives the money of an order back: one that has not left is canceled, one that has arrived is
-/// taken back.
+/// taken back. For one that has ended, it retries a refund that failed.
 fn refund<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
@@ -150,6 +151,9 @@ fn refund<V: View>(
 ) -> Result<Done, Refusal> {
     let mut order = named(draft, ask.id)?;
     let status = order.status;
+    if status.is_terminal() && !refunds::to_retry(&order).is_empty() {
+        return review::retry(draft, order);
+    }
     if !matches!(status, Status::Paid | Status::Delivered | Status::ReturnRequested) {
         return Err(Refusal::WrongStatus { status });
     }
@@ -161,7 +165,7 @@ fn refund<V: View>(
     if status == Status::Paid {
         order.reason = Some(EndReason::ByStaff);
         give_back(draft, &order, Reason::Cancel);
-        state::refund(draft, &mut order);
+        state::refund(draft, &mut order, RefundReason::Canceled);
         return Ok(done(enter(draft, order, Status::Canceled)));
     }
     let reason = if ask.restock { Reason::Restock } else { Reason::ReturnScrap };
@@ -175,6 +179,9 @@ fn ship<V: View>(draft: &mut Draft<'_, V>, ask: &OrderShip) -> Result<Done, Refu
     let mut order = named(draft, ask.id)?;
     if order.status != Status::Paid && !(order.lacks_tracking_no() && ask.tracking_no.is_some()) {
         return Err(Refusal::WrongStatus { status: order.status });
+    }
+    if let (Status::Paid, Some(review)) = (order.status, order.payment.extra.review) {
+        return Err(Refusal::PaymentUnderReview { review });
     }
     order.tracking_no.clone_from(&ask.tracking_no);
     Ok(done(enter(draft, order, Status::Shipping)))

@@ -106,6 +106,7 @@ impl Search {
 pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
     order.status.is_terminal()
         && order.payment.next_call().is_none()
+        && order.payment.extra.review.is_none()
         && order.payment.captures.iter().all(|capture| capture.refund != Refund::Pending)
         && order.row.updated.now < cutoff
 }

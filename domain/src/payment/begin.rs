@@ -7,8 +7,9 @@ use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::PaymentFact;
 use crate::kernel::actor::Actor;
-use crate::kernel::id::{OrderId, UserId};
+use crate::kernel::id::UserId;
 use crate::kernel::value::Money;
+use crate::kernel::version::Level;
 use crate::order::life::owned;
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
@@ -52,11 +53,14 @@ fn select<V: View>(
     ask: &PaymentSelect,
 ) -> Result<Done, Refusal> {
     field::text_if_any("/reference", ask.reference.as_ref(), PROVIDER_REF_CHARS_MAX)?;
-    let mut order = unpaid(draft, customer, ask.order)?;
+    let mut order = unpaid(owned(draft, customer, ask.order)?)?;
     require_idle(&order)?;
     let PaymentSelect { provider, two_phase, ref reference, .. } = *ask;
     field::require(provider.takes(order.total, order.currency), "/provider", "not_available")?;
     let payment = &mut order.payment;
+    if let Some((_, cause)) = payment.extra.refusals.iter().find(|(it, _)| *it == provider) {
+        return Err(field::invalid("/provider", cause.as_str()));
+    }
     if let Some(old) = payment.method.take() {
         if old.provider == provider && old.two_phase && two_phase {
             // The provider's object is still good.
@@ -84,7 +88,13 @@ fn begin<V: View>(
     ask: &PaymentBegin,
 ) -> Result<Done, Refusal> {
     field::text_if_any("/payment_key", ask.reference.as_ref(), PROVIDER_REF_CHARS_MAX)?;
-    let mut order = unpaid(draft, customer, ask.order)?;
+    let mut order = owned(draft, customer, ask.order)?;
+    if order.payment.extra.is_unconfirmed && ask.amount == order.total && ask.reference.is_none() {
+        // The provider's callback was faster than the buyer's browser: it is the same attempt.
+        order.payment.extra.is_unconfirmed = false;
+        return Ok(Done::Order(draft.put(order)));
+    }
+    let mut order = unpaid(order)?;
     if ask.amount != order.total {
         let total = Money { amount: order.total, currency: order.currency };
         return Err(Refusal::AmountMismatch { total });
@@ -102,6 +112,15 @@ fn begin<V: View>(
         // The provider is still creating its object.
         return Err(Refusal::PaymentMethodMissing);
     }
+    start_attempt(draft, &mut order);
+    Ok(Done::Order(draft.put(order)))
+}
+
+/// Has the provider asked for the money.
+pub(super) fn start_attempt<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+    if draft.level() >= Level::SECOND {
+        order.extra.confirmed_at = Some(draft.now());
+    }
     order.payment.status = PaymentStatus::Confirming;
     order.payment.attempt = order.payment.attempt.saturating_add(1);
     let grace_ms = draft.settings().confirm_grace_ms;
@@ -110,17 +129,11 @@ fn begin<V: View>(
         let extended = pay_by.max(draft.now().plus(grace_ms).min(latest));
         (order.pay_by, order.due_at) = (Some(extended), Some(extended));
     }
-    publish(draft, &order, PaymentFact::Confirming, order.total, None);
-    Ok(Done::Order(draft.put(order)))
+    publish(draft, order, PaymentFact::Confirming, order.total, None);
 }
 
-/// The customer's own order, if it waits for money.
-fn unpaid<V: View>(
-    draft: &mut Draft<'_, V>,
-    customer: UserId,
-    id: OrderId,
-) -> Result<Order, Refusal> {
-    let order = owned(draft, customer, id)?;
+/// The order, if it waits for money.
+fn unpaid(order: Order) -> Result<Order, Refusal> {
     if order.status != Status::PaymentPending {
         let refusal = Refusal::OrderNotPayable { status: order.status };
         return seeded::behind_the_fence(&order).ok_or(refusal);

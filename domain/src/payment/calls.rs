@@ -3,35 +3,45 @@
 use crate::draft::Draft;
 use crate::effect::row::PaymentCall;
 use crate::effect::rules as effect;
-use crate::kernel::id::PaymentId;
-use crate::kernel::value::Millis;
+use crate::kernel::version::Level;
 use crate::order::row::Order;
 use crate::payment::row::Call;
 use crate::view::View;
 
-/// A confirmation starts at least this long before the hold of its order ends, so that no call is
-/// still running then: the time limit of a call, and a little.
-const LAST_START_MS: i64 = 25_000;
+/// A confirmation starts at least this long before the hold of its order ends, so that most calls are
+/// over by then.
+pub const LAST_START_MS: i64 = 25_000;
+/// How long after a provider said that something is open it is first asked again.
+const FIRST_POLL_MS: i64 = 5_000;
 
 /// Keeps the effects of all payments that a decision has written in step with them.
 pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
-    let mut changed: Vec<(PaymentId, Option<Call>, Option<Millis>)> = Vec::new();
+    let mut changed = Vec::new();
     for (before, now) in draft.written::<Order>() {
-        let had = before.and_then(|order| order.payment.next_call());
-        let has = now.payment.next_call();
-        if had != has {
+        let wanted = |order: &Order| {
+            let call = order.payment.next_call()?;
+            Some((call, order.payment.provider_of(call)))
+        };
+        let (had, has) = (before.and_then(wanted), wanted(now));
+        // Level 1 keeps the effect when only the provider changes.
+        let call_of = |wanted: Option<(Call, _)>| wanted.map(|(call, _)| call);
+        if call_of(had) != call_of(has) || (had != has && draft.level() >= Level::SECOND) {
             changed.push((now.payment_id(), has, now.pay_by));
         }
     }
-    for (payment, call, pay_by) in changed {
-        let Some(call) = call else {
+    for (payment, wanted, pay_by) in changed {
+        let Some((call, provider)) = wanted else {
             effect::forget(draft, payment);
             continue;
         };
-        let confirms = matches!(call, Call::Confirm { .. });
+        let is_level_1 = draft.level() < Level::SECOND;
+        // Only nodes of release 0.1.0 read it: a hold may be extended after the call was decided.
+        let confirms = is_level_1 && matches!(call, Call::Confirm { .. });
         let not_after = pay_by.filter(|_| confirms).map(|end| end.plus(-LAST_START_MS));
         // A look-up has to know since when the call that it is about may have happened.
         let begun_at = if call == Call::Lookup { effect::begun_at(draft, payment) } else { None };
-        effect::call(draft, PaymentCall { payment, call, not_after, begun_at, provider: None });
+        let provider = provider.filter(|_| !is_level_1);
+        let wait_ms = if matches!(call, Call::Poll { .. }) { FIRST_POLL_MS } else { 0 };
+        effect::call(draft, PaymentCall { payment, call, not_after, begun_at, provider }, wait_ms);
     }
 }

@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::facts::{Charge, Unpayable};
 use super::row::Provider;
-use crate::kernel::id::OrderId;
-use crate::kernel::value::Sealed;
+use crate::kernel::id::{OrderId, RefundId};
+use crate::kernel::value::{Revision, Sealed};
 use crate::kernel::version::Versioned;
 
 /// `POST /v1/orders/{id}/payments`: says how the buyer pays.
@@ -127,6 +128,75 @@ pub struct PaymentResolve {
     pub reason: Sealed,
 }
 
+/// What a provider said about a payment, beyond a [`Settlement`].
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum ProviderReport {
+    /// It called back: there may be news.
+    News,
+    /// The buyer had the money set aside.
+    Authorized {
+        /// What the provider calls the payment.
+        reference: String,
+    },
+    /// The order ended before the provider was asked for the money. Nobody declined.
+    NotAttempted {
+        /// Which attempt.
+        attempt: u32,
+    },
+    /// It will never take this payment.
+    Unpayable(Unpayable),
+    /// It refused to make a refund.
+    RefundRefused {
+        /// Which one.
+        refund: RefundId,
+        /// Why.
+        code: String,
+    },
+    /// Some of the money that it took, and what became of it.
+    Charges(Vec<Charge>),
+    /// Everything that it has of the payment.
+    Checked {
+        /// The news that the check was for, if any.
+        news: Option<Revision>,
+        /// The money that it took.
+        charges: Vec<Charge>,
+        /// Whether an attempt may still take money.
+        is_open: bool,
+    },
+}
+
+/// What the leader heard from a provider, and what a provider's callback said.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PaymentReport {
+    /// The payment's order.
+    pub order: OrderId,
+    /// Who said it.
+    pub provider: Provider,
+    /// What.
+    pub report: ProviderReport,
+}
+
+/// `POST /v1/admin/payments/{id}/refund-retries`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RefundRetry {
+    /// The payment's order.
+    pub order: OrderId,
+    /// Why it should work now.
+    pub reason: Sealed,
+}
+
+/// `POST /v1/admin/payments/{id}/reviews`: staff have looked, and the order may go on.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PaymentReview {
+    /// The payment's order.
+    pub order: OrderId,
+    /// What they found.
+    pub reason: Sealed,
+}
+
+impl Versioned for PaymentReport {}
+impl Versioned for RefundRetry {}
+impl Versioned for PaymentReview {}
 impl Versioned for PaymentSelect {}
 impl Versioned for PaymentBegin {}
 impl Versioned for PaymentSettle {}

@@ -7,14 +7,24 @@
 //! `refund_pending`. Reports may come twice, late, or in any order; a report that was heard before
 //! changes nothing.
 //!
+//! From level 2 on, refunds and disputes are facts of their own ([`facts`], [`refunds`]). The leader
+//! brings them from the provider ([`report`]), and staff decide what follows ([`review`]).
+//!
 //! What a provider has to be asked next follows from the payment's row ([`Payment::next_call`]), and
 //! each decision keeps an effect for it ([`calls`]): no rule has to remember to ask.
 
 pub(crate) mod begin;
-pub(crate) mod calls;
+pub mod calls;
 pub mod command;
+pub mod facts;
+pub mod hold;
+pub mod refunds;
+pub(crate) mod report;
+pub(crate) mod review;
 pub mod row;
 pub(crate) mod settle;
 pub(crate) mod state;
 
-pub use row::{Call, Capture, Method, Payment, PaymentExtra, PaymentStatus, Provider, Refund};
+pub use row::{
+    Call, CallKind, Capture, Method, Payment, PaymentExtra, PaymentStatus, Provider, Refund,
+};

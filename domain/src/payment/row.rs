@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::facts::{Dispute, DisputeStatus, RefundEntry, RefundStatus, Review, Unpayable};
 use crate::kernel::extra::optional_fields;
-use crate::kernel::value::{Currency, Sealed};
+use crate::kernel::value::{Currency, Revision, Sealed};
 
 /// Where a payment stands.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -147,6 +148,18 @@ optional_fields! {
         /// The last attempt began because the provider reported the buyer's authorisation, and the
         /// buyer has not confirmed it yet.
         pub is_unconfirmed: bool,
+        /// Its refunds, oldest first. Read them with [`listed`](super::refunds::listed).
+        pub refunds: Vec<RefundEntry>,
+        /// The latest dispute, behind the position of its capture.
+        pub dispute: Option<(u32, Dispute)>,
+        /// Why staff have to look before the order is shipped.
+        pub review: Option<Review>,
+        /// Providers that may have news, each with the log entry that last said so.
+        pub checks: Vec<(Provider, Revision)>,
+        /// Providers at which an attempt that is over here may still take money.
+        pub open_at: Vec<Provider>,
+        /// Providers that will never take this payment.
+        pub refusals: Vec<(Provider, Unpayable)>,
     }
 }
 
@@ -169,6 +182,54 @@ pub enum Call {
         /// Which capture: its place in the list.
         capture: u32,
     },
+    /// For everything that it has of the payment, because there may be news. From level 2 on.
+    Check {
+        /// Who.
+        provider: Provider,
+        /// The log entry that said so.
+        news: Revision,
+    },
+    /// The same, again and again, while a refund, a dispute or an attempt is open there. From level 2
+    /// on.
+    Poll {
+        /// Who.
+        provider: Provider,
+    },
+}
+
+/// Calls of one kind to one provider wait in one queue. Buyers wait for the first three kinds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum CallKind {
+    /// Taking the money.
+    Confirm,
+    /// Preparing a payment.
+    Create,
+    /// Finding out whether the money was taken.
+    Lookup,
+    /// Giving money back.
+    Refund,
+    /// Releasing money that was set aside.
+    Void,
+    /// Asking for news.
+    Check,
+}
+
+impl CallKind {
+    /// Every kind, the most urgent first.
+    pub const ALL: [Self; 6] =
+        [Self::Confirm, Self::Create, Self::Lookup, Self::Refund, Self::Void, Self::Check];
+
+    /// Its position in [`CallKind::ALL`], and its number in keys.
+    pub const fn number(self) -> u8 {
+        match self {
+            Self::Confirm => 0,
+            Self::Create => 1,
+            Self::Lookup => 2,
+            Self::Refund => 3,
+            Self::Void => 4,
+            Self::Check => 5,
+        }
+    }
 }
 
 impl Call {
@@ -177,9 +238,21 @@ impl Call {
         match self {
             Self::Create => "create",
             Self::Confirm { .. } => "confirm",
-            Self::Lookup => "lookup",
+            Self::Lookup | Self::Check { .. } | Self::Poll { .. } => "lookup",
             Self::Void => "void",
             Self::Refund { .. } => "refund",
+        }
+    }
+
+    /// Its kind.
+    pub const fn kind(self) -> CallKind {
+        match self {
+            Self::Create => CallKind::Create,
+            Self::Confirm { .. } => CallKind::Confirm,
+            Self::Lookup => CallKind::Lookup,
+            Self::Void => CallKind::Void,
+            Self::Refund { .. } => CallKind::Refund,
+            Self::Check { .. } | Self::Poll { .. } => CallKind::Check,
         }
     }
 }
@@ -194,17 +267,109 @@ impl Payment {
         if self.method.is_some() && (self.has_news || self.status == PaymentStatus::Confirming) {
             return Some(Call::Lookup);
         }
-        let mut captures = (0u32..).zip(&self.captures);
-        let owed =
-            |capture: &Capture| capture.refund == Refund::Pending && capture.provider.is_some();
-        if let Some((capture, _)) = captures.find(|(_, capture)| owed(capture)) {
+        if let Some(capture) = self.capture_to_refund() {
             return Some(Call::Refund { capture });
         }
         if self.to_void.is_some() {
             return Some(Call::Void);
         }
-        let method = self.method.as_ref()?;
-        let is_missing = method.two_phase && method.reference.is_none();
-        (is_missing && self.status == PaymentStatus::Pending).then_some(Call::Create)
+        let is_missing = |method: &Method| method.two_phase && method.reference.is_none();
+        if self.status == PaymentStatus::Pending && self.method.as_ref().is_some_and(is_missing) {
+            return Some(Call::Create);
+        }
+        if let Some(&(provider, news)) = self.extra.checks.first() {
+            return Some(Call::Check { provider, news });
+        }
+        self.provider_to_poll().map(|provider| Call::Poll { provider })
+    }
+
+    /// Whom a call is for.
+    pub fn provider_of(&self, call: Call) -> Option<Provider> {
+        match call {
+            Call::Create | Call::Confirm { .. } | Call::Lookup => {
+                self.method.as_ref().map(|method| method.provider)
+            }
+            Call::Void => self.to_void.as_ref().map(|method| method.provider),
+            Call::Refund { capture } => self.capture(capture)?.provider,
+            Call::Check { provider, .. } | Call::Poll { provider } => Some(provider),
+        }
+    }
+
+    /// The capture at a position.
+    pub fn capture(&self, position: u32) -> Option<&Capture> {
+        self.captures.get(usize::try_from(position).ok()?)
+    }
+
+    /// The position of the capture that a provider calls this.
+    pub fn position_of(&self, provider_ref: &str) -> Option<u32> {
+        let mut captures = (0u32..).zip(&self.captures);
+        captures.find(|(_, it)| it.provider_ref == provider_ref).map(|(position, _)| position)
+    }
+
+    /// The money that has to go back and is not confirmed back. What a lost dispute took is not owed.
+    pub fn owed(&self) -> i64 {
+        let pending = (0u32..).zip(&self.captures).filter(|(_, it)| it.refund == Refund::Pending);
+        let owed = pending.map(|(position, capture)| {
+            let gone = self.succeeded(position).saturating_add(self.charged_back(position));
+            capture.amount.saturating_sub(gone).max(0)
+        });
+        owed.fold(0, i64::saturating_add)
+    }
+
+    /// The sum of the refunds of a capture that have not failed.
+    pub fn going(&self, capture: u32) -> i64 {
+        self.sum_of_refunds(capture, |status| status != RefundStatus::Failed)
+    }
+
+    pub(crate) fn succeeded(&self, capture: u32) -> i64 {
+        self.sum_of_refunds(capture, |status| status == RefundStatus::Succeeded)
+    }
+
+    /// What is left of a capture for further refunds.
+    pub(super) fn uncovered(&self, capture: u32) -> i64 {
+        let gone = self.going(capture).saturating_add(self.charged_back(capture));
+        self.amount_of(capture).saturating_sub(gone).max(0)
+    }
+
+    pub(super) fn amount_of(&self, capture: u32) -> i64 {
+        self.capture(capture).map_or(0, |capture| capture.amount)
+    }
+
+    fn sum_of_refunds(&self, capture: u32, counts: impl Fn(RefundStatus) -> bool) -> i64 {
+        let refunds = self.extra.refunds.iter();
+        let refunds = refunds.filter(|refund| refund.capture == capture && counts(refund.status));
+        refunds.map(|refund| refund.amount).fold(0, i64::saturating_add)
+    }
+
+    fn charged_back(&self, capture: u32) -> i64 {
+        let dispute = self.extra.dispute.as_ref();
+        let lost = dispute.filter(|(of, it)| *of == capture && it.status == DisputeStatus::Lost);
+        lost.map_or(0, |(_, dispute)| dispute.amount)
+    }
+
+    /// Has a provider asked for news. Only from level 2 on.
+    pub(crate) fn check(&mut self, provider: Provider, news: Revision) {
+        self.extra.checks.retain(|(it, _)| *it != provider);
+        self.extra.checks.push((provider, news));
+    }
+
+    /// The first capture with a refund that its provider has not been asked for. A capture of level 1
+    /// goes back without an entry.
+    fn capture_to_refund(&self) -> Option<u32> {
+        let is_wanted = |(position, capture): &(u32, &Capture)| {
+            let mut refunds = self.extra.refunds.iter().filter(|it| it.capture == *position);
+            let is_of_level_1 = capture.refund == Refund::Pending && refunds.clone().count() == 0;
+            capture.provider.is_some() && (is_of_level_1 || refunds.any(RefundEntry::is_unsent))
+        };
+        (0u32..).zip(&self.captures).find(is_wanted).map(|(position, _)| position)
+    }
+
+    /// A provider at which an attempt, a refund or a dispute is open.
+    fn provider_to_poll(&self) -> Option<Provider> {
+        let PaymentExtra { refunds, dispute, open_at, .. } = &self.extra;
+        let refunds = refunds.iter().filter(|refund| refund.status == RefundStatus::Pending);
+        let dispute = dispute.iter().filter(|(_, dispute)| dispute.status == DisputeStatus::Open);
+        let mut captures = refunds.map(|it| it.capture).chain(dispute.map(|(capture, _)| *capture));
+        open_at.first().copied().or_else(|| captures.find_map(|it| self.capture(it)?.provider))
     }
 }

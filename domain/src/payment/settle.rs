@@ -3,14 +3,18 @@
 use std::sync::Arc;
 
 use super::command::{PaymentLook, PaymentResolve, PaymentSettle, Resolution, Settlement};
+use super::facts::RefundReason;
+use super::refunds;
 use super::row::{Capture, PaymentStatus, Provider, Refund};
 use super::state::{PROVIDER_REF_CHARS_MAX, publish, release};
 use crate::audit::rules::require_reason;
 use crate::draft::Draft;
+use crate::effect::rules as effect;
 use crate::field;
 use crate::journal::event::PaymentFact;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::{NOTE_CHARS_MAX, SEALED_BYTES_MAX, Sealed};
+use crate::kernel::version::Level;
 use crate::order::life as order;
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
@@ -74,7 +78,17 @@ impl Rule for PaymentLook {
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         self.reason.as_ref().map_or(Ok(()), require_reason)?;
         let mut order = order::named(draft, self.order)?;
-        order.payment.has_news = order.payment.method.is_some();
+        let payment = &mut order.payment;
+        if draft.level() < Level::SECOND {
+            payment.has_news = payment.method.is_some();
+        } else {
+            let chosen = payment.method.iter().map(|method| method.provider);
+            let paid = payment.captures.iter().filter_map(|capture| capture.provider);
+            for provider in chosen.chain(paid).collect::<Vec<_>>() {
+                payment.check(provider, draft.stamp().revision);
+            }
+            effect::hurry_lookup(draft, order.payment_id());
+        }
         Ok(order::done(put_if_changed(draft, order)))
     }
 }
@@ -97,8 +111,8 @@ impl Rule for PaymentResolve {
     }
 }
 
-/// A provider's code for a decline.
-const DECLINE_CODE_CHARS_MAX: usize = 64;
+/// A provider's code for a decline or a failure.
+pub(super) const CODE_CHARS_MAX: usize = 64;
 
 /// What a decline is called that staff found in the provider's books.
 const RESOLVED: &str = "resolved_by_staff";
@@ -151,7 +165,7 @@ fn settle<V: View>(draft: &mut Draft<'_, V>, ask: &PaymentSettle) -> Result<Done
 }
 
 /// A report that was heard before writes nothing.
-fn put_if_changed<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order> {
+pub(super) fn put_if_changed<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order> {
     match draft.get::<Order>(order.id) {
         Some(known) if *known == order => known,
         Some(_) | None => draft.put(order),
@@ -168,7 +182,7 @@ fn require_fields(settlement: &Settlement) -> Result<(), Refusal> {
             reference(provider_ref)?;
             field::require(*amount > 0, "/amount", "out_of_range")
         }
-        Settlement::Declined { code, .. } => field::text("/code", code, DECLINE_CODE_CHARS_MAX),
+        Settlement::Declined { code, .. } => field::text("/code", code, CODE_CHARS_MAX),
         Settlement::Created { reference: text, client_secret } => {
             reference(text)?;
             let fits = client_secret.as_ref().is_none_or(|it| it.0.len() <= SEALED_BYTES_MAX);
@@ -181,7 +195,7 @@ fn require_fields(settlement: &Settlement) -> Result<(), Refusal> {
 
 /// Money was taken. Only the first capture of a live order with the exact amount pays; all other
 /// money goes back.
-fn capture<V: View>(
+pub(super) fn capture<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
     provider: Option<Provider>,
@@ -198,8 +212,17 @@ fn capture<V: View>(
     let live = order.status == Status::PaymentPending;
     let pays = first && (live || seeded::revive(draft, &order)) && amount == order.total;
     let refund = if pays || seeded::forgets_refund() { Refund::None } else { Refund::Pending };
+    let is_level_2 = draft.level() >= Level::SECOND;
+    if is_level_2 {
+        refunds::adopt(&mut order);
+        follow_up_unless_named(draft, &mut order, provider_ref);
+    }
+    let position = u32::try_from(order.payment.captures.len()).unwrap_or(u32::MAX);
     let provider_ref = provider_ref.into();
     order.payment.captures.push(Capture { provider, provider_ref, amount, refund });
+    if is_level_2 && refund == Refund::Pending {
+        refunds::request(draft, &mut order.payment, position, RefundReason::Unwanted);
+    }
     order.payment.is_unknown = false;
     if pays {
         order.payment.status = PaymentStatus::Paid;
@@ -212,6 +235,21 @@ fn capture<V: View>(
     let what = if first { PaymentFact::RefundRequested } else { PaymentFact::DuplicateCapture };
     publish(draft, &order, what, amount, None);
     if live { order::done(order::fail(draft, order)) } else { order::done(draft.put(order)) }
+}
+
+/// If other money came first, the provider that the buyer chose may still take its own, or have it set
+/// aside.
+fn follow_up_unless_named<V: View>(draft: &Draft<'_, V>, order: &mut Order, provider_ref: &str) {
+    let payment = &mut order.payment;
+    let method = payment.method.as_ref().filter(|method| method.provider != Provider::Sandbox);
+    let method = method.filter(|method| method.reference.as_deref() != Some(provider_ref));
+    let Some(provider) = method.map(|method| method.provider) else { return };
+    if payment.status == PaymentStatus::Confirming {
+        payment.check(provider, draft.stamp().revision);
+    }
+    if payment.captures.is_empty() {
+        release(payment);
+    }
 }
 
 /// The provider refused. The buyer may try again while the order holds its units, a few times.
@@ -236,6 +274,7 @@ fn decline<V: View>(
     }
     let live = order.status == Status::PaymentPending;
     order.payment.last_code = Some(code.into());
+    order.payment.extra.is_unconfirmed = false;
     (order.payment.is_unknown, order.payment.has_news) = (false, false);
     if live && !is_final && attempt < draft.settings().pay_attempts {
         order.payment.status = PaymentStatus::Pending;
@@ -255,6 +294,17 @@ fn give_back<V: View>(
     went_back: impl Fn(&Capture) -> bool,
 ) {
     let owed = |capture: &Capture| capture.refund == Refund::Pending;
+    if draft.level() >= Level::SECOND {
+        let captures = (0u32..).zip(&order.payment.captures);
+        let captures = captures.filter(|(_, capture)| owed(capture) && went_back(capture));
+        let captures: Vec<u32> = captures.map(|(position, _)| position).collect();
+        let amount = refunds::confirm(draft, order, &captures);
+        if amount > 0 {
+            refunds::end_failure_review(order);
+            publish(draft, order, PaymentFact::Refunded, amount, None);
+        }
+        return;
+    }
     let mut amount = 0i64;
     let captures = order.payment.captures.iter_mut();
     for capture in captures.filter(|capture| owed(capture) && went_back(capture)) {
@@ -288,6 +338,11 @@ fn resolve<V: View>(draft: &mut Draft<'_, V>, ask: &PaymentResolve) -> Result<Do
         }
         Resolution::NotCaptured if status == PaymentStatus::Confirming => {
             let attempt = order.payment.attempt;
+            let provider = order.payment.method.as_ref().map(|method| method.provider);
+            if let Some(provider) = provider.filter(|_| draft.level() >= Level::SECOND) {
+                // It has not said so itself.
+                order.payment.check(provider, draft.stamp().revision);
+            }
             Ok(decline(draft, order, attempt, RESOLVED, false))
         }
         Resolution::Refunded

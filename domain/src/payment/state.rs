@@ -2,7 +2,10 @@
 
 use crate::draft::Draft;
 use crate::journal::event::{Fact, PaymentFact};
-use crate::order::row::Order;
+use crate::kernel::version::Level;
+use crate::order::row::{EndReason, Order};
+use crate::payment::facts::{RefundReason, Review};
+use crate::payment::refunds::{adopt, derive_states, request};
 use crate::payment::row::{Payment, PaymentStatus, Refund};
 use crate::view::View;
 
@@ -30,7 +33,20 @@ pub(crate) fn release(payment: &mut Payment) {
 }
 
 /// The order of a paid payment ended: what was kept goes back.
-pub(crate) fn refund<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+pub(crate) fn refund<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, reason: RefundReason) {
+    if draft.level() >= Level::SECOND {
+        adopt(order);
+        let amount = request(draft, &mut order.payment, 0, reason);
+        derive_states(&mut order.payment, false);
+        if order.reason == Some(EndReason::ByStaff) {
+            // That is their decision.
+            order.payment.extra.review.take_if(|review| *review != Review::RefundFailed);
+        }
+        if amount > 0 {
+            publish(draft, order, PaymentFact::RefundRequested, amount, None);
+        }
+        return;
+    }
     order.payment.status = PaymentStatus::RefundPending;
     let mut amount = 0i64;
     for capture in order.payment.captures.iter_mut().filter(|kept| kept.refund == Refund::None) {

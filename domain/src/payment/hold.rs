@@ -1,0 +1,45 @@
+//! Holds that wait for a provider, from level 2 on.
+//!
+//! A buyer who confirmed in time keeps the units until the provider has answered, for
+//! [`ANSWER_WAIT_MS`] at most. A buyer who may have authorised the payment and never came back gets one
+//! last look. Both move `pay_by` by a short step, so that it never has to move back.
+
+use super::row::PaymentStatus;
+use crate::draft::Draft;
+use crate::extension::later;
+use crate::kernel::value::Millis;
+use crate::kernel::version::Level;
+use crate::order::row::Order;
+use crate::view::View;
+
+/// 15 minutes: Stripe's default limit serves over 20 000 buyers in that time.
+pub const ANSWER_WAIT_MS: i64 = 15 * 60 * 1_000;
+/// How far `pay_by` moves at once.
+const STEP_MS: i64 = 60 * 1_000;
+
+/// The instant until which a confirming order holds its units, if the provider takes that long.
+pub fn answer_by(order: &Order) -> Option<Millis> {
+    order.pay_by.max(order.extra.confirmed_at.map(|at| at.plus(ANSWER_WAIT_MS)))
+}
+
+/// Extends the hold of an order that is due, if it waits for a provider. Returns whether it did.
+pub(crate) fn extend<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
+    let step = draft.now().plus(STEP_MS);
+    if order.payment.status == PaymentStatus::Confirming {
+        let end = answer_by(order).filter(|end| draft.now() < *end);
+        let Some(end) = end else { return false };
+        later::store(draft, later::until(order, end.min(step), order.extended));
+        return true;
+    }
+    let method = order.payment.method.as_ref();
+    let method = method.filter(|method| method.two_phase && method.reference.is_some());
+    let Some(method) = method else { return false };
+    if order.extra.last_look_until.is_some() || draft.level() < Level::SECOND {
+        return false;
+    }
+    let mut order = Order { pay_by: Some(step), due_at: Some(step), ..order.clone() };
+    order.extra.last_look_until = Some(step);
+    order.payment.check(method.provider, draft.stamp().revision);
+    later::store(draft, order);
+    true
+}

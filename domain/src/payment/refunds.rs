@@ -1,0 +1,285 @@
+//! The refunds of a payment, from level 2 on: a list of facts, from which the state of each capture
+//! and the status of the payment follow.
+//!
+//! Invariant: the refunds of a capture that have not failed add up to no more than the capture.
+//! Level 1 kept only the state of each capture; [`listed`] shows that as a list too.
+
+use std::borrow::Cow;
+
+use super::facts::{Charge, ChargeRefund, RefundEntry, RefundReason, RefundStatus, Review};
+use super::row::{Capture, Payment, PaymentStatus, Refund};
+use crate::draft::Draft;
+use crate::journal::event::{Fact, PaymentFact};
+use crate::kernel::id::RefundId;
+use crate::order::row::{EndReason, Order, Status};
+use crate::view::View;
+
+/// Refunds that can be requested here for one order.
+pub const REFUNDS_MAX: usize = 20;
+/// Refunds that a provider reports for one charge, and that one order records.
+pub const REPORTED_MAX: usize = 100;
+
+/// Every refund of an order, oldest first.
+pub fn listed(order: &Order) -> Cow<'_, [RefundEntry]> {
+    let mut all = Cow::from(order.payment.extra.refunds.as_slice());
+    for (position, capture) in (0u32..).zip(&order.payment.captures) {
+        let status = match capture.refund {
+            Refund::None => continue,
+            Refund::Pending => RefundStatus::Pending,
+            Refund::Done => RefundStatus::Succeeded,
+        };
+        if all.iter().all(|refund| refund.capture != position) {
+            all.to_mut().push(RefundEntry {
+                id: RefundId::new(order.id.get() ^ u128::from(position)),
+                capture: position,
+                amount: capture.amount,
+                status,
+                reason: reason_for(order, position),
+                provider_ref: None,
+                failure_code: None,
+                created_at: order.entered_at,
+            });
+        }
+    }
+    all
+}
+
+/// The money that is confirmed back.
+pub fn refunded(order: &Order) -> i64 {
+    let refunds = listed(order);
+    let refunds = refunds.iter().filter(|refund| refund.status == RefundStatus::Succeeded);
+    refunds.map(|refund| refund.amount).fold(0, i64::saturating_add)
+}
+
+/// The refund of a capture that its provider has not been asked for yet.
+pub fn unsent(order: &Order, capture: u32) -> Option<RefundEntry> {
+    listed(order).iter().find(|refund| refund.capture == capture && refund.is_unsent()).cloned()
+}
+
+/// Writes down the refunds of level 1, before the list is changed.
+pub(crate) fn adopt(order: &mut Order) {
+    order.payment.extra.refunds = listed(order).into_owned();
+}
+
+/// Requests a refund of what is left of a capture, and returns the amount.
+pub(crate) fn request<V: View>(
+    draft: &mut Draft<'_, V>,
+    payment: &mut Payment,
+    capture: u32,
+    reason: RefundReason,
+) -> i64 {
+    let amount = payment.uncovered(capture);
+    if amount > 0 {
+        payment.extra.refunds.push(RefundEntry {
+            id: RefundId::new(draft.new_id()),
+            capture,
+            amount,
+            status: RefundStatus::Pending,
+            reason,
+            provider_ref: None,
+            failure_code: None,
+            created_at: draft.now(),
+        });
+    }
+    amount
+}
+
+/// The captures that have to go back, and of which some money has no refund: it failed.
+pub(crate) fn to_retry(order: &Order) -> Vec<u32> {
+    let payment = &order.payment;
+    let has_entries = |position| payment.extra.refunds.iter().any(|it| it.capture == position);
+    let is_short = |(position, capture): &(u32, &Capture)| {
+        capture.refund == Refund::Pending
+            && has_entries(*position)
+            && payment.uncovered(*position) > 0
+    };
+    (0u32..).zip(&payment.captures).filter(is_short).map(|(position, _)| position).collect()
+}
+
+/// Why a capture that has to go back does so.
+pub(crate) fn reason_for(order: &Order, capture: u32) -> RefundReason {
+    let was_paid = order.reason != Some(EndReason::PaymentRefused)
+        && order.payment.captures.first().is_some_and(|first| first.amount == order.total);
+    match (capture == 0 && was_paid, order.status) {
+        (true, Status::Canceled) => RefundReason::Canceled,
+        (true, Status::Returned) => RefundReason::Returned,
+        _ => RefundReason::Unwanted,
+    }
+}
+
+/// Records that all the money of these captures went back, and returns how much that adds.
+pub(crate) fn confirm<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &mut Order,
+    captures: &[u32],
+) -> i64 {
+    adopt(order);
+    let before = refunded(order);
+    for capture in captures {
+        let reason = reason_for(order, *capture);
+        request(draft, &mut order.payment, *capture, reason);
+    }
+    for refund in &mut order.payment.extra.refunds {
+        if captures.contains(&refund.capture) {
+            refund.status = refund.status.max(RefundStatus::Succeeded);
+        }
+    }
+    update(order);
+    refunded(order).saturating_sub(before)
+}
+
+/// Records that the provider refused to make a refund.
+pub(crate) fn refuse<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &mut Order,
+    id: RefundId,
+    code: &str,
+) {
+    adopt(order);
+    let before = order.payment.extra.refunds.clone();
+    let mut refunds = order.payment.extra.refunds.iter_mut();
+    if let Some(refund) = refunds.find(|refund| refund.id == id && refund.is_unsent()) {
+        (refund.status, refund.failure_code) = (RefundStatus::Failed, Some(code.into()));
+    }
+    announce(draft, order, &before);
+}
+
+/// Records the refunds that a provider has for a capture.
+pub(crate) fn merge<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &mut Order,
+    capture: u32,
+    charge: &Charge,
+) {
+    adopt(order);
+    let before = order.payment.extra.refunds.clone();
+    // Those that name their entry get it first, and a failed one takes none that another fits.
+    let mut reported: Vec<&ChargeRefund> = charge.refunds.iter().collect();
+    reported.sort_by_key(|refund| (refund.id.is_none(), refund.status == RefundStatus::Failed));
+    for theirs in reported {
+        let refunds = &mut order.payment.extra.refunds;
+        let is_full = refunds.len() >= REPORTED_MAX;
+        match position_of(refunds, capture, theirs).and_then(|found| refunds.get_mut(found)) {
+            Some(ours) => {
+                ours.provider_ref = Some(theirs.provider_ref.clone());
+                ours.amount = theirs.amount;
+                if theirs.status > ours.status {
+                    ours.status = theirs.status;
+                    ours.failure_code.clone_from(&theirs.failure_code);
+                }
+            }
+            None if is_full => {}
+            None => refunds.push(RefundEntry {
+                id: RefundId::new(draft.new_id()),
+                capture,
+                amount: theirs.amount,
+                status: theirs.status,
+                reason: RefundReason::AtProvider,
+                provider_ref: Some(theirs.provider_ref.clone()),
+                failure_code: theirs.failure_code.clone(),
+                created_at: draft.now(),
+            }),
+        }
+    }
+    trim(&mut order.payment, capture);
+    announce(draft, order, &before);
+}
+
+/// Which entry a provider's refund is. Without a name in common, it is one of the same amount that
+/// has no name at the provider: level 1 made that refund, or somebody made it there before we did.
+fn position_of(refunds: &[RefundEntry], capture: u32, theirs: &ChargeRefund) -> Option<usize> {
+    let find = |is_it: &dyn Fn(&RefundEntry) -> bool| {
+        refunds.iter().position(|ours| ours.capture == capture && is_it(ours))
+    };
+    let is_unnamed =
+        |ours: &RefundEntry| ours.provider_ref.is_none() && ours.status != RefundStatus::Failed;
+    let is_alike = |ours: &RefundEntry| {
+        let fails_unsent = theirs.status == RefundStatus::Failed && ours.is_unsent();
+        ours.amount == theirs.amount && !fails_unsent
+    };
+    find(&|ours| ours.provider_ref.as_ref() == Some(&theirs.provider_ref))
+        .or_else(|| find(&|ours| is_unnamed(ours) && Some(ours.id) == theirs.id))
+        .or_else(|| find(&|ours| is_unnamed(ours) && is_alike(ours)))
+}
+
+/// Keeps the invariant: what the provider has refunded reduces what is still to be refunded.
+fn trim(payment: &mut Payment, capture: u32) {
+    let mut excess = payment.going(capture).saturating_sub(payment.amount_of(capture)).max(0);
+    let mut refunds: Vec<&mut RefundEntry> = payment.extra.refunds.iter_mut().rev().collect();
+    refunds.retain(|refund| refund.capture == capture && refund.status != RefundStatus::Failed);
+    refunds.sort_by_key(|refund| (refund.provider_ref.is_some(), refund.status));
+    for refund in refunds {
+        let cut = excess.min(refund.amount);
+        refund.amount = refund.amount.saturating_sub(cut);
+        excess = excess.saturating_sub(cut);
+    }
+    payment.extra.refunds.retain(|refund| refund.amount > 0);
+}
+
+/// Publishes how the refunds differ from `before`, and asks for a review where staff must decide.
+fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[RefundEntry]) {
+    update(order);
+    let payment = order.payment_id();
+    for refund in order.payment.extra.refunds.clone() {
+        let was = before.iter().find(|it| it.id == refund.id).map(|it| it.status);
+        if was == Some(refund.status) {
+            continue;
+        }
+        let is_kept = refund.capture == 0 && order.status.is_sold();
+        let (what, review) = match refund.status {
+            RefundStatus::Failed => {
+                let is_short = order.payment.uncovered(refund.capture) > 0;
+                (PaymentFact::RefundFailed, is_short.then_some(Review::RefundFailed))
+            }
+            status @ (RefundStatus::Pending | RefundStatus::Succeeded) => {
+                let is_done = status == RefundStatus::Succeeded;
+                let what =
+                    if is_done { PaymentFact::Refunded } else { PaymentFact::RefundRequested };
+                let review = (is_kept && was.is_none()).then_some(Review::RefundedAtProvider);
+                if review.is_none() && was.is_none() {
+                    end_failure_review(order);
+                }
+                (what, review)
+            }
+        };
+        order.payment.extra.review = order.payment.extra.review.max(review);
+        let (amount, code) = (refund.amount, refund.failure_code);
+        draft.publish(Fact::Payment { payment, what, amount, code });
+    }
+}
+
+/// A failed refund needs no decision once other refunds make up for it.
+pub(crate) fn end_failure_review(order: &mut Order) {
+    if to_retry(order).is_empty() {
+        order.payment.extra.review.take_if(|review| *review == Review::RefundFailed);
+    }
+}
+
+fn update(order: &mut Order) {
+    derive_states(&mut order.payment, order.status.is_sold());
+}
+
+/// Sets the state of each capture, and the status of the payment, from the refunds. If the order is
+/// sold, its first capture is kept unless refunds cover it; all other money has to go back.
+pub(crate) fn derive_states(payment: &mut Payment, is_sold: bool) {
+    let state_of = |position: u32, capture: &Capture| {
+        if payment.succeeded(position) >= capture.amount {
+            Refund::Done
+        } else if position == 0 && is_sold && payment.going(position) < capture.amount {
+            Refund::None
+        } else {
+            Refund::Pending
+        }
+    };
+    let states: Vec<Refund> =
+        (0u32..).zip(&payment.captures).map(|(position, it)| state_of(position, it)).collect();
+    payment.status = match states.first() {
+        None => return,
+        Some(Refund::None) => PaymentStatus::Paid,
+        Some(_) if states.iter().all(|state| *state == Refund::Done) => PaymentStatus::Refunded,
+        Some(_) => PaymentStatus::RefundPending,
+    };
+    for (capture, state) in payment.captures.iter_mut().zip(states) {
+        capture.refund = state;
+    }
+}

@@ -1,0 +1,192 @@
+//! What the leader learned from a provider, from level 2 on. Reports may come twice, late or in any
+//! order: facts only move forward, and a report that was heard before writes nothing.
+
+use super::begin::start_attempt;
+use super::command::{PaymentReport, ProviderReport};
+use super::facts::{Charge, Dispute, DisputeStatus, Review};
+use super::refunds::{self, REPORTED_MAX};
+use super::row::{PaymentStatus, Provider};
+use super::settle::{CODE_CHARS_MAX, capture, put_if_changed};
+use super::state::{self, PROVIDER_REF_CHARS_MAX, publish};
+use crate::draft::Draft;
+use crate::effect::rules as effect;
+use crate::field;
+use crate::journal::event::PaymentFact;
+use crate::kernel::actor::Actor;
+use crate::kernel::value::Revision;
+use crate::kernel::version::Level;
+use crate::order::life;
+use crate::order::row::{Order, Status};
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::{Rule, Touch};
+use crate::view::View;
+
+/// Charges in one report: one for each attempt, and as many that staff recorded.
+const CHARGES_MAX: usize = 20;
+
+impl Rule for PaymentReport {
+    const SINCE: Level = Level::SECOND;
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.order)]
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        require_fields(&self.report)?;
+        let (mut order, provider) = (life::named(draft, self.order)?, self.provider);
+        let method = order.payment.method.as_ref().filter(|method| method.provider == provider);
+        match &self.report {
+            ProviderReport::News => {
+                order.payment.check(provider, draft.stamp().revision);
+                effect::hurry_lookup(draft, order.payment_id());
+            }
+            ProviderReport::Authorized { reference } => {
+                if method.is_some_and(|method| method.reference.as_ref() == Some(reference)) {
+                    authorized(draft, &mut order);
+                }
+            }
+            ProviderReport::NotAttempted { attempt } => {
+                let is_it = order.payment.status == PaymentStatus::Confirming
+                    && order.payment.attempt == *attempt;
+                if is_it && order.status.is_terminal() {
+                    (order.payment.status, order.payment.is_unknown) =
+                        (PaymentStatus::Pending, false);
+                    state::cancel(draft, &mut order);
+                }
+            }
+            ProviderReport::Unpayable(cause) => {
+                if method.is_some_and(|method| method.reference.is_none()) {
+                    order.payment.method = None;
+                    order.payment.extra.refusals.push((provider, *cause));
+                }
+            }
+            ProviderReport::RefundRefused { refund, code } => {
+                refunds::refuse(draft, &mut order, *refund, code);
+            }
+            ProviderReport::Charges(charges) => {
+                order = record_all(draft, order, provider, charges)?
+            }
+            ProviderReport::Checked { news, charges, is_open } => {
+                order = record_all(draft, order, provider, charges)?;
+                if end_check(&mut order, provider, *news, *is_open) && is_last_look(&order) {
+                    order.pay_by = Some(draft.now());
+                    return Ok(life::done(life::expire(draft, order)));
+                }
+            }
+        }
+        Ok(life::done(put_if_changed(draft, order)))
+    }
+}
+
+fn require_fields(report: &ProviderReport) -> Result<(), Refusal> {
+    let name = |text: &str| field::text("/provider_ref", text, PROVIDER_REF_CHARS_MAX);
+    let amount = |amount: i64| field::require(amount > 0, "/amount", "out_of_range");
+    let charges = match report {
+        ProviderReport::Charges(charges) | ProviderReport::Checked { charges, .. } => charges,
+        ProviderReport::Authorized { reference } => return name(reference),
+        ProviderReport::RefundRefused { code, .. } => {
+            return field::text("/code", code, CODE_CHARS_MAX);
+        }
+        ProviderReport::News
+        | ProviderReport::NotAttempted { .. }
+        | ProviderReport::Unpayable(_) => return Ok(()),
+    };
+    field::require(charges.len() <= CHARGES_MAX, "/charges", "too_long")?;
+    for charge in charges {
+        name(&charge.provider_ref).and(amount(charge.amount))?;
+        field::require(charge.refunds.len() <= REPORTED_MAX, "/refunds", "too_long")?;
+        for refund in &charge.refunds {
+            name(&refund.provider_ref).and(amount(refund.amount))?;
+            field::text_if_any("/code", refund.failure_code.as_ref(), CODE_CHARS_MAX)?;
+        }
+        if let Some(dispute) = &charge.dispute {
+            name(&dispute.provider_ref).and(amount(dispute.amount))?;
+        }
+    }
+    Ok(())
+}
+
+/// The buyer had the money set aside. That is their confirmation, if the order still waits for it.
+fn authorized<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
+    if (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending) {
+        start_attempt(draft, order);
+        order.payment.extra.is_unconfirmed = true;
+    }
+}
+
+fn record_all<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    provider: Provider,
+    charges: &[Charge],
+) -> Result<Order, Refusal> {
+    for charge in charges {
+        // Money that is back before we heard of it pays for nothing.
+        if order.payment.position_of(&charge.provider_ref).is_none() && charge.kept() > 0 {
+            let id = order.id;
+            capture(draft, order, Some(provider), &charge.provider_ref, charge.amount);
+            order = life::named(draft, id)?;
+        }
+        let Some(position) = order.payment.position_of(&charge.provider_ref) else { continue };
+        if let Some(dispute) = &charge.dispute {
+            record_dispute(draft, &mut order, position, dispute);
+        }
+        refunds::merge(draft, &mut order, position, charge);
+    }
+    Ok(order)
+}
+
+fn record_dispute<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &mut Order,
+    capture: u32,
+    theirs: &Dispute,
+) {
+    let ours = order.payment.extra.dispute.as_ref().map(|(_, ours)| ours);
+    let was = ours.filter(|ours| ours.provider_ref == theirs.provider_ref).map(|ours| ours.status);
+    // A dispute that was decided does not open again: that report is older.
+    if was.is_some_and(|was| was == theirs.status || theirs.status == DisputeStatus::Open) {
+        return;
+    }
+    order.payment.extra.dispute = Some((capture, theirs.clone()));
+    if theirs.status != DisputeStatus::Won {
+        order.payment.extra.review = Some(Review::Disputed);
+    }
+    if was.is_none() {
+        publish(draft, order, PaymentFact::Disputed, theirs.amount, None);
+    }
+    if theirs.status != DisputeStatus::Open {
+        let code = Some(theirs.status.as_str());
+        publish(draft, order, PaymentFact::DisputeClosed, theirs.amount, code);
+    }
+}
+
+/// Ends the check that the report answers, and returns whether there was one. News that came during
+/// the call leaves a check of its own.
+fn end_check(order: &mut Order, provider: Provider, news: Option<Revision>, is_open: bool) -> bool {
+    let payment = &mut order.payment;
+    if payment.method.as_ref().is_some_and(|method| method.provider == provider) {
+        payment.has_news = false;
+    }
+    let extra = &mut payment.extra;
+    if !is_open {
+        extra.open_at.retain(|it| *it != provider);
+    } else if !extra.open_at.contains(&provider) {
+        extra.open_at.push(provider);
+    }
+    let checks = extra.checks.len();
+    extra.checks.retain(|(it, since)| (*it, Some(*since)) != (provider, news));
+    extra.checks.len() < checks
+}
+
+/// Whether the order holds its units only for the look that has just found nothing.
+fn is_last_look(order: &Order) -> bool {
+    (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending)
+        && order.payment.extra.checks.is_empty()
+        && order.extra.last_look_until.is_some_and(|until| order.pay_by == Some(until))
+}

@@ -1,0 +1,83 @@
+//! What staff decide about a payment that needs a look: retry its refund, or let the order go on.
+
+use super::command::{PaymentReview, RefundRetry};
+use super::refunds::{self, REFUNDS_MAX};
+use super::state::publish;
+use crate::audit::rules::require_reason;
+use crate::draft::Draft;
+use crate::journal::event::PaymentFact;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::value::Sealed;
+use crate::kernel::version::Level;
+use crate::order::life::{done, named};
+use crate::order::row::Order;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::{Rule, Touch};
+use crate::view::View;
+
+impl Rule for RefundRetry {
+    const SINCE: Level = Level::SECOND;
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::RefundsCreate)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.order)]
+    }
+
+    fn reason(&self) -> Option<&Sealed> {
+        Some(&self.reason)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        require_reason(&self.reason)?;
+        let order = named(draft, self.order)?;
+        retry(draft, order)
+    }
+}
+
+impl Rule for PaymentReview {
+    const SINCE: Level = Level::SECOND;
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.order)]
+    }
+
+    fn reason(&self) -> Option<&Sealed> {
+        Some(&self.reason)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        require_reason(&self.reason)?;
+        let mut order = named(draft, self.order)?;
+        let Some(review) = order.payment.extra.review.take() else {
+            return Err(Refusal::NothingToResolve { payment: order.payment.status });
+        };
+        publish(draft, &order, PaymentFact::Reviewed, order.total, Some(review.as_str()));
+        Ok(done(draft.put(order)))
+    }
+}
+
+/// Makes a new refund for the money that failed refunds left behind.
+pub(crate) fn retry<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Result<Done, Refusal> {
+    let captures = refunds::to_retry(&order);
+    if captures.is_empty() {
+        return Err(Refusal::NothingToResolve { payment: order.payment.status });
+    }
+    if order.payment.extra.refunds.len().saturating_add(captures.len()) > REFUNDS_MAX {
+        return Err(Refusal::TooManyRefunds);
+    }
+    for capture in captures {
+        let reason = refunds::reason_for(&order, capture);
+        let amount = refunds::request(draft, &mut order.payment, capture, reason);
+        publish(draft, &order, PaymentFact::RefundRequested, amount, None);
+    }
+    refunds::end_failure_review(&mut order);
+    Ok(done(draft.put(order)))
+}
