@@ -17,6 +17,8 @@ use crate::problem::{Code, Problem};
 /// A body up to this size is always read or sent: 10 000 connections with one each take 160 MB.
 const SMALL_BODY_BYTES: usize = 16 * 1024;
 const KIB: usize = 1024;
+/// Requests that wait for a payment provider. Each takes a connection, so not all may.
+const PROVIDER_WAITS_MAX: usize = 4096;
 
 /// A body that takes room until it is sent.
 struct Unsent {
@@ -81,6 +83,7 @@ pub(crate) struct Budgets {
     public_read: Slots,
     purchase: Slots,
     payment: Slots,
+    provider_waits: Semaphore,
     callback: Slots,
     customer: Slots,
     auth: Slots,
@@ -106,8 +109,10 @@ impl Budgets {
             // They hardly wait for anything, so more would only delay everybody else.
             public_read: Slots::new(64),
             purchase: Slots::new(purchase_slots.clamp(1, Semaphore::MAX_PERMITS)),
-            payment: Slots::new(1024),
-            callback: Slots::new(32),
+            // Half of them may wait for a provider, so a confirmation is always recorded at once.
+            payment: Slots::new(2 * PROVIDER_WAITS_MAX),
+            provider_waits: Semaphore::new(PROVIDER_WAITS_MAX),
+            callback: Slots::new(256),
             customer: Slots::new(256),
             auth: Slots::new(256),
             admin: Slots::new(32),
@@ -127,6 +132,11 @@ impl Budgets {
     pub(crate) fn wait(&self, has_token: bool) -> Result<SemaphorePermit<'_>, Problem> {
         let places = if has_token { &self.waits } else { &self.public_waits };
         places.try_acquire().map_err(|_| Problem::new(Code::RevisionNotReached))
+    }
+
+    /// Counts a request that waits for a payment provider; `None` if too many do.
+    pub(crate) fn wait_for_provider(&self) -> Option<SemaphorePermit<'_>> {
+        self.provider_waits.try_acquire().ok()
     }
 
     /// Waits for a permit, but only briefly.

@@ -112,8 +112,8 @@ pub use order_archive::archive_orders;
 pub use otlp::Traces;
 pub use outbox::Outbox;
 pub use payment::{
-    InvalidUrl, PaymentOptions, PaymentRunner, PaymentSetupError, ProviderUrl, Providers,
-    Reconciler, StripeOptions, TossOptions,
+    InvalidUrl, PaymentOptions, PaymentRunner, PaymentSetupError, ProviderLimits, ProviderUrl,
+    Providers, Reconciler, StripeOptions, TossOptions,
 };
 pub use problem::CODES;
 pub use query::Consistency;

@@ -5,13 +5,18 @@
 //! Each call carries a key that depends on the payment alone, so a call that is repeated, by the same
 //! node or by another one, is the same call to the provider.
 //!
-//! - `options`: what the settings say
-//! - `sandbox`: built in, for development and tests; no money moves
-//! - `toss`, `stripe`: how each is asked, and what its replies mean; `http` carries them
+//! - `gateway`: the one trait behind which `stripe`, `toss` and the `sandbox` stand
+//! - `options`, `credentials`: what the settings say, and the keys that they name
+//! - `limiter`, `http`: when a request may leave, and how it does
+//! - `news`: which callbacks are worth a call
 //! - `runner`: what the leader does
-//! - `reconciler`: how the leader compares the books of a provider with the orders
+//! - `reconciler`: how the leader compares a provider's transactions with the orders
 
+mod credentials;
+mod gateway;
 mod http;
+mod limiter;
+mod news;
 mod options;
 mod reconciler;
 mod runner;
@@ -19,45 +24,73 @@ mod sandbox;
 mod stripe;
 mod toss;
 
-use std::collections::BTreeMap;
 use std::fmt;
-use std::ops::Range;
-use std::path::Path;
 use std::time::Duration;
 
 use ::http::HeaderMap;
 use firstcome_domain::Millis;
-use firstcome_domain::command::Settlement;
-use firstcome_domain::id::PaymentId;
-use firstcome_domain::order::{Capture, Order};
-use firstcome_domain::payment::{Call, Provider};
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::facts::Unpayable;
+use firstcome_domain::payment::{CallKind, Provider};
 use firstcome_domain::value::Money;
 use parking_lot::Mutex;
 use tokio::time::Instant;
-use zeroize::Zeroizing;
 
+use self::gateway::{CallError, Checkout, Failure, Gateway};
+use self::limiter::Limiter;
+use self::sandbox::Sandbox;
 use self::stripe::Stripe;
 use self::toss::Toss;
-use crate::breaker::{Breaker, BreakerView};
-use crate::keys::read_secret_file;
+use crate::breaker::{Breaker, BreakerState, BreakerView};
 
+pub(crate) use self::gateway::description;
+pub(crate) use self::news::{Claim, News};
 pub use self::options::{
-    InvalidUrl, PaymentOptions, PaymentSetupError, ProviderUrl, StripeOptions, TossOptions,
+    InvalidUrl, PaymentOptions, PaymentSetupError, ProviderLimits, ProviderUrl, StripeOptions,
+    TossOptions,
 };
 pub use self::reconciler::Reconciler;
 pub(crate) use self::reconciler::day_text;
+pub(crate) use self::runner::NOT_ATTEMPTED;
 pub use self::runner::PaymentRunner;
 pub(crate) use self::sandbox::TOKENS;
-pub(crate) use self::toss::{attempt_of, order_id};
+pub(crate) use self::toss::attempt_of;
 
-/// The providers that a node can ask.
+/// The providers that a node can call.
 pub struct Providers {
-    /// Whether buyers may pay with play money.
-    sandbox: bool,
-    toss: Option<Toss>,
-    stripe: Option<Stripe>,
-    /// One for each provider, in the order of [`Provider::ALL`].
-    breakers: [Mutex<Breaker>; Provider::ALL.len()],
+    /// Whether buyers may pay with play money. Payments that have begun are finished either way.
+    offers_sandbox: bool,
+    /// In the order of [`Provider::ALL`].
+    links: [Link; Provider::ALL.len()],
+}
+
+/// One provider, and the state of this node's calls to it.
+struct Link {
+    /// `None` if the settings do not name the provider.
+    gateway: Option<Box<dyn Gateway>>,
+    limiter: Limiter,
+    /// One for each kind of call: a key may lack the permission for one kind alone.
+    breakers: [Mutex<Breaker>; CallKind::ALL.len()],
+}
+
+impl Link {
+    fn new(gateway: Option<impl Gateway + 'static>, limiter: Limiter) -> Self {
+        let gateway = gateway.map(|gateway| Box::new(gateway) as Box<dyn Gateway>);
+        Self { gateway, limiter, breakers: Default::default() }
+    }
+
+    fn sandbox() -> Self {
+        Self::new(Some(Sandbox), Limiter::new(ProviderLimits::UNPUBLISHED, Duration::ZERO))
+    }
+
+    fn gateway(&self) -> Result<&dyn Gateway, CallError> {
+        let missing = CallError { code: "not_configured", kind: Failure::Misconfigured };
+        self.gateway.as_deref().ok_or(missing)
+    }
+
+    fn breaker(&self, kind: CallKind) -> &Mutex<Breaker> {
+        &self.breakers[usize::from(kind.number())]
+    }
 }
 
 impl fmt::Debug for Providers {
@@ -69,141 +102,75 @@ impl fmt::Debug for Providers {
 impl Default for Providers {
     /// Only the sandbox.
     fn default() -> Self {
-        Self { sandbox: true, toss: None, stripe: None, breakers: Default::default() }
+        Self::of(&PaymentOptions::default(), None, None)
     }
-}
-
-/// What a provider is asked.
-struct Question<'o> {
-    call: Call,
-    order: &'o Order,
-    /// How often this call has failed.
-    attempts: u32,
-    now: Millis,
-}
-
-impl Question<'_> {
-    fn capture(&self, place: u32) -> Option<&Capture> {
-        self.order.payment.captures.get(usize::try_from(place).ok()?)
-    }
-
-    /// The key of a refund. A node that takes over sends the same one; it changes when an attempt
-    /// has failed, because providers replay failures as well.
-    fn refund_key(&self, place: u32) -> String {
-        format!("{}:refund:{place}:{}", self.order.payment_id(), self.attempts)
-    }
-}
-
-/// What a provider said.
-#[derive(PartialEq)]
-enum Observed {
-    /// A fact to be recorded.
-    Fact(Settlement),
-    /// It has an object for the payment now.
-    Created {
-        /// What it calls that.
-        reference: String,
-        /// What the buyer's browser needs; nobody else may see it.
-        client_secret: Zeroizing<String>,
-    },
-    /// The provider took no money. While a call may still be on its way, that can change.
-    NotExecuted,
-}
-
-/// Money that a provider took for one of our payments.
-#[derive(Clone, PartialEq, Eq, Debug)]
-struct Charge {
-    payment: PaymentId,
-    /// What was taken, less what went back.
-    kept: Money,
-}
-
-/// Charges by what the provider calls them.
-type Charges = BTreeMap<String, Charge>;
-
-/// Why a provider said nothing that counts.
-#[derive(Clone, PartialEq, Debug)]
-struct CallError {
-    /// Stable, for people and programs; never what the provider wrote.
-    code: &'static str,
-    kind: Failure,
-}
-
-/// The settings of this node do not name the provider.
-const NOT_CONFIGURED: CallError =
-    CallError { code: "not_configured", kind: Failure::Misconfigured };
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Failure {
-    /// The request did not get there: it can be repeated.
-    NotSent,
-    /// Nobody knows whether the provider acted on it.
-    Unknown,
-    /// The provider wants to be asked later.
-    Busy(Option<Duration>),
-    /// The provider works, and said no to something that has to be done: staff have to look.
-    Refused,
-    /// Somebody has to change a setting first.
-    Misconfigured,
-}
-
-impl fmt::Display for CallError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ({:?})", self.code, self.kind)
-    }
-}
-
-/// What the buyer's browser needs to pay.
-pub(crate) enum Checkout<'p> {
-    /// The public key, and what Toss is to call the next attempt.
-    Toss { client_key: &'p str, order_id: String },
-    /// The publishable key. The client secret is in the payment's row.
-    Stripe { client_key: &'p str },
 }
 
 impl Providers {
-    /// Reads the files that the settings name.
+    /// Reads the files that the settings name, and checks the keys.
     pub fn new(options: &PaymentOptions) -> Result<Self, PaymentSetupError> {
         if let Some((key, what)) = options.contradiction() {
             return Err(PaymentSetupError::Contradiction { key, what });
         }
         let (toss, stripe) = (&options.toss, &options.stripe);
-        Ok(Self {
-            sandbox: options.sandbox,
-            toss: (!toss.secret_file.is_empty()).then(|| Toss::new(toss)).transpose()?,
-            stripe: (!stripe.secret_file.is_empty()).then(|| Stripe::new(stripe)).transpose()?,
-            breakers: Default::default(),
-        })
+        let toss = (!toss.secret_file.is_empty()).then(|| Toss::new(toss)).transpose()?;
+        let stripe = (!stripe.secret_file.is_empty()).then(|| Stripe::new(stripe)).transpose()?;
+        Ok(Self::of(options, toss, stripe))
+    }
+
+    fn of(options: &PaymentOptions, toss: Option<Toss>, stripe: Option<Stripe>) -> Self {
+        let toss = Link::new(toss, Limiter::new(options.toss.limits, toss::ANSWER_TIME));
+        let stripe = Link::new(stripe, Limiter::new(options.stripe.limits, stripe::ANSWER_TIME));
+        Self { offers_sandbox: options.sandbox, links: [Link::sandbox(), toss, stripe] }
     }
 
     /// The same, with shorter pauses after failures: for tests.
     #[doc(hidden)]
     #[must_use]
-    pub fn pausing(self, pause: Duration) -> Self {
-        let breakers = Provider::ALL.map(|_| Mutex::new(Breaker::pausing(pause)));
-        Self { breakers, ..self }
-    }
-
-    fn breaker(&self, provider: Provider) -> &Mutex<Breaker> {
-        match provider {
-            Provider::Sandbox => &self.breakers[0],
-            Provider::Toss => &self.breakers[1],
-            Provider::Stripe => &self.breakers[2],
+    pub fn pausing(mut self, pause: Duration) -> Self {
+        for link in &mut self.links {
+            link.breakers = CallKind::ALL.map(|_| Mutex::new(Breaker::pausing(pause)));
         }
+        self
     }
 
-    /// Whether calls to a provider are held back after failures.
+    /// The same, with less time for each answer: for tests.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn answering_within(mut self, answer_time: Duration) -> Self {
+        for link in &mut self.links {
+            link.limiter.answer_time = answer_time;
+        }
+        self
+    }
+
+    fn link(&self, provider: Provider) -> &Link {
+        &self.links[usize::from(provider.number())]
+    }
+
+    fn gateway(&self, provider: Provider) -> Option<&dyn Gateway> {
+        self.link(provider).gateway.as_deref()
+    }
+
+    /// The state of the kind of call to a provider that has failed the most.
     pub(crate) fn view(&self, provider: Provider) -> BreakerView {
-        self.breaker(provider).lock().view(Instant::now())
+        let link = self.link(provider);
+        let views = CallKind::ALL.map(|kind| link.breaker(kind).lock().view(Instant::now()));
+        let badness = |view: &BreakerView| (view.state != BreakerState::Closed, view.failures);
+        views.into_iter().max_by_key(badness).unwrap_or(views[0])
     }
 
     /// Whether buyers can pay with it.
-    pub(crate) const fn offers(&self, provider: Provider) -> bool {
-        match provider {
-            Provider::Sandbox => self.sandbox,
-            Provider::Toss => self.toss.is_some(),
-            Provider::Stripe => self.stripe.is_some(),
+    pub(crate) fn offers(&self, provider: Provider) -> bool {
+        self.gateway(provider).is_some() && (provider != Provider::Sandbox || self.offers_sandbox)
+    }
+
+    /// Why a provider would refuse a total, as far as that is known without asking it.
+    pub(crate) fn refusal(&self, provider: Provider, total: Money) -> Option<Unpayable> {
+        if !provider.takes(total.amount, total.currency) {
+            return Some(Unpayable::CurrencyNotSupported);
         }
+        self.gateway(provider)?.refusal(total)
     }
 
     /// Whether it has an object for a payment before the buyer confirms it.
@@ -213,17 +180,7 @@ impl Providers {
 
     /// What the browser needs to pay for an order in the way that its buyer chose.
     pub(crate) fn checkout(&self, order: &Order) -> Option<Checkout<'_>> {
-        match order.payment.method.as_ref()?.provider {
-            Provider::Sandbox => None,
-            Provider::Toss => {
-                let attempt = order.payment.attempt.saturating_add(1);
-                let order_id = order_id(order.payment_id(), attempt);
-                Some(Checkout::Toss { client_key: self.toss.as_ref()?.client_key(), order_id })
-            }
-            Provider::Stripe => {
-                Some(Checkout::Stripe { client_key: self.stripe.as_ref()?.client_key() })
-            }
-        }
+        self.gateway(order.payment.method.as_ref()?.provider)?.checkout(order)
     }
 
     /// Whether a callback comes from its provider, as far as that one signs them.
@@ -234,81 +191,11 @@ impl Providers {
         body: &[u8],
         now: Millis,
     ) -> bool {
-        match provider {
-            Provider::Sandbox | Provider::Toss => true,
-            Provider::Stripe => {
-                self.stripe.as_ref().is_some_and(|stripe| stripe.has_signed(headers, body, now))
-            }
-        }
+        self.gateway(provider).is_some_and(|gateway| gateway.is_authentic(headers, body, now))
     }
 
-    /// The payment that a callback is about, if it is about one.
-    pub(crate) fn news(provider: Provider, body: &[u8]) -> Option<PaymentId> {
-        match provider {
-            Provider::Sandbox => None,
-            Provider::Toss => toss::news(body),
-            Provider::Stripe => stripe::news(body),
-        }
+    /// What a callback says about a payment, if anything.
+    pub(crate) fn news(&self, provider: Provider, body: &[u8]) -> Option<News> {
+        self.gateway(provider)?.news(body)
     }
-
-    /// What a provider took for payments of ours in a period, or gave back, as it stands now. The
-    /// sandbox keeps no books.
-    async fn charges(
-        &self,
-        provider: Provider,
-        period: Range<Millis>,
-    ) -> Result<Charges, CallError> {
-        match provider {
-            Provider::Sandbox => Ok(Charges::new()),
-            Provider::Toss => self.toss.as_ref().ok_or(NOT_CONFIGURED)?.charges(period).await,
-            Provider::Stripe => self.stripe.as_ref().ok_or(NOT_CONFIGURED)?.charges(period).await,
-        }
-    }
-
-    /// The same for what the provider calls this; `None` if it took no money under that name.
-    async fn charge(&self, provider: Provider, name: &str) -> Result<Option<Charge>, CallError> {
-        match provider {
-            Provider::Sandbox => Ok(None),
-            Provider::Toss => self.toss.as_ref().ok_or(NOT_CONFIGURED)?.charge(name).await,
-            Provider::Stripe => self.stripe.as_ref().ok_or(NOT_CONFIGURED)?.charge(name).await,
-        }
-    }
-
-    /// Asks a provider about the payment of an order.
-    async fn ask(
-        &self,
-        provider: Provider,
-        question: &Question<'_>,
-    ) -> Result<Observed, CallError> {
-        match provider {
-            Provider::Sandbox => sandbox::answer(question.call, question.order, question.now),
-            Provider::Toss => self.toss.as_ref().ok_or(NOT_CONFIGURED)?.ask(question).await,
-            Provider::Stripe => self.stripe.as_ref().ok_or(NOT_CONFIGURED)?.ask(question).await,
-        }
-    }
-}
-
-/// The text of a file with a secret, without the white space around it.
-fn secret_of(key: &'static str, path: &str) -> Result<Zeroizing<String>, PaymentSetupError> {
-    let text = read_secret_file(Path::new(path));
-    let text = Zeroizing::new(text.map_err(|source| PaymentSetupError::File { key, source })?);
-    let secret = text.trim();
-    if secret.is_empty() {
-        return Err(PaymentSetupError::Secret { key, expected: "a secret" });
-    }
-    Ok(Zeroizing::new(secret.to_owned()))
-}
-
-/// A provider's name for something, as part of a path. Theirs need no escapes.
-fn name_in_path(name: &str) -> Result<&str, CallError> {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'=');
-    if !name.is_empty() && name.bytes().all(is_plain) {
-        return Ok(name);
-    }
-    Err(CallError { code: "reference_invalid", kind: Failure::Refused })
-}
-
-/// A provider's word, for the log.
-fn shortened(word: &str) -> String {
-    word.chars().take(64).collect()
 }

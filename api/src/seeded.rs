@@ -48,6 +48,11 @@ pub(crate) fn asks_without_leave() -> bool {
     armed(Bug::DeposedLeaderActs)
 }
 
+/// [`Bug::FenceIgnored`]: whether money is asked for although the order holds no units.
+pub(crate) fn ignores_fence() -> bool {
+    armed(Bug::FenceIgnored)
+}
+
 /// [`Bug::NewKeyOnRetry`]: what a provider knows a call by.
 pub(crate) fn provider_key(key: String) -> String {
     if armed(Bug::NewKeyOnRetry) { format!("{key}_{}", Uuid::now_v7().simple()) } else { key }

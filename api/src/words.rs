@@ -142,6 +142,14 @@ words! {
     ];
     /// Whether money that was taken goes back.
     RefundStatus: ["none", "pending", "done"];
+    /// How far a refund is.
+    RefundProgress: ["pending", "succeeded", "failed"];
+    /// How a dispute stands, for the shop.
+    DisputeStatus: ["open", "won", "lost"];
+    /// Why staff have to look at a payment.
+    PaymentReview: ["refund_failed", "refunded_at_provider", "disputed"];
+    /// Why a provider does not take a payment.
+    ProviderRefusal: ["amount_too_small", "amount_too_large", "currency_not_supported"];
     /// Who takes money.
     PaymentProvider: Provider::ALL.map(Provider::as_str);
     /// What a provider is asked.

@@ -25,7 +25,7 @@ use firstcome_domain::kernel::key::{Key, KeyPart};
 use firstcome_domain::kernel::row::{Index, Row as _, TableId};
 use firstcome_domain::order::row::{
     EndedOrders, EndedOrdersByPool, LiveOrders, LiveOrdersByPool, OrdersByCustomer, OrdersByPool,
-    OrdersByTicket,
+    OrdersByTicket, OrdersOwed, OrdersToReview,
 };
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::order_archive::ArchiveFile;
@@ -155,6 +155,15 @@ impl<T, K: Copy> Filling<T, K> {
     fn page(self) -> Page<T, K> {
         Page { items: self.items, next: self.last.filter(|_| self.full) }
     }
+}
+
+/// Why staff have to look after a payment.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Attention {
+    /// Money has to go back, and is not confirmed back.
+    Owed,
+    /// They have to decide before its order is shipped.
+    Review,
 }
 
 /// One beginning of keys that end with (revision, id), in one index.
@@ -470,6 +479,24 @@ impl ReadView {
             let effect = self.get::<Effect>(place.id);
             filling.take(place, effect.filter(|it| failed.is_none_or(|failed| it.failed == failed)))
         };
+        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
+        filling.page()
+    }
+
+    /// Orders whose payment needs attention, by ticket.
+    pub fn payments(
+        &self,
+        attention: Attention,
+        direction: Direction,
+        after: Option<Place<OrderId>>,
+        limit: usize,
+    ) -> Page<Arc<Order>, Place<OrderId>> {
+        let mut filling = Filling::new(limit);
+        let source = match attention {
+            Attention::Owed => Source::of::<OrdersOwed, _>(&()),
+            Attention::Review => Source::of::<OrdersToReview, _>(&()),
+        };
+        let visit = |place: Place<OrderId>| filling.take(place, self.get::<Order>(place.id));
         self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
         filling.page()
     }

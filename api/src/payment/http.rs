@@ -6,20 +6,19 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::{HeaderValue, Method, Request, StatusCode, header};
+use http::{HeaderMap, Method, Request, StatusCode, header};
 use http_body_util::{BodyExt as _, Full, Limited};
 use serde::de::DeserializeOwned;
 use tokio_rustls::TlsConnector;
 
+use super::gateway::{CallError, Failure};
+use super::limiter::Permit;
 use super::options::{PaymentSetupError, ProviderUrl};
-use super::{CallError, Failure};
 use crate::breaker::wait_ms;
 use crate::outbound::{self, ConnectError, Connection, WebUrl};
 
 /// From the name to the end of the TLS handshake.
 const CONNECT_TIME: Duration = Duration::from_secs(3);
-/// How long a provider may take to answer.
-pub(super) const ANSWER_TIME: Duration = Duration::from_secs(20);
 /// How often a question that changes nothing is asked.
 const ASKED_MAX: u32 = 4;
 /// The longest pause between two of them, whatever the provider asks for.
@@ -33,7 +32,33 @@ pub(super) struct HttpClient {
     url: WebUrl,
     /// `None` without certificate authorities.
     tls: Option<TlsConnector>,
-    authorization: HeaderValue,
+    /// Of every request.
+    headers: HeaderMap,
+}
+
+/// One request.
+pub(super) struct Outgoing<'a> {
+    /// What the provider's rate limits count it as.
+    endpoint: &'static str,
+    method: Method,
+    path: &'a str,
+    key: Option<&'a str>,
+    content: Content,
+}
+
+impl<'a> Outgoing<'a> {
+    pub(super) const fn get(endpoint: &'static str, path: &'a str) -> Self {
+        Self { endpoint, method: Method::GET, path, key: None, content: Content::Nothing }
+    }
+
+    pub(super) const fn post(endpoint: &'static str, path: &'a str, content: Content) -> Self {
+        Self { endpoint, method: Method::POST, path, key: None, content }
+    }
+
+    /// With a key that makes the provider act on it once, however often it is sent.
+    pub(super) fn keyed(self, key: &'a str) -> Self {
+        Self { key: Some(key), ..self }
+    }
 }
 
 /// What a request says.
@@ -72,8 +97,7 @@ where
 {
     let mut asked = 0;
     loop {
-        let answer = tokio::time::timeout(ANSWER_TIME, ask()).await;
-        let answer = answer.unwrap_or(Err(unknown("timeout")));
+        let answer = ask().await;
         let Err(CallError { kind, .. }) = answer else { return answer };
         asked += 1;
         let wait = match kind {
@@ -89,30 +113,28 @@ where
 }
 
 impl HttpClient {
-    /// A client that sends this `Authorization`.
+    /// A client that sends these headers with every request.
     pub(super) fn new(
         url: &ProviderUrl,
-        mut authorization: HeaderValue,
+        mut headers: HeaderMap,
     ) -> Result<Self, PaymentSetupError> {
-        authorization.set_sensitive(true);
+        headers.values_mut().for_each(|value| value.set_sensitive(true));
         let tls = outbound::tls();
         if url.0.is_encrypted && tls.is_none() {
             return Err(PaymentSetupError::NoAuthorities);
         }
-        Ok(Self { url: url.0.clone(), tls, authorization })
+        Ok(Self { url: url.0.clone(), tls, headers })
     }
 
-    /// Sends a request. `key` makes the provider act on it once, however often it is sent.
+    /// Sends a request when it is its turn. A 429 is an error, and slows its endpoint down.
     pub(super) async fn send(
         &self,
-        method: Method,
-        path: &str,
-        key: Option<&str>,
-        content: Content,
+        permit: &Permit<'_>,
+        outgoing: Outgoing<'_>,
     ) -> Result<Reply, CallError> {
-        let url = self.url.with_path(path);
-        let request = self.request(method, key, content);
-        let request = request.map_err(|_| not_sent("request_invalid"))?;
+        let (endpoint, url) = (outgoing.endpoint, self.url.with_path(outgoing.path));
+        let request = self.request(outgoing).map_err(|_| not_sent("request_invalid"))?;
+        permit.turn(endpoint).await;
         // The operator chose the address, so it may be any.
         let connecting = Connection::open(&url, self.tls.as_ref(), |_| true);
         let connected = tokio::time::timeout(CONNECT_TIME, connecting).await;
@@ -121,26 +143,32 @@ impl HttpClient {
             ConnectError::Tls(_) => not_sent("tls_failed"),
             _ => not_sent("connect_failed"),
         })?;
-        let response = connection.send(&url, request).await.map_err(|_| unknown("no_reply"))?;
-        let (head, body) = response.into_parts();
-        let body = Limited::new(body, REPLY_BYTES_MAX).collect().await;
-        Ok(Reply {
-            status: head.status,
-            retry_after: outbound::retry_after(&head.headers),
-            body: body.map_err(|_| unknown("reply_incomplete"))?.to_bytes(),
-        })
+        let exchange = async {
+            let response = connection.send(&url, request).await.map_err(|_| unknown("no_reply"))?;
+            let (head, body) = response.into_parts();
+            let body = Limited::new(body, REPLY_BYTES_MAX).collect().await;
+            Ok(Reply {
+                status: head.status,
+                retry_after: outbound::retry_after(&head.headers),
+                body: body.map_err(|_| unknown("reply_incomplete"))?.to_bytes(),
+            })
+        };
+        let reply = tokio::time::timeout(permit.answer_time(), exchange).await;
+        let reply = reply.unwrap_or(Err(unknown("timeout")))?;
+        if reply.status == StatusCode::TOO_MANY_REQUESTS {
+            permit.slow_down(endpoint, reply.retry_after);
+            return Err(CallError { code: "busy", kind: Failure::Busy(reply.retry_after) });
+        }
+        Ok(reply)
     }
 
-    fn request(
-        &self,
-        method: Method,
-        key: Option<&str>,
-        content: Content,
-    ) -> Result<Request<Full<Bytes>>, http::Error> {
-        let mut request = Request::builder()
-            .method(method)
-            .header(header::AUTHORIZATION, &self.authorization)
-            .header(header::ACCEPT, "application/json");
+    fn request(&self, outgoing: Outgoing<'_>) -> Result<Request<Full<Bytes>>, http::Error> {
+        let Outgoing { method, key, content, .. } = outgoing;
+        let mut request =
+            Request::builder().method(method).header(header::ACCEPT, "application/json");
+        for (name, value) in &self.headers {
+            request = request.header(name, value);
+        }
         if let Some(key) = key {
             request = request.header("idempotency-key", key);
         }

@@ -26,6 +26,8 @@ pub struct TossOptions {
     pub client_key: String,
     /// Where its API is.
     pub url: ProviderUrl,
+    /// How fast it is called.
+    pub limits: ProviderLimits,
 }
 
 /// Stripe. Buyers can pay with it once there is a secret key.
@@ -39,6 +41,26 @@ pub struct StripeOptions {
     pub webhook_secret_file: String,
     /// Where its API is.
     pub url: ProviderUrl,
+    /// How fast it is called.
+    pub limits: ProviderLimits,
+}
+
+/// How fast a provider is called, at most. A 429 lowers the rate for a while.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ProviderLimits {
+    /// Calls in flight.
+    pub concurrency: u64,
+    /// Requests a second to each endpoint; 0 for no limit.
+    pub rate: u64,
+    /// Requests a second in all; 0 for no limit.
+    pub total_rate: u64,
+}
+
+impl ProviderLimits {
+    /// For a provider that publishes no limits: 500 payments a second if each takes a second.
+    pub(super) const UNPUBLISHED: Self = Self { concurrency: 512, rate: 0, total_rate: 0 };
+    /// <https://docs.stripe.com/rate-limits>
+    const STRIPE: Self = Self { concurrency: 100, rate: 25, total_rate: 100 };
 }
 
 impl Default for PaymentOptions {
@@ -49,19 +71,21 @@ impl Default for PaymentOptions {
                 secret_file: String::new(),
                 client_key: String::new(),
                 url: ProviderUrl(WebUrl::https("api.tosspayments.com")),
+                limits: ProviderLimits::UNPUBLISHED,
             },
             stripe: StripeOptions {
                 secret_file: String::new(),
                 client_key: String::new(),
                 webhook_secret_file: String::new(),
                 url: ProviderUrl(WebUrl::https("api.stripe.com")),
+                limits: ProviderLimits::STRIPE,
             },
         }
     }
 }
 
 impl PaymentOptions {
-    /// Which setting has no effect with the others, and what it needs.
+    /// Which setting is wrong or has no effect with the others, and what it needs.
     pub fn contradiction(&self) -> Option<(&'static str, String)> {
         let (toss, stripe) = (&self.toss, &self.stripe);
         let needs = [
@@ -74,6 +98,10 @@ impl PaymentOptions {
                 &stripe.secret_file,
             ),
         ];
+        let mut public = needs.iter().filter(|(key, ..)| key.ends_with("client_key"));
+        if let Some((key, ..)) = public.find(|(_, value, ..)| is_secret(value)) {
+            return Some((key, SECRET_IN_CLIENT_KEY.to_owned()));
+        }
         let useless = needs.iter().find(|(_, value, _, secret)| {
             let is_set = !value.is_empty();
             is_set && secret.is_empty()
@@ -83,6 +111,19 @@ impl PaymentOptions {
         })
     }
 }
+
+/// Whether a key of either provider must not be shown to buyers.
+fn is_secret(key: &str) -> bool {
+    is_kind(key, &["sk", "rk", "gsk", "whsec"])
+}
+
+/// Whether a key says that it is one of these kinds: `sk_live_...` at Stripe, `live_sk_...` at Toss.
+pub(super) fn is_kind(key: &str, kinds: &[&str]) -> bool {
+    key.trim().split('_').take(2).any(|part| kinds.contains(&part))
+}
+
+pub(super) const SECRET_IN_CLIENT_KEY: &str = "it holds a secret key, which every buyer could read: \
+    put the public key here, and replace the secret key at the provider if a node has served it";
 
 /// Where the API of a provider is: `https://HOST[:PORT]`, or `http://` on this machine, for tests.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -166,6 +207,16 @@ mod tests {
             "ftp://api.example.com",
         ] {
             assert_eq!(text.parse::<ProviderUrl>(), Err(InvalidUrl), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_secret_key_is_never_a_client_key() {
+        for key in ["sk_live_Z", "rk_test_Z", " live_sk_Z", "test_gsk_Z", "whsec_Z"] {
+            let mut options = PaymentOptions::default();
+            (options.toss.secret_file, options.toss.client_key) = ("toss.key".into(), key.into());
+            let (setting, what) = options.contradiction().unwrap();
+            assert!(setting == "payments.toss.client_key" && !what.contains('Z'), "{key}: {what}");
         }
     }
 

@@ -1,19 +1,22 @@
 //! The leader compares what payment providers have in their books with the orders, day by day.
 //!
-//! A capture that the order does not know of is settled like any other. Everything else that differs
-//! is for people: it is in the report, and in the log.
+//! Captures, refunds and disputes that an order does not know of are recorded like any others. Every
+//! difference is in the report, and in the log.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_domain::command::{PaymentSettle, ReconciliationReport, Settlement};
+use firstcome_domain::command::{
+    PaymentReport, PaymentSettle, ProviderReport, ReconciliationReport, Settlement,
+};
 use firstcome_domain::id::PaymentId;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, Refund};
 use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::outcome::Refusal;
-use firstcome_domain::payment::{Call, Provider};
+use firstcome_domain::payment::{Call, CallKind, Provider};
 use firstcome_domain::reconciliation::row::{FINDINGS_MAX, ReconciliationsWanted};
 use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
 use firstcome_domain::restore::Restored;
@@ -22,7 +25,8 @@ use firstcome_domain::{Action, Actor, Command, Millis, Outcome, View as _};
 use firstcome_raft::{Failure as NodeFailure, Node};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
-use super::{CallError, Charge, Providers};
+use super::Providers;
+use super::gateway::{Booked, CallError, Listed};
 use crate::{order_archive, rfc3339};
 
 /// How often the leader looks for a day to compare.
@@ -50,6 +54,16 @@ impl std::fmt::Debug for Reconciler {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Reconciler")
     }
+}
+
+/// What came of comparing one charge.
+#[derive(Default)]
+struct Compared {
+    difference: Option<Difference>,
+    /// What the provider has of it.
+    there: Option<Money>,
+    /// What brings the order up to date.
+    record: Option<Action>,
 }
 
 /// Why a day has no report yet.
@@ -149,22 +163,21 @@ impl Reconciler {
     async fn reconcile(&self, provider: Provider, day: u32) -> Result<(), Stopped> {
         let begun_at = self.node.log_time();
         let period = Reconciliation::start_of(day)..Reconciliation::start_of(day + 1);
-        let charges = self.providers.charges(provider, period.clone()).await?;
+        let link = self.providers.link(provider);
+        let listing =
+            link.gateway()?.list(&link.limiter.permit(CallKind::Check), period.clone()).await?;
         // What there is to compare, by the provider's name for it.
         let mut names: BTreeMap<String, PaymentId> =
-            charges.iter().map(|(name, charge)| (name.clone(), charge.payment)).collect();
+            listing.iter().map(|(name, listed)| (name.clone(), listed.payment)).collect();
         names.extend(self.captures(provider, period).await?);
         let compared = u64::try_from(names.len()).unwrap_or(u64::MAX);
         let (mut findings, mut more, mut unheard) = (Vec::new(), 0, Vec::new());
         for (provider_ref, payment) in names {
-            let listed = charges.get(&provider_ref);
-            let found = self.compare(provider, payment, &provider_ref, listed).await?;
-            let Some((difference, there)) = found else { continue };
-            if let (Difference::CaptureMissingHere, Some(kept)) = (difference, there) {
-                let (provider_ref, amount) = (provider_ref.clone(), kept.amount);
-                let settlement = Settlement::Captured { provider, provider_ref, amount };
-                unheard.push(PaymentSettle { order: payment.order(), settlement });
-            }
+            let listed = listing.get(&provider_ref);
+            let Compared { difference, there, record } =
+                self.compare(provider, payment, &provider_ref, listed).await?;
+            unheard.extend(record);
+            let Some(difference) = difference else { continue };
             if findings.len() < FINDINGS_MAX {
                 findings.push(Finding { difference, provider_ref, payment, there });
             } else {
@@ -172,8 +185,8 @@ impl Reconciler {
             }
         }
         // Not before everything was compared: a day that is compared again would not report it.
-        for settle in unheard {
-            self.propose(Action::PaymentSettle(settle)).await?;
+        for action in unheard {
+            self.propose(action).await?;
         }
         let report = Report { begun_at, compared, findings, more };
         let keep = ReconciliationReport { day, provider, report: report.clone() };
@@ -218,34 +231,61 @@ impl Reconciler {
         Ok(found)
     }
 
-    /// How one charge differs from its order, and what the provider has of it.
+    /// Compares one charge with its order.
     async fn compare(
         &self,
         provider: Provider,
         payment: PaymentId,
         name: &str,
-        listed: Option<&Charge>,
-    ) -> Result<Option<(Difference, Option<Money>)>, Stopped> {
+        listed: Option<&Listed>,
+    ) -> Result<Compared, Stopped> {
         let mut order = self.order(payment).await?;
-        if listed.is_some() && difference(order.as_deref(), name, listed).is_none() {
-            return Ok(None);
+        if let Some(Listed { kept: kept @ Some(_), claims, .. }) = listed {
+            let has_news =
+                |order: &Order| claims.iter().any(|it| it.is_news(order, provider, name));
+            let order = order.as_deref();
+            if difference(order, name, *kept).is_none() && !order.is_some_and(has_news) {
+                return Ok(Compared::default());
+            }
         }
         // The list may be older than the order: ask again, until the order stays as it is meanwhile.
-        let charge = loop {
-            let charge = self.providers.charge(provider, name).await?;
+        let booked = loop {
+            let booked = self.booked(provider, name).await?;
             self.node.linearize().await?;
             let then = std::mem::replace(&mut order, self.order(payment).await?);
             if then == order {
-                break charge;
+                break booked;
             }
         };
-        let mut found = difference(order.as_deref(), name, charge.as_ref());
-        if let (Some(Difference::CaptureMissingHere), Some(order)) = (found, &order)
-            && self.has_other_name(provider, order).await?
+        let there =
+            booked.as_ref().map(|it| Money { amount: it.charge.kept(), currency: it.currency });
+        let mut difference = difference(order.as_deref(), name, there);
+        let (Some(order), Some(Booked { charge, currency })) = (order, booked) else {
+            return Ok(Compared { difference, there, record: None });
+        };
+        if difference == Some(Difference::CaptureMissingHere)
+            && self.has_other_name(provider, &order).await?
         {
-            found = None;
+            difference = None;
         }
-        Ok(found.map(|difference| (difference, charge.map(|charge| charge.kept))))
+        let is_missing = difference == Some(Difference::CaptureMissingHere);
+        let record = if self.node.read(|rows| rows.level())? < Level::SECOND {
+            let (provider_ref, amount) = (name.to_owned(), charge.kept());
+            let settlement = Settlement::Captured { provider, provider_ref, amount };
+            is_missing
+                .then_some(Action::PaymentSettle(PaymentSettle { order: order.id, settlement }))
+        } else {
+            let is_known = order.payment.position_of(name).is_some() && currency == order.currency;
+            let report = ProviderReport::Charges(vec![charge]);
+            let report = PaymentReport { order: order.id, provider, report };
+            (is_missing || is_known).then_some(Action::PaymentReport(report))
+        };
+        Ok(Compared { difference, there, record })
+    }
+
+    async fn booked(&self, provider: Provider, name: &str) -> Result<Option<Booked>, CallError> {
+        let link = self.providers.link(provider);
+        link.gateway()?.booked(&link.limiter.permit(CallKind::Check), name).await
     }
 
     /// Whether the order is paid with money that the provider does not know by its name: staff may have
@@ -253,7 +293,7 @@ impl Reconciler {
     async fn has_other_name(&self, provider: Provider, order: &Order) -> Result<bool, Stopped> {
         for capture in &order.payment.captures {
             let is_kept = capture.provider == Some(provider) && capture.refund == Refund::None;
-            if is_kept && self.providers.charge(provider, &capture.provider_ref).await?.is_none() {
+            if is_kept && self.booked(provider, &capture.provider_ref).await?.is_none() {
                 return Ok(true);
             }
         }
@@ -291,8 +331,7 @@ fn log(provider: Provider, day: u32, report: &Report) {
 
 /// How an order differs from what a provider has under this name. What the leader is still asking the
 /// provider about is no difference yet.
-fn difference(order: Option<&Order>, name: &str, charge: Option<&Charge>) -> Option<Difference> {
-    let kept = charge.map(|charge| charge.kept);
+fn difference(order: Option<&Order>, name: &str, kept: Option<Money>) -> Option<Difference> {
     let Some(order) = order else {
         return kept.filter(|kept| kept.amount > 0).map(|_| Difference::UnknownOrder);
     };
@@ -300,7 +339,8 @@ fn difference(order: Option<&Order>, name: &str, charge: Option<&Charge>) -> Opt
     if order.payment.next_call().is_some_and(is_asking) {
         return None;
     }
-    let capture = order.payment.captures.iter().find(|capture| capture.provider_ref == name);
+    let position = order.payment.position_of(name);
+    let capture = position.and_then(|position| order.payment.capture(position));
     match (capture, kept) {
         (None, None) => None,
         (None, Some(kept)) if kept.amount <= 0 => None,
@@ -312,7 +352,11 @@ fn difference(order: Option<&Order>, name: &str, charge: Option<&Charge>) -> Opt
             Refund::Done => (kept.amount > 0).then_some(Difference::RefundMissingThere),
             Refund::None if kept.amount <= 0 => Some(Difference::RefundedThere),
             Refund::None => {
-                let ours = Money { amount: capture.amount, currency: order.currency };
+                let refunded = position.map_or(0, |position| order.payment.going(position));
+                let ours = Money {
+                    amount: capture.amount.saturating_sub(refunded),
+                    currency: order.currency,
+                };
                 (kept != ours).then_some(Difference::AmountDiffers)
             }
         },

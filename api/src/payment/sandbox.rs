@@ -12,12 +12,15 @@
 //! | `late_webhook` | the money is taken a minute after the order ended unpaid |
 //! | `duplicate_webhook` | the money is taken, and the provider calls back three times |
 
-use firstcome_domain::Millis;
-use firstcome_domain::command::Settlement;
 use firstcome_domain::order::Order;
-use firstcome_domain::payment::{Call, Provider};
+use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::facts::{Charge, ChargeRefund, RefundEntry, RefundStatus};
+use futures_util::future::ready;
 
-use super::{CallError, Failure, Observed};
+use super::gateway::{
+    CallError, Checkout, Failure, Gateway, Progress, Refunded, Request, Response, Statement,
+};
+use super::news::News;
 use crate::seeded;
 
 /// Every token.
@@ -29,55 +32,77 @@ const UNKNOWN_MS: i64 = 30 * 60 * 1_000;
 /// How long after the end of its order money with the token `late_webhook` arrives.
 const LATE_MS: i64 = 60 * 1_000;
 
-/// What the sandbox says to a call.
-pub(super) fn answer(call: Call, order: &Order, now: Millis) -> Result<Observed, CallError> {
-    let payment = &order.payment;
-    let token = payment.method.as_ref().and_then(|method| method.reference.as_deref());
-    let token = token.unwrap_or_default();
-    let timeout = || Err(CallError { code: "timeout", kind: Failure::Unknown });
-    let captured = || {
-        let key = format!("sandbox_{}_{}", order.payment_id(), payment.attempt.max(1));
-        let provider_ref = seeded::provider_key(key);
-        let provider = Provider::Sandbox;
-        Settlement::Captured { provider, provider_ref, amount: order.total }
-    };
-    let fact = match call {
-        Call::Confirm { attempt } => match token {
-            "ok" | "duplicate_webhook" => captured(),
-            "timeout_then_ok" | "unknown" | "late_webhook" => return timeout(),
-            _ => {
-                Settlement::Declined { attempt, code: "card_declined".to_owned(), is_final: false }
-            }
-        },
-        Call::Lookup if payment.attempt == 0 => return Ok(Observed::NotExecuted),
-        Call::Lookup => match token {
-            "ok" | "duplicate_webhook" | "timeout_then_ok" => captured(),
-            "unknown" if order.ticket.now.plus(UNKNOWN_MS) <= now => captured(),
-            "late_webhook"
-                if order.status.is_terminal() && order.entered_at.plus(LATE_MS) <= now =>
-            {
-                captured()
-            }
-            "unknown" | "late_webhook" => return timeout(),
-            _ => return Ok(Observed::NotExecuted),
-        },
-        Call::Refund { capture } => {
-            let place = usize::try_from(capture).unwrap_or(usize::MAX);
-            let Some(capture) = payment.captures.get(place) else {
-                return Ok(Observed::NotExecuted);
-            };
-            Settlement::Refunded { provider_ref: capture.provider_ref.clone() }
-        }
-        // It sets nothing aside.
-        Call::Create | Call::Void => Settlement::Voided,
-    };
-    Ok(Observed::Fact(fact))
+const TIMEOUT: CallError = CallError { code: "timeout", kind: Failure::Unknown };
+
+/// The provider without money.
+pub(super) struct Sandbox;
+
+impl Gateway for Sandbox {
+    fn checkout(&self, _: &Order) -> Option<Checkout<'_>> {
+        None
+    }
+
+    /// The route reads the sandbox's callbacks, whose body is part of the API.
+    fn news(&self, _: &[u8]) -> Option<News> {
+        None
+    }
+
+    fn confirm<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Progress> {
+        Box::pin(ready(match token(request.order) {
+            "ok" | "duplicate_webhook" => Ok(Progress::Captured(charge(request.order))),
+            "timeout_then_ok" | "unknown" | "late_webhook" => Err(TIMEOUT),
+            _ => Ok(Progress::declined("card_declined", false)),
+        }))
+    }
+
+    fn inspect<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Statement> {
+        let Request { order, now, .. } = *request;
+        let is_late = order.status.is_terminal() && order.entered_at.plus(LATE_MS) <= now;
+        let charges = match token(order) {
+            _ if order.payment.attempt == 0 => Ok(Vec::new()),
+            "ok" | "duplicate_webhook" | "timeout_then_ok" => Ok(vec![charge(order)]),
+            "unknown" if order.ticket.now.plus(UNKNOWN_MS) <= now => Ok(vec![charge(order)]),
+            "late_webhook" if is_late => Ok(vec![charge(order)]),
+            "unknown" | "late_webhook" => Err(TIMEOUT),
+            _ => Ok(Vec::new()),
+        };
+        let statement = |charges| Statement { charges, attempt: Progress::Absent, is_open: false };
+        Box::pin(ready(charges.map(statement)))
+    }
+
+    fn refund<'a>(
+        &'a self,
+        request: &'a Request<'a>,
+        name: &'a str,
+        refund: &'a RefundEntry,
+    ) -> Response<'a, Refunded> {
+        let capture = request.order.payment.capture(refund.capture);
+        let made = ChargeRefund {
+            provider_ref: format!("sandbox_{}", refund.id),
+            id: Some(refund.id),
+            amount: refund.amount,
+            status: RefundStatus::Succeeded,
+            failure_code: None,
+        };
+        let (provider_ref, amount) = (name.to_owned(), capture.map_or(0, |it| it.amount));
+        let charge = Charge { provider_ref, amount, refunds: vec![made], dispute: None };
+        Box::pin(ready(Ok(Refunded::Charge(charge))))
+    }
 }
 
 /// How often the provider calls back before it answers a confirmation.
-pub(super) fn callbacks(call: Call, order: &Order) -> usize {
-    let method = order.payment.method.as_ref();
-    let reference = method.and_then(|method| method.reference.as_deref());
-    let calls_back = matches!(call, Call::Confirm { .. }) && reference == Some("duplicate_webhook");
-    if calls_back { 3 } else { 0 }
+pub(super) fn callbacks(order: &Order) -> usize {
+    if token(order) == "duplicate_webhook" { 3 } else { 0 }
+}
+
+/// Empty if the buyer chose another provider.
+fn token(order: &Order) -> &str {
+    let method = order.payment.method.as_ref().filter(|it| it.provider == Provider::Sandbox);
+    method.and_then(|method| method.reference.as_deref()).unwrap_or_default()
+}
+
+fn charge(order: &Order) -> Charge {
+    let key = format!("sandbox_{}_{}", order.payment_id(), order.payment.attempt.max(1));
+    let provider_ref = seeded::provider_key(key);
+    Charge { provider_ref, amount: order.total, refunds: Vec::new(), dispute: None }
 }

@@ -1,32 +1,42 @@
 //! Stripe, with a `PaymentIntent` for each payment: the buyer's browser has the money set aside, and
 //! the confirmation captures it. Money that is not wanted any more is released, not refunded.
 //!
-//! Stripe stores the reply to a key, a failure too, and replays it. So what failed is looked up, and
-//! a call that is made again after a look has a new key.
+//! Stripe limits each endpoint by itself, so a payment makes one request to each of two.
 
-use std::collections::BTreeMap;
+mod callback;
+mod objects;
+
+use std::collections::BTreeSet;
 use std::ops::Range;
+use std::time::Duration;
 
 use firstcome_domain::Millis;
-use firstcome_domain::command::Settlement;
-use firstcome_domain::id::PaymentId;
-use firstcome_domain::order::{Capture, Order};
-use firstcome_domain::payment::{Call, Method as Chosen, Provider};
-use firstcome_domain::value::{Currency, Money};
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::facts::{Charge, RefundEntry, RefundStatus, Unpayable};
+use firstcome_domain::payment::{Provider, refunds};
+use firstcome_domain::value::Money;
 use form_urlencoded::Serializer;
-use hmac::Mac as _;
-use http::{HeaderMap, HeaderValue, Method, StatusCode};
-use serde::Deserialize;
-use serde::de::{DeserializeOwned, IgnoredAny};
+use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
-use super::http::{Content, HttpClient, patiently};
+use self::objects::{ApiError, Dispute, ErrorBody, Expandable, Intent, Page, Refund};
+use super::credentials::{check_pair, read_secret};
+use super::gateway::{
+    Booked, CallError, Checkout, Created, Failure, Gateway, Listed, Listing, Progress, Refunded,
+    Request, Response, Statement, description, name_in_path, plain_code,
+};
+use super::http::{Content, HttpClient, Outgoing, patiently};
+use super::limiter::Permit;
+use super::news::{Claim, News};
 use super::options::{PaymentSetupError, StripeOptions};
-use super::{CallError, Charge, Charges, Failure, Observed, Question, name_in_path, secret_of};
-use crate::keys::mac;
 
-/// A callback that is older, or from the future, is not taken.
-const TOLERANCE_SECONDS: u64 = 300;
+/// Without it, the account's default version applies, and any request may break when that moves.
+const API_VERSION: &str = "2026-12-16.endive";
+/// How long Stripe may take. A timeout is looked up, so it need not be generous.
+pub(super) const ANSWER_TIME: Duration = Duration::from_secs(30);
+/// A refund may fail for 30 days.
+const REFUND_FAILS_MS: i64 = 31 * 24 * 60 * 60 * 1_000;
 /// Reasons of declines that a buyer can do something about; others are `card_declined`.
 const DECLINED: &[&str] = &[
     "authentication_required",
@@ -43,6 +53,8 @@ const DECLINED: &[&str] = &[
     "withdrawal_count_limit_exceeded",
 ];
 const INTENTS: &str = "/v1/payment_intents";
+const REFUNDS: &str = "/v1/refunds";
+const DISPUTES: &str = "/v1/disputes";
 
 /// Stripe, as one shop uses it.
 pub(super) struct Stripe {
@@ -52,460 +64,410 @@ pub(super) struct Stripe {
     webhook_secrets: Vec<Zeroizing<String>>,
 }
 
-/// A `PaymentIntent`, as far as it matters here.
-#[derive(Deserialize)]
-struct Intent {
-    id: String,
-    status: String,
-    #[serde(default)]
-    amount_capturable: i64,
-    #[serde(default)]
-    amount_received: i64,
-    #[serde(default)]
-    currency: String,
-    #[serde(default)]
-    metadata: BTreeMap<String, String>,
-    #[serde(default)]
-    client_secret: Option<String>,
-    #[serde(default)]
-    latest_charge: Option<LatestCharge>,
-}
-
-/// The charge, where it was asked for; its id otherwise.
-#[derive(Deserialize)]
-#[serde(untagged)]
-enum LatestCharge {
-    Whole { amount_refunded: i64 },
-    Name(IgnoredAny),
-}
-
-impl Intent {
-    /// What was given back.
-    fn amount_refunded(&self) -> i64 {
-        match self.latest_charge {
-            Some(LatestCharge::Whole { amount_refunded }) => amount_refunded,
-            Some(LatestCharge::Name(_)) | None => 0,
-        }
-    }
-
-    /// The money that was taken, if it was for a payment of ours.
-    fn charge(&self) -> Option<Charge> {
-        let payment = self.metadata.get("payment_id")?.parse().ok()?;
-        let currency = Currency::new(&self.currency.to_ascii_uppercase())?;
-        let amount = self.amount_received.saturating_sub(self.amount_refunded());
-        let kept = Money { amount, currency };
-        (self.amount_received > 0).then_some(Charge { payment, kept })
-    }
-}
-
-/// A refund in a list, with the payment that it belongs to.
-#[derive(Deserialize)]
-struct ListedRefund {
-    id: String,
-    payment_intent: Option<Intent>,
-}
-
-/// A page of a list.
-#[derive(Deserialize)]
-struct Page<T> {
-    data: Vec<T>,
-    has_more: bool,
-}
-
-#[derive(Deserialize)]
-struct RefundReply {
-    status: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct Refused {
-    error: Reason,
-}
-
-#[derive(Deserialize)]
-struct Reason {
-    #[serde(default)]
-    code: Option<String>,
-    #[serde(default)]
-    decline_code: Option<String>,
-}
-
 /// What Stripe said to a request that it understood.
-enum Answer<T> {
-    Done(T),
-    /// It refused, and why.
-    Refused(StatusCode, Reason),
+type Answer<T> = Result<T, (StatusCode, ApiError)>;
+
+impl Gateway for Stripe {
+    /// The minimum is that of the account's settlement currency, so only the common ones are known
+    /// here (<https://docs.stripe.com/currencies>). Stripe refuses the rest itself.
+    fn refusal(&self, Money { amount, currency }: Money) -> Option<Unpayable> {
+        let (least, most) = match currency.as_str() {
+            "AUD" | "CAD" | "CHF" | "EUR" | "JPY" | "NZD" | "SGD" | "USD" => (50, 99_999_999),
+            "GBP" => (30, 99_999_999),
+            "COP" | "IDR" | "INR" => (1, i64::MAX),
+            _ => (1, 99_999_999),
+        };
+        let too_small = (amount < least).then_some(Unpayable::AmountTooSmall);
+        too_small.or((amount > most).then_some(Unpayable::AmountTooLarge))
+    }
+
+    fn checkout(&self, _: &Order) -> Option<Checkout<'_>> {
+        Some(Checkout { client_key: &self.client_key, order_id: None })
+    }
+
+    fn is_authentic(&self, headers: &HeaderMap, body: &[u8], now: Millis) -> bool {
+        let header = headers.get("stripe-signature").and_then(|value| value.to_str().ok());
+        let secrets = self.webhook_secrets.iter().map(|secret| secret.as_bytes());
+        header.is_some_and(|header| callback::is_signed(header, body, secrets, now))
+    }
+
+    fn news(&self, body: &[u8]) -> Option<News> {
+        callback::news(body)
+    }
+
+    /// Without a key: if a reply gets lost, a second object does no harm, because nobody ever sees the
+    /// first one.
+    fn create<'a>(
+        &'a self,
+        request: &'a Request<'a>,
+        email: Option<&'a str>,
+    ) -> Response<'a, Created> {
+        Box::pin(async move {
+            let order = request.order;
+            let payment = order.payment_id();
+            let form = Serializer::new(String::new())
+                .append_pair("amount", &order.total.to_string())
+                .append_pair("currency", &order.currency.as_str().to_ascii_lowercase())
+                .append_pair("capture_method", "manual")
+                .append_pair("allowed_payment_method_types[]", "card")
+                .append_pair("description", &description(order))
+                .extend_pairs(email.map(|email| ("receipt_email", email)))
+                .append_pair("metadata[payment_id]", &payment.to_string())
+                .append_pair("metadata[order_id]", &order.id.to_string())
+                .finish();
+            let create = Outgoing::post("create", INTENTS, Content::Form(form));
+            let error = match self.send::<Intent>(request.permit, create).await? {
+                Ok(Intent { id: reference, client_secret, .. }) => {
+                    let client_secret = Zeroizing::new(client_secret.unwrap_or_default());
+                    return Ok(Created::Object { reference, client_secret });
+                }
+                Err((_, error)) => error,
+            };
+            match (error.code.as_deref(), error.param.as_deref()) {
+                (Some("amount_too_small"), _) => Ok(Created::Refused(Unpayable::AmountTooSmall)),
+                (Some("amount_too_large"), _) => Ok(Created::Refused(Unpayable::AmountTooLarge)),
+                (_, Some("currency")) => Ok(Created::Refused(Unpayable::CurrencyNotSupported)),
+                // An address that Stripe cannot write to must not keep the buyer from paying.
+                (Some("email_invalid"), _) | (_, Some("receipt_email")) if email.is_some() => {
+                    self.create(request, None).await
+                }
+                (code, param) => {
+                    tracing::error!(%payment, code, param, "Stripe refused to create a payment");
+                    Err(CallError::refused("create_refused"))
+                }
+            }
+        })
+    }
+
+    fn confirm<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Progress> {
+        Box::pin(async move {
+            let Some(id) = chosen(request.order) else { return Ok(Progress::Absent) };
+            let (path, key) =
+                (format!("{INTENTS}/{}/capture", name_in_path(id)?), request.attempt_key());
+            let form = Content::Form(format!("amount_to_capture={}", request.order.total));
+            let capture = Outgoing::post("capture", &path, form).keyed(&key);
+            Ok(match self.send::<Intent>(request.permit, capture).await? {
+                Ok(intent) => bare_charge(&intent).map_or(Progress::Processing, Progress::Captured),
+                Err((StatusCode::PAYMENT_REQUIRED, error)) => declined(&error),
+                // It is not ready to be captured: a look-up shows why.
+                Err(_) => Progress::Processing,
+            })
+        })
+    }
+
+    fn inspect<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Statement> {
+        Box::pin(async move {
+            let order = request.order;
+            let captures = order.payment.captures.iter();
+            let captures = captures.filter(|capture| capture.provider == Some(Provider::Stripe));
+            let names: BTreeSet<&str> =
+                captures.map(|it| it.provider_ref.as_str()).chain(chosen(order)).collect();
+            let attempt = Progress::declined("not_found", true);
+            let mut statement = Statement { charges: Vec::new(), attempt, is_open: false };
+            for name in names {
+                let Some(intent) = self.intent(request.permit, name).await? else { continue };
+                let charge = self.charge(request.permit, &intent, has_refunds(order)).await?;
+                if Some(name) == chosen(order) {
+                    statement.is_open = intent.status == "processing";
+                    statement.attempt = progress(&intent, charge.as_ref(), order.total);
+                }
+                statement.charges.extend(charge);
+            }
+            Ok(statement)
+        })
+    }
+
+    fn void<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Option<Charge>> {
+        Box::pin(async move {
+            let method = request.order.payment.to_void.as_ref();
+            let Some(id) = method.and_then(|method| method.reference.as_deref()) else {
+                return Ok(None);
+            };
+            let path = format!("{INTENTS}/{}/cancel", name_in_path(id)?);
+            let cancel = Outgoing::post("cancel", &path, Content::Nothing);
+            let intent = match self.send::<Intent>(request.permit, cancel).await? {
+                Ok(intent) => Some(intent),
+                // It was canceled before, or captured.
+                Err(_) => self.intent(request.permit, id).await?,
+            };
+            match intent.filter(|intent| intent.status != "canceled") {
+                None => Ok(None),
+                Some(intent) if intent.taken().is_some() => {
+                    self.charge(request.permit, &intent, false).await
+                }
+                Some(_) => Err(CallError::refused("void_refused")),
+            }
+        })
+    }
+
+    fn refund<'a>(
+        &'a self,
+        request: &'a Request<'a>,
+        name: &'a str,
+        refund: &'a RefundEntry,
+    ) -> Response<'a, Refunded> {
+        Box::pin(async move {
+            let permit = request.permit;
+            // An earlier try may have made a refund that has failed since.
+            let was_tried = request.effect.attempts > 0;
+            let charge = match self.intent(permit, name).await? {
+                Some(intent) => self.charge(permit, &intent, was_tried).await?,
+                None => None,
+            };
+            let Some(mut charge) = charge else { return Ok(Refunded::Refused("not_found".into())) };
+            let amount = request.left_of(refund, &charge);
+            if amount <= 0 {
+                return Ok(Refunded::Charge(charge));
+            }
+            let form = Serializer::new(String::new())
+                .append_pair("payment_intent", name)
+                .append_pair("amount", &amount.to_string())
+                .append_pair("metadata[refund_id]", &refund.id.to_string())
+                .append_pair("metadata[payment_id]", &request.order.payment_id().to_string())
+                .finish();
+            let key = request.refund_key(refund);
+            let create = Outgoing::post("refund", REFUNDS, Content::Form(form)).keyed(&key);
+            match self.send::<Refund>(permit, create).await? {
+                Ok(made) => {
+                    let made = made.fact();
+                    // A reply that is replayed is older than the list.
+                    if charge.refunds.iter().all(|it| it.provider_ref != made.provider_ref) {
+                        charge.refunds.push(made);
+                    }
+                    Ok(Refunded::Charge(charge))
+                }
+                Err((_, error)) => match error.code.as_deref() {
+                    // Somebody was faster: the next try sees their refund.
+                    Some("charge_already_refunded") => Err(CallError::refused("temporary_error")),
+                    code => Ok(Refunded::Refused(plain_code(code.unwrap_or("refused")))),
+                },
+            }
+        })
+    }
+
+    fn list<'a>(&'a self, permit: &'a Permit<'a>, period: Range<Millis>) -> Response<'a, Listing> {
+        Box::pin(async move {
+            let mut listing = Listing::new();
+            let mut add = |intent: &Intent, claim: Option<Claim>| {
+                let (Some(payment), Some(taken)) = (intent.payment(), intent.taken()) else {
+                    return;
+                };
+                let amount = taken.saturating_sub(intent.refunded());
+                let kept = intent.currency().map(|currency| Money { amount, currency });
+                let listed = Listed { payment, kept, claims: Vec::new() };
+                listing.entry(intent.id.clone()).or_insert(listed).claims.extend(claim);
+            };
+            let query = created_in(&period, "data.latest_charge");
+            self.each(permit, INTENTS, &query, |intent: Intent| {
+                add(&intent, intent.is_disputed().then_some(Claim::Dispute { status: None }));
+                intent.id
+            })
+            .await?;
+            let expand = "data.payment_intent.latest_charge";
+            let earlier = period.start.plus(-REFUND_FAILS_MS)..period.start;
+            for (period, failed_only) in [(&period, false), (&earlier, true)] {
+                self.each(permit, REFUNDS, &created_in(period, expand), |refund: Refund| {
+                    let counts = !failed_only || refund.fact().status == RefundStatus::Failed;
+                    if let (true, Some(Expandable::Whole(intent))) =
+                        (counts, &refund.payment_intent)
+                    {
+                        add(intent, Some(refund.claim()));
+                    }
+                    refund.id
+                })
+                .await?;
+            }
+            let query = created_in(&period, expand);
+            let disputes = self.each(permit, DISPUTES, &query, |dispute: Dispute| {
+                if let Some(Expandable::Whole(intent)) = &dispute.payment_intent {
+                    add(intent, Some(dispute.claim()));
+                }
+                dispute.id
+            });
+            match disputes.await {
+                // A restricted key may lack this permission alone, and the rest is still worth having.
+                Err(error) if matches!(error.kind, Failure::Misconfigured | Failure::Refused) => {
+                    tracing::error!(
+                        "Stripe's disputes cannot be listed; let the key read them: {error}"
+                    );
+                }
+                result => result?,
+            }
+            Ok(listing)
+        })
+    }
+
+    fn booked<'a>(&'a self, permit: &'a Permit<'a>, name: &'a str) -> Response<'a, Option<Booked>> {
+        Box::pin(patiently(move || async move {
+            let intent = self.intent(permit, name).await?;
+            let Some(intent) = intent.filter(|it| it.payment().is_some()) else { return Ok(None) };
+            let charge = self.charge(permit, &intent, true).await?;
+            Ok(intent.currency().zip(charge).map(|(currency, charge)| Booked { currency, charge }))
+        }))
+    }
 }
 
 impl Stripe {
     pub(super) fn new(options: &StripeOptions) -> Result<Self, PaymentSetupError> {
         let key = "payments.stripe.secret_file";
-        let secret = secret_of(key, &options.secret_file)?;
+        let secret = read_secret(key, &options.secret_file)?;
+        check_pair((key, &secret), ("payments.stripe.client_key", &options.client_key))?;
         let authorization = HeaderValue::try_from(format!("Bearer {}", &*secret));
         let authorization = authorization
             .map_err(|_| PaymentSetupError::Secret { key, expected: "a secret key" })?;
-        let webhook_secrets = if options.webhook_secret_file.is_empty() {
-            Vec::new()
-        } else {
+        let mut webhook_secrets = Vec::new();
+        if !options.webhook_secret_file.is_empty() {
             let key = "payments.stripe.webhook_secret_file";
-            let secrets = secret_of(key, &options.webhook_secret_file)?;
-            secrets.split_whitespace().map(|line| Zeroizing::new(line.to_owned())).collect()
-        };
+            let secrets = read_secret(key, &options.webhook_secret_file)?;
+            for line in secrets.split_whitespace() {
+                if ["sk_", "rk_", "pk_"].iter().any(|kind| line.starts_with(kind)) {
+                    let expected = "signing secrets (whsec_...), not an API key";
+                    return Err(PaymentSetupError::Secret { key, expected });
+                }
+                webhook_secrets.push(Zeroizing::new(line.to_owned()));
+            }
+        }
+        let version =
+            (HeaderName::from_static("stripe-version"), HeaderValue::from_static(API_VERSION));
+        let headers = HeaderMap::from_iter([(header::AUTHORIZATION, authorization), version]);
         Ok(Self {
-            http: HttpClient::new(&options.url, authorization)?,
+            http: HttpClient::new(&options.url, headers)?,
             client_key: options.client_key.clone(),
             webhook_secrets,
         })
     }
 
-    /// The publishable key for the browser.
-    pub(super) fn client_key(&self) -> &str {
-        &self.client_key
-    }
-
-    pub(super) async fn ask(&self, question: &Question<'_>) -> Result<Observed, CallError> {
-        let order = question.order;
-        let method = order.payment.method.as_ref();
-        match question.call {
-            Call::Create => self.create(order).await,
-            Call::Confirm { attempt } => self.confirm(order, method, attempt).await,
-            Call::Lookup => self.look_up(order, method).await,
-            Call::Void => self.void(order, order.payment.to_void.as_deref()).await,
-            Call::Refund { capture } => self.refund(question, capture).await,
+    async fn intent(&self, permit: &Permit<'_>, id: &str) -> Result<Option<Intent>, CallError> {
+        let Ok(id) = name_in_path(id) else { return Ok(None) };
+        let path = format!("{INTENTS}/{id}?expand%5B%5D=latest_charge");
+        match self.send(permit, Outgoing::get("retrieve", &path)).await? {
+            Ok(intent) => Ok(Some(intent)),
+            Err((StatusCode::NOT_FOUND, _)) => Ok(None),
+            Err(_) => Err(CallError::refused("refused")),
         }
     }
 
-    /// Without a key: if a reply gets lost, a second object does no harm, because nobody ever sees the
-    /// first one.
-    async fn create(&self, order: &Order) -> Result<Observed, CallError> {
-        let payment = order.payment_id();
-        let form = Serializer::new(String::new())
-            .append_pair("amount", &order.total.to_string())
-            .append_pair("currency", &order.currency.as_str().to_ascii_lowercase())
-            .append_pair("capture_method", "manual")
-            .append_pair("payment_method_types[]", "card")
-            .append_pair("metadata[payment_id]", &payment.to_string())
-            .append_pair("metadata[order_id]", &order.id.to_string())
-            .finish();
-        match self.send::<Intent>(Method::POST, INTENTS, None, Content::Form(form)).await? {
-            Answer::Done(intent) => Ok(Observed::Created {
-                reference: intent.id,
-                client_secret: Zeroizing::new(intent.client_secret.unwrap_or_default()),
-            }),
-            Answer::Refused(_, reason) => {
-                tracing::error!(%payment, code = reason.code, "Stripe refused to create a payment");
-                Err(CallError { code: "create_refused", kind: Failure::Refused })
-            }
-        }
-    }
-
-    async fn confirm(
+    /// The money that an intent took, with its refunds and its dispute. The intent does not show
+    /// refunds that failed, so the caller says whether there may be any.
+    async fn charge(
         &self,
-        order: &Order,
-        method: Option<&Chosen>,
-        attempt: u32,
-    ) -> Result<Observed, CallError> {
-        // As long as nothing is captured, a failure has no consequences.
-        let unsent = |error: CallError| match error.kind {
-            Failure::Unknown => CallError { kind: Failure::NotSent, ..error },
-            _ => error,
-        };
-        let declined = |code: &str, is_final| {
-            Observed::Fact(Settlement::Declined { attempt, code: code.to_owned(), is_final })
-        };
-        let look = Observed::Fact(Settlement::Unknown { attempt });
-        let Some(intent) = self.intent(method).await.map_err(unsent)? else {
-            return Ok(declined("not_found", true));
-        };
-        match intent.status.as_str() {
-            "requires_capture" if intent.amount_capturable == order.total => {}
-            "requires_capture" => return Ok(declined("amount_mismatch", true)),
-            "succeeded" | "processing" => return Ok(look),
-            "canceled" => return Ok(declined("canceled_at_provider", true)),
-            // The browser has not had the money set aside.
-            _ => return Ok(declined("action_required", false)),
+        permit: &Permit<'_>,
+        intent: &Intent,
+        may_have_refunds: bool,
+    ) -> Result<Option<Charge>, CallError> {
+        let Some(mut charge) = bare_charge(intent) else { return Ok(None) };
+        let query = format!("?payment_intent={}&limit=100", name_in_path(&intent.id)?);
+        let is_its =
+            |of: &Option<Expandable<Intent>>| of.as_ref().is_none_or(|of| of.id() == intent.id);
+        if may_have_refunds || intent.refunded() > 0 {
+            let page: Page<Refund> = self.page(permit, REFUNDS, &query).await?;
+            let refunds = page.data.iter().rev().filter(|refund| is_its(&refund.payment_intent));
+            charge.refunds = refunds.map(Refund::fact).collect();
         }
-        let key = format!("{}:{attempt}", order.payment_id());
-        let path = format!("{INTENTS}/{}/capture", name_in_path(&intent.id)?);
-        let sent = self.send::<Intent>(Method::POST, &path, Some(&key), Content::Nothing);
-        Ok(match sent.await? {
-            Answer::Done(intent) if intent.status == "succeeded" => captured(&intent),
-            Answer::Refused(StatusCode::PAYMENT_REQUIRED, reason) => {
-                let code = reason.decline_code.or(reason.code).unwrap_or_default();
-                let is_listed = DECLINED.contains(&code.as_str());
-                declined(if is_listed { &code } else { "card_declined" }, false)
-            }
-            // It changed meanwhile: a look-up shows to what.
-            Answer::Done(_) | Answer::Refused(..) => look,
-        })
+        if intent.is_disputed() {
+            let page: Page<Dispute> = self.page(permit, DISPUTES, &query).await?;
+            charge.dispute =
+                page.data.iter().find(|it| is_its(&it.payment_intent)).map(Dispute::fact);
+        }
+        Ok(Some(charge))
     }
 
-    async fn look_up(&self, order: &Order, method: Option<&Chosen>) -> Result<Observed, CallError> {
-        let attempt = order.payment.attempt;
-        let Some(intent) = self.intent(method).await? else { return Ok(Observed::NotExecuted) };
-        Ok(match intent.status.as_str() {
-            "succeeded" if !is_known(order, &intent) => captured(&intent),
-            "canceled" if attempt > 0 => {
-                let code = "canceled_at_provider".to_owned();
-                Observed::Fact(Settlement::Declined { attempt, code, is_final: true })
-            }
-            _ => Observed::NotExecuted,
-        })
-    }
-
-    /// Releases money that was set aside. Canceling twice is an error that does no harm.
-    async fn void(&self, order: &Order, method: Option<&Chosen>) -> Result<Observed, CallError> {
-        let voided = Observed::Fact(Settlement::Voided);
-        let Some(intent) = self.intent(method).await? else { return Ok(voided) };
-        match intent.status.as_str() {
-            "canceled" => return Ok(voided),
-            // It was captured after all, and goes back as such.
-            "succeeded" if is_known(order, &intent) => return Ok(voided),
-            "succeeded" => return Ok(captured(&intent)),
-            _ => {}
-        }
-        let path = format!("{INTENTS}/{}/cancel", name_in_path(&intent.id)?);
-        match self.send::<Intent>(Method::POST, &path, None, Content::Nothing).await? {
-            Answer::Done(intent) if intent.status == "canceled" => Ok(voided),
-            // The next attempt sees what it became.
-            Answer::Done(_) | Answer::Refused(..) => {
-                Err(CallError { code: "void_refused", kind: Failure::Busy(None) })
-            }
-        }
-    }
-
-    /// Gives a capture back. Stripe gives back no more than there is, so a repeat does no harm.
-    async fn refund(&self, question: &Question<'_>, place: u32) -> Result<Observed, CallError> {
-        let Some(capture) = question.capture(place) else { return Ok(Observed::NotExecuted) };
-        let provider_ref = capture.provider_ref.clone();
-        let refused = CallError { code: "refund_refused", kind: Failure::Refused };
-        let Some(intent) = self.intent_named(&provider_ref).await? else { return Err(refused) };
-        let key = question.refund_key(place);
-        let done = Observed::Fact(Settlement::Refunded { provider_ref });
-        if intent.amount_refunded() >= intent.amount_received {
-            return Ok(done);
-        }
-        let form = Serializer::new(String::new())
-            .append_pair("payment_intent", &intent.id)
-            .append_pair("metadata[key]", &key)
-            .finish();
-        let path = "/v1/refunds";
-        match self.send::<RefundReply>(Method::POST, path, Some(&key), Content::Form(form)).await? {
-            Answer::Done(refund) => match refund.status.as_deref() {
-                Some("failed" | "canceled") => Err(refused),
-                _ => Ok(done),
-            },
-            Answer::Refused(_, Reason { code: Some(code), .. })
-                if code == "charge_already_refunded" =>
-            {
-                Ok(done)
-            }
-            Answer::Refused(_, reason) => {
-                let payment = question.order.payment_id();
-                tracing::error!(%payment, code = reason.code, "Stripe refused a refund");
-                Err(refused)
-            }
-        }
-    }
-
-    async fn intent(&self, method: Option<&Chosen>) -> Result<Option<Intent>, CallError> {
-        match method.and_then(|method| method.reference.as_deref()) {
-            Some(id) => self.intent_named(id).await,
-            None => Ok(None),
-        }
-    }
-
-    async fn intent_named(&self, id: &str) -> Result<Option<Intent>, CallError> {
-        let path = format!("{INTENTS}/{}?expand%5B%5D=latest_charge", name_in_path(id)?);
-        match self.send(Method::GET, &path, None, Content::Nothing).await? {
-            Answer::Done(intent) => Ok(Some(intent)),
-            Answer::Refused(StatusCode::NOT_FOUND, _) => Ok(None),
-            Answer::Refused(..) => Err(CallError { code: "refused", kind: Failure::Refused }),
-        }
-    }
-
-    /// Payments that were created in a period, and those that a refund was made for in it.
-    pub(super) async fn charges(&self, period: Range<Millis>) -> Result<Charges, CallError> {
-        let expand = "data.latest_charge";
-        let created = self.list(INTENTS, &period, expand, |it: &Intent| &it.id).await?;
-        let expand = "data.payment_intent.latest_charge";
-        let refunds = self.list("/v1/refunds", &period, expand, |it: &ListedRefund| &it.id).await?;
-        let refunded = refunds.into_iter().filter_map(|refund| refund.payment_intent);
-        let charges = created.into_iter().chain(refunded);
-        Ok(charges.filter_map(|intent| Some((intent.id.clone(), intent.charge()?))).collect())
-    }
-
-    /// What was taken under this name.
-    pub(super) async fn charge(&self, name: &str) -> Result<Option<Charge>, CallError> {
-        if name_in_path(name).is_err() {
-            return Ok(None);
-        }
-        let found = patiently(|| self.intent_named(name)).await?;
-        Ok(found.as_ref().and_then(Intent::charge))
-    }
-
-    /// All objects of a kind that were created in a period.
-    async fn list<T: DeserializeOwned>(
+    /// Visits all objects of a list. The visitor returns the id of each.
+    async fn each<T: DeserializeOwned>(
         &self,
-        path: &str,
-        period: &Range<Millis>,
-        expand: &str,
-        id: fn(&T) -> &str,
-    ) -> Result<Vec<T>, CallError> {
-        let mut found: Vec<T> = Vec::new();
+        permit: &Permit<'_>,
+        list: &'static str,
+        query: &str,
+        mut visit: impl FnMut(T) -> String,
+    ) -> Result<(), CallError> {
+        let mut next = query.to_owned();
         loop {
-            let path = list_path(path, period, expand, found.last().map(id));
-            let ask = || self.send::<Page<T>>(Method::GET, &path, None, Content::Nothing);
-            let Answer::Done(page) = patiently(ask).await? else {
-                return Err(CallError { code: "list_refused", kind: Failure::Refused });
-            };
-            let goes_on = page.has_more && !page.data.is_empty();
-            found.extend(page.data);
-            if !goes_on {
-                return Ok(found);
+            let page: Page<T> = patiently(|| self.page(permit, list, &next)).await?;
+            let mut last = None;
+            for object in page.data {
+                last = Some(visit(object));
             }
+            let Some(last) = last.filter(|_| page.has_more) else { return Ok(()) };
+            next = format!("{query}&starting_after={}", name_in_path(&last)?);
         }
+    }
+
+    async fn page<T: DeserializeOwned>(
+        &self,
+        permit: &Permit<'_>,
+        list: &'static str,
+        query: &str,
+    ) -> Result<Page<T>, CallError> {
+        let page = self.send(permit, Outgoing::get(list, &format!("{list}{query}"))).await?;
+        page.map_err(|_| CallError::refused("list_refused"))
     }
 
     async fn send<T: DeserializeOwned>(
         &self,
-        method: Method,
-        path: &str,
-        key: Option<&str>,
-        content: Content,
+        permit: &Permit<'_>,
+        request: Outgoing<'_>,
     ) -> Result<Answer<T>, CallError> {
-        let reply = self.http.send(method, path, key, content).await?;
+        let reply = self.http.send(permit, request).await?;
         let failed = |code, kind| Err(CallError { code, kind });
         match reply.status {
-            StatusCode::OK => reply.json().map(Answer::Done),
-            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
-                failed("secret_key_refused", Failure::Misconfigured)
-            }
-            // 409: the first request with the same key is not done yet.
-            StatusCode::TOO_MANY_REQUESTS | StatusCode::CONFLICT => {
-                failed("busy", Failure::Busy(reply.retry_after))
-            }
+            StatusCode::OK => reply.json().map(Ok),
+            StatusCode::UNAUTHORIZED => failed("secret_key_refused", Failure::Misconfigured),
+            StatusCode::FORBIDDEN => failed("permission_missing", Failure::Misconfigured),
+            // The first request with the same key is not done yet.
+            StatusCode::CONFLICT => failed("busy", Failure::Busy(reply.retry_after)),
             status if status.is_client_error() => {
-                reply.json().map(|Refused { error }| Answer::Refused(status, error))
+                reply.json().map(|ErrorBody { error }| Err((status, error)))
             }
             _ => failed("server_error", Failure::Unknown),
         }
     }
+}
 
-    /// Whether Stripe signed this callback, not long ago.
-    pub(super) fn has_signed(&self, headers: &HeaderMap, body: &[u8], now: Millis) -> bool {
-        let header = headers.get("stripe-signature").and_then(|value| value.to_str().ok());
-        let secrets = self.webhook_secrets.iter().map(|secret| secret.as_bytes());
-        header.is_some_and(|header| is_signed(header, body, secrets, now))
+/// The intent that the buyer pays with.
+fn chosen(order: &Order) -> Option<&str> {
+    let method = order.payment.method.as_ref().filter(|it| it.provider == Provider::Stripe);
+    method?.reference.as_deref()
+}
+
+fn has_refunds(order: &Order) -> bool {
+    !refunds::listed(order).is_empty()
+}
+
+/// The money that an intent took, without what became of it.
+fn bare_charge(intent: &Intent) -> Option<Charge> {
+    let (provider_ref, amount) = (intent.id.clone(), intent.taken()?);
+    Some(Charge { provider_ref, amount, refunds: Vec::new(), dispute: None })
+}
+
+fn progress(intent: &Intent, charge: Option<&Charge>, total: i64) -> Progress {
+    match (intent.status.as_str(), charge) {
+        (_, Some(charge)) if charge.kept() > 0 => Progress::Captured(charge.clone()),
+        ("canceled", _) | (_, Some(_)) => Progress::declined("canceled_at_provider", true),
+        ("requires_capture", _) if intent.amount_capturable.unwrap_or(intent.amount) == total => {
+            Progress::Authorized
+        }
+        ("requires_capture", _) => Progress::declined("amount_mismatch", true),
+        // The browser has not had the money set aside.
+        ("requires_payment_method" | "requires_confirmation" | "requires_action", _) => {
+            let error = intent.last_payment_error.as_ref();
+            error.map_or_else(|| Progress::declined("action_required", false), declined)
+        }
+        _ => Progress::Processing,
     }
 }
 
-/// Where a page of what was created in a period is.
-fn list_path(path: &str, period: &Range<Millis>, expand: &str, after: Option<&str>) -> String {
+fn declined(error: &ApiError) -> Progress {
+    let code = error.decline_code.as_deref().or(error.code.as_deref());
+    Progress::declined(code.filter(|it| DECLINED.contains(it)).unwrap_or("card_declined"), false)
+}
+
+/// The query for what was created in a period.
+fn created_in(period: &Range<Millis>, expand: &str) -> String {
     let seconds = |at: Millis| at.get().div_euclid(1000).to_string();
-    let mut query = Serializer::new(String::new());
-    query
+    Serializer::for_suffix("?".to_owned(), 1)
         .append_pair("created[gte]", &seconds(period.start))
         .append_pair("created[lt]", &seconds(period.end))
         .append_pair("limit", "100")
-        .append_pair("expand[]", expand);
-    if let Some(after) = after {
-        query.append_pair("starting_after", after);
-    }
-    format!("{path}?{}", query.finish())
-}
-
-fn is_known(order: &Order, intent: &Intent) -> bool {
-    let is_it = |capture: &Capture| capture.provider_ref == intent.id;
-    order.payment.captures.iter().any(is_it)
-}
-
-fn captured(intent: &Intent) -> Observed {
-    let (provider, provider_ref) = (Provider::Stripe, intent.id.clone());
-    let amount = intent.amount_received;
-    Observed::Fact(Settlement::Captured { provider, provider_ref, amount })
-}
-
-/// The payment that a callback is about, if it is about one.
-pub(super) fn news(body: &[u8]) -> Option<PaymentId> {
-    let event: serde_json::Value = serde_json::from_slice(body).ok()?;
-    event.pointer("/data/object/metadata/payment_id")?.as_str()?.parse().ok()
-}
-
-/// Checks `t=SECONDS,v1=HEX,...`: one of the signatures must be that of `SECONDS.BODY` with one of the
-/// secrets.
-fn is_signed<'s>(
-    header: &str,
-    body: &[u8],
-    secrets: impl Iterator<Item = &'s [u8]>,
-    now: Millis,
-) -> bool {
-    let parts = || header.split(',').filter_map(|part| part.trim().split_once('='));
-    let Some((_, time)) = parts().find(|(name, _)| *name == "t") else { return false };
-    let Ok(seconds) = time.parse::<i64>() else { return false };
-    if now.get().div_euclid(1000).abs_diff(seconds) > TOLERANCE_SECONDS {
-        return false;
-    }
-    let signatures: Vec<_> = parts()
-        .filter(|(name, _)| *name == "v1")
-        .filter_map(|(_, v1)| hex::decode(v1).ok())
-        .collect();
-    let mut is_right = false;
-    for secret in secrets {
-        let mut mac = mac(secret);
-        mac.update(time.as_bytes());
-        mac.update(b".");
-        mac.update(body);
-        for signature in &signatures {
-            is_right |= mac.clone().verify_slice(signature).is_ok();
-        }
-    }
-    is_right
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const BODY: &[u8] = br#"{"id":"evt_1"}"#;
-    const SECRET: &str = "whsec_one";
-    const AT: i64 = 1_700_000_000;
-    /// `printf '1700000000.{"id":"evt_1"}' | openssl dgst -sha256 -hmac whsec_one`
-    const SIGNATURE: &str = "401fbbceeb3818dc562ff77127ba1c62e47e24c9c6cde4d7a6eba85e32dbd058";
-
-    fn check(header: &str, body: &[u8], secrets: &[&str], seconds: i64) -> bool {
-        let secrets = secrets.iter().map(|secret| secret.as_bytes());
-        is_signed(header, body, secrets, Millis::new(seconds * 1000))
-    }
-
-    #[test]
-    fn stripe_signature_vectors() {
-        let good = format!("t={AT},v1={SIGNATURE},v0=00");
-        assert!(check(&good, BODY, &[SECRET], AT));
-        assert!(check(&good, BODY, &["whsec_new", SECRET], AT + 300));
-        assert!(check(
-            &format!("t={AT}, v1={}, v1={SIGNATURE}", "0".repeat(64)),
-            BODY,
-            &[SECRET],
-            AT
-        ));
-        assert!(!check(&good, BODY, &[SECRET], AT + 301), "too old");
-        assert!(!check(&good, BODY, &[SECRET], AT - 301), "from the future");
-        assert!(!check(&good, BODY, &["whsec_two"], AT));
-        assert!(!check(&good, BODY, &[], AT));
-        assert!(!check(&good, br#"{"id":"evt_2"}"#, &[SECRET], AT));
-        for bad in [
-            String::new(),
-            format!("t={AT}"),
-            format!("v1={SIGNATURE}"),
-            format!("t={AT},v0={SIGNATURE}"),
-            format!("t={AT},v1={}", &SIGNATURE[2..]),
-            format!("t={AT},v1=+{}", &SIGNATURE[1..]),
-            format!("t={},v1={SIGNATURE}", AT + 1),
-            format!("t=x,v1={SIGNATURE}"),
-            format!("t={}9,v1={SIGNATURE}", i64::MAX),
-        ] {
-            assert!(!check(&bad, BODY, &[SECRET], AT), "{bad}");
-        }
-    }
+        .append_pair("expand[]", expand)
+        .finish()
 }

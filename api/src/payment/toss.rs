@@ -4,87 +4,43 @@
 //! Each attempt has an order of its own at Toss, `pay_...-1`, `pay_...-2`, so that it is found by a
 //! name that is ours, whatever a browser claimed. Callbacks are not signed; they are hints.
 
-use std::collections::BTreeSet;
+mod codes;
+mod objects;
+
 use std::ops::Range;
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use firstcome_domain::Millis;
-use firstcome_domain::command::Settlement;
-use firstcome_domain::id::PaymentId;
-use firstcome_domain::order::{Capture, Order};
-use firstcome_domain::payment::{Call, Provider};
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::facts::{RefundEntry, Unpayable};
 use firstcome_domain::value::{Currency, Money};
 use form_urlencoded::Serializer;
-use http::{HeaderValue, Method, StatusCode};
-use serde::Deserialize;
+use http::{HeaderMap, HeaderValue, StatusCode, header};
 use serde::de::DeserializeOwned;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::http::{Content, HttpClient, patiently};
+use self::codes::{ALREADY_DONE, DECLINED, KEY_REFUSED, LATER, NOT_FOUND, TEMPORARY};
+use self::objects::{ErrorBody, Payment, Transaction, order_id, unlisted};
+use super::credentials::{check_pair, read_secret};
+use super::gateway::{
+    Booked, CallError, Checkout, Failure, Gateway, Listed, Listing, Progress, Refunded, Request,
+    Response, Statement, name_in_path, plain_code,
+};
+use super::http::{Content, HttpClient, Outgoing, patiently};
+use super::limiter::Permit;
+use super::news::News;
 use super::options::{PaymentSetupError, TossOptions};
-use super::{CallError, Charge, Charges, Failure, Observed, Question, name_in_path, secret_of};
 use crate::rfc3339;
 
-/// Toss took no money. The buyer may try again, or pay with something else.
-const DECLINED: &[&str] = &[
-    "BELOW_MINIMUM_AMOUNT",
-    "CARD_PROCESSING_ERROR",
-    "EXCEED_MAX_AMOUNT",
-    "EXCEED_MAX_AUTH_COUNT",
-    "EXCEED_MAX_CARD_INSTALLMENT_PLAN",
-    "EXCEED_MAX_DAILY_PAYMENT_COUNT",
-    "EXCEED_MAX_MONTHLY_PAYMENT_AMOUNT",
-    "EXCEED_MAX_ONE_DAY_AMOUNT",
-    "EXCEED_MAX_ONE_DAY_WITHDRAW_AMOUNT",
-    "EXCEED_MAX_ONE_TIME_WITHDRAW_AMOUNT",
-    "EXCEED_MAX_PAYMENT_AMOUNT",
-    "FDS_ERROR",
-    // Not a wrong setting: a browser that sends somebody else's payment key gets it too.
-    "FORBIDDEN_REQUEST",
-    "INVALID_ACCOUNT_INFO_RE_REGISTER",
-    "INVALID_AUTHORIZE_AUTH",
-    "INVALID_CARD_EXPIRATION",
-    "INVALID_CARD_INSTALLMENT_PLAN",
-    "INVALID_CARD_LOST_OR_STOLEN",
-    "INVALID_CARD_NUMBER",
-    "INVALID_PASSWORD",
-    "INVALID_REJECT_CARD",
-    "INVALID_REQUEST",
-    "INVALID_STOPPED_CARD",
-    "INVALID_UNREGISTERED_SUBMALL",
-    "NOT_ALLOWED_POINT_USE",
-    "NOT_AVAILABLE_BANK",
-    "NOT_AVAILABLE_PAYMENT",
-    "NOT_FOUND",
-    "NOT_FOUND_PAYMENT",
-    "NOT_FOUND_PAYMENT_SESSION",
-    "NOT_FOUND_TERMINAL_ID",
-    "NOT_REGISTERED_BUSINESS",
-    "NOT_SUPPORTED_INSTALLMENT_PLAN_CARD_OR_MERCHANT",
-    "NOT_SUPPORTED_MONTHLY_INSTALLMENT_PLAN",
-    "NOT_SUPPORTED_MONTHLY_INSTALLMENT_PLAN_BELOW_AMOUNT",
-    "PAY_PROCESS_ABORTED",
-    "PAY_PROCESS_CANCELED",
-    "REJECT_ACCOUNT_PAYMENT",
-    "REJECT_CARD_COMPANY",
-    "REJECT_CARD_PAYMENT",
-    "REJECT_TOSSPAY_INVALID_ACCOUNT",
-    "RESTRICTED_TRANSFER_ACCOUNT",
-    "UNAPPROVED_ORDER_ID",
-];
-/// Something happened to the payment before: a look-up shows what.
-const ALREADY_DONE: &[&str] = &["ALREADY_PROCESSED_PAYMENT", "DUPLICATED_ORDER_ID"];
-/// There is no such payment.
-const NOT_FOUND: &[&str] = &["NOT_FOUND_PAYMENT", "NOT_FOUND"];
-/// The secret key is wrong.
-const KEY_REFUSED: &[&str] =
-    &["INVALID_API_KEY", "UNAUTHORIZED_KEY", "INCORRECT_BASIC_AUTH_FORMAT"];
-/// The first request with the same key is not done yet, or there were too many in a row.
-const LATER: &[&str] = &["IDEMPOTENT_REQUEST_PROCESSING", "FORBIDDEN_CONSECUTIVE_REQUEST"];
-/// "Temporary" errors that come as a 400, after which nobody knows.
-const TEMPORARY: &[&str] = &["PROVIDER_ERROR", "COMMON_ERROR"];
+pub(crate) use self::objects::attempt_of;
 
+/// Toss asks for 60 seconds, for a confirmation and for a list of transactions.
+pub(super) const ANSWER_TIME: Duration = Duration::from_secs(65);
+/// The least that a card can pay, in won.
+const AMOUNT_MIN: i64 = 100;
 /// Transactions of one page.
 const TRANSACTIONS_MAX: usize = 1000;
 /// Korea is nine hours ahead of UTC, all year.
@@ -96,355 +52,237 @@ pub(super) struct Toss {
     client_key: String,
 }
 
-/// A payment at Toss, as far as it matters here.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Payment {
-    #[serde(rename = "paymentKey")]
-    key: String,
-    order_id: String,
-    status: String,
-    currency: String,
-    total_amount: i64,
-    /// What was not given back.
-    balance_amount: i64,
-}
+/// What Toss said to a request that it understood: the object, or its error code.
+type Answer<T = Payment> = Result<T, String>;
 
-#[derive(Deserialize)]
-struct Refused {
-    code: String,
-}
+impl Gateway for Toss {
+    fn refusal(&self, total: Money) -> Option<Unpayable> {
+        (total.amount < AMOUNT_MIN).then_some(Unpayable::AmountTooSmall)
+    }
 
-/// A callback; other kinds than that of a payment name none.
-#[derive(Deserialize)]
-struct Callback {
-    data: CallbackData,
-}
+    fn checkout(&self, order: &Order) -> Option<Checkout<'_>> {
+        let next = order_id(order.payment_id(), order.payment.attempt.saturating_add(1));
+        Some(Checkout { client_key: &self.client_key, order_id: Some(next) })
+    }
 
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct CallbackData {
-    order_id: String,
-}
+    fn news(&self, body: &[u8]) -> Option<News> {
+        objects::news(body)
+    }
 
-/// Money that moved, in a list.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Transaction {
-    #[serde(rename = "transactionKey")]
-    key: String,
-    payment_key: String,
-    order_id: String,
-    status: String,
-    currency: String,
-    /// Some currencies have decimals here; the one that payments of ours are in has none.
-    amount: serde_json::Number,
-}
+    fn confirm<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Progress> {
+        Box::pin(async move {
+            let (order, key) = (request.order, request.attempt_key());
+            let ours = order_id(order.payment_id(), order.payment.attempt);
+            let body =
+                json!({ "paymentKey": chosen(order), "orderId": ours, "amount": order.total });
+            let confirm = Outgoing::post("confirm", "/v1/payments/confirm", Content::Json(body));
+            match self.send::<Payment>(request.permit, confirm.keyed(&key)).await? {
+                Ok(found) if found.order_id != ours => {
+                    Err(CallError { code: "reply_mismatched", kind: Failure::Unknown })
+                }
+                Ok(found) if found.status == "WAITING_FOR_DEPOSIT" => {
+                    self.close_account(request.permit, &found).await
+                }
+                Ok(found) => in_currency_of(order, &found)?.progress(),
+                Err(code) if DECLINED.contains(&code.as_str()) => {
+                    Ok(Progress::declined(&plain_code(&code), false))
+                }
+                Err(code) => {
+                    if !ALREADY_DONE.contains(&code.as_str()) {
+                        unlisted("code", &code);
+                    }
+                    Ok(Progress::Processing)
+                }
+            }
+        })
+    }
 
-/// What Toss said to a request that it understood.
-enum Answer<T = Payment> {
-    Done(T),
-    /// Its error code.
-    Refused(String),
-}
+    /// Reads all attempts: money may arrive for one that was given up.
+    fn inspect<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Statement> {
+        Box::pin(async move {
+            let order = request.order;
+            let mut statement =
+                Statement { charges: Vec::new(), attempt: Progress::Absent, is_open: false };
+            for attempt in (1..=order.payment.attempt).rev() {
+                let (ours, is_last) =
+                    (order_id(order.payment_id(), attempt), attempt == order.payment.attempt);
+                // Of the last attempt, what the browser authenticated is known: it may have done so twice.
+                let key = chosen(order).filter(|key| is_last && name_in_path(key).is_ok());
+                let name = key.map_or_else(|| format!("orders/{ours}"), str::to_owned);
+                let found = self.payment(request.permit, &name).await?;
+                // A browser may send the key of somebody else's payment.
+                let Some(found) = found.filter(|found| found.order_id == ours) else { continue };
+                let progress = in_currency_of(order, &found)?.progress()?;
+                statement.is_open |= progress == Progress::Authorized;
+                statement.charges.extend(found.charge());
+                if is_last {
+                    statement.attempt = progress;
+                }
+            }
+            Ok(statement)
+        })
+    }
 
-/// What the status of a payment means.
-enum Standing {
-    /// This much was taken, and is still there.
-    Taken(i64),
-    /// It was taken, and is back.
-    Returned,
-    /// It was not taken, and will not be.
-    Ended,
-    /// It was not taken yet.
-    Open,
-}
+    fn refund<'a>(
+        &'a self,
+        request: &'a Request<'a>,
+        name: &'a str,
+        refund: &'a RefundEntry,
+    ) -> Response<'a, Refunded> {
+        Box::pin(async move {
+            let refused = |code: &str| Ok(Refunded::Refused(plain_code(code)));
+            let Ok(name) = name_in_path(name) else { return refused("not_found") };
+            let found = self.payment(request.permit, name).await?;
+            let Some((charge, found)) = found.and_then(|it| Some((it.charge()?, it))) else {
+                return refused("not_found");
+            };
+            let amount = request.left_of(refund, &charge);
+            if amount <= 0 {
+                return Ok(Refunded::Charge(charge));
+            }
+            if found.virtual_account.is_some() {
+                // Toss needs the buyer's bank account, which is not known here.
+                return refused("refund_account_required");
+            }
+            let mut body = json!({ "cancelReason": refund.id.to_string() });
+            if amount < found.balance_amount {
+                body["cancelAmount"] = amount.into();
+            }
+            let key = request.refund_key(refund);
+            match self.cancel(request.permit, name, &key, body).await? {
+                Ok(found) => {
+                    found.charge().map_or(refused("not_found"), |it| Ok(Refunded::Charge(it)))
+                }
+                // Somebody was faster: the next try sees their refund.
+                Err(code) if code == "ALREADY_CANCELED_PAYMENT" => {
+                    Err(CallError::refused("temporary_error"))
+                }
+                Err(code) => refused(&code),
+            }
+        })
+    }
 
-impl Payment {
-    fn standing(&self) -> Result<Standing, CallError> {
-        Ok(match self.status.as_str() {
-            "DONE" => Standing::Taken(self.total_amount),
-            "CANCELED" | "PARTIAL_CANCELED" if self.balance_amount <= 0 => Standing::Returned,
-            "CANCELED" | "PARTIAL_CANCELED" => Standing::Taken(self.balance_amount),
-            "ABORTED" | "EXPIRED" => Standing::Ended,
-            "READY" | "IN_PROGRESS" | "WAITING_FOR_DEPOSIT" => Standing::Open,
-            _ => return Err(unlisted("status", &self.status)),
+    fn list<'a>(&'a self, permit: &'a Permit<'a>, period: Range<Millis>) -> Response<'a, Listing> {
+        Box::pin(async move {
+            let (mut listing, mut after) = (Listing::new(), None);
+            loop {
+                let path = transactions_path(&period, after.as_deref());
+                let page =
+                    patiently(|| self.send(permit, Outgoing::get("transactions", &path))).await?;
+                let page: Vec<Transaction> =
+                    page.map_err(|_| CallError::refused("list_refused"))?;
+                for found in &page {
+                    let Some((payment, _)) = attempt_of(&found.order_id) else { continue };
+                    let listed = Listed { payment, kept: found.taken(), claims: Vec::new() };
+                    // With more than one transaction, only the payment says what is left.
+                    let entry = listing.entry(found.payment_key.clone());
+                    entry.and_modify(|listed| listed.kept = None).or_insert(listed);
+                }
+                let last = page.last().map(|last| last.key.clone());
+                if page.len() < TRANSACTIONS_MAX || last == after {
+                    return Ok(listing);
+                }
+                after = last;
+            }
+        })
+    }
+
+    fn booked<'a>(&'a self, permit: &'a Permit<'a>, name: &'a str) -> Response<'a, Option<Booked>> {
+        Box::pin(async move {
+            let Ok(name) = name_in_path(name) else { return Ok(None) };
+            let found = patiently(|| self.payment(permit, name)).await?;
+            let found = found.filter(|found| attempt_of(&found.order_id).is_some());
+            Ok(found.and_then(|found| {
+                Some(Booked { currency: Currency::new(&found.currency)?, charge: found.charge()? })
+            }))
         })
     }
 }
 
-impl Transaction {
-    /// The payment of ours that the money was for.
-    fn payment(&self) -> Option<PaymentId> {
-        attempt_of(&self.order_id).map(|(payment, _)| payment)
-    }
-
-    /// What was taken, if nothing but that happened.
-    fn taken(&self) -> Option<Money> {
-        let currency = Currency::new(&self.currency)?;
-        let amount = self.amount.as_i64()?;
-        (self.status == "DONE").then_some(Money { amount, currency })
-    }
-}
-
-/// What Toss calls an attempt.
-pub(crate) fn order_id(payment: PaymentId, attempt: u32) -> String {
-    format!("{payment}-{attempt}")
-}
-
-/// The attempt that Toss calls this.
-pub(crate) fn attempt_of(order_id: &str) -> Option<(PaymentId, u32)> {
-    let (payment, attempt) = order_id.rsplit_once('-')?;
-    Some((payment.parse().ok()?, attempt.parse().ok()?))
-}
-
-/// The payment that a callback is about, if it is about one.
-pub(super) fn news(body: &[u8]) -> Option<PaymentId> {
-    let callback: Callback = serde_json::from_slice(body).ok()?;
-    attempt_of(&callback.data.order_id).map(|(payment, _)| payment)
-}
-
 impl Toss {
     pub(super) fn new(options: &TossOptions) -> Result<Self, PaymentSetupError> {
-        let secret = secret_of("payments.toss.secret_file", &options.secret_file)?;
+        let key = "payments.toss.secret_file";
+        let secret = read_secret(key, &options.secret_file)?;
+        check_pair((key, &secret), ("payments.toss.client_key", &options.client_key))?;
         let credentials = format!("Basic {}", STANDARD.encode(format!("{}:", &*secret)));
-        let authorization = HeaderValue::try_from(credentials).map_err(|_| {
-            PaymentSetupError::Secret { key: "payments.toss.secret_file", expected: "a secret key" }
-        })?;
-        let http = HttpClient::new(&options.url, authorization)?;
+        let authorization = HeaderValue::try_from(credentials)
+            .map_err(|_| PaymentSetupError::Secret { key, expected: "a secret key" })?;
+        let headers = HeaderMap::from_iter([(header::AUTHORIZATION, authorization)]);
+        let http = HttpClient::new(&options.url, headers)?;
         Ok(Self { http, client_key: options.client_key.clone() })
     }
 
-    /// The public key for the browser.
-    pub(super) fn client_key(&self) -> &str {
-        &self.client_key
-    }
-
-    pub(super) async fn ask(&self, question: &Question<'_>) -> Result<Observed, CallError> {
-        let order = question.order;
-        match question.call {
-            Call::Confirm { attempt } => self.confirm(order, attempt).await,
-            Call::Lookup => self.look_up(order).await,
-            Call::Refund { capture } => self.refund(question, capture).await,
-            // It has nothing before the money moves.
-            Call::Create | Call::Void => Ok(Observed::Fact(Settlement::Voided)),
-        }
-    }
-
-    async fn confirm(&self, order: &Order, attempt: u32) -> Result<Observed, CallError> {
-        let payment = order.payment_id();
-        let method = order.payment.method.as_ref();
-        let ours = order_id(payment, attempt);
-        let body = json!({
-            "paymentKey": method.and_then(|method| method.reference.as_deref()),
-            "orderId": ours,
-            "amount": order.total,
-        });
-        let key = format!("{payment}:{attempt}");
-        let path = "/v1/payments/confirm";
-        let declined = |code: &str| {
-            let code = code.to_ascii_lowercase();
-            Observed::Fact(Settlement::Declined { attempt, code, is_final: false })
-        };
-        let look = Observed::Fact(Settlement::Unknown { attempt });
-        let code = match self.send(Method::POST, path, Some(&key), Content::Json(body)).await? {
-            Answer::Done(found) if found.order_id == ours => {
-                return Ok(match found.standing()? {
-                    Standing::Taken(amount) => captured(&found, amount, order)?,
-                    // A transfer that comes hours later finds no units.
-                    Standing::Open if found.status == "WAITING_FOR_DEPOSIT" => {
-                        declined("deposit_not_supported")
-                    }
-                    Standing::Returned | Standing::Ended | Standing::Open => look,
-                });
-            }
-            Answer::Done(_) => {
-                return Err(CallError { code: "reply_mismatched", kind: Failure::Unknown });
-            }
-            Answer::Refused(code) => code,
-        };
-        if DECLINED.contains(&code.as_str()) {
-            return Ok(declined(&code));
-        }
-        if !ALREADY_DONE.contains(&code.as_str()) {
-            // Toss works, so this is no failure: but whether it took the money is to be looked up.
-            unlisted("code", &code);
-        }
-        Ok(look)
-    }
-
-    /// What became of all attempts, the last one first: money may arrive for one that was given up.
-    async fn look_up(&self, order: &Order) -> Result<Observed, CallError> {
-        let payment = &order.payment;
-        let known = |found: &Payment| {
-            let is_it = |capture: &Capture| capture.provider_ref == found.key;
-            payment.captures.iter().any(is_it)
-        };
-        // Of the current attempt, what the browser authenticated is known: it may have done so twice.
-        let method = payment.method.as_ref();
-        let current = method.and_then(|method| name_in_path(method.reference.as_deref()?).ok());
-        let mut seen = Observed::NotExecuted;
-        for attempt in (1..=payment.attempt).rev() {
-            let ours = order_id(order.payment_id(), attempt);
-            let path = match current.filter(|_| attempt == payment.attempt) {
-                Some(payment_key) => format!("/v1/payments/{payment_key}"),
-                None => format!("/v1/payments/orders/{ours}"),
-            };
-            let found = match self.send(Method::GET, &path, None, Content::Nothing).await? {
-                Answer::Done(found) if found.order_id == ours => found,
-                // A browser may send the key of somebody else's payment.
-                Answer::Done(_) => continue,
-                Answer::Refused(code) if NOT_FOUND.contains(&code.as_str()) => continue,
-                Answer::Refused(code) => return Err(unlisted("code", &code)),
-            };
-            let ended = match found.standing()? {
-                Standing::Taken(amount) if !known(&found) => {
-                    return captured(&found, amount, order);
-                }
-                Standing::Taken(_) | Standing::Open => continue,
-                Standing::Returned => "canceled_at_provider",
-                Standing::Ended => "authentication_expired",
-            };
-            if attempt == payment.attempt {
-                let code = ended.to_owned();
-                seen = Observed::Fact(Settlement::Declined { attempt, code, is_final: false });
-            }
-        }
-        Ok(seen)
-    }
-
-    /// Gives a capture back. Toss gives back no more than there is, so a repeat does no harm; it is
-    /// asked first, because it replays the first reply to a key, errors included.
-    async fn refund(&self, question: &Question<'_>, place: u32) -> Result<Observed, CallError> {
-        let Some(capture) = question.capture(place) else { return Ok(Observed::NotExecuted) };
-        let provider_ref = capture.provider_ref.clone();
-        let path = format!("/v1/payments/{}", name_in_path(&provider_ref)?);
-        let done = Observed::Fact(Settlement::Refunded { provider_ref });
-        let refused = |code| CallError { code, kind: Failure::Refused };
-        let is_back = |answer: &Answer| match answer {
-            Answer::Done(found) => found.status == "CANCELED" && found.balance_amount <= 0,
-            Answer::Refused(code) => code == "ALREADY_CANCELED_PAYMENT",
-        };
-        let now = self.send(Method::GET, &path, None, Content::Nothing).await?;
-        if is_back(&now) {
-            return Ok(done);
-        }
-        if let Answer::Refused(code) = now {
-            unlisted("code", &code);
-            return Err(refused("refund_impossible"));
-        }
-        let key = question.refund_key(place);
-        let body = json!({ "cancelReason": key });
-        let path = format!("{path}/cancel");
-        let answer = self.send(Method::POST, &path, Some(&key), Content::Json(body)).await?;
-        if is_back(&answer) {
-            return Ok(done);
-        }
-        if let Answer::Refused(code) = answer {
-            tracing::error!(payment = %question.order.payment_id(), code, "Toss refused a refund");
-        }
-        Err(refused("refund_refused"))
-    }
-
-    /// Payments that money was taken for in a period, or given back.
-    pub(super) async fn charges(&self, period: Range<Millis>) -> Result<Charges, CallError> {
-        let mut charges = Charges::new();
-        let mut changed = BTreeSet::new();
-        let mut after = None;
-        loop {
-            let path = transactions_path(&period, after.as_deref());
-            let ask = || self.send_any(Method::GET, &path, None, Content::Nothing);
-            let Answer::Done(page): Answer<Vec<Transaction>> = patiently(ask).await? else {
-                return Err(CallError { code: "list_refused", kind: Failure::Refused });
-            };
-            for found in &page {
-                let (name, Some(payment)) = (found.payment_key.clone(), found.payment()) else {
-                    continue;
-                };
-                match found.taken() {
-                    Some(kept) => drop(charges.insert(name, Charge { payment, kept })),
-                    None => drop(changed.insert(name)),
-                }
-            }
-            let last = page.last().map(|last| last.key.clone());
-            if page.len() < TRANSACTIONS_MAX || last == after {
-                break;
-            }
-            after = last;
-        }
-        for name in changed {
-            match self.charge(&name).await? {
-                Some(charge) => charges.insert(name, charge),
-                None => charges.remove(&name),
-            };
-        }
-        Ok(charges)
-    }
-
-    /// What was taken under this name.
-    pub(super) async fn charge(&self, name: &str) -> Result<Option<Charge>, CallError> {
-        let Ok(name) = name_in_path(name) else { return Ok(None) };
-        let path = format!("/v1/payments/{name}");
-        let ask = || self.send(Method::GET, &path, None, Content::Nothing);
-        let found = match patiently(ask).await? {
-            Answer::Done(found) => found,
-            Answer::Refused(code) if NOT_FOUND.contains(&code.as_str()) => return Ok(None),
-            Answer::Refused(code) => return Err(unlisted("code", &code)),
-        };
-        let amount = match found.standing()? {
-            Standing::Taken(amount) => amount,
-            Standing::Returned => 0,
-            Standing::Ended | Standing::Open => return Ok(None),
-        };
-        let payment = attempt_of(&found.order_id).map(|(payment, _)| payment);
-        let currency = Currency::new(&found.currency);
-        Ok(payment
-            .zip(currency)
-            .map(|(payment, currency)| Charge { payment, kept: Money { amount, currency } }))
-    }
-
-    /// A request that is answered with a payment.
-    async fn send(
+    /// Cancels a virtual account before anything is paid into it: a transfer that comes hours later
+    /// would find no units, and could not be refunded without the buyer's bank account.
+    async fn close_account(
         &self,
-        method: Method,
-        path: &str,
-        key: Option<&str>,
-        content: Content,
+        permit: &Permit<'_>,
+        found: &Payment,
+    ) -> Result<Progress, CallError> {
+        let code = "deposit_not_supported";
+        let (key, body) = (format!("{}:close", found.order_id), json!({ "cancelReason": code }));
+        Ok(match self.cancel(permit, name_in_path(&found.key)?, &key, body).await {
+            Ok(Ok(closed)) if closed.status == "CANCELED" => Progress::declined(code, false),
+            // The confirmation went through, so whatever failed here is to be looked up.
+            _ => Progress::Processing,
+        })
+    }
+
+    async fn cancel(
+        &self,
+        permit: &Permit<'_>,
+        name: &str,
+        key: &str,
+        body: Value,
     ) -> Result<Answer, CallError> {
-        self.send_any(method, path, key, content).await
+        let path = format!("/v1/payments/{name}/cancel");
+        self.send(permit, Outgoing::post("cancel", &path, Content::Json(body)).keyed(key)).await
     }
 
-    async fn send_any<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        path: &str,
-        key: Option<&str>,
-        content: Content,
-    ) -> Result<Answer<T>, CallError> {
-        let reply = self.http.send(method, path, key, content).await?;
-        if reply.status == StatusCode::OK {
-            return reply.json().map(Answer::Done);
+    /// A payment by its key, or by `orders/` and our name for it.
+    async fn payment(&self, permit: &Permit<'_>, name: &str) -> Result<Option<Payment>, CallError> {
+        match self.send(permit, Outgoing::get("retrieve", &format!("/v1/payments/{name}"))).await? {
+            Ok(found) => Ok(Some(found)),
+            Err(code) if NOT_FOUND.contains(&code.as_str()) => Ok(None),
+            Err(code) => Err(unlisted("code", &code)),
         }
-        if reply.status == StatusCode::TOO_MANY_REQUESTS {
-            return Err(CallError { code: "busy", kind: Failure::Busy(reply.retry_after) });
+    }
+
+    async fn send<T: DeserializeOwned>(
+        &self,
+        permit: &Permit<'_>,
+        request: Outgoing<'_>,
+    ) -> Result<Answer<T>, CallError> {
+        let reply = self.http.send(permit, request).await?;
+        let failed = |code, kind| Err(CallError { code, kind });
+        if reply.status == StatusCode::OK {
+            return reply.json().map(Ok);
         }
         if !reply.status.is_client_error() {
-            return Err(CallError { code: "server_error", kind: Failure::Unknown });
+            return failed("server_error", Failure::Unknown);
         }
-        let Refused { code } = reply.json()?;
-        let kind = match code.as_str() {
-            code if LATER.contains(&code) => Failure::Busy(reply.retry_after),
-            code if TEMPORARY.contains(&code) => Failure::Unknown,
-            code if KEY_REFUSED.contains(&code) => Failure::Misconfigured,
-            _ => return Ok(Answer::Refused(code)),
-        };
-        let code = match kind {
-            Failure::Busy(_) => "busy",
-            Failure::Misconfigured => "secret_key_refused",
-            _ => "temporary_error",
-        };
-        Err(CallError { code, kind })
+        let ErrorBody { code } = reply.json()?;
+        match code.as_str() {
+            code if LATER.contains(&code) => failed("busy", Failure::Busy(reply.retry_after)),
+            code if TEMPORARY.contains(&code) => failed("temporary_error", Failure::Unknown),
+            code if KEY_REFUSED.contains(&code) => {
+                failed("secret_key_refused", Failure::Misconfigured)
+            }
+            _ => Ok(Err(code)),
+        }
     }
+}
+
+/// The payment key that the buyer's browser brought.
+fn chosen(order: &Order) -> Option<&str> {
+    let method = order.payment.method.as_ref().filter(|it| it.provider == Provider::Toss);
+    method?.reference.as_deref()
+}
+
+/// Staff have to look at a payment in another currency: the amounts do not compare.
+fn in_currency_of<'p>(order: &Order, found: &'p Payment) -> Result<&'p Payment, CallError> {
+    let is_same = found.currency == order.currency.as_str();
+    is_same.then_some(found).ok_or(CallError::refused("currency_differs"))
 }
 
 /// Where a page of the money that moved in a period is. Toss reads times without a zone as those of
@@ -460,19 +298,4 @@ fn transactions_path(period: &Range<Millis>, after: Option<&str>) -> String {
         query.append_pair("startingAfter", after);
     }
     format!("/v1/transactions?{}", query.finish())
-}
-
-fn captured(found: &Payment, amount: i64, order: &Order) -> Result<Observed, CallError> {
-    if found.currency != order.currency.as_str() {
-        // Staff have to look: amounts of two currencies do not compare.
-        return Err(CallError { code: "currency_differs", kind: Failure::Refused });
-    }
-    let (provider, provider_ref) = (Provider::Toss, found.key.clone());
-    Ok(Observed::Fact(Settlement::Captured { provider, provider_ref, amount }))
-}
-
-/// Toss said something that this release does not know.
-fn unlisted(what: &str, word: &str) -> CallError {
-    tracing::error!("Toss sent a {what} that is not known here: {:?}", super::shortened(word));
-    CallError { code: "unlisted_code", kind: Failure::Refused }
 }

@@ -113,6 +113,10 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
             new(C::NothingToResolve).member("payment_status", payment_word(*payment))
         }
         Refusal::RefundLimit { limit } => new(C::RefundLimitExceeded).member("limit", *limit),
+        Refusal::PaymentUnderReview { review } => {
+            new(C::PaymentUnderReview).member("review", review.as_str())
+        }
+        Refusal::TooManyRefunds => new(C::TooManyRefunds),
         Refusal::WishlistFull => new(C::WishlistFull),
         Refusal::WishlistEmpty => new(C::WishlistEmpty),
         Refusal::AddressLimit => new(C::AddressLimit),
@@ -299,6 +303,10 @@ mod tests {
             "nothing_to_resolve", 409, &["payment_status"];
         Refusal::RefundLimit { .. } => Refusal::RefundLimit { limit: 1 },
             "refund_limit_exceeded", 409, &["limit"];
+        Refusal::PaymentUnderReview { .. } =>
+            Refusal::PaymentUnderReview { review: firstcome_domain::payment::facts::Review::Disputed },
+            "payment_under_review", 409, &["review"];
+        Refusal::TooManyRefunds => Refusal::TooManyRefunds, "too_many_refunds", 409, &[];
         Refusal::WishlistFull => Refusal::WishlistFull, "wishlist_full", 409, &[];
         Refusal::WishlistEmpty => Refusal::WishlistEmpty, "wishlist_empty", 409, &[];
         Refusal::AddressLimit => Refusal::AddressLimit, "address_limit", 409, &[];

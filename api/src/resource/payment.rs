@@ -1,6 +1,8 @@
 //! Payments.
 
 use firstcome_domain::order::{Capture, Order, PaymentStatus};
+use firstcome_domain::payment::facts::{RefundEntry, Review};
+use firstcome_domain::payment::refunds;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -35,6 +37,14 @@ pub(crate) struct PaymentBody {
     decline_code: Option<String>,
     /// Money that was taken, and whether it goes back.
     captures: Vec<CaptureBody>,
+    /// Money that is confirmed back.
+    refunded: MoneyBody,
+    /// Oldest first, those made at the provider included.
+    refunds: Vec<RefundBody>,
+    dispute: Option<DisputeBody>,
+    /// Providers that have refused this payment for good. Do not offer them again.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    refusals: Vec<RefusalBody>,
     /// What the buyer's browser needs to pay at the provider; only on the payment itself, for its
     /// buyer, while it can be paid.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -46,23 +56,60 @@ pub(crate) struct PaymentBody {
 #[schema(as = Checkout)]
 pub(crate) struct CheckoutBody {
     /// The public key of the shop.
-    client_key: String,
+    pub(crate) client_key: String,
     /// For Toss: the `orderId` of the next attempt.
     #[serde(skip_serializing_if = "Option::is_none")]
-    provider_order_id: Option<String>,
+    pub(crate) provider_order_id: Option<String>,
     /// For Stripe: the client secret of the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
-    client_secret: Option<String>,
+    pub(crate) client_secret: Option<String>,
+    /// What the order is called at the provider. For Toss: `orderName`.
+    #[schema(example = "Lamp × 2")]
+    pub(crate) order_name: String,
+    /// The address of the buyer's account, if they have one. For Toss: `customerEmail`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "ann@example.com")]
+    pub(crate) customer_email: Option<String>,
 }
 
-impl CheckoutBody {
-    pub(crate) fn new(
-        client_key: &str,
-        provider_order_id: Option<String>,
-        client_secret: Option<String>,
-    ) -> Self {
-        Self { client_key: client_key.to_owned(), provider_order_id, client_secret }
-    }
+/// Money that goes back, or went back, or was meant to.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Refund)]
+struct RefundBody {
+    /// `rfd_...`
+    #[schema(example = "rfd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    id: String,
+    amount: MoneyBody,
+    /// A refund that has succeeded may still fail, for up to 30 days.
+    #[schema(value_type = words::RefundProgress)]
+    status: &'static str,
+    /// Why the money goes back: `order_canceled`, `order_returned`, `payment_not_accepted` or
+    /// `refunded_at_provider`.
+    #[schema(example = "order_canceled")]
+    reason: &'static str,
+    /// The provider's reason for a failure.
+    #[schema(example = "expired_or_canceled_card")]
+    failure_code: Option<String>,
+    created_at: String,
+}
+
+/// The buyer's bank asks for the money back.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Dispute)]
+struct DisputeBody {
+    #[schema(value_type = words::DisputeStatus)]
+    status: &'static str,
+    amount: MoneyBody,
+}
+
+/// A provider that will never take a payment.
+#[derive(Serialize, ToSchema)]
+#[schema(as = PaymentRefusal)]
+struct RefusalBody {
+    #[schema(value_type = words::PaymentProvider)]
+    provider: &'static str,
+    #[schema(value_type = words::ProviderRefusal)]
+    code: &'static str,
 }
 
 /// Money that was taken for a payment.
@@ -94,6 +141,11 @@ pub(crate) struct PaymentDetailsBody {
     /// What the provider is being asked.
     #[schema(value_type = Option<words::ProviderCall>)]
     next_call: Option<&'static str>,
+    /// Money that has to go back and is not confirmed back.
+    owed: MoneyBody,
+    /// Why staff have to look at the payment. Until they have, its order is not shipped.
+    #[schema(value_type = Option<words::PaymentReview>)]
+    review: Option<&'static str>,
 }
 
 impl PaymentBody {
@@ -105,6 +157,23 @@ impl PaymentBody {
             amount: money(capture.amount),
             refund: refund_word(capture.refund),
         };
+        let refund = |refund: &RefundEntry| RefundBody {
+            id: refund.id.to_string(),
+            amount: money(refund.amount),
+            status: refund.status.as_str(),
+            reason: refund.reason.as_str(),
+            failure_code: refund.failure_code.clone(),
+            created_at: rfc3339::format(refund.created_at),
+        };
+        let dispute = payment.extra.dispute.as_ref().map(|(_, dispute)| DisputeBody {
+            status: dispute.status.as_str(),
+            amount: money(dispute.amount),
+        });
+        let refusals = payment.extra.refusals.iter();
+        let refusals = refusals.map(|(provider, cause)| RefusalBody {
+            provider: provider.as_str(),
+            code: cause.as_str(),
+        });
         Self {
             object: "payment",
             id: order.payment_id().to_string(),
@@ -116,6 +185,10 @@ impl PaymentBody {
             outcome_unknown: payment.status == PaymentStatus::Confirming && payment.is_unknown,
             decline_code: payment.last_code.clone(),
             captures: payment.captures.iter().map(shown).collect(),
+            refunded: money(refunds::refunded(order)),
+            refunds: refunds::listed(order).iter().map(refund).collect(),
+            dispute,
+            refusals: refusals.collect(),
             checkout: None,
         }
     }
@@ -137,6 +210,8 @@ impl PaymentDetailsBody {
             pay_by: order.pay_by.map(rfc3339::format),
             provider_refs: captures.map(|capture| capture.provider_ref.clone()).collect(),
             next_call: order.payment.next_call().map(firstcome_domain::payment::Call::as_str),
+            owed: MoneyBody::of(order.payment.owed(), order.currency),
+            review: order.payment.extra.review.map(Review::as_str),
         }
     }
 }

@@ -1,8 +1,12 @@
-//! Staff: payments that nobody can tell the outcome of, and refunds.
+//! Staff: payments that need a look or that nobody can tell the outcome of, and refunds.
 
-use firstcome_domain::command::{OrderRefund, PaymentLook, PaymentResolve, Resolution};
+use firstcome_domain::command::{
+    OrderRefund, PaymentLook, PaymentResolve, PaymentReview, RefundRetry, Resolution,
+};
 use firstcome_domain::id::{OrderId, PaymentId};
+use firstcome_domain::value::Sealed;
 use firstcome_domain::{Action, Done, Outcome};
+use firstcome_storage::query::Attention;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -11,13 +15,30 @@ use super::order::{answer, read_order};
 use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
-use crate::call::{Answer, Call, unexpected};
+use crate::call::{Answer, Call, PageRequest, unexpected};
 use crate::fields::Fields;
+use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::resource::order::OrderBody;
 use crate::resource::payment::PaymentDetailsBody;
-use crate::spec::{KeyRule, Spec, Success, schema_of};
+use crate::spec::{Form, KeyRule, Spec, Success, parameter, schema_of};
 
+const LIST: Spec = Spec {
+    path: "/v1/admin/payments",
+    operation: "list_payments",
+    tag: "staff: payments",
+    summary: "Lists the payments that need attention, by the ticket of their order.",
+    permission: Permission::PaymentsRead,
+    budget: Budget::Admin,
+    query: &[parameter(
+        "attention",
+        Form::Words(&["owed", "review"]),
+        "`owed`, the default: money has to go back and is not confirmed back, also money that was paid by transfer. `review`: staff have to decide.",
+    )],
+    sortable: true,
+    success: Success::List(schema_of::<PaymentDetailsBody>()),
+    ..Spec::GET
+};
 const GET: Spec = Spec {
     path: "/v1/admin/payments/{id}",
     operation: "get_any_payment",
@@ -51,24 +72,60 @@ const RESOLVE: Spec = Spec {
     codes: &[Code::NothingToResolve],
     ..Spec::POST
 };
+const RETRY: Spec = Spec {
+    path: "/v1/admin/payments/{id}/refund-retries",
+    operation: "retry_refund",
+    tag: "staff: payments",
+    summary: "Makes a new refund for the money that a failed one did not give back.",
+    permission: Permission::RefundsCreate,
+    budget: Budget::Admin,
+    body: Some(schema_of::<Lookup>()),
+    success: Success::One(schema_of::<PaymentDetailsBody>()),
+    codes: &[Code::NothingToResolve, Code::TooManyRefunds, Code::FeatureUnavailable],
+    ..Spec::POST
+};
+const REVIEW: Spec = Spec {
+    path: "/v1/admin/payments/{id}/reviews",
+    operation: "review_payment",
+    tag: "staff: payments",
+    summary: "Closes the review of a payment, so that its order can be shipped.",
+    permission: Permission::OrdersAct,
+    budget: Budget::Admin,
+    body: Some(schema_of::<Lookup>()),
+    success: Success::One(schema_of::<PaymentDetailsBody>()),
+    codes: &[Code::NothingToResolve, Code::FeatureUnavailable],
+    ..Spec::POST
+};
 const REFUND: Spec = Spec {
     path: "/v1/admin/orders/{id}/refunds",
     operation: "refund_order",
     tag: "staff: orders",
-    summary: "Gives the money of an order back: cancels a paid one, takes a delivered one back.",
+    summary: "Gives the money of an order back: cancels a paid one, takes a delivered one back, retries the failed refund of one that has ended.",
     permission: Permission::RefundsCreate,
     budget: Budget::Admin,
     key: KeyRule::Required,
     body: Some(schema_of::<NewRefund>()),
     body_optional: true,
     success: Success::One(schema_of::<OrderBody>()),
-    codes: &[Code::WrongStatus, Code::RefundLimitExceeded],
+    codes: &[Code::WrongStatus, Code::RefundLimitExceeded, Code::TooManyRefunds],
     ..Spec::POST
 };
 
 /// Adds the routes of this file.
 pub(super) fn register(routes: Routes) -> Routes {
-    routes.with(&GET, get).with(&LOOK, look).with(&RESOLVE, resolve).with(&REFUND, refund)
+    let routes = routes.with(&LIST, list).with(&GET, get).with(&LOOK, look).with(&RESOLVE, resolve);
+    routes.with(&RETRY, retry).with(&REVIEW, review).with(&REFUND, refund)
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let words = [("owed", Attention::Owed), ("review", Attention::Review)];
+    let attention = call.query.word("attention", &words)?.unwrap_or(Attention::Owed);
+    let PageRequest { list, direction, after, limit } =
+        call.page_of(ListName::new("payments"), &["attention"])?;
+    let read = call.read(|rows| rows.payments(attention, direction, after, limit)).await?;
+    let shown: Vec<_> =
+        read.value.items.iter().map(|order| PaymentDetailsBody::of(order)).collect();
+    call.page(&list, &shown, read.value.next.as_ref(), read.revision)
 }
 
 async fn get(call: Call) -> Result<Answer, Problem> {
@@ -77,7 +134,7 @@ async fn get(call: Call) -> Result<Answer, Problem> {
     call.shown(&PaymentDetailsBody::of(&read.value), read.revision)
 }
 
-/// Why staff ask.
+/// Why staff do this.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Lookup {
@@ -137,12 +194,26 @@ impl NewResolution {
     }
 }
 
-async fn look(call: Call) -> Result<Answer, Problem> {
-    let id: PaymentId = call.id()?;
+/// The order of the payment in the path, and the reason in the body.
+fn with_reason(call: &Call) -> Result<(OrderId, Sealed), Problem> {
+    let order = call.id::<PaymentId>()?.order();
     let Lookup { reason } = call.json()?;
-    let reason = sealed_reason(&call, &id.order().to_string(), &reason, Fields::default())?;
-    let look = PaymentLook { order: id.order(), reason: Some(reason) };
-    act(&call, Action::PaymentLook(look)).await
+    Ok((order, sealed_reason(call, &order.to_string(), &reason, Fields::default())?))
+}
+
+async fn look(call: Call) -> Result<Answer, Problem> {
+    let (order, reason) = with_reason(&call)?;
+    act(&call, Action::PaymentLook(PaymentLook { order, reason: Some(reason) })).await
+}
+
+async fn retry(call: Call) -> Result<Answer, Problem> {
+    let (order, reason) = with_reason(&call)?;
+    act(&call, Action::RefundRetry(RefundRetry { order, reason })).await
+}
+
+async fn review(call: Call) -> Result<Answer, Problem> {
+    let (order, reason) = with_reason(&call)?;
+    act(&call, Action::PaymentReview(PaymentReview { order, reason })).await
 }
 
 async fn resolve(call: Call) -> Result<Answer, Problem> {

@@ -33,6 +33,8 @@ mod me;
 mod next;
 pub(crate) mod order;
 mod payment;
+mod payment_callback;
+mod payment_method;
 mod routes;
 mod waitlist;
 mod wishlist;
@@ -57,7 +59,8 @@ fn routes() -> Routes {
     let routes = admin_extension::register(waitlist::register(routes));
     let routes = admin_sale::register(admin_product::register(routes));
     let routes = admin_order::register(admin_stock::register(routes));
-    let routes = admin_payment::register(payment::register(routes));
+    let routes = payment_method::register(payment::register(routes));
+    let routes = admin_payment::register(payment_callback::register(routes));
     let routes = admin_event::register(admin_ledger::register(routes));
     let routes = admin_archive::register(admin_reconciliation::register(routes));
     let routes = admin_clock::register(admin_api_key::register(admin_audit::register(routes)));

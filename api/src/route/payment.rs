@@ -3,27 +3,28 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_domain::command::{PaymentBegin, PaymentLook, PaymentSelect};
+use firstcome_domain::command::{PaymentBegin, PaymentSelect};
 use firstcome_domain::id::{OrderId, PaymentId};
 use firstcome_domain::order::{Order, PaymentStatus, Status};
-use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::{Action, Actor, Done, Outcome, Revision, View as _};
+use firstcome_domain::payment::facts::Unpayable;
+use firstcome_domain::user::User;
+use firstcome_domain::value::Money;
+use firstcome_domain::{Action, Done, Outcome, Revision, View as _};
 use firstcome_raft::{Executed, Reply};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::order::read_order;
 use super::routes::Routes;
-use crate::access::Permission;
+use crate::account::Opened;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, unexpected};
 use crate::fields::Fields;
-use crate::payment::{Checkout, Providers, TOKENS, attempt_of};
+use crate::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description};
 use crate::problem::{Code, Problem};
 use crate::resource::payment::{CheckoutBody, PaymentBody};
-use crate::spec::{Form, KeyRule, Reads, Spec, Success, parameter, schema_of};
-use crate::words;
+use crate::spec::{KeyRule, Spec, Success, schema_of};
 
 const SELECT: Spec = Spec {
     path: "/v1/orders/{id}/payments",
@@ -64,47 +65,17 @@ const CONFIRM: Spec = Spec {
     ],
     ..Spec::POST
 };
-const METHODS: Spec = Spec {
-    path: "/v1/payment-methods",
-    operation: "list_payment_methods",
-    tag: "payments",
-    summary: "Lists the payment providers, and whether each can be used now.",
-    permission: Permission::PublicRead,
-    budget: Budget::PublicRead,
-    reads: Reads::None,
-    success: Success::One(schema_of::<MethodsBody>()),
-    ..Spec::GET
-};
-const WEBHOOK: Spec = Spec {
-    path: "/v1/webhooks/{provider}",
-    names: &[parameter("provider", Form::Words(&["sandbox", "toss", "stripe"]), "Who sends them.")],
-    operation: "receive_webhook",
-    tag: "payments",
-    summary: "Takes a payment provider's word that there is news, and has the provider asked.",
-    permission: Permission::ProviderCallback,
-    budget: Budget::Callback,
-    key: KeyRule::Unused,
-    body: Some(schema_of::<SandboxNews>()),
-    status: 200,
-    success: Success::One(schema_of::<ReceivedBody>()),
-    ..Spec::POST
-};
 
 /// How long a request waits for the provider.
 const PATIENCE: Duration = Duration::from_secs(8);
 /// The first wait between two looks at the payment; each further one doubles it.
 const FIRST_LOOK: Duration = Duration::from_millis(5);
 /// The longest.
-const LAST_LOOK: Duration = Duration::from_millis(80);
+const LAST_LOOK: Duration = Duration::from_millis(250);
 
 /// Adds the routes of this file.
 pub(super) fn register(routes: Routes) -> Routes {
-    routes
-        .with(&SELECT, select)
-        .with(&GET, get)
-        .with(&CONFIRM, confirm)
-        .with(&METHODS, methods)
-        .with(&WEBHOOK, webhook)
+    routes.with(&SELECT, select).with(&GET, get).with(&CONFIRM, confirm)
 }
 
 /// How the customer pays.
@@ -144,14 +115,20 @@ impl NewPayment {
     }
 }
 
-fn provider_of(word: &str) -> Option<Provider> {
+pub(super) fn provider_of(word: &str) -> Option<Provider> {
     Provider::ALL.into_iter().find(|provider| provider.as_str() == word)
 }
 
 async fn select(call: Call) -> Result<Answer, Problem> {
     let id: OrderId = call.id()?;
+    // A node that lags behind asks for current rows; the total of an order never changes.
+    let mut order = call.read_applied(|view| view.get::<Order>(id))?.value;
+    if order.is_none() {
+        order = call.read_current(|view| view.get::<Order>(id)).await?.value;
+    }
     let make = || {
         let command = call.json::<NewPayment>()?.into_command(&call, id)?;
+        require_payable(&call, &command, order.as_deref())?;
         if command.two_phase {
             // What the provider has for the buyer's browser is going to be sealed for them.
             call.keeper(Customer::caller(&call)?)?;
@@ -173,6 +150,11 @@ async fn select(call: Call) -> Result<Answer, Problem> {
         let version = chosen.row.version;
         let is_done = |order: &Order| order.row.version >= version && is_ready(order);
         let (order, revision) = when(&call, id, is_done).await?;
+        let provider = chosen.payment.method.as_ref().map(|method| method.provider);
+        let mut refusals = order.payment.extra.refusals.iter();
+        if let Some((_, cause)) = refusals.find(|(it, _)| Some(*it) == provider) {
+            return Err(unpayable(*cause).at(revision));
+        }
         if !is_done(&order) {
             let detail = "The payment provider does not answer. No money was taken: repeat this \
                           request with the same key, or pay in another way.";
@@ -186,6 +168,28 @@ async fn select(call: Call) -> Result<Answer, Problem> {
     Ok(answer.located(format!("/v1/payments/{}", chosen.payment_id())))
 }
 
+/// Refuses a provider whose documents say that it does not take the total of the caller's order. The
+/// rules refuse a currency that it lacks, and an order that cannot be paid.
+fn require_payable(call: &Call, ask: &PaymentSelect, order: Option<&Order>) -> Result<(), Problem> {
+    let caller = call.caller()?.id;
+    let order =
+        order.filter(|order| order.customer == caller && order.status == Status::PaymentPending);
+    let total = order.map(|order| Money { amount: order.total, currency: order.currency });
+    match total.and_then(|total| call.app.options.payments.refusal(ask.provider, total)) {
+        None | Some(Unpayable::CurrencyNotSupported) => Ok(()),
+        Some(cause) => Err(unpayable(cause)),
+    }
+}
+
+fn unpayable(cause: Unpayable) -> Problem {
+    let detail = match cause {
+        Unpayable::AmountTooSmall => "does not take an amount this small: pay in another way",
+        Unpayable::AmountTooLarge => "does not take an amount this large: pay in another way",
+        Unpayable::CurrencyNotSupported => "does not take this currency: pay in another way",
+    };
+    Problem::field("/provider", cause.as_str(), detail)
+}
+
 /// A payment for its buyer, with what their browser needs to pay.
 fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     let body = PaymentBody::of(order);
@@ -193,22 +197,21 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     if !is_unpaid || order.status != Status::PaymentPending {
         return Ok(body);
     }
-    let checkout = match call.app.options.payments.checkout(order) {
-        None => return Ok(body),
-        Some(Checkout::Toss { client_key, order_id }) => {
-            CheckoutBody::new(client_key, Some(order_id), None)
-        }
-        Some(Checkout::Stripe { client_key }) => {
-            let method = order.payment.method.as_ref();
-            let sealed = method.and_then(|method| method.client_secret.as_ref());
-            let owner = if sealed.is_some() { call.owner(order.customer)? } else { None };
-            let secret = owner.zip(sealed);
-            let secret =
-                secret.and_then(|(key, it)| key.open_client_secret(order.payment_id(), it));
-            CheckoutBody::new(client_key, None, secret)
-        }
-    };
-    Ok(body.with_checkout(checkout))
+    let Some(checkout) = call.app.options.payments.checkout(order) else { return Ok(body) };
+    let user = call.read_applied(|view| view.get::<User>(order.customer))?.value;
+    let account = user.as_deref().map(|user| Opened::of(&call.app.keys, user)).transpose()?;
+    let email = account.flatten().map(|account| account.email()).transpose()?;
+    let sealed = order.payment.method.as_ref().and_then(|method| method.client_secret.as_ref());
+    let owner = if sealed.is_some() { call.owner(order.customer)? } else { None };
+    let secret =
+        owner.zip(sealed).and_then(|(key, it)| key.open_client_secret(order.payment_id(), it));
+    Ok(body.with_checkout(CheckoutBody {
+        client_key: checkout.client_key.to_owned(),
+        provider_order_id: checkout.order_id,
+        client_secret: secret,
+        order_name: description(order),
+        customer_email: email.map(|email| email.as_str().to_owned()),
+    }))
 }
 
 fn order_of(reply: &Reply) -> Result<&Order, Problem> {
@@ -303,6 +306,16 @@ async fn confirm(call: Call) -> Result<Answer, Problem> {
                           again: repeat this request with the same key, or read the payment.";
             Err(Problem::outcome_unknown().detail(detail).at(revision))
         }
+        // The provider could not be reached while the order held its units. Nobody declined.
+        status
+            if status == PaymentStatus::Canceled && order.status == Status::Expired
+                || order.payment.last_code.as_deref() == Some(NOT_ATTEMPTED) =>
+        {
+            let problem = Problem::new(Code::OrderNotPayable);
+            let problem = problem
+                .detail("The order expired before the provider took the money. None was taken.");
+            Err(problem.member("order_status", order.status.as_str()).at(revision))
+        }
         // Declined for good, or another attempt is possible or under way.
         PaymentStatus::Pending
         | PaymentStatus::Confirming
@@ -315,13 +328,15 @@ async fn confirm(call: Call) -> Result<Answer, Problem> {
     }
 }
 
-/// Waits until an order is as it should be, but not for long.
+/// Waits until an order is as it should be, but not for long, and not at all if too many do.
 async fn when(
     call: &Call,
     id: OrderId,
     is_done: impl Fn(&Order) -> bool,
 ) -> Result<(Arc<Order>, Revision), Problem> {
-    let deadline = tokio::time::Instant::now() + PATIENCE;
+    let waiting = call.app.budgets.wait_for_provider();
+    let patience = if waiting.is_some() { PATIENCE } else { Duration::ZERO };
+    let deadline = tokio::time::Instant::now() + patience;
     let mut pause = FIRST_LOOK;
     loop {
         let read = call.read_applied(|view| view.get::<Order>(id))?;
@@ -334,87 +349,4 @@ async fn when(
         tokio::time::sleep(pause.min(left)).await;
         pause = (pause * 2).min(LAST_LOOK);
     }
-}
-
-/// The payment providers.
-#[derive(Serialize, ToSchema)]
-#[schema(as = PaymentMethodList)]
-struct MethodsBody {
-    /// Always `list`.
-    #[schema(example = "list")]
-    object: &'static str,
-    data: Vec<MethodBody>,
-    next_cursor: Option<String>,
-}
-
-/// A payment provider.
-#[derive(Serialize, ToSchema)]
-#[schema(as = PaymentMethod)]
-struct MethodBody {
-    /// Always `payment_method`.
-    #[schema(example = "payment_method")]
-    object: &'static str,
-    #[schema(value_type = words::PaymentProvider)]
-    provider: &'static str,
-    /// Whether an order can be paid with it now.
-    available: bool,
-}
-
-async fn methods(call: Call) -> Result<Answer, Problem> {
-    let shown = |provider: Provider| MethodBody {
-        object: "payment_method",
-        provider: provider.as_str(),
-        available: call.app.options.payments.offers(provider),
-    };
-    let data = Provider::ALL.into_iter().map(shown).collect();
-    Answer::json(call.route, &MethodsBody { object: "list", data, next_cursor: None })
-}
-
-/// What the sandbox sends. Toss and Stripe send their own events.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct SandboxNews {
-    /// `pay_...`; anything else is ignored.
-    #[schema(example = "pay_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
-    payment_id: String,
-}
-
-/// The news are stored.
-#[derive(Serialize, ToSchema)]
-#[schema(as = WebhookReceipt)]
-struct ReceivedBody {
-    /// Always `webhook_receipt`.
-    #[schema(example = "webhook_receipt")]
-    object: &'static str,
-}
-
-/// A callback never says what became of a payment: it only has the provider asked. So a forged one
-/// does no harm.
-async fn webhook(call: Call) -> Result<Answer, Problem> {
-    let (payments, now) = (&call.app.options.payments, call.now());
-    let provider = provider_of(&call.path_id).filter(|provider| payments.offers(*provider));
-    let provider = provider.ok_or_else(|| Problem::new(Code::NotFound))?;
-    if !payments.trusts(provider, &call.headers, &call.body, now) {
-        let detail = "The signature of this callback is missing, wrong, or older than 5 minutes.";
-        return Err(Problem::new(Code::TokenInvalid).detail(detail));
-    }
-    let payment = if provider == Provider::Sandbox {
-        call.json::<SandboxNews>()?.payment_id.parse().ok()
-    } else {
-        Providers::news(provider, &call.body)
-    };
-    // News of a payment that this shop does not know are no mistake of the provider's.
-    if let Some(payment) = payment {
-        let order = PaymentId::order(payment);
-        let row = call.read_applied(|view| view.get::<Order>(order))?.value;
-        if call.read_applied(|view| view.get::<ArchivedOrder>(order))?.value.is_some() {
-            tracing::warn!(%order, "a provider has news of an archived order: check its payment there");
-        }
-        // One look is enough, however often the provider says so.
-        if row.is_some_and(|order| !order.payment.has_news) {
-            let look = Action::PaymentLook(PaymentLook { order, reason: None });
-            call.propose_as(Actor::Node, &[], look).await?;
-        }
-    }
-    Answer::json(call.route, &ReceivedBody { object: "webhook_receipt" })
 }

@@ -1,10 +1,11 @@
 use firstcome_domain::command::{
-    OrderCreate, PaymentBegin, PaymentSelect, ProductCreate, WantedLine,
+    OrderCreate, PaymentBegin, PaymentLook, PaymentSelect, ProductCreate, WantedLine,
 };
+use firstcome_domain::payment::PaymentStatus;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Money};
-use firstcome_domain::{EffectId, OrderId, ProductId, Role, UserId};
+use firstcome_domain::{Action, Actor, Command, OrderId, Outcome, ProductId, Role, UserId};
 use firstcome_raft::Options;
 use tempfile::TempDir;
 
@@ -67,6 +68,18 @@ fn effect(runner: &PaymentRunner) -> Arc<Effect> {
     runner.node.read(|rows| rows.get::<Effect>(id)).unwrap().unwrap()
 }
 
+/// Makes the call that the rows ask for, as a leader with this view of it would.
+async fn handle(runner: &PaymentRunner, effect: Arc<Effect>) {
+    let Work::Payment(wanted) = effect.work else { panic!("not a payment") };
+    let (node, keyring, provider) = (&runner.node, &runner.keyring, Provider::Sandbox);
+    let (link, kind) = (runner.providers.link(provider), wanted.call.kind());
+    let (permit, order) = (link.limiter.permit(kind), order(runner));
+    let breaker = Some(Attempt::begin(link.breaker(kind)).expect("calls are not paused"));
+    ProviderCall { node, keyring, link, provider, permit, breaker, effect, wanted, order }
+        .make()
+        .await;
+}
+
 /// A leader that was cut off has a call in hand that its successor has made meanwhile. The log does
 /// not let it begin, so the provider is not asked.
 #[tokio::test]
@@ -74,9 +87,9 @@ async fn deposed_runner_cannot_start() {
     let (_dir, runner) = confirmed("ok").await;
     let wanted = effect(&runner);
     let outdated = Effect { attempts: wanted.attempts + 1, ..(*wanted).clone() };
-    runner.handle(&outdated).await;
+    handle(&runner, outdated.into()).await;
     assert_eq!(order(&runner).payment.status, PaymentStatus::Confirming, "nobody was asked");
-    runner.handle(&wanted).await;
+    handle(&runner, wanted).await;
     assert_eq!(order(&runner).payment.status, PaymentStatus::Paid);
 }
 
@@ -84,11 +97,13 @@ async fn deposed_runner_cannot_start() {
 #[tokio::test]
 async fn effect_retry_keeps_provider_key() {
     let (_dir, runner) = confirmed("ok").await;
-    runner.handle(&effect(&runner)).await;
+    handle(&runner, effect(&runner)).await;
     let paid = order(&runner);
     assert_eq!(paid.payment.status, PaymentStatus::Paid);
-    runner.propose(Action::PaymentLook(PaymentLook { order: ORDER, reason: None })).await;
-    runner.handle(&effect(&runner)).await;
+    let action = Action::PaymentLook(PaymentLook { order: ORDER, reason: None });
+    let look = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+    runner.node.propose(look).await.unwrap();
+    handle(&runner, effect(&runner)).await;
     assert_eq!(order(&runner).payment, paid.payment, "the money was taken once");
 }
 
@@ -98,7 +113,7 @@ async fn effect_retry_keeps_provider_key() {
 async fn a_payment_that_nobody_can_tell_holds_up_no_other() {
     let (_dir, runner) = confirmed("unknown").await;
     for _ in 0..5 {
-        runner.handle(&effect(&runner)).await;
+        handle(&runner, effect(&runner)).await;
     }
     assert_eq!(effect(&runner).attempts, 4, "a confirmation, and four looks");
 }

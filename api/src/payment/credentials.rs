@@ -1,0 +1,88 @@
+//! The keys of a provider: read from their files, and checked for the usual mix-ups at start.
+//!
+//! Only what is known to be wrong is refused, so that a new form of key keeps working. No message
+//! repeats a key.
+
+use std::path::Path;
+
+use zeroize::Zeroizing;
+
+use super::options::{PaymentSetupError, SECRET_IN_CLIENT_KEY, is_kind};
+use crate::keys::read_secret_file;
+
+/// The text of a file with a secret, without a byte order mark and the white space around it.
+pub(super) fn read_secret(
+    key: &'static str,
+    path: &str,
+) -> Result<Zeroizing<String>, PaymentSetupError> {
+    let text = read_secret_file(Path::new(path));
+    let text = Zeroizing::new(text.map_err(|source| PaymentSetupError::File { key, source })?);
+    let secret = text.trim_start_matches('\u{feff}').trim();
+    if secret.is_empty() {
+        return Err(PaymentSetupError::Secret { key, expected: "a secret" });
+    }
+    Ok(Zeroizing::new(secret.to_owned()))
+}
+
+/// Checks that a secret key and a key for the browser are what their settings ask for, and a pair.
+pub(super) fn check_pair(
+    (secret_setting, secret): (&'static str, &str),
+    (client_setting, client): (&'static str, &str),
+) -> Result<(), PaymentSetupError> {
+    let wrong = |key, what: &str| Err(PaymentSetupError::Contradiction { key, what: what.into() });
+    if is_kind(secret, &["pk", "ck", "gck", "whsec"]) || secret.contains(char::is_whitespace) {
+        let expected = "the secret key alone, not the key for the browser or a webhook secret";
+        return Err(PaymentSetupError::Secret { key: secret_setting, expected });
+    }
+    if client.trim() == secret {
+        return wrong(client_setting, SECRET_IN_CLIENT_KEY);
+    }
+    if is_kind(client, &["gck"]) {
+        let what = "it is a key for the payment widget, which the checkout does not use: take the \
+                    client key and the secret key for the API (live_ck_..., live_sk_...)";
+        return wrong(client_setting, what);
+    }
+    if is_kind(client, &["ck"]) && is_kind(secret, &["gsk"]) {
+        let expected = "the secret key for the API (live_sk_...), not that of the payment widget";
+        return Err(PaymentSetupError::Secret { key: secret_setting, expected });
+    }
+    let is_mixed = |live, test| is_kind(live, &["live"]) && is_kind(test, &["test"]);
+    if is_mixed(secret, client) || is_mixed(client, secret) {
+        let what = "one of this key and the secret key is for test mode, the other for live mode: \
+                    take both from the same mode";
+        return wrong(client_setting, what);
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn mixed_up_keys_are_refused_without_being_repeated() {
+        let check = |secret, client| check_pair(("secret", secret), ("client", client));
+        for (secret, client) in [
+            ("sk_live_Z1", "pk_live_Z2"),
+            ("rk_test_Z1", "pk_test_Z2"),
+            ("test_sk_Z1", "test_ck_Z2"),
+            ("live_gsk_Z1", ""),
+            ("Z1", "Z2"),
+        ] {
+            assert!(check(secret, client).is_ok(), "{secret} {client}");
+        }
+        for (secret, client, setting) in [
+            ("pk_live_Z1", "pk_live_Z2", "secret"),
+            ("whsec_Z1", "pk_live_Z2", "secret"),
+            ("sk_live_Z1\nsk_live_Z3", "pk_live_Z2", "secret"),
+            ("live_gsk_Z1", "live_ck_Z2", "secret"),
+            ("Z1", "Z1", "client"),
+            ("live_gsk_Z1", "live_gck_Z2", "client"),
+            ("sk_live_Z1", "pk_test_Z2", "client"),
+            ("test_sk_Z1", "live_ck_Z2", "client"),
+        ] {
+            let message = check(secret, client).unwrap_err().to_string();
+            assert!(message.starts_with(setting) && !message.contains('Z'), "{message}");
+        }
+    }
+}

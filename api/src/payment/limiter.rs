@@ -1,0 +1,232 @@
+//! Keeps the calls to one provider within its limits, buyers first.
+//!
+//! A call needs a [`Permit`], which bounds concurrency; each of its requests then waits for its turn
+//! at its endpoint. Requests are spaced evenly, so that no window of the provider's sees a burst.
+//! A 429 lowers the rate of its endpoint, which then recovers by itself.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+use std::time::Duration;
+
+use firstcome_domain::payment::CallKind;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use super::options::ProviderLimits;
+
+/// The share of a limit that is used: requests do not arrive as evenly as they leave.
+const HEADROOM: f64 = 0.95;
+/// What a 429 multiplies the rate by, once a second at most.
+const SLOW_DOWN: f64 = 0.7;
+/// What each second without one multiplies it by.
+const RECOVERY: f64 = 1.05;
+/// Above this, spacing is finer than the timer.
+const RATE_MAX: f64 = 2_000.0;
+/// How long an endpoint rests after a 429, at least and at most. A longer `Retry-After` holds for the
+/// call that got it.
+const REST: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
+/// How late a request may leave without delaying the next one: a few ticks of the timer.
+const SLACK: Duration = Duration::from_millis(5);
+/// How often a background request checks whether buyers are still waiting.
+const GIVE_WAY: Duration = Duration::from_millis(20);
+/// Calls of one kind that may wait for their first turn, without a rate to go by.
+const UNSENT_MAX: usize = 128;
+const SECOND: Duration = Duration::from_secs(1);
+
+/// The limits of one provider, and what is in flight.
+pub(super) struct Limiter {
+    limits: ProviderLimits,
+    /// How long the provider may take to answer a request.
+    pub(super) answer_time: Duration,
+    running: [AtomicUsize; CallKind::ALL.len()],
+    unsent: [AtomicUsize; CallKind::ALL.len()],
+    total: Gate,
+    endpoints: Mutex<BTreeMap<&'static str, Arc<Gate>>>,
+}
+
+/// Permission for one call. Its requests are made one after the other.
+pub(super) struct Permit<'l> {
+    limiter: &'l Limiter,
+    kind: CallKind,
+    is_unsent: AtomicBool,
+}
+
+/// Whether a buyer is waiting at the checkout for such a call.
+const fn is_urgent(kind: CallKind) -> bool {
+    matches!(kind, CallKind::Confirm | CallKind::Create)
+}
+
+fn index(kind: CallKind) -> usize {
+    kind.number().into()
+}
+
+impl Limiter {
+    pub(super) fn new(limits: ProviderLimits, answer_time: Duration) -> Self {
+        Self {
+            limits,
+            answer_time,
+            running: Default::default(),
+            unsent: Default::default(),
+            total: Gate::new(limits.total_rate),
+            endpoints: Mutex::default(),
+        }
+    }
+
+    /// How many more calls of a kind may start now. Background calls get half of the concurrency
+    /// together, and a quarter each. Few calls wait for a turn: the rest stay in the rows.
+    pub(super) fn room(&self, kind: CallKind) -> usize {
+        let running = |counts: &dyn Fn(CallKind) -> bool| -> usize {
+            let kinds = CallKind::ALL.into_iter().filter(|it| counts(*it));
+            kinds.map(|it| self.running[index(it)].load(Relaxed)).sum()
+        };
+        let count = |limit| usize::try_from(limit).unwrap_or(usize::MAX);
+        let (concurrency, rate) = (count(self.limits.concurrency), count(self.limits.rate));
+        let unsent_max = if rate == 0 { UNSENT_MAX } else { rate.div_ceil(2) };
+        let room = concurrency.saturating_sub(running(&|_| true));
+        let room = room.min(unsent_max.saturating_sub(self.unsent[index(kind)].load(Relaxed)));
+        if is_urgent(kind) {
+            return room;
+        }
+        let together = concurrency.div_ceil(2).saturating_sub(running(&|it| !is_urgent(it)));
+        room.min(together).min(concurrency.div_ceil(4).saturating_sub(running(&|it| it == kind)))
+    }
+
+    /// Counts a call as started, whether or not there is [room](Self::room).
+    pub(super) fn permit(&self, kind: CallKind) -> Permit<'_> {
+        self.running[index(kind)].fetch_add(1, Relaxed);
+        self.unsent[index(kind)].fetch_add(1, Relaxed);
+        Permit { limiter: self, kind, is_unsent: AtomicBool::new(true) }
+    }
+
+    fn gate(&self, endpoint: &'static str) -> Arc<Gate> {
+        let mut endpoints = self.endpoints.lock();
+        Arc::clone(endpoints.entry(endpoint).or_insert_with(|| Gate::new(self.limits.rate).into()))
+    }
+}
+
+impl Permit<'_> {
+    /// Waits until a request to this endpoint may leave.
+    pub(super) async fn turn(&self, endpoint: &'static str) {
+        let is_urgent = is_urgent(self.kind);
+        self.limiter.gate(endpoint).pass(is_urgent).await;
+        self.limiter.total.pass(is_urgent).await;
+        self.count_as_sent();
+    }
+
+    /// How long the provider may take to answer a request.
+    pub(super) const fn answer_time(&self) -> Duration {
+        self.limiter.answer_time
+    }
+
+    /// Takes note of a 429.
+    pub(super) fn slow_down(&self, endpoint: &'static str, retry_after: Option<Duration>) {
+        self.limiter.gate(endpoint).pace.lock().slow_down(Instant::now(), retry_after);
+    }
+
+    fn count_as_sent(&self) {
+        if self.is_unsent.swap(false, Relaxed) {
+            self.limiter.unsent[index(self.kind)].fetch_sub(1, Relaxed);
+        }
+    }
+}
+
+impl Drop for Permit<'_> {
+    fn drop(&mut self) {
+        self.count_as_sent();
+        self.limiter.running[index(self.kind)].fetch_sub(1, Relaxed);
+    }
+}
+
+/// Lets requests through one at a time, at a pace.
+struct Gate {
+    pace: Mutex<Pace>,
+    /// Both are fair. Only the first background request waits beside those of buyers.
+    line: tokio::sync::Mutex<()>,
+    background_line: tokio::sync::Mutex<()>,
+}
+
+impl Gate {
+    fn new(limit: u64) -> Self {
+        let pace = Mutex::new(Pace::new(limit, Instant::now()));
+        Self {
+            pace,
+            line: tokio::sync::Mutex::new(()),
+            background_line: tokio::sync::Mutex::new(()),
+        }
+    }
+
+    async fn pass(&self, is_urgent: bool) {
+        let _turn = if is_urgent {
+            self.line.lock().await
+        } else {
+            let _first = self.background_line.lock().await;
+            loop {
+                match self.line.try_lock() {
+                    Ok(turn) => break turn,
+                    Err(_) => tokio::time::sleep(GIVE_WAY).await,
+                }
+            }
+        };
+        loop {
+            let taken = self.pace.lock().take(Instant::now());
+            let Err(at) = taken else { return };
+            tokio::time::sleep_until(at).await;
+        }
+    }
+}
+
+/// When the next request may leave. Pure: time is passed in.
+struct Pace {
+    /// Requests a second, without any 429.
+    limit: f64,
+    /// The rate after the last 429, and when that came.
+    slowed: Option<(f64, Instant)>,
+    next: Instant,
+    /// When the current second began, its requests, and those of the second before.
+    counted: (Instant, u32, u32),
+}
+
+impl Pace {
+    fn new(limit: u64, now: Instant) -> Self {
+        let limit = u32::try_from(limit).ok().filter(|limit| *limit > 0);
+        let limit = limit.map_or(f64::INFINITY, |limit| f64::from(limit) * HEADROOM);
+        Self { limit, slowed: None, next: now, counted: (now, 0, 0) }
+    }
+
+    fn rate(&self, now: Instant) -> f64 {
+        let recovered = |(rate, at): (f64, Instant)| rate * RECOVERY.powf((now - at).as_secs_f64());
+        self.slowed.map_or(f64::INFINITY, recovered).min(self.limit)
+    }
+
+    /// Lets a request leave, or says when to come back.
+    fn take(&mut self, now: Instant) -> Result<(), Instant> {
+        if now < self.next {
+            return Err(self.next);
+        }
+        let rate = self.rate(now);
+        if rate <= RATE_MAX {
+            let left_at = if now - self.next <= SLACK { self.next } else { now };
+            self.next = left_at + SECOND.div_f64(rate);
+        }
+        let (since, this, before) = self.counted;
+        self.counted =
+            if now - since < SECOND { (since, this + 1, before) } else { (now, 1, this) };
+        Ok(())
+    }
+
+    fn slow_down(&mut self, now: Instant, retry_after: Option<Duration>) {
+        // Requests that were on their way say nothing about the new rate.
+        if self.slowed.is_some_and(|(_, at)| now - at < SECOND) {
+            return;
+        }
+        let (_, this, before) = self.counted;
+        let rate = Some(self.rate(now)).filter(|rate| *rate <= RATE_MAX);
+        let rate = rate.unwrap_or_else(|| this.max(before).into());
+        self.slowed = Some(((rate * SLOW_DOWN).max(2.0).min(self.limit), now));
+        self.next = self.next.max(now + retry_after.unwrap_or_default().clamp(REST.0, REST.1));
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,78 @@
+use futures_util::FutureExt as _;
+
+use super::*;
+
+/// Sends as fast as the pace allows, to a provider that takes `allowed` requests in each second.
+/// Returns how many were accepted and how many refused.
+fn run(limit: u64, allowed: u32, seconds: u64) -> (u32, u32) {
+    let start = Instant::now();
+    let (mut pace, mut now) = (Pace::new(limit, start), start);
+    let (mut window, mut accepted, mut refused) = ((0, 0), 0, 0);
+    while (now - start).as_secs() < seconds {
+        if let Err(at) = pace.take(now) {
+            now = at;
+            continue;
+        }
+        let second = (now - start).as_secs();
+        window = (second, if window.0 == second { window.1 + 1 } else { 1 });
+        if window.1 > allowed {
+            refused += 1;
+            pace.slow_down(now, None);
+        } else {
+            accepted += 1;
+        }
+        now += Duration::from_micros(100);
+    }
+    (accepted, refused)
+}
+
+#[test]
+fn a_known_limit_is_used_and_never_exceeded() {
+    let (accepted, refused) = run(25, 25, 60);
+    assert_eq!(refused, 0);
+    assert!(accepted >= 25 * 60 * 9 / 10, "{accepted}");
+}
+
+#[test]
+fn a_lower_limit_is_found_from_429s() {
+    for (limit, allowed) in [(0, 100), (100, 25)] {
+        let (accepted, refused) = run(limit, allowed, 300);
+        assert!(accepted >= allowed * 300 * 8 / 10, "{limit}: {accepted}");
+        assert!(refused * 25 < accepted, "{limit}: {refused} of {accepted}");
+    }
+}
+
+#[test]
+fn the_rate_recovers_up_to_the_limit() {
+    let now = Instant::now();
+    let mut pace = Pace::new(100, now);
+    pace.slow_down(now, None);
+    assert!(pace.rate(now) < 70.0);
+    assert!((pace.rate(now + Duration::from_hours(24)) - 95.0).abs() < 0.001);
+}
+
+#[test]
+fn background_calls_leave_half_of_the_concurrency_to_buyers() {
+    let limiter = Limiter::new(ProviderLimits { concurrency: 8, rate: 0, total_rate: 0 }, SECOND);
+    let fill = |kind| (0..limiter.room(kind)).map(|_| limiter.permit(kind)).collect::<Vec<_>>();
+    let permits = [CallKind::Refund, CallKind::Check, CallKind::Void, CallKind::Confirm].map(fill);
+    assert_eq!(permits.each_ref().map(Vec::len), [2, 2, 0, 4]);
+    assert_eq!(limiter.room(CallKind::Create), 0);
+    drop(permits);
+    assert_eq!(limiter.room(CallKind::Create), 8);
+}
+
+#[tokio::test]
+async fn a_refund_waits_until_no_buyer_does() {
+    let limiter = Limiter::new(ProviderLimits { concurrency: 8, rate: 0, total_rate: 50 }, SECOND);
+    let order = Mutex::new(Vec::new());
+    let send = async |kind| {
+        limiter.permit(kind).turn("any").await;
+        order.lock().push(kind);
+    };
+    // The next turn is some time away, so all of them have to wait.
+    limiter.total.pace.lock().next = Instant::now() + Duration::from_secs(1);
+    let kinds = [CallKind::Confirm, CallKind::Refund, CallKind::Confirm, CallKind::Confirm];
+    futures_util::future::join_all(kinds.map(|kind| send(kind).boxed_local())).await;
+    assert_eq!(order.lock().last(), Some(&CallKind::Refund));
+}

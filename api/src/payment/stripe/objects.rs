@@ -1,0 +1,169 @@
+//! Stripe's objects, as far as they matter here.
+
+use std::collections::BTreeMap;
+
+use firstcome_domain::id::PaymentId;
+use firstcome_domain::payment::facts::{self, ChargeRefund, DisputeStatus, RefundStatus};
+use firstcome_domain::value::Currency;
+use serde::Deserialize;
+
+use crate::payment::gateway::plain_code;
+use crate::payment::news::Claim;
+
+type Metadata = Option<BTreeMap<String, String>>;
+
+/// A `PaymentIntent`.
+#[derive(Deserialize)]
+pub(super) struct Intent {
+    pub(super) id: String,
+    pub(super) status: String,
+    #[serde(default)]
+    pub(super) amount: i64,
+    pub(super) amount_capturable: Option<i64>,
+    amount_received: Option<i64>,
+    #[serde(default)]
+    currency: String,
+    metadata: Metadata,
+    pub(super) client_secret: Option<String>,
+    latest_charge: Option<Expandable<Charge>>,
+    pub(super) last_payment_error: Option<ApiError>,
+}
+
+/// An object where it was asked for; its id otherwise.
+#[derive(Deserialize)]
+#[serde(untagged)]
+pub(super) enum Expandable<T> {
+    Whole(T),
+    Id(String),
+}
+
+#[derive(Deserialize)]
+struct Charge {
+    amount_refunded: i64,
+    #[serde(default)]
+    disputed: bool,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Refund {
+    pub(super) id: String,
+    amount: i64,
+    status: Option<String>,
+    failure_reason: Option<String>,
+    metadata: Metadata,
+    pub(super) payment_intent: Option<Expandable<Intent>>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Dispute {
+    pub(super) id: String,
+    amount: i64,
+    status: String,
+    pub(super) payment_intent: Option<Expandable<Intent>>,
+}
+
+/// A page of a list, newest first.
+#[derive(Deserialize)]
+pub(super) struct Page<T> {
+    pub(super) data: Vec<T>,
+    pub(super) has_more: bool,
+}
+
+#[derive(Deserialize)]
+pub(super) struct ErrorBody {
+    pub(super) error: ApiError,
+}
+
+#[derive(Deserialize)]
+pub(super) struct ApiError {
+    pub(super) code: Option<String>,
+    pub(super) decline_code: Option<String>,
+    pub(super) param: Option<String>,
+}
+
+/// The payment of ours that an object's metadata names.
+pub(super) fn payment_in(metadata: &Metadata) -> Option<PaymentId> {
+    metadata.as_ref()?.get("payment_id")?.parse().ok()
+}
+
+impl Intent {
+    pub(super) fn payment(&self) -> Option<PaymentId> {
+        payment_in(&self.metadata)
+    }
+
+    pub(super) fn currency(&self) -> Option<Currency> {
+        Currency::new(&self.currency.to_ascii_uppercase())
+    }
+
+    /// What was taken.
+    pub(super) fn taken(&self) -> Option<i64> {
+        let amount = self.amount_received.unwrap_or(self.amount);
+        (self.status == "succeeded" && amount > 0).then_some(amount)
+    }
+
+    /// The refunds that have not failed.
+    pub(super) fn refunded(&self) -> i64 {
+        self.charge().map_or(0, |charge| charge.amount_refunded)
+    }
+
+    pub(super) fn is_disputed(&self) -> bool {
+        self.charge().is_some_and(|charge| charge.disputed)
+    }
+
+    const fn charge(&self) -> Option<&Charge> {
+        match &self.latest_charge {
+            Some(Expandable::Whole(charge)) => Some(charge),
+            Some(Expandable::Id(_)) | None => None,
+        }
+    }
+}
+
+impl Expandable<Intent> {
+    pub(super) fn id(&self) -> &str {
+        match self {
+            Self::Whole(intent) => &intent.id,
+            Self::Id(id) => id,
+        }
+    }
+}
+
+impl Refund {
+    pub(super) fn fact(&self) -> ChargeRefund {
+        let status = match self.status.as_deref() {
+            Some("succeeded") => RefundStatus::Succeeded,
+            Some("failed" | "canceled") => RefundStatus::Failed,
+            // Also `requires_action`: the buyer has to give their bank details first.
+            _ => RefundStatus::Pending,
+        };
+        let code = self.failure_reason.as_deref().or(self.status.as_deref());
+        let id = self.metadata.as_ref().and_then(|metadata| metadata.get("refund_id"));
+        ChargeRefund {
+            provider_ref: self.id.clone(),
+            id: id.and_then(|id| id.parse().ok()),
+            amount: self.amount,
+            status,
+            failure_code: code.filter(|_| status == RefundStatus::Failed).map(plain_code),
+        }
+    }
+
+    pub(super) fn claim(&self) -> Claim {
+        let ChargeRefund { provider_ref: name, id, status, .. } = self.fact();
+        Claim::Refund { name, id, status }
+    }
+}
+
+impl Dispute {
+    pub(super) fn fact(&self) -> facts::Dispute {
+        let status = match self.status.as_str() {
+            "lost" => DisputeStatus::Lost,
+            // The last two end without a chargeback.
+            "won" | "warning_closed" | "prevented" => DisputeStatus::Won,
+            _ => DisputeStatus::Open,
+        };
+        facts::Dispute { provider_ref: self.id.clone(), status, amount: self.amount }
+    }
+
+    pub(super) fn claim(&self) -> Claim {
+        Claim::Dispute { status: Some(self.fact().status) }
+    }
+}

@@ -1,0 +1,61 @@
+//! The error codes of Toss Payments, by what they mean for a payment.
+
+/// Toss took no money. The buyer may try again, or pay with something else.
+pub(super) const DECLINED: &[&str] = &[
+    "BELOW_MINIMUM_AMOUNT",
+    "CARD_PROCESSING_ERROR",
+    "EXCEED_MAX_AMOUNT",
+    "EXCEED_MAX_AUTH_COUNT",
+    "EXCEED_MAX_CARD_INSTALLMENT_PLAN",
+    "EXCEED_MAX_DAILY_PAYMENT_COUNT",
+    "EXCEED_MAX_MONTHLY_PAYMENT_AMOUNT",
+    "EXCEED_MAX_ONE_DAY_AMOUNT",
+    "EXCEED_MAX_ONE_DAY_WITHDRAW_AMOUNT",
+    "EXCEED_MAX_ONE_TIME_WITHDRAW_AMOUNT",
+    "EXCEED_MAX_PAYMENT_AMOUNT",
+    "FDS_ERROR",
+    // Not a wrong setting: a browser that sends somebody else's payment key gets it too.
+    "FORBIDDEN_REQUEST",
+    "INVALID_ACCOUNT_INFO_RE_REGISTER",
+    "INVALID_AUTHORIZE_AUTH",
+    "INVALID_CARD_EXPIRATION",
+    "INVALID_CARD_INSTALLMENT_PLAN",
+    "INVALID_CARD_LOST_OR_STOLEN",
+    "INVALID_CARD_NUMBER",
+    "INVALID_PASSWORD",
+    "INVALID_REJECT_CARD",
+    "INVALID_REQUEST",
+    "INVALID_STOPPED_CARD",
+    "INVALID_UNREGISTERED_SUBMALL",
+    "NOT_ALLOWED_POINT_USE",
+    "NOT_AVAILABLE_BANK",
+    "NOT_AVAILABLE_PAYMENT",
+    "NOT_FOUND",
+    "NOT_FOUND_PAYMENT",
+    "NOT_FOUND_PAYMENT_SESSION",
+    "NOT_FOUND_TERMINAL_ID",
+    "NOT_REGISTERED_BUSINESS",
+    "NOT_SUPPORTED_INSTALLMENT_PLAN_CARD_OR_MERCHANT",
+    "NOT_SUPPORTED_MONTHLY_INSTALLMENT_PLAN",
+    "NOT_SUPPORTED_MONTHLY_INSTALLMENT_PLAN_BELOW_AMOUNT",
+    "PAY_PROCESS_ABORTED",
+    "PAY_PROCESS_CANCELED",
+    "REJECT_ACCOUNT_PAYMENT",
+    "REJECT_CARD_COMPANY",
+    "REJECT_CARD_PAYMENT",
+    "REJECT_TOSSPAY_INVALID_ACCOUNT",
+    "RESTRICTED_TRANSFER_ACCOUNT",
+    "UNAPPROVED_ORDER_ID",
+];
+/// Something happened to the payment before: a look-up shows what.
+pub(super) const ALREADY_DONE: &[&str] = &["ALREADY_PROCESSED_PAYMENT", "DUPLICATED_ORDER_ID"];
+/// There is no such payment.
+pub(super) const NOT_FOUND: &[&str] = &["NOT_FOUND_PAYMENT", "NOT_FOUND"];
+/// The secret key is wrong.
+pub(super) const KEY_REFUSED: &[&str] =
+    &["INVALID_API_KEY", "UNAUTHORIZED_KEY", "INCORRECT_BASIC_AUTH_FORMAT"];
+/// The first request with the same key is not done yet, or there were too many in a row.
+pub(super) const LATER: &[&str] =
+    &["IDEMPOTENT_REQUEST_PROCESSING", "FORBIDDEN_CONSECUTIVE_REQUEST"];
+/// "Temporary" errors that come as a 400, after which nobody knows.
+pub(super) const TEMPORARY: &[&str] = &["PROVIDER_ERROR", "COMMON_ERROR"];
