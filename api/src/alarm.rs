@@ -1,18 +1,19 @@
 //! Alarms: what is wrong with a cluster, and what to do about it.
 //!
-//! They are computed from the reports of the members and never stored, so each ends with its cause.
+//! They are computed from the reports of the members and from the rows, and never stored, so each ends with its cause.
 
 use std::time::Duration;
 
 use firstcome_domain::Millis;
 use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node, Report};
+use firstcome_storage::query::ReadView;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::rfc3339;
+use crate::{mail, rfc3339};
 
 /// How long before its end a certificate raises an alarm: 14 days.
 const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
@@ -50,7 +51,11 @@ enum Test {
     Member(fn(&Member) -> Option<String>),
     /// For each member that answered.
     Report(fn(&Report, Millis) -> Option<String>),
+    /// On the rows of the node that is asked.
+    Rows(RowsTest),
 }
+
+type RowsTest = fn(&ReadView, Millis) -> Option<String>;
 
 /// The most urgent first.
 const CHECKS: &[Check] = &[
@@ -87,6 +92,16 @@ const CHECKS: &[Check] = &[
                 .then(|| format!("no response at {}{}", member.peer, why.unwrap_or_default()))
         }),
         remedy: "Start it, or replace it if its disk is lost: docs/runbook/node-down.md",
+    },
+    Check {
+        name: "mail_held",
+        test: Test::Rows(mail::alarms::held),
+        remedy: "Repair the account or the server; held mail then leaves: docs/runbook/mail-held.md",
+    },
+    Check {
+        name: "mail_delayed",
+        test: Test::Rows(mail::alarms::delayed),
+        remedy: "Raise mail.connections, or the limits of the account: docs/runbook/mail-held.md",
     },
     Check {
         name: "member_behind",
@@ -228,7 +243,15 @@ fn distrust(cluster: &ClusterStatus) -> Option<String> {
 }
 
 /// The alarms of the cluster, and of the members that were asked.
-pub(crate) fn raised(cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
+pub(crate) fn raised(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
+    run_checks(cluster, now, |test| node.read(|rows| test(rows, now)).ok().flatten())
+}
+
+fn run_checks(
+    cluster: &ClusterStatus,
+    now: Millis,
+    on_rows: impl Fn(RowsTest) -> Option<String>,
+) -> Vec<Alarm> {
     let asked = cluster.members.iter().filter(|it| !cluster.is_local || it.id == cluster.node_id);
     let mut alarms = Vec::new();
     for &Check { name, ref test, remedy } in CHECKS {
@@ -238,6 +261,7 @@ pub(crate) fn raised(cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
         };
         match test {
             Test::Cluster(test) => raise(None, test(cluster, now)),
+            Test::Rows(test) => raise(None, on_rows(*test)),
             Test::Member(test) => asked.clone().for_each(|it| raise(Some(it), test(it))),
             Test::Report(test) => asked.clone().for_each(|it| {
                 raise(Some(it), it.report.as_ref().and_then(|report| test(report, now)));
@@ -279,7 +303,7 @@ pub async fn log_alarms(node: Node) {
     loop {
         tokio::time::sleep(LOG_PERIOD).await;
         let Ok(cluster) = node.cluster(true).await else { continue };
-        let now = raised(&cluster, node.log_time());
+        let now = raised(&node, &cluster, node.log_time());
         let lacks = |all: &[Alarm], one: &Alarm| all.iter().all(|alarm| alarm.name != one.name);
         for alarm in now.iter().filter(|alarm| lacks(&before, alarm)) {
             tracing::warn!(alarm = alarm.name, remedy = alarm.remedy, "alarm: {}", alarm.detail);
@@ -308,7 +332,7 @@ mod tests {
         });
         let (leader, members) = (Some("n1".to_owned()), members.collect());
         let cluster = ClusterStatus { leader, is_local, members, ..ClusterStatus::default() };
-        raised(&cluster, NOW).iter().map(|alarm| alarm.name).collect()
+        run_checks(&cluster, NOW, |_| None).iter().map(|alarm| alarm.name).collect()
     }
 
     #[test]

@@ -73,6 +73,7 @@ pub(crate) struct Breaker {
     /// Counts changes of phase: an attempt of an earlier phase says nothing about this one.
     round: u64,
     pause_min: Duration,
+    pause_max: Duration,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -91,7 +92,12 @@ impl Default for Breaker {
 impl Breaker {
     /// A closed breaker whose first pause is this long.
     pub(crate) const fn pausing(pause_min: Duration) -> Self {
-        Self { phase: Phase::Closed, failures: 0, openings: 0, round: 0, pause_min }
+        Self::pausing_between(pause_min, PAUSE_MAX)
+    }
+
+    /// The same, with another longest pause. Each pause may be up to a quarter longer.
+    pub(crate) const fn pausing_between(pause_min: Duration, pause_max: Duration) -> Self {
+        Self { phase: Phase::Closed, failures: 0, openings: 0, round: 0, pause_min, pause_max }
     }
 
     /// Permits an attempt, or says when to come back.
@@ -153,7 +159,7 @@ impl Breaker {
     /// The pause of the next opening.
     fn pause(&self, chance: f64) -> Duration {
         let doubled = 1_u32.checked_shl(self.openings).unwrap_or(u32::MAX);
-        let pause = self.pause_min.saturating_mul(doubled).min(PAUSE_MAX);
+        let pause = self.pause_min.saturating_mul(doubled).min(self.pause_max);
         pause + (pause / 4).mul_f64(chance.clamp(0.0, 1.0))
     }
 }

@@ -7,16 +7,23 @@
 //!
 //! - `options`: what the settings say; `letter`: what mails say
 //! - `file`, `smtp`: the transports; `error`: why a mail was not sent
+//! - `reply`, `suspects`: whether a refusal concerns one mail or all
+//! - `throttle`: how many are sent at once; `alarms`: when an operator is needed
 //!
 //! Not here: which mail is sent when, and again when (the effects of the domain and their runner).
 
+pub(crate) mod alarms;
 mod error;
 mod file;
 mod letter;
 mod options;
+mod reply;
 mod smtp;
+mod suspects;
+mod throttle;
 
 use std::path::Path;
+use std::time::Duration;
 
 use idna::domain_to_ascii;
 use lettre::message::header::{HeaderName, HeaderValue};
@@ -29,6 +36,8 @@ use tokio::time::Instant;
 
 use self::file::FileTransport;
 use self::smtp::SmtpTransport;
+use self::suspects::Suspects;
+use self::throttle::Throttle;
 use crate::breaker::{Attempt, Breaker, BreakerState, BreakerView, Verdict};
 
 pub(crate) use self::error::MailError;
@@ -38,11 +47,45 @@ pub use self::options::{
     InvalidText, MailOptions, MailTransport, ResetUrl, Sender, ShopName, SmtpOptions, SmtpTls,
 };
 
+/// The first pause of a hold.
+const PAUSE_MIN: Duration = Duration::from_secs(2);
+/// The longest one. With its jitter and a probe that times out, there is an attempt every 30 s.
+const PAUSE_MAX: Duration = Duration::from_secs(15);
+
 /// Sends letters.
 pub struct Mailer {
     options: MailOptions,
     transport: Transport,
     breaker: Mutex<Breaker>,
+    throttle: Mutex<Throttle>,
+    suspects: Mutex<Suspects>,
+}
+
+/// How much a mailer takes now.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Capacity {
+    /// This many mails at once.
+    Connections(usize),
+    /// One, to see whether a hold can end.
+    Probe,
+    /// Nothing.
+    Held,
+}
+
+/// An attempt that the throttle counts until it is dropped.
+struct InFlight<'m>(&'m Mutex<Throttle>);
+
+impl<'m> InFlight<'m> {
+    fn begin(throttle: &'m Mutex<Throttle>) -> Self {
+        throttle.lock().begin();
+        Self(throttle)
+    }
+}
+
+impl Drop for InFlight<'_> {
+    fn drop(&mut self) {
+        self.0.lock().end();
+    }
 }
 
 impl std::fmt::Debug for Mailer {
@@ -57,6 +100,10 @@ enum Transport {
 }
 
 impl Mailer {
+    /// How long a connection waits for the next mail. Servers close a silent one after five minutes,
+    /// some sooner.
+    pub(crate) const IDLE_TIME: Duration = Duration::from_secs(30);
+
     /// Reads the files that the settings name. Mail that goes into files goes to `data_dir`.
     pub fn new(options: &MailOptions, data_dir: &Path) -> Result<Self, MailSetupError> {
         if let Some((key, what)) = options.contradiction() {
@@ -67,13 +114,31 @@ impl Mailer {
             MailTransport::File => Transport::File(FileTransport::new(data_dir)),
             MailTransport::Smtp => Transport::Smtp(SmtpTransport::new(&options.smtp, domain)?),
         };
-        Ok(Self { options: options.clone(), transport, breaker: Mutex::default() })
+        Ok(Self {
+            options: options.clone(),
+            transport,
+            breaker: Mutex::new(Breaker::pausing_between(PAUSE_MIN, PAUSE_MAX)),
+            throttle: Mutex::new(Throttle::new(options.connections.try_into().unwrap_or(1))),
+            suspects: Mutex::default(),
+        })
+    }
+
+    /// How much may be sent now. The caller keeps to it.
+    pub(crate) fn capacity(&self) -> Capacity {
+        match self.breaker() {
+            BreakerView { state: BreakerState::Closed, .. } => {
+                Capacity::Connections(self.throttle.lock().allowed(Instant::now()))
+            }
+            BreakerView { retry_in: Some(Duration::ZERO), .. } => Capacity::Probe,
+            BreakerView { .. } => Capacity::Held,
+        }
     }
 
     /// Sends the letter of an effect, or says why not. Another attempt is the same mail.
     pub(crate) async fn send(&self, effect: &str, letter: &Letter) -> Result<(), MailError> {
         let message = self.message(effect, letter)?;
         let attempt = Attempt::begin(&self.breaker).map_err(MailError::breaker_open)?;
+        let (_in_flight, began) = (InFlight::begin(&self.throttle), Instant::now());
         let sent = match &self.transport {
             Transport::File(folder) => {
                 let written = folder.send(effect, message.formatted()).await;
@@ -81,8 +146,27 @@ impl Mailer {
             }
             Transport::Smtp(server) => server.send(message.envelope(), &message.formatted()).await,
         };
-        attempt.end(sent.as_ref().map_or_else(MailError::verdict, |()| Verdict::Works));
-        sent
+        let now = Instant::now();
+        let Err(error) = sent else {
+            self.suspects.lock().accepted(effect, began);
+            self.throttle.lock().accepted(now);
+            attempt.end(Verdict::Works);
+            return Ok(());
+        };
+        let mut error = self.suspects.lock().failed(effect, error, now);
+        if error.is_overload && self.throttle.lock().back_off(now) {
+            error.retry_in = Some(Duration::ZERO);
+        } else {
+            attempt.end(error.verdict());
+        }
+        Err(error)
+    }
+
+    /// Closes the connections that have waited for this long.
+    pub(crate) fn close_idle(&self, time: Duration) {
+        if let Transport::Smtp(server) = &self.transport {
+            server.close_idle(time);
+        }
     }
 
     /// Whether mail is held back.
@@ -97,6 +181,9 @@ impl Mailer {
         registry.register("mail_held_back", "1 while mail is held back after failures", held_back);
         let failures = ConstGauge::new(view.failures);
         registry.register("mail_failures", "Failed attempts to send mail in a row", failures);
+        let allowed = self.throttle.lock().allowed(Instant::now());
+        let allowed = ConstGauge::new(u32::try_from(allowed).unwrap_or(u32::MAX));
+        registry.register("mail_connections", "Mails that may be sent at once now", allowed);
     }
 
     /// A letter as it goes over the wire.

@@ -1,36 +1,47 @@
-//! The outbox: the leader sends mail and reports the results.
+//! The outbox: the leader sends mail, the most urgent first, and reports the results.
+//!
+//! The queue is an index over the rows. Only mails that are being sent or reported are held here,
+//! however many wait.
 //!
 //! A mail may go out twice: when the leader changes, or dies, between sending and reporting. Both
 //! copies have the same `Message-ID`. No request waits for any of this.
 
-use std::collections::BTreeMap;
+mod compose;
+
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use firstcome_domain::command::{Attempt, EffectReport};
-use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Work};
-use firstcome_domain::order::{Order, Status};
-use firstcome_domain::user::User;
-use firstcome_domain::{Action, Actor, Command, EffectId, OrderId, Outcome, UserId, View as _};
+use firstcome_domain::effect::{Effect, Lane, Priority};
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::{Action, Actor, Command, EffectId, Outcome, View as _};
 use firstcome_raft::Node;
 use futures_util::StreamExt as _;
-use parking_lot::Mutex;
+use futures_util::stream::FuturesUnordered;
+use tokio::time::{Instant, sleep};
 
-use crate::account::Opened;
+use self::compose::Unmade;
 use crate::after_restore::runs_effects;
 use crate::breaker::wait_ms;
 use crate::keyring::Keyring;
 use crate::keys::Keys;
-use crate::mail::{Letter, Mailer, OrderNews, Template};
-use crate::rfc3339;
-use crate::seal::open_letter;
+use crate::mail::{Capacity, MailError, Mailer};
 
-/// How often the leader looks for mail to send.
+/// How often the leader looks for new mail, unless an attempt ends sooner.
 const PERIOD: Duration = Duration::from_millis(250);
-/// Mails taken per round.
-const BATCH: usize = 64;
-/// Mails that are sent at the same time.
-const AT_ONCE: usize = 4;
+/// No more is sent while this many results are not recorded: the next leader would send them again.
+const UNSETTLED_MAX: usize = 128;
+/// How long a mail waits after an attempt that does not count.
+const REQUEUE_WAIT: Duration = Duration::from_millis(500);
+/// How long a held mail waits. The mailer's breaker decides when it is really tried.
+const HELD_WAIT_MS: i64 = 1_000;
+/// How long a parked mail waits at most: longer than the breaker pauses, so that others get a turn.
+const PARKED_TIME: Duration = Duration::from_secs(25);
+/// The longest wait between two attempts at an urgent mail, and at recording a result.
+const SHORT_WAIT_MAX_MS: i64 = 30_000;
+/// How long a report may take from its proposal until this node has applied it.
+const REPORT_TIME: Duration = Duration::from_mins(1);
 
 /// Sends mail while its node leads.
 pub struct Outbox {
@@ -38,21 +49,6 @@ pub struct Outbox {
     keyring: Keyring,
     keys: Arc<Keys>,
     mailer: Arc<Mailer>,
-    unreported: Mutex<Unreported>,
-}
-
-/// Results that the cluster has not recorded yet. Only the report is repeated, not the attempt:
-/// otherwise a mail would go out again and again while the cluster takes no writes.
-#[derive(Default)]
-struct Unreported(BTreeMap<EffectId, Tried>);
-
-/// An attempt whose report failed.
-struct Tried {
-    report: EffectReport,
-    /// Reports that failed.
-    failures: u32,
-    /// When it is reported again.
-    again_at: Instant,
 }
 
 impl std::fmt::Debug for Outbox {
@@ -61,207 +57,193 @@ impl std::fmt::Debug for Outbox {
     }
 }
 
-/// Why a mail could not be made.
-enum Unmade {
-    /// It never can be.
-    Failed(&'static str),
-    /// This node lacks a version of the master key, which the next leader may have.
-    KeyMissing,
-    /// This node cannot read its rows now.
-    Unread,
-}
-
-impl Unreported {
-    /// Forgets what is no longer to be reported, as another node did or the effect is gone.
-    fn keep(&mut self, due: &[Arc<Effect>]) {
-        let is_open = |tried: &Tried| {
-            due.iter().any(|it| (it.id, it.attempts) == (tried.report.id, tried.report.attempts))
-        };
-        self.0.retain(|_, tried| is_open(tried));
-    }
-
-    /// The report of an effect that was tried, and when to repeat it.
-    fn of(&self, effect: EffectId) -> Option<(EffectReport, Instant)> {
-        self.0.get(&effect).map(|tried| (tried.report.clone(), tried.again_at))
-    }
-
-    /// Takes note of a report that failed.
-    fn failed(&mut self, report: EffectReport, now: Instant) {
-        let failures = self.0.get(&report.id).map_or(0, |tried| tried.failures);
-        let wait = Duration::from_millis(wait_ms(failures).unsigned_abs());
-        let failures = failures.saturating_add(1);
-        self.0.insert(report.id, Tried { report, failures, again_at: now + wait });
-    }
+/// What follows an attempt.
+enum Next {
+    /// The cluster records it.
+    Report(Attempt),
+    /// It does not count: the mail keeps its place, and is passed over for a moment.
+    Requeue,
+    /// The same until the hold ends, or for [`PARKED_TIME`].
+    Park,
 }
 
 impl Outbox {
     /// The outbox of a node with these keys.
     pub fn new(node: Node, keys: &Keys, mailer: Arc<Mailer>) -> Self {
         let keyring = Keyring::new(node.clone(), keys);
-        Self { node, keys: keyring.keys(), keyring, mailer, unreported: Mutex::default() }
+        Self { node, keys: keyring.keys(), keyring, mailer }
     }
 
     /// Sends mail for as long as the node runs. Never returns.
     pub async fn run(&self) {
+        // A mail is taken from the start of its attempt until the rows show the result.
+        let mut taken = BTreeSet::new();
+        let (mut sending, mut settling) = (FuturesUnordered::new(), FuturesUnordered::new());
         loop {
-            if runs_effects(&self.node) && matches!(self.keyring.follow(), Ok(true)) {
-                self.send_due().await;
+            if !runs_effects(&self.node) {
+                // The server may count them against the connections of the next leader.
+                self.mailer.close_idle(Duration::ZERO);
+            } else if settling.len() < UNSETTLED_MAX && matches!(self.keyring.follow(), Ok(true)) {
+                for effect in self.due(&taken, sending.len()) {
+                    taken.insert(effect.id);
+                    sending.push(async move { (self.attempt(&effect).await, effect) });
+                }
             }
-            self.node.pause(PERIOD, |rows| rows.has_effects(Lane::Mail)).await;
+            tokio::select! {
+                biased;
+                Some(id) = settling.next() => drop(taken.remove(&id)),
+                Some((next, effect)) = sending.next() => settling.push(self.settle(effect, next)),
+                () = self.node.pause(PERIOD, |rows| rows.has_effects(Lane::Mail)) => {
+                    self.mailer.close_idle(Mailer::IDLE_TIME);
+                }
+            }
         }
     }
 
-    async fn send_due(&self) {
+    /// The mails to begin now, beside the `in_flight` that are being sent.
+    fn due(&self, taken: &BTreeSet<EffectId>, in_flight: usize) -> Vec<Arc<Effect>> {
+        use Priority::{Normal, Urgent};
+        // Queues in their order: priority, whether held, and how many may be in flight with theirs.
+        let queues = match self.mailer.capacity() {
+            Capacity::Held => return Vec::new(),
+            // A mail that was not refused yet tells best whether the server refuses all.
+            Capacity::Probe => {
+                let one = in_flight + 1;
+                [
+                    (Urgent, false, one),
+                    (Normal, false, one),
+                    (Urgent, true, one),
+                    (Normal, true, one),
+                ]
+            }
+            Capacity::Connections(all) => {
+                // Slow notices must leave a connection for the next code.
+                let most = if all > 2 { all - 1 } else { all };
+                [
+                    (Urgent, true, all),
+                    (Urgent, false, all),
+                    (Normal, true, most),
+                    (Normal, false, most),
+                ]
+            }
+        };
         let now = self.node.log_time();
-        let Ok(due) = self.node.read(|rows| rows.due_effects(Lane::Mail, now, BATCH)) else {
-            return;
-        };
-        self.unreported.lock().keep(&due);
-        let due = futures_util::stream::iter(due);
-        due.for_each_concurrent(AT_ONCE, async |effect| self.handle(&effect).await).await;
-    }
-
-    /// Tries one effect, and reports the attempt.
-    async fn handle(&self, effect: &Effect) {
-        let tried = self.unreported.lock().of(effect.id);
-        let report = match tried {
-            Some((_, again_at)) if Instant::now() < again_at => return,
-            Some((report, _)) => report,
-            None => {
-                let Some(attempt) = self.attempt(effect).await else { return };
-                EffectReport { id: effect.id, attempts: effect.attempts, attempt }
+        let due = self.node.read(|rows| {
+            let mut due = Vec::new();
+            for (priority, is_held, limit) in queues {
+                let room = limit.saturating_sub(in_flight + due.len());
+                if room > 0 {
+                    let ids = rows.due_mails(priority, is_held, now, taken.len() + room);
+                    let free = ids.into_iter().filter(|id| !taken.contains(id)).take(room);
+                    due.extend(free.filter_map(|id| rows.get::<Effect>(id)));
+                }
             }
-        };
-        let action = Action::EffectReport(report.clone());
-        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
-        let why = match self.node.propose(command).await {
-            Ok(reply) => match &reply.outcome {
-                Outcome::Done(_) => return,
-                Outcome::Refused(refusal) => refusal.code().to_owned(),
-            },
-            Err(failure) => failure.to_string(),
-        };
-        tracing::warn!(effect = %effect.id, why, "an attempt was not reported");
-        self.unreported.lock().failed(report, Instant::now());
+            due
+        });
+        due.unwrap_or_default()
     }
 
-    /// What an attempt came to; `None` if there was none.
-    async fn attempt(&self, effect: &Effect) -> Option<Attempt> {
-        let failed = |code: &str| Some(Attempt::Failed { code: code.to_owned() });
-        let retry = |code: &str| {
-            Some(Attempt::Retry { wait_ms: wait_ms(effect.attempts), code: code.to_owned() })
-        };
-        if effect.give_up_at <= self.node.log_time() {
-            return failed("expired");
-        }
+    async fn attempt(&self, effect: &Effect) -> Next {
         let letter = match self.letter(effect) {
             Ok(letter) => letter,
             Err(Unmade::Failed(code)) => return failed(code),
-            Err(Unmade::KeyMissing) => return retry("key_missing"),
-            Err(Unmade::Unread) => return None,
+            Err(Unmade::KeyMissing) => return retry("key_missing", backoff_ms(effect)),
+            Err(Unmade::Unread) => return Next::Requeue,
         };
-        let Err(error) = self.mailer.send(&effect.id.to_string(), &letter).await else {
-            return Some(Attempt::Done);
-        };
-        // The breaker let nothing through, so nothing was tried.
-        if error.retry_in.is_some() {
-            return None;
+        match self.mailer.send(&effect.id.to_string(), &letter).await {
+            Ok(()) => Next::Report(Attempt::Done),
+            Err(error) => self.after_error(effect, &error),
         }
-        let code = error.code;
+    }
+
+    fn after_error(&self, effect: &Effect, error: &MailError) -> Next {
+        // A failure that is not this mail's fault is recorded only once it holds all mail.
+        if error.retry_in.is_some() || error.is_hold() && !self.is_held() {
+            tracing::debug!(effect = %effect.id, "a mail is put back: {error}");
+            return Next::Requeue;
+        }
         tracing::warn!(effect = %effect.id, attempts = effect.attempts, "a mail was not sent: {error}");
-        if error.permanent { failed(code) } else { retry(code) }
-    }
-
-    fn letter(&self, effect: &Effect) -> Result<Letter, Unmade> {
-        let Work::Mail(mail) = &effect.work else { return Err(Unmade::Failed("not_mail")) };
-        match mail {
-            Mail::Letter { sealed, .. } => {
-                let plain = open_letter(&self.keys, effect.id, sealed).ok_or(Unmade::KeyMissing)?;
-                serde_json::from_slice(&plain).map_err(|_| Unmade::Failed("unreadable"))
-            }
-            Mail::Notice { user, notice } => self.notice(*user, *notice),
+        if error.permanent {
+            failed(error.code)
+        } else if error.may_have_arrived() {
+            retry(error.code, wait_ms(effect.attempts))
+        } else if !error.is_hold() {
+            retry(error.code, backoff_ms(effect))
+        } else if self.would_be_given_up(effect) {
+            Next::Park
+        } else {
+            retry(error.code, HELD_WAIT_MS)
         }
     }
 
-    /// A mail to the address that a user has now.
-    fn notice(&self, id: UserId, notice: Notice) -> Result<Letter, Unmade> {
-        let user = self.node.read(|rows| rows.get::<User>(id)).map_err(|_| Unmade::Unread)?;
-        let user = user.ok_or(Unmade::Failed("no_account"))?;
-        let opened = Opened::of(&self.keys, &user).map_err(|_| Unmade::KeyMissing)?;
-        let opened = opened.ok_or(Unmade::Failed("no_account"))?;
-        let recipient = opened.email().map_err(|_| Unmade::KeyMissing)?.as_str().to_owned();
-        let template = match notice {
-            Notice::AlreadyRegistered => Template::AlreadyRegistered,
-            Notice::PasswordChanged => Template::PasswordChanged,
-            Notice::SessionReuse => Template::SessionReuse,
-            Notice::Order { order, status } => {
-                let order = self.node.read(|rows| rows.get::<Order>(order));
-                let order = order.map_err(|_| Unmade::Unread)?.ok_or(Unmade::Failed("no_order"))?;
-                Template::Order {
-                    order: order.id.to_string(),
-                    news: OrderNews::of(status).ok_or(Unmade::Failed("no_news"))?,
-                    tracking_no: order.tracking_no.clone(),
+    fn is_held(&self) -> bool {
+        !matches!(self.mailer.capacity(), Capacity::Connections(_))
+    }
+
+    /// Below feature level 2, any report of a failure gives up a mail whose time is over.
+    fn would_be_given_up(&self, effect: &Effect) -> bool {
+        let reported_by = self.node.log_time().plus(SHORT_WAIT_MAX_MS);
+        effect.give_up_at <= reported_by
+            && !self.node.read(|rows| rows.level() >= Level::SECOND).unwrap_or(false)
+    }
+
+    /// Ends when the mail may be taken again.
+    async fn settle(&self, effect: Arc<Effect>, next: Next) -> EffectId {
+        match next {
+            Next::Requeue => sleep(REQUEUE_WAIT).await,
+            Next::Park => {
+                let until = Instant::now() + PARKED_TIME;
+                while self.is_held() && Instant::now() < until {
+                    sleep(REQUEUE_WAIT).await;
                 }
             }
-            Notice::Promoted { order } => self.promoted(order)?,
-        };
-        Ok(Letter { recipient, language: opened.account.language, template })
+            Next::Report(attempt) => {
+                self.record(EffectReport { id: effect.id, attempts: effect.attempts, attempt })
+                    .await;
+            }
+        }
+        effect.id
     }
 
-    /// What waits for payment. Once it does not, there is nothing to tell any more.
-    fn promoted(&self, id: OrderId) -> Result<Template, Unmade> {
-        let order = self.node.read(|rows| rows.get::<Order>(id)).map_err(|_| Unmade::Unread)?;
-        let waits = |order: &Arc<Order>| order.status == Status::PaymentPending;
-        let order = order.filter(waits).ok_or(Unmade::Failed("order_over"))?;
-        let (line, pay_by) =
-            order.lines.first().zip(order.pay_by).ok_or(Unmade::Failed("no_line"))?;
-        Ok(Template::Promoted {
-            item: line.name.clone(),
-            quantity: line.quantity,
-            order: id.to_string(),
-            pay_by: rfc3339::for_people(pay_by),
-        })
+    /// Reports until the rows show this attempt, or one of another leader. Only the report is repeated:
+    /// otherwise a mail would go out again and again while the cluster takes no writes.
+    async fn record(&self, report: EffectReport) {
+        let (id, attempts) = (report.id, report.attempts);
+        let action = Action::EffectReport(report);
+        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+        let mut failures = 0;
+        while let Err(why) = self.propose(&command).await {
+            tracing::warn!(effect = %id, why, "an attempt was not reported");
+            let wait = wait_ms(failures).min(SHORT_WAIT_MAX_MS);
+            sleep(Duration::from_millis(wait.unsigned_abs())).await;
+            failures = failures.saturating_add(1);
+            let row = self.node.read(|rows| rows.get::<Effect>(id)).ok().flatten();
+            if row.is_none_or(|row| row.attempts != attempts) {
+                return;
+            }
+        }
+    }
+
+    async fn propose(&self, command: &Command) -> Result<(), String> {
+        let reply = self.node.propose(command).await.map_err(|failure| failure.to_string())?;
+        if let Outcome::Refused(refusal) = &reply.outcome {
+            return Err(refusal.code().to_owned());
+        }
+        let applied = self.node.wait_applied(reply.decided.revision, REPORT_TIME).await;
+        applied.map_err(|failure| failure.to_string())
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use firstcome_domain::Millis;
-    use firstcome_domain::value::RowStamp;
+fn failed(code: &str) -> Next {
+    Next::Report(Attempt::Failed { code: code.to_owned() })
+}
 
-    use super::*;
+fn retry(code: &str, wait_ms: i64) -> Next {
+    Next::Report(Attempt::Retry { wait_ms, code: code.to_owned() })
+}
 
-    /// A mail that the server had accepted went out again four times a second when its report
-    /// failed.
-    #[test]
-    fn what_was_tried_is_reported_again_and_not_tried_again() {
-        let (mut unreported, now) = (Unreported::default(), Instant::now());
-        let effect = |attempts| {
-            let notice = Notice::PasswordChanged;
-            let work = Work::Mail(Mail::Notice { user: UserId::new(1), notice });
-            Arc::new(Effect {
-                id: EffectId::new(7),
-                work,
-                attempts,
-                next_at: Millis::new(0),
-                give_up_at: Millis::new(1),
-                last_code: None,
-                failed: false,
-                row: RowStamp::default(),
-            })
-        };
-        let id = EffectId::new(7);
-        assert_eq!(unreported.of(id), None, "it is to be tried");
-        let report = EffectReport { id, attempts: 2, attempt: Attempt::Done };
-        unreported.failed(report.clone(), now);
-        unreported.keep(&[effect(2)]);
-        let (kept, again_at) = unreported.of(id).unwrap();
-        assert_eq!(kept, report);
-        assert!(again_at > now && again_at <= now + Duration::from_secs(1));
-        unreported.failed(report, now);
-        let (_, again_at) = unreported.of(id).unwrap();
-        assert!(again_at > now + Duration::from_secs(1), "waits double");
-        unreported.keep(&[effect(3)]);
-        assert_eq!(unreported.of(id), None, "it was reported, and is tried anew");
-    }
+/// How long a mail waits that was put off for a reason of its own.
+fn backoff_ms(effect: &Effect) -> i64 {
+    let wait = wait_ms(effect.attempts);
+    if effect.priority() == Some(Priority::Urgent) { wait.min(SHORT_WAIT_MAX_MS) } else { wait }
 }

@@ -26,6 +26,7 @@ mod inspect;
 mod keys;
 mod login;
 mod logout;
+mod mail;
 mod man;
 mod member;
 mod node;
@@ -129,6 +130,8 @@ enum Command {
     Event(event::Args),
     /// Tell a server of yours what happens in the shop.
     Webhook(webhook::Args),
+    /// List mail that is not sent, and resend failed mail.
+    Mail(mail::Args),
     /// Create products, or mark orders as shipped, from a CSV file.
     Import(import::Args),
     /// Write orders, products or stock movements to a CSV file.
@@ -201,6 +204,7 @@ impl Cli {
             Command::Address(args) => wait(address::run(args, form)),
             Command::Event(args) => wait(event::run(args, form)),
             Command::Webhook(args) => wait(webhook::run(args, form)),
+            Command::Mail(args) => wait(mail::run(args, form)),
             Command::Import(args) => wait(import::run(args, form)),
             Command::Export(args) => wait(export::run(args)),
             Command::Settings(args) => wait(settings::run(args, form)),

@@ -100,7 +100,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot send mail, so nobody can sign up."
           description: The node's log has the code of each attempt, and the table of codes says what to do.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#mail
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/runbook/mail-held.md
+
+      - alert: FirstcomeMailWaits
+        expr: max by (name) (firstcome_alarm{name=~"mail_held|mail_delayed"}) == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Sign-up codes do not arrive in time: {{ $labels.name }}."
+          description: firstcome doctor names the cause. Codes expire after 10 minutes; notices wait.
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/runbook/mail-held.md
 
       - alert: FirstcomeAlarm
         expr: firstcome_alarm{name=~"hash_mismatch|restart_loop|snapshot_stuck|cert_expiring|cert_unusable|cert_untrusted"} == 1

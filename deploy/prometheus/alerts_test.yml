@@ -19,6 +19,22 @@ tests:
               description: Start the nodes that are down, and restore the links between them. Orders that were confirmed are safe, and unpaid ones get the lost time back.
               runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#what-to-do-when
 
+  - name: held mail pages once, however many nodes see it
+    interval: 5s
+    input_series:
+      - {series: 'firstcome_alarm{instance="n1",name="mail_held"}', values: "0x11 1x24"}
+      - {series: 'firstcome_alarm{instance="n2",name="mail_held"}', values: "0x11 1x24"}
+    alert_rule_test:
+      - {eval_time: 90s, alertname: FirstcomeMailWaits}
+      - eval_time: 150s
+        alertname: FirstcomeMailWaits
+        exp_alerts:
+          - exp_labels: {severity: page, name: mail_held}
+            exp_annotations:
+              summary: "Sign-up codes do not arrive in time: mail_held."
+              description: firstcome doctor names the cause. Codes expire after 10 minutes; notices wait.
+              runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/runbook/mail-held.md
+
   - name: failures count, refusals do not
     interval: 5s
     input_series:

@@ -3,6 +3,7 @@
 # Starts n1, n2 and n3 with one sale ($SALE) and one order ($ORDER). They end with this shell.
 
 LOOPBACK=${LOOPBACK:-127.0.0.1}
+RUNBOOK=$(dirname "${BASH_SOURCE[0]}")
 export FIRSTCOME_MASTER_KEY_FILE=$PWD/master.key
 export FIRSTCOME_URL=http://$LOOPBACK:8081,http://$LOOPBACK:8082,http://$LOOPBACK:8083
 declare -A PIDS

@@ -20,7 +20,7 @@ pub use crate::audit::command::{
     AddressExport, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal, UserReveal,
 };
 pub use crate::cluster::command::FeatureLevelRaise;
-pub use crate::effect::command::{Attempt, EffectReport};
+pub use crate::effect::command::{Attempt, EffectReport, MailResend};
 pub use crate::email_code::command::{EmailCodeConfirm, EmailCodeRequest};
 pub use crate::extension::command::{Extended, OrderExtend, OutageEnd};
 pub use crate::kernel::actor::{Actor, Permission, Role, Scopes};
@@ -245,6 +245,7 @@ macro_rules! list_commands {
     70 EffectReport,
     71 EffectsHold,
     72 EffectsRelease,
+    73 MailResend,
     80 OrderReveal,
     81 UserReveal,
     90 PaymentSelect,

@@ -5,7 +5,8 @@
 
 use crate::api_key::row::{ApiKey, ApiKeysByEnd};
 use crate::draft::Draft;
-use crate::effect::row::{Effect, EffectsFailed};
+use crate::effect::row::EffectsFailed;
+use crate::effect::rules as effect;
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
 use crate::extension::later;
 use crate::extension::row::Extension;
@@ -48,7 +49,7 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
         left = left.saturating_sub(1);
     }
     for (_, id) in effects(draft.base(), now, left) {
-        draft.delete::<Effect>(id);
+        effect::expire(draft, id);
         left = left.saturating_sub(1);
     }
     for (_, id) in entries(draft.base(), now, left) {

@@ -370,6 +370,10 @@ pub enum Refusal {
     },
     /// The order has as many refunds as one may have.
     TooManyRefunds,
+    /// Only a mail that has failed can be sent again.
+    MailNotFailed,
+    /// The code or the offer in the mail is over, or its content is gone.
+    MailExpired,
 }
 
 impl Refusal {
@@ -465,6 +469,8 @@ impl Refusal {
             Self::Archived => "archived",
             Self::PaymentUnderReview { .. } => "payment_under_review",
             Self::TooManyRefunds => "too_many_refunds",
+            Self::MailNotFailed => "mail_not_failed",
+            Self::MailExpired => "mail_expired",
         }
     }
 }

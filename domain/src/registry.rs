@@ -11,6 +11,7 @@ use crate::address::row::{Address, AddressesByCustomer};
 use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
 use crate::cluster::row::FeatureLevel;
+use crate::effect::queue::MailByPriority;
 use crate::effect::row::{CallsByQueue, Effect, EffectsByNext, EffectsByTicket, EffectsFailed};
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
 use crate::extension::row::Extension;
@@ -90,6 +91,7 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<WaitlistByCustomer>(),
     IndexDef::of::<WaitlistEnded>(),
     IndexDef::of::<LoginFailuresByEnd>(),
+    IndexDef::of::<MailByPriority>(),
     IndexDef::of::<CallsByQueue>(),
     IndexDef::of::<OrdersOwed>(),
     IndexDef::of::<OrdersToReview>(),

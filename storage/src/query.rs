@@ -13,6 +13,7 @@ use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::api_key::ApiKey;
 use firstcome_domain::api_key::row::ApiKeysByTicket;
 use firstcome_domain::audit::{AuditEntry, AuditHead};
+use firstcome_domain::effect::queue::{MailByPriority, Priority};
 use firstcome_domain::effect::row::{EffectsByNext, EffectsByTicket};
 use firstcome_domain::effect::{Effect, Lane};
 use firstcome_domain::id::{
@@ -556,6 +557,19 @@ impl ReadView {
         let last = (lane.number(), now, EffectId::new(u128::MAX));
         let keys = self.scan::<EffectsByNext>(first, last, limit);
         keys.into_iter().filter_map(|(.., id)| self.get::<Effect>(id)).collect()
+    }
+
+    /// Mails of one priority, held ones or the others, that are due by `until`; longest due first.
+    pub fn due_mails(
+        &self,
+        priority: Priority,
+        is_held: bool,
+        until: Millis,
+        limit: usize,
+    ) -> Vec<EffectId> {
+        let first = (priority.number(), is_held, Millis::new(i64::MIN), EffectId::new(0));
+        let last = (priority.number(), is_held, until, EffectId::new(u128::MAX));
+        self.scan::<MailByPriority>(first, last, limit).into_iter().map(|(.., id)| id).collect()
     }
 
     /// Whether a lane has effects that are due, or will be.

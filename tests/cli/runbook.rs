@@ -20,6 +20,11 @@ fn rehearse(test: &str) {
     let (here, host) = (tempfile::tempdir().expect("a directory"), own_host());
     let page = Path::new(RUNBOOK).join(test.replace('_', "-")).with_extension("md");
     let page = std::fs::read_to_string(page).expect("the page").replace("127.0.0.1", &host);
+    for tool in ["python3", "curl"].into_iter().filter(|tool| page.contains(tool)) {
+        if !succeeds(here.path(), tool, &["--version"]) {
+            return not_run(test, &format!("{tool} is missing"));
+        }
+    }
     let mut shell = Shell::open(here.path());
     shell.check(&format!("LOOPBACK={host}; source '{RUNBOOK}/rehearsal.sh'"), "");
     let steps = steps(&page);
@@ -57,6 +62,7 @@ pages! {
     leader_changes,
     damaged_data,
     clock_skew,
+    mail_held,
     restart_loop,
     wrong_data,
     maintenance,

@@ -4,8 +4,13 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use firstcome_domain::effect::Hold;
+
 use crate::breaker::Verdict;
 use crate::keys::KeyError;
+
+/// The code of a mail that the server has got whole, but has not answered.
+const UNCONFIRMED: &str = "smtp_unconfirmed";
 
 /// What a failure is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -27,22 +32,55 @@ pub(crate) struct MailError {
     /// It will never succeed.
     pub(crate) permanent: bool,
     pub(crate) about: About,
-    /// When to try again, if that is known.
+    /// When to try again, if the attempt does not count.
     pub(crate) retry_in: Option<Duration>,
+    /// Fewer connections may help.
+    pub(super) is_overload: bool,
+    scope: Scope,
     /// The reply of the server.
     reply: Option<u16>,
     /// What the operating system or the TLS library said.
     detail: Option<String>,
 }
 
+/// What an error that seems to concern all mail means if other mails get through.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Scope {
+    /// Nothing: the server did not know the mail yet.
+    Connection,
+    /// This mail is put off.
+    DelaysOne,
+    /// This mail is refused.
+    FailsOne,
+}
+
 impl MailError {
     const fn new(about: About, code: &'static str) -> Self {
-        Self { code, permanent: false, about, retry_in: None, reply: None, detail: None }
+        Self {
+            code,
+            permanent: false,
+            about,
+            retry_in: None,
+            is_overload: false,
+            scope: Scope::Connection,
+            reply: None,
+            detail: None,
+        }
     }
 
     /// The server or the way to it failed.
     pub(super) const fn server(code: &'static str) -> Self {
         Self::new(About::Server, code)
+    }
+
+    /// The server has too much to do.
+    pub(super) fn busy() -> Self {
+        Self { is_overload: true, ..Self::server("smtp_busy") }
+    }
+
+    /// The server has the whole mail, and did not say whether it takes it.
+    pub(super) const fn unconfirmed() -> Self {
+        Self::server(UNCONFIRMED)
     }
 
     /// Somebody has to change something first.
@@ -63,6 +101,51 @@ impl MailError {
     /// No attempt was made.
     pub(super) fn breaker_open(retry_in: Duration) -> Self {
         Self { retry_in: Some(retry_in), ..Self::server("breaker_open") }
+    }
+
+    /// It happened while connecting, where a server at its limit may just hang up or stay silent.
+    pub(super) fn in_greeting(self) -> Self {
+        Self { is_overload: self.about == About::Server, ..self }
+    }
+
+    /// It happened once the server knew something of the mail.
+    pub(super) fn in_transaction(self) -> Self {
+        if self.scope == Scope::Connection {
+            Self { scope: Scope::DelaysOne, ..self }
+        } else {
+            self
+        }
+    }
+
+    /// Says whether the mail has failed for good, should the error concern no other.
+    pub(super) fn final_for_one_mail(self, is_final: bool) -> Self {
+        Self { scope: if is_final { Scope::FailsOne } else { Scope::DelaysOne }, ..self }
+    }
+
+    /// The same error if it turns out to concern this mail alone; `None` if it cannot.
+    pub(super) fn of_one_mail(&self) -> Option<Self> {
+        let alone = match self.scope {
+            _ if !self.is_hold() => return None,
+            Scope::Connection => return None,
+            Scope::DelaysOne => Self::delayed("smtp_temporary"),
+            Scope::FailsOne => Self::refused("smtp_refused"),
+        };
+        Some(Self { reply: self.reply, ..alone })
+    }
+
+    /// Whether the mail waits for the server or the account, without running out of time.
+    pub(crate) fn is_hold(&self) -> bool {
+        Hold::of(self.code).is_some()
+    }
+
+    /// Whether the server closed the connection, or said that it would.
+    pub(super) fn is_closing(&self) -> bool {
+        self.reply == Some(421) || self.code == "smtp_broken"
+    }
+
+    /// Whether another attempt may be a second copy.
+    pub(crate) fn may_have_arrived(&self) -> bool {
+        self.code == UNCONFIRMED
     }
 
     pub(super) fn with_reply(self, reply: u16) -> Self {

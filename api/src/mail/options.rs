@@ -11,11 +11,13 @@ use lettre::message::Mailbox;
 const SHOP_NAME_CHARS_MAX: usize = 60;
 /// Longer ones break in mail programs.
 const RESET_URL_BYTES_MAX: usize = 500;
+/// No mail provider allows more, and each connection takes a file descriptor.
+const CONNECTIONS_MAX: u64 = 256;
 /// What the token of a reset stands for in the URL.
 pub(super) const TOKEN: &str = "{token}";
 
 /// How mail leaves a node.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MailOptions {
     /// Which way.
     pub transport: MailTransport,
@@ -27,6 +29,21 @@ pub struct MailOptions {
     pub reset_url: ResetUrl,
     /// The server of the transport `smtp`.
     pub smtp: SmtpOptions,
+    /// The most mails that are sent at once.
+    pub connections: u64,
+}
+
+impl Default for MailOptions {
+    fn default() -> Self {
+        Self {
+            transport: MailTransport::default(),
+            from: Sender::default(),
+            shop_name: ShopName::default(),
+            reset_url: ResetUrl::default(),
+            smtp: SmtpOptions::default(),
+            connections: 16,
+        }
+    }
 }
 
 /// The SMTP server that takes the mail.
@@ -45,8 +62,10 @@ pub struct SmtpOptions {
     pub user: String,
     /// Holds the password.
     pub password_file: String,
-    /// Longest time for one mail, from the connection to the last answer.
+    /// Longest time to connect and log in, and again to name sender and recipient.
     pub timeout: Duration,
+    /// Longest time to send the content and get the reply to it.
+    pub data_timeout: Duration,
 }
 
 impl Default for SmtpOptions {
@@ -59,6 +78,8 @@ impl Default for SmtpOptions {
             user: String::new(),
             password_file: String::new(),
             timeout: Duration::from_secs(10),
+            // As RFC 5321 asks in section 4.5.3.2.6.
+            data_timeout: Duration::from_mins(10),
         }
     }
 }
@@ -68,6 +89,9 @@ impl MailOptions {
     pub fn contradiction(&self) -> Option<(&'static str, String)> {
         let smtp = &self.smtp;
         let wrong = |key, what: &str| Some((key, what.to_owned()));
+        if !(1..=CONNECTIONS_MAX).contains(&self.connections) {
+            return wrong("mail.connections", &format!("it must be from 1 to {CONNECTIONS_MAX}"));
+        }
         if self.transport == MailTransport::File {
             return if smtp.host.is_empty() {
                 None
@@ -370,6 +394,7 @@ mod tests {
         assert_eq!(key_of(|it| it.transport = MailTransport::File), Some("mail.smtp.host"));
         assert_eq!(key_of(|it| it.smtp.host.clear()), Some("mail.transport"));
         assert_eq!(key_of(|it| it.smtp.tls = SmtpTls::None), Some("mail.smtp.tls"));
+        assert_eq!(key_of(|it| it.connections = 257), Some("mail.connections"));
         assert_eq!(key_of(|it| it.smtp.port = 65536), Some("mail.smtp.port"));
         assert_eq!(key_of(|it| it.smtp.user.push('a')), Some("mail.smtp.user"));
         let wrong = Some("mail.smtp.password_file");

@@ -24,12 +24,11 @@ use tokio_rustls::rustls::{self, RootCertStore};
 
 use super::error::{MailError, MailSetupError};
 use super::options::{SmtpOptions, SmtpTls};
+use super::reply::{self, Step};
 use crate::keys::read_secret_file;
 
-/// Connections that wait for the next mail.
-const IDLE_MAX: usize = 4;
-/// For how long. Servers close a silent connection after five minutes, some sooner.
-const IDLE_TIME: Duration = Duration::from_secs(30);
+/// A connection that waited for less than this is used without asking whether it still works.
+const FRESH_TIME: Duration = Duration::from_secs(2);
 /// A connection that waited must answer within this time; otherwise a new one is made.
 const WAKE_TIME: Duration = Duration::from_secs(1);
 /// Mails over one connection: servers end those with many.
@@ -44,6 +43,7 @@ pub(super) struct SmtpTransport {
     hello: ClientId,
     credentials: Option<Credentials>,
     timeout: Duration,
+    data_timeout: Duration,
     idle: Mutex<Vec<Idle>>,
 }
 
@@ -58,16 +58,6 @@ struct Idle {
     connection: AsyncSmtpConnection,
     since: Instant,
     mails: u32,
-}
-
-/// A part of the dialogue.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Step {
-    Greeting,
-    Login,
-    Sender,
-    Recipient,
-    Content,
 }
 
 impl SmtpTransport {
@@ -87,46 +77,65 @@ impl SmtpTransport {
             hello: ClientId::Domain(domain.to_owned()),
             credentials,
             timeout: options.timeout,
+            data_timeout: options.data_timeout,
             idle: Mutex::default(),
         })
     }
 
-    /// Hands a mail over to the server, or gives up when its time is over.
+    /// Hands a mail over to the server. On any error its connection is dropped, and thereby closed.
     pub(super) async fn send(&self, envelope: &Envelope, message: &[u8]) -> Result<(), MailError> {
-        let sent = timeout(self.timeout, self.exchange(envelope, message)).await;
-        sent.unwrap_or(Err(MailError::server("smtp_timeout")))
+        let (mut connection, mails) = self.begin(envelope).await?;
+        // From here on the server may deliver the mail, so giving up early sends it twice
+        // (RFC 5321, section 4.5.3.2.6).
+        match timeout(self.data_timeout, connection.command(terminated(message))).await {
+            Ok(Ok(_)) => {}
+            Ok(Err(error)) if error.status().is_some() => {
+                return Err(judge(Step::Content, &error).in_transaction());
+            }
+            Ok(Err(_)) | Err(_) => return Err(MailError::unconfirmed()),
+        }
+        if mails + 1 < MAILS_MAX {
+            self.idle.lock().push(Idle { connection, since: Instant::now(), mails: mails + 1 });
+        }
+        Ok(())
     }
 
-    async fn exchange(&self, envelope: &Envelope, message: &[u8]) -> Result<(), MailError> {
-        let (mut connection, mails) = match self.wake().await {
-            Some(idle) => (idle.connection, idle.mails),
-            None => (self.connect().await?, 0),
-        };
-        // On any error the connection is dropped and thereby closed.
-        converse(&mut connection, envelope, message).await?;
-        self.park(Idle { connection, since: Instant::now(), mails: mails.saturating_add(1) });
-        Ok(())
+    /// Closes the connections that have waited for this long.
+    pub(super) fn close_idle(&self, time: Duration) {
+        self.idle.lock().retain(|idle| idle.since.elapsed() < time);
+    }
+
+    /// A connection on which the server waits for the content, and how many mails it has carried.
+    async fn begin(&self, envelope: &Envelope) -> Result<(AsyncSmtpConnection, u32), MailError> {
+        if let Some(Idle { mut connection, mails, .. }) = self.wake().await {
+            match self.within_timeout(announce(&mut connection, envelope)).await {
+                Ok(()) => return Ok((connection, mails)),
+                // The server is tired of this connection, which says nothing about a new one.
+                Err(error) if error.is_closing() => {}
+                Err(error) => return Err(error.in_transaction()),
+            }
+        }
+        let connected = self.within_timeout(self.connect()).await;
+        let mut connection = connected.map_err(MailError::in_greeting)?;
+        let announced = self.within_timeout(announce(&mut connection, envelope)).await;
+        announced.map_err(MailError::in_transaction)?;
+        Ok((connection, 0))
+    }
+
+    async fn within_timeout<T>(
+        &self,
+        steps: impl Future<Output = Result<T, MailError>>,
+    ) -> Result<T, MailError> {
+        let done = timeout(self.timeout, Box::pin(steps)).await;
+        done.unwrap_or(Err(MailError::server("smtp_timeout")))
     }
 
     /// A connection that waited and still works.
     async fn wake(&self) -> Option<Idle> {
-        loop {
-            let mut idle = self.idle.lock().pop()?;
-            if idle.since.elapsed() < IDLE_TIME {
-                let answer = timeout(WAKE_TIME, idle.connection.command(Noop)).await;
-                if matches!(answer, Ok(Ok(_))) {
-                    return Some(idle);
-                }
-            }
-        }
-    }
-
-    fn park(&self, connection: Idle) {
-        let mut idle = self.idle.lock();
-        idle.retain(|other| other.since.elapsed() < IDLE_TIME);
-        if connection.mails < MAILS_MAX && idle.len() < IDLE_MAX {
-            idle.push(connection);
-        }
+        let mut idle = self.idle.lock().pop()?;
+        let works = idle.since.elapsed() < FRESH_TIME
+            || matches!(timeout(WAKE_TIME, idle.connection.command(Noop)).await, Ok(Ok(_)));
+        works.then_some(idle)
     }
 
     /// A new connection, encrypted and logged in as the settings say.
@@ -155,11 +164,10 @@ impl SmtpTransport {
     }
 }
 
-/// Sends one mail over a connection.
-async fn converse(
+/// Names sender and recipient, and asks to send the content.
+async fn announce(
     connection: &mut AsyncSmtpConnection,
     envelope: &Envelope,
-    message: &[u8],
 ) -> Result<(), MailError> {
     let mut parameters = Vec::new();
     if !envelope.to().iter().all(|address| address.user().is_ascii()) {
@@ -175,16 +183,21 @@ async fn converse(
         let recipient = connection.command(Rcpt::new(address.clone(), Vec::new())).await;
         recipient.map_err(|error| judge(Step::Recipient, &error))?;
     }
-    let content = |error: Error| judge(Step::Content, &error);
-    connection.command(Data).await.map_err(content)?;
-    connection.message(message).await.map_err(content)?;
+    connection.command(Data).await.map_err(|error| judge(Step::Content, &error))?;
     Ok(())
+}
+
+/// A message with its leading dots doubled and the final dot, for one write. lettre writes that dot
+/// apart, where Nagle's algorithm and a delayed ACK hold it back for 40 ms.
+fn terminated(message: &[u8]) -> String {
+    String::from_utf8_lossy(message).replace("\r\n.", "\r\n..") + "\r\n.\r\n"
 }
 
 /// What an error at this step is about.
 fn judge(step: Step, error: &Error) -> MailError {
-    if let Some(reply) = error.status().map(u16::from) {
-        return judge_reply(step, reply, is_quota(error)).with_reply(reply);
+    if let Some(code) = error.status().map(u16::from) {
+        let text = error.source().map(ToString::to_string).unwrap_or_default();
+        return reply::judge(step, code, &text);
     }
     if let Some(cause) = io_cause(error) {
         let tls = cause.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
@@ -201,27 +214,6 @@ fn judge(step: Step, error: &Error) -> MailError {
         // It closed the connection, or does not speak SMTP.
         _ => MailError::server("smtp_broken"),
     }
-}
-
-fn judge_reply(step: Step, reply: u16, is_quota: bool) -> MailError {
-    match (step, reply) {
-        _ if is_quota => MailError::server("smtp_quota"),
-        // It closes the connection, whatever it was asked.
-        (_, 421) => MailError::server("smtp_temporary"),
-        // A login is wanted, or was not accepted.
-        (_, 530 | 534 | 535 | 538) | (Step::Login, 500..) => MailError::setup("smtp_login"),
-        (Step::Recipient | Step::Content, 500..) => MailError::refused("smtp_refused"),
-        (Step::Recipient | Step::Content, _) => MailError::delayed("smtp_temporary"),
-        (_, 500..) => MailError::server("smtp_refused"),
-        _ => MailError::server("smtp_temporary"),
-    }
-}
-
-/// Whether the server takes no more mail from this account for a while. Gmail says so with a reply
-/// that is permanent for any other mail: 550-5.4.5.
-fn is_quota(error: &Error) -> bool {
-    let text = error.source().map(ToString::to_string).unwrap_or_default();
-    matches!(text.split_whitespace().next(), Some("5.4.5" | "4.4.5"))
 }
 
 /// The error of the operating system or the TLS library behind an error.
@@ -278,40 +270,4 @@ fn read_authorities(path: &Path) -> Result<Vec<CertificateDer<'static>>, MailSet
         .map_err(|source| MailSetupError::Authorities { path: path.to_owned(), source })?;
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
     found.map_err(|_| MailSetupError::NoAuthorities(path.display().to_string()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Code, permanence and verdict of a reply at a step.
-    fn judged(step: Step, reply: u16) -> (&'static str, bool, super::super::error::About) {
-        let error = judge_reply(step, reply, false);
-        (error.code, error.permanent, error.about)
-    }
-
-    #[test]
-    fn replies_are_judged_by_what_they_answer() {
-        use super::super::error::About;
-        for (step, reply, expected) in [
-            (Step::Greeting, 421, ("smtp_temporary", false, About::Server)),
-            (Step::Greeting, 450, ("smtp_temporary", false, About::Server)),
-            (Step::Greeting, 554, ("smtp_refused", false, About::Server)),
-            (Step::Login, 454, ("smtp_temporary", false, About::Server)),
-            (Step::Login, 535, ("smtp_login", false, About::Setup)),
-            (Step::Login, 500, ("smtp_login", false, About::Setup)),
-            (Step::Sender, 452, ("smtp_temporary", false, About::Server)),
-            (Step::Sender, 530, ("smtp_login", false, About::Setup)),
-            (Step::Sender, 553, ("smtp_refused", false, About::Server)),
-            (Step::Recipient, 421, ("smtp_temporary", false, About::Server)),
-            (Step::Recipient, 450, ("smtp_temporary", false, About::Mail)),
-            (Step::Recipient, 550, ("smtp_refused", true, About::Mail)),
-            (Step::Content, 451, ("smtp_temporary", false, About::Mail)),
-            (Step::Content, 554, ("smtp_refused", true, About::Mail)),
-        ] {
-            assert_eq!(judged(step, reply), expected, "{reply}");
-        }
-        let quota = judge_reply(Step::Content, 550, true);
-        assert_eq!((quota.code, quota.permanent), ("smtp_quota", false));
-    }
 }

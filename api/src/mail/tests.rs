@@ -108,6 +108,15 @@ async fn a_mail_goes_over_the_wire_as_one_that_was_not_written_by_hand() {
 }
 
 #[tokio::test]
+async fn a_line_with_one_dot_does_not_end_the_mail() {
+    let server = Server::start(Script::default()).await;
+    let letter = Letter { template: Template::SignUpCode { code: ".".to_owned() }, ..letter() };
+    mailer(&plain(&server)).send(EFFECT, &letter).await.unwrap();
+    let mail = server.seen.lock().mails.concat();
+    assert!(mail.contains("\r\n..\r\n") && mail.contains("text/html"), "{mail}");
+}
+
+#[tokio::test]
 async fn a_connection_is_used_again() {
     let server = Server::start(Script::default()).await;
     let mailer = mailer(&plain(&server));
@@ -125,10 +134,10 @@ async fn a_connection_that_timed_out_is_not_used_again() {
     let script = Script { after_data: AfterData::Hangs, ..Script::default() };
     let server = Server::start(script).await;
     let mut options = plain(&server);
-    options.smtp.timeout = SHORT;
+    options.smtp.data_timeout = SHORT;
     let mailer = mailer(&options);
     let error = mailer.send(EFFECT, &letter()).await.unwrap_err();
-    assert_eq!(facts(&error), ("smtp_timeout", false, About::Server));
+    assert_eq!(facts(&error), ("smtp_unconfirmed", false, About::Server));
     server.follow(Script::default());
     let deadline = Instant::now() + LONG;
     // A loaded machine may need longer than the timeout.
@@ -140,16 +149,35 @@ async fn a_connection_that_timed_out_is_not_used_again() {
 
 #[tokio::test]
 async fn the_timeout_covers_a_server_that_says_nothing() {
-    for script in [
-        Script { greeting: Greeting::Silence, ..Script::default() },
-        Script { after_data: AfterData::Hangs, ..Script::default() },
-    ] {
-        let server = Server::start(script).await;
-        let mut options = plain(&server);
-        options.smtp.timeout = SHORT;
-        let error = error_of(&options).await;
-        assert_eq!(facts(&error), ("smtp_timeout", false, About::Server));
+    let server = Server::start(Script { greeting: Greeting::Silence, ..Script::default() }).await;
+    let mut options = plain(&server);
+    options.smtp.timeout = SHORT;
+    assert_eq!(facts(&error_of(&options).await), ("smtp_timeout", false, About::Server));
+}
+
+#[tokio::test]
+async fn a_connection_that_the_server_is_tired_of_is_replaced_at_once() {
+    let server = Server::start(Script { mails_max: Some(1), ..Script::default() }).await;
+    let mailer = mailer(&plain(&server));
+    for _ in 0..3 {
+        mailer.send(EFFECT, &letter()).await.unwrap();
     }
+    assert_eq!(server.seen.lock().connections, 3);
+    assert_eq!(mailer.capacity(), Capacity::Connections(16));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_hold_is_probed_at_least_every_30_seconds() {
+    let here = tempfile::tempdir().unwrap();
+    std::fs::write(here.path().join("mail"), "not a folder").unwrap();
+    let mailer = Mailer::new(&MailOptions::default(), here.path()).unwrap();
+    for _ in 0..20 {
+        assert_eq!(mailer.send(EFFECT, &letter()).await.unwrap_err().code, "disk");
+        let pause = mailer.breaker().retry_in.unwrap_or_default();
+        assert!(pause + SmtpOptions::default().timeout < Duration::from_secs(30), "{pause:?}");
+        tokio::time::advance(pause).await;
+    }
+    assert_eq!(mailer.capacity(), Capacity::Probe);
 }
 
 #[tokio::test]
@@ -157,7 +185,7 @@ async fn a_refused_recipient_is_final_and_a_delayed_one_is_not() {
     for (reply, expected) in [
         ("550 5.1.1 <ann@example.org>: unknown", ("smtp_refused", true, About::Mail)),
         ("450 4.2.1 <ann@example.org>: later", ("smtp_temporary", false, About::Mail)),
-        ("421 4.7.0 ann@example.org", ("smtp_temporary", false, About::Server)),
+        ("421 4.7.0 ann@example.org", ("smtp_busy", false, About::Server)),
     ] {
         let replies: &'static _ = Box::leak(Box::new([("RCPT", reply)]));
         let server = Server::start(Script { replies, ..Script::default() }).await;
@@ -188,7 +216,7 @@ async fn a_used_up_quota_is_not_a_refusal() {
         &[("RCPT", "550-5.4.5 Daily user sending limit exceeded.\r\n550 5.4.5 See help.")];
     let server = Server::start(Script { replies, ..Script::default() }).await;
     let error = error_of(&plain(&server)).await;
-    assert_eq!(facts(&error), ("smtp_quota", false, About::Server));
+    assert_eq!(facts(&error), ("smtp_quota", false, About::Setup));
 }
 
 #[tokio::test]
@@ -197,7 +225,7 @@ async fn mail_retry_same_message_id() {
     let server = Server::start(script).await;
     let mailer = mailer(&plain(&server));
     let error = mailer.send(EFFECT, &letter()).await.unwrap_err();
-    assert_eq!(facts(&error), ("smtp_broken", false, About::Server));
+    assert_eq!(facts(&error), ("smtp_unconfirmed", false, About::Server));
     server.follow(Script::default());
     mailer.send(EFFECT, &letter()).await.unwrap();
     mailer.send("eff_2", &letter()).await.unwrap();
@@ -240,12 +268,11 @@ async fn an_open_breaker_answers_without_asking_the_server() {
     let mailer = mailer(&plain(&server));
     for _ in 0..3 {
         let error = mailer.send(EFFECT, &letter()).await.unwrap_err();
-        assert_eq!(facts(&error), ("smtp_temporary", false, About::Server));
+        assert_eq!(facts(&error), ("smtp_busy", false, About::Server));
     }
     let error = mailer.send(EFFECT, &letter()).await.unwrap_err();
     assert_eq!(error.code, "breaker_open");
-    let least = Duration::from_secs(4);
-    assert!(error.retry_in.is_some_and(|retry_in| retry_in > least), "{error:?}");
+    assert!(error.retry_in.is_some_and(|retry_in| !retry_in.is_zero()), "{error:?}");
     assert_eq!(server.seen.lock().connections, 3);
 }
 
@@ -467,7 +494,7 @@ fn not_run(why: &str) {
 }
 
 #[tokio::test]
-async fn a_server_of_others_takes_mail_over_starttls_with_a_login() {
+async fn aiosmtpd_takes_mail_over_starttls_and_its_refusals_are_understood() {
     let here = tempfile::tempdir().unwrap();
     let succeeds = |program: &str, arguments: &[&str]| {
         let output = Command::new(program).args(arguments).current_dir(here.path()).output();
@@ -515,9 +542,9 @@ async fn a_server_of_others_takes_mail_over_starttls_with_a_login() {
     assert_eq!(facts(&error_of(&options).await), ("smtp_login", false, About::Setup));
     log_in(&mut options, here.path(), "secret word");
     let korean = Letter { language: Language::Korean, ..letter() };
-    let mailer = mailer(&options);
+    let sending = mailer(&options);
     for _ in 0..2 {
-        mailer.send(EFFECT, &korean).await.unwrap();
+        sending.send(EFFECT, &korean).await.unwrap();
         let mail = lines.next().expect("a mail");
         let mail: serde_json::Value = serde_json::from_str(&mail).unwrap();
         assert_eq!(mail["from"], "no-reply@shop.example");
@@ -526,6 +553,24 @@ async fn a_server_of_others_takes_mail_over_starttls_with_a_login() {
         let content = mail["content"].as_str().unwrap();
         assert!(content.contains(&format!("Message-ID: <{EFFECT}@shop.example>")), "{content}");
     }
+    let to = |user: &str| Letter { recipient: format!("{user}@example.org"), ..letter() };
+    for (user, expected, is_held) in [
+        ("unverified", ("smtp_account", false, About::Setup), true),
+        ("denied", ("smtp_account", false, About::Setup), true),
+        ("quota", ("smtp_quota", false, About::Setup), true),
+        ("relay", ("smtp_quota", false, About::Setup), true),
+        ("busy", ("smtp_busy", false, About::Server), false),
+        ("unknown", ("smtp_refused", true, About::Mail), false),
+        ("large", ("smtp_refused", true, About::Mail), false),
+    ] {
+        let sending = mailer(&options);
+        assert_eq!(facts(&sending.send(EFFECT, &to(user)).await.unwrap_err()), expected, "{user}");
+        assert_eq!(sending.breaker().state == BreakerState::Open, is_held, "{user}");
+    }
+    // The reply to the content takes 3 s.
+    options.smtp.timeout = Duration::from_secs(2);
+    mailer(&options).send(EFFECT, &to("slow")).await.unwrap();
     drop(server.stdin.take());
     server.wait().unwrap();
+    assert_eq!(lines.count(), 1, "only the slow mail has arrived, and only once");
 }

@@ -25,7 +25,7 @@ const IDS: [(&str, &[&str]); 13] = [
     (ApiKeyId::PREFIX, &["api_key", "api-keys"]),
     (WebhookId::PREFIX, &["webhook", "webhooks"]),
     (EventId::PREFIX, &["event"]),
-    (EffectId::PREFIX, &["effect"]),
+    (EffectId::PREFIX, &["effect", "effects", "mail_resend"]),
     ("(sal|prd)_", &["target", "pool"]),
 ];
 

@@ -113,6 +113,8 @@ codes! {
     IdInUse "id_in_use" 409 retry "ID in use", "Two requests drew the same ID. Retry with a new key.";
     FeatureUnavailable "feature_unavailable" 409 retry "Feature unavailable", "The cluster must be upgraded before it can do this.";
     ClusterChangeRejected "cluster_change_rejected" 409 final "Cluster change rejected", "The cluster cannot make this change now.";
+    MailNotFailed "mail_not_failed" 409 final "Not a failed mail", "Only a mail that has failed can be resent. This one is still queued, or it is not a mail.";
+    MailExpired "mail_expired" 410 final "Mail expired", "The code or the offer in this mail has expired, or its content is no longer kept. The customer has to ask again.";
     Archived "archived" 410 final "Order archived", "This order is old and has been archived. Staff can still look it up.";
     CursorExpired "cursor_expired" 410 final "Cursor expired", "Events this old have been removed. Read the current state, then follow the newest events.";
     VersionMismatch "version_mismatch" 412 final "Version mismatch", "The object has changed since you read it. Read it again.";

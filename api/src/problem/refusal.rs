@@ -149,6 +149,8 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
         Refusal::DataKeyDiffers => new(C::NotReady),
         Refusal::Backlog => new(C::Overloaded),
         Refusal::Archived => new(C::Archived),
+        Refusal::MailNotFailed => new(C::MailNotFailed),
+        Refusal::MailExpired => new(C::MailExpired),
         Refusal::WaitlistOff => new(C::WaitlistOff),
         Refusal::AlreadyWaiting { entry } => {
             new(C::AlreadyWaiting).member("waitlist_entry_id", entry.to_string())
@@ -339,6 +341,8 @@ mod tests {
         Refusal::DataKeyDiffers => Refusal::DataKeyDiffers, "not_ready", 503, &[];
         Refusal::Backlog => Refusal::Backlog, "overloaded", 503, &[];
         Refusal::Archived => Refusal::Archived, "archived", 410, &[];
+        Refusal::MailNotFailed => Refusal::MailNotFailed, "mail_not_failed", 409, &[];
+        Refusal::MailExpired => Refusal::MailExpired, "mail_expired", 410, &[];
         Refusal::WaitlistOff => Refusal::WaitlistOff, "waitlist_off", 409, &[];
         Refusal::AlreadyWaiting { .. } =>
             Refusal::AlreadyWaiting { entry: WaitlistEntryId::new(1) },

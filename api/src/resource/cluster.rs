@@ -1,7 +1,7 @@
 //! The cluster.
 
 use firstcome_domain::{Millis, Revision};
-use firstcome_raft::{CertificateUsage, ClusterStatus, Member, MemberRole, NodeHash, Quorum};
+use firstcome_raft::{CertificateUsage, ClusterStatus, Member, MemberRole, Node, NodeHash, Quorum};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -116,7 +116,7 @@ impl MemberBody {
 
 impl ClusterBody {
     /// Shows the cluster.
-    pub(crate) fn of(status: &ClusterStatus, now: Millis) -> Self {
+    pub(crate) fn of(node: &Node, status: &ClusterStatus, now: Millis) -> Self {
         Self {
             object: "cluster",
             id: status.cluster_uuid.clone(),
@@ -129,7 +129,7 @@ impl ClusterBody {
             revision: status.revision,
             can_lose: status.can_lose,
             warnings: status.warnings.clone(),
-            alarms: alarm::raised(status, now),
+            alarms: alarm::raised(node, status, now),
             feature_level: status.level,
             members: status.members.iter().map(MemberBody::of).collect(),
         }

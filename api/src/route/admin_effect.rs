@@ -1,17 +1,22 @@
-//! Staff: mail and payment calls that are pending or failed, and the state of the circuit breakers.
+//! Staff: mail and payment calls that are pending or failed, the state of the circuit breakers,
+//! and resending a failed mail.
 
-use firstcome_domain::effect::{Effect, Mail, Notice, Work};
+use firstcome_domain::command::MailResend;
+use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Work, resendable};
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
+use firstcome_domain::{Action, Done, Outcome, View as _};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
 use crate::access::Permission;
+use crate::body::EmptyBody;
 use crate::breaker::{BreakerState, BreakerView};
 use crate::budget::Budget;
-use crate::call::{Answer, Call, PageRequest, Read};
+use crate::call::{Answer, Call, PageRequest, Read, unexpected};
 use crate::paging::ListName;
-use crate::problem::Problem;
+use crate::problem::{Code, Problem};
 use crate::rfc3339;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};
 use crate::words;
@@ -23,15 +28,31 @@ const LIST: Spec = Spec {
     summary: "Lists mails that are not sent and calls to payment providers that are not done, newest first by default. Failed mails stay for 7 days.",
     permission: Permission::PaymentsRead,
     budget: Budget::Admin,
-    query: &[parameter("state", Form::Words(&["waiting", "failed"]), "`waiting` or `failed`.")],
+    query: &[
+        parameter("state", Form::Words(&["waiting", "failed"]), "`waiting` or `failed`."),
+        parameter("kind", Form::Words(&["mail", "payment"]), "`mail` or `payment`."),
+    ],
     sortable: true,
     success: Success::List(schema_of::<EffectBody>()),
     ..Spec::GET
 };
+const RESEND: Spec = Spec {
+    path: "/v1/admin/effects/{id}/resends",
+    operation: "resend_mail",
+    tag: "staff: effects",
+    summary: "Puts a failed mail back into the queue. A code can be resent until it expires.",
+    permission: Permission::OrdersAct,
+    budget: Budget::Admin,
+    body: Some(schema_of::<EmptyBody>()),
+    body_optional: true,
+    success: Success::One(schema_of::<ResendBody>()),
+    codes: &[Code::MailNotFailed, Code::MailExpired, Code::FeatureUnavailable],
+    ..Spec::POST
+};
 
 /// Adds the routes of this file.
 pub(super) fn register(routes: Routes) -> Routes {
-    routes.with(&LIST, list)
+    routes.with(&LIST, list).with(&RESEND, resend)
 }
 
 /// A mail that is not sent, or a call to a payment provider that is not done.
@@ -60,12 +81,14 @@ struct EffectBody {
     last_code: Option<String>,
     /// When the next attempt is due; `null` if there is none.
     next_at: Option<String>,
+    /// Whether it is a failed mail that staff can resend now.
+    resendable: bool,
     created_at: String,
     updated_at: String,
 }
 
 impl EffectBody {
-    fn of(effect: &Effect) -> Self {
+    fn of(effect: &Effect, resendable: bool) -> Self {
         let (kind, subject, user, order) = match &effect.work {
             Work::Payment(call) => {
                 ("payment", call.call.as_str(), None, Some(call.payment.order()))
@@ -93,6 +116,7 @@ impl EffectBody {
             attempts: effect.attempts,
             last_code: effect.last_code.clone(),
             next_at: (!effect.failed).then(|| rfc3339::format(effect.next_at)),
+            resendable,
             created_at: rfc3339::format(effect.row.created.now),
             updated_at: rfc3339::format(effect.row.updated.now),
         }
@@ -155,12 +179,23 @@ async fn list(call: Call) -> Result<Answer, Problem> {
             return Err(Problem::field("/query/state", "invalid", "must be waiting or failed"));
         }
     };
-    let list = ListName::new("effects");
-    let PageRequest { list, direction, after, limit } = call.page_of(list, &["state"])?;
-    let read = call.read(|rows| rows.effects(failed, direction, after, limit)).await?;
-    let Read { value: page, revision } = read;
-    let items: Vec<_> = page.items.iter().map(|effect| EffectBody::of(effect)).collect();
-    let next_cursor = page.next.and_then(|place| list.cursor(&call.app.keys, &place));
+    let lane = match call.query.get("kind") {
+        None => None,
+        Some("mail") => Some(Lane::Mail),
+        Some("payment") => Some(Lane::Payment),
+        Some(_) => return Err(Problem::field("/query/kind", "invalid", "must be mail or payment")),
+    };
+    let (list, now) = (ListName::new("effects"), call.now());
+    let PageRequest { list, direction, after, limit } = call.page_of(list, &["state", "kind"])?;
+    let read = call.read(|rows| {
+        let page = rows.effects(failed, direction, after, limit);
+        let wanted = page.items.iter().filter(|it| lane.is_none_or(|lane| it.lane() == lane));
+        let can_resend = |it| rows.level() >= Level::SECOND && resendable(rows, it, now).is_ok();
+        let items = wanted.map(|it| EffectBody::of(it, can_resend(it)));
+        (items.collect(), page.next)
+    });
+    let Read { value: (items, next), revision } = read.await?;
+    let next_cursor = next.and_then(|place| list.cursor(&call.app.keys, &place));
     let (node, options) = (call.app.node.name(), &call.app.options);
     let mail = options.mailer.as_ref().map(|mailer| ("mail", mailer.breaker()));
     let offered = Provider::ALL.into_iter().filter(|provider| options.payments.offers(*provider));
@@ -173,4 +208,22 @@ async fn list(call: Call) -> Result<Answer, Problem> {
         breakers: breakers.map(|(target, view)| BreakerBody::of(node, target, view)).collect(),
     };
     Ok(Answer::json(call.route, &body)?.at(revision))
+}
+
+/// A failed mail that is in the queue again.
+#[derive(Serialize, ToSchema)]
+#[schema(as = MailResend)]
+struct ResendBody {
+    /// Always `mail_resend`.
+    #[schema(example = "mail_resend")]
+    object: &'static str,
+    /// Of the mail: `eff_...`
+    id: String,
+}
+
+async fn resend(call: Call) -> Result<Answer, Problem> {
+    let EmptyBody {} = call.json()?;
+    let reply = call.propose(Action::MailResend(MailResend { id: call.id()? })).await?;
+    let Outcome::Done(Done::Noted(id)) = &reply.outcome else { return Err(unexpected(&reply)) };
+    call.wrote(&ResendBody { object: "mail_resend", id: id.clone() }, &reply)
 }

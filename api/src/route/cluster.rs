@@ -121,7 +121,10 @@ async fn cluster(call: &Call) -> Result<ClusterStatus, Problem> {
 
 async fn status(call: Call) -> Result<Answer, Problem> {
     let cluster = cluster(&call).await?;
-    call.shown(&ClusterBody::of(&cluster, call.now()), Revision::new(cluster.revision))
+    call.shown(
+        &ClusterBody::of(&call.app.node, &cluster, call.now()),
+        Revision::new(cluster.revision),
+    )
 }
 
 /// A list that is never longer than one page: clusters are small.

@@ -84,7 +84,7 @@ async fn metrics(call: Call) -> Result<Answer, Problem> {
 
 pub(super) async fn metrics_text(call: &Call) -> Result<String, Problem> {
     let (app, now) = (&call.app, call.now());
-    let alarms = alarm::raised(&app.node.cluster(true).await?, now);
+    let alarms = alarm::raised(&app.node, &app.node.cluster(true).await?, now);
     let mut all = Registry::default();
     process::register(&mut all);
     let registry = all.sub_registry_with_prefix("firstcome");

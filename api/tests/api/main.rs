@@ -16,6 +16,7 @@ mod files;
 mod issuers;
 mod keys;
 mod lists;
+mod mail;
 mod order_archive;
 mod pages;
 mod payments;

@@ -39,3 +39,12 @@ pub struct EffectReport {
 }
 
 impl Versioned for EffectReport {}
+
+/// Puts a failed mail back into the queue.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MailResend {
+    /// Which mail.
+    pub id: EffectId,
+}
+
+impl Versioned for MailResend {}

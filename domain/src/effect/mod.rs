@@ -6,7 +6,11 @@
 //! provider's idempotency key, so a duplicate can be recognised.
 
 pub mod command;
+pub mod queue;
+mod resend;
 pub mod row;
 pub(crate) mod rules;
 
+pub use queue::{Hold, Priority};
+pub use resend::resendable;
 pub use row::{Effect, Lane, Mail, Notice, PaymentCall, Work};

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::queue::{Hold, MailByPriority, Priority};
 use crate::kernel::id::{EffectId, OrderId, PaymentId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
@@ -109,7 +110,7 @@ pub struct Effect {
     pub work: Work,
     /// Attempts that failed.
     pub attempts: u32,
-    /// When it is tried next; of a failed one, when it is forgotten.
+    /// When it is tried next; of a failed one, when it is forgotten, or first its sealed content.
     pub next_at: Millis,
     /// From then on it is not tried again.
     pub give_up_at: Millis,
@@ -140,6 +141,22 @@ impl Effect {
             Work::Payment(_) => Lane::Payment,
         }
     }
+
+    /// How soon it has to leave, if it is a mail.
+    pub const fn priority(&self) -> Option<Priority> {
+        match self.work {
+            Work::Mail(
+                Mail::Letter { .. } | Mail::Notice { notice: Notice::Promoted { .. }, .. },
+            ) => Some(Priority::Urgent),
+            Work::Mail(Mail::Notice { .. }) => Some(Priority::Normal),
+            Work::Payment(_) => None,
+        }
+    }
+
+    /// Why its last attempt failed, if that was no fault of this mail.
+    pub fn hold(&self) -> Option<Hold> {
+        Hold::of(self.last_code.as_deref()?)
+    }
 }
 
 impl Row for Effect {
@@ -162,6 +179,10 @@ impl Row for Effect {
 
     fn index(&self, rows: &mut IndexRows) {
         rows.add::<EffectsByTicket>((self.row.created.revision, self.id));
+        if let Some(priority) = self.priority().filter(|_| !self.failed) {
+            let is_held = self.hold().is_some();
+            rows.add::<MailByPriority>((priority.number(), is_held, self.next_at, self.id));
+        }
         if self.failed {
             rows.add::<EffectsFailed>((self.next_at, self.id));
         } else {

@@ -1,12 +1,14 @@
 //! Creating effects and recording the results.
 
 use super::command::{Attempt, EffectReport};
+use super::queue::Hold;
 use super::row::{Effect, Mail, Notice, PaymentCall, Work};
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::Actor;
 use crate::kernel::id::{EffectId, PaymentId, UserId};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
+use crate::kernel::version::Level;
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::row::Call;
@@ -64,11 +66,29 @@ pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) 
 
 /// Has a mail sent.
 pub(crate) fn mail<V: View>(draft: &mut Draft<'_, V>, id: EffectId, mail: Mail) {
-    let give_up_at = match &mail {
-        Mail::Letter { expires_at, .. } => *expires_at,
-        Mail::Notice { .. } => draft.now().plus(GIVE_UP_AFTER_MS),
-    };
+    let give_up_at = give_up_at(&mail, draft.now());
     add(draft, id, Work::Mail(mail), give_up_at);
+}
+
+/// Until when a mail is tried that is queued now.
+pub(super) fn give_up_at(mail: &Mail, now: Millis) -> Millis {
+    match mail {
+        Mail::Letter { expires_at, .. } => *expires_at,
+        Mail::Notice { .. } => now.plus(GIVE_UP_AFTER_MS),
+    }
+}
+
+/// Drops what is kept of a failed effect: first the content of a letter, later the row.
+pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, id: EffectId) {
+    if let Some(effect) = draft.get::<Effect>(id)
+        && let Work::Mail(Mail::Letter { sealed, expires_at }) = &effect.work
+        && !sealed.0.is_empty()
+    {
+        let work = Work::Mail(Mail::Letter { sealed: Sealed(Vec::new()), expires_at: *expires_at });
+        draft.put(Effect { work, next_at: expires_at.plus(FAILED_LIFE_MS), ..(*effect).clone() });
+    } else {
+        draft.delete::<Effect>(id);
+    }
 }
 
 /// Has a payment provider asked, instead of whatever it was to be asked before. That is tried until
@@ -152,10 +172,23 @@ fn report<V: View>(draft: &mut Draft<'_, V>, ask: &EffectReport) -> Result<Done,
     };
     field::text("/code", code, CODE_CHARS_MAX)?;
     let Some(effect) = effect else { return Ok(Done::Accepted) };
-    let next_at = next_at.filter(|at| *at < effect.give_up_at);
+    let is_second_level = draft.level() >= Level::SECOND;
+    // Time in the queue and under a hold does not count against a notice.
+    let has_waited = effect.attempts == 0 || effect.hold().or(Hold::of(code)).is_some();
+    let give_up_at = match &effect.work {
+        Work::Mail(mail) if is_second_level && has_waited => give_up_at(mail, now),
+        Work::Mail(_) | Work::Payment(_) => effect.give_up_at,
+    };
+    let next_at = next_at.filter(|at| *at < give_up_at);
     let (work, next_at, failed) = match (&effect.work, next_at) {
         // Money is never given up.
         (Work::Payment(_), None) => (effect.work.clone(), now.plus(WAIT_MAX_MS), false),
+        // Staff may send it again until its code expires.
+        (Work::Mail(Mail::Letter { expires_at, .. }), None)
+            if is_second_level && now < *expires_at =>
+        {
+            (effect.work.clone(), *expires_at, true)
+        }
         // It will not be sent, so its content is dropped.
         (Work::Mail(Mail::Letter { expires_at, .. }), None) => {
             let letter = Mail::Letter { sealed: Sealed(Vec::new()), expires_at: *expires_at };
@@ -170,6 +203,7 @@ fn report<V: View>(draft: &mut Draft<'_, V>, ask: &EffectReport) -> Result<Done,
         work,
         attempts: effect.attempts.saturating_add(1),
         next_at,
+        give_up_at,
         last_code: Some(code.clone()),
         failed,
         ..(*effect).clone()

@@ -198,6 +198,7 @@ fn one_of_each() -> Vec<Action> {
         }),
         Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }),
         Action::EffectsRelease(EffectsRelease { is_forced: true }),
+        Action::MailResend(MailResend { id: EffectId::new(1) }),
         Action::OrderReveal(OrderReveal { id, reason: Sealed(vec![7; 3]) }),
         Action::UserReveal(UserReveal { id: UserId::new(1), reason: Sealed(vec![7; 3]) }),
         pay_with(1, Provider::Stripe),

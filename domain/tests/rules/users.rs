@@ -1,6 +1,7 @@
 //! Users, e-mail codes, sessions and mails.
 
 use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::cluster::FeatureLevel;
 use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
@@ -8,7 +9,7 @@ use firstcome_domain::outcome::{Done, Kind};
 use firstcome_domain::session::Session;
 use firstcome_domain::throttle::{Device, LoginFailures};
 use firstcome_domain::user::{Account, User, UserStatus};
-use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
+use firstcome_domain::value::{RowStamp, SEALED_BYTES_MAX, Sealed};
 use firstcome_domain::{
     AddressId, EffectId, Millis, Outcome, Refusal, SessionId, UserId, View as _,
 };
@@ -821,6 +822,24 @@ fn a_mail_is_tried_until_it_is_sent_or_its_time_is_over() {
     shop.now = 7 * DAY;
     shop.tick();
     assert_eq!(effect(&shop), None);
+}
+
+#[test]
+fn a_failed_code_keeps_its_content_until_it_expires() {
+    let mut shop = Shop::empty();
+    shop.memory.put(FeatureLevel { level: 2, release: String::new(), row: RowStamp::default() });
+    shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
+    let (id, attempt) = (EffectId::new(5), Attempt::Failed { code: "smtp_refused".into() });
+    shop.done(Actor::Node, Action::EffectReport(EffectReport { id, attempts: 0, attempt }));
+    let mut has_content_at = |now| {
+        shop.now = now;
+        shop.tick();
+        let row = shop.memory.get::<Effect>(id)?;
+        Some(matches!(&row.work, Work::Mail(Mail::Letter { sealed, .. }) if !sealed.0.is_empty()))
+    };
+    assert_eq!(has_content_at(10 * MINUTE - 1), Some(true));
+    assert_eq!(has_content_at(10 * MINUTE), Some(false));
+    assert_eq!(has_content_at(7 * DAY + 10 * MINUTE), None);
 }
 
 #[test]

@@ -4,6 +4,7 @@
 use firstcome_domain::View as _;
 use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::api_key::row::{ApiKeysByEnd, ApiKeysByTicket};
+use firstcome_domain::effect::queue::MailByPriority;
 use firstcome_domain::effect::row::{EffectsByNext, EffectsByTicket, EffectsFailed};
 use firstcome_domain::email_code::row::EmailCodesByEnd;
 use firstcome_domain::id::{
@@ -173,6 +174,7 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         WaitlistByCustomer,
         WaitlistEnded,
         LoginFailuresByEnd,
+        MailByPriority,
     )
 }
 

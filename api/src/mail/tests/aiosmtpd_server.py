@@ -1,4 +1,7 @@
-"""An SMTP server with STARTTLS and a login: prints its port, then each mail as a line of JSON."""
+"""An SMTP server with STARTTLS and a login: prints its port, then each mail as a line of JSON.
+
+The recipient chooses how it behaves.
+"""
 
 import asyncio
 import json
@@ -7,9 +10,29 @@ import sys
 
 from aiosmtpd.smtp import SMTP, AuthResult
 
+AT_RECIPIENT = {
+    "unknown": "550 5.1.1 No such user",
+    "relay": "550-5.7.1 Daily SMTP relay limit exceeded for customer.\r\n550 5.7.1 See help.",
+    "busy": "421 Too many concurrent SMTP connections",
+}
+AT_CONTENT = {
+    "unverified": "554 Message rejected: Email address is not verified.",
+    "denied": "554 Access denied",
+    "quota": "454 Throttling failure: Daily message quota exceeded",
+    "large": "552 5.3.4 Message is too long.",
+}
+SLOW_SECONDS = 3
+
 
 class Handler:
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        envelope.rcpt_tos.append(address)
+        return AT_RECIPIENT.get(address.split("@")[0], "250 OK")
+
     async def handle_DATA(self, server, session, envelope):
+        user = envelope.rcpt_tos[0].split("@")[0]
+        if user in AT_CONTENT:
+            return AT_CONTENT[user]
         mail = {
             "from": envelope.mail_from,
             "to": envelope.rcpt_tos,
@@ -18,6 +41,8 @@ class Handler:
             "content": envelope.content.decode(),
         }
         print(json.dumps(mail), flush=True)
+        if user == "slow":
+            await asyncio.sleep(SLOW_SECONDS)
         return "250 OK"
 
 

@@ -20,6 +20,8 @@ pub(super) struct Script {
     /// The reply to this command; 250 or what is due if it is empty.
     pub(super) replies: &'static [(&'static str, &'static str)],
     pub(super) after_data: AfterData,
+    /// After this many mails over one connection, it answers the next one with 421.
+    pub(super) mails_max: Option<u32>,
     /// Extensions that it says it has.
     pub(super) extensions: &'static [&'static str],
 }
@@ -156,7 +158,7 @@ impl Talk {
             Greeting::Busy => stream.write_all(b"421 too busy\r\n").await?,
         }
         stream.flush().await?;
-        let mut encrypted = false;
+        let (mut encrypted, mut mails) = (false, 0);
         loop {
             let mut line = String::new();
             if stream.read_line(&mut line).await? == 0 {
@@ -184,12 +186,14 @@ impl Talk {
                     encrypted = true;
                     continue;
                 }
+                (None, "MAIL") if self.script.mails_max == Some(mails) => "421 enough".to_owned(),
                 (None, "AUTH") => "235 welcome".to_owned(),
                 (None, "DATA") => {
                     stream.write_all(b"354 go ahead\r\n").await?;
                     stream.flush().await?;
                     let mail = read_mail(&mut stream).await?;
                     self.seen.lock().mails.push(mail);
+                    mails += 1;
                     match self.script.after_data {
                         AfterData::Accepts => "250 queued".to_owned(),
                         AfterData::Hangs => std::future::pending().await,

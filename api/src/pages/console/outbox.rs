@@ -13,6 +13,7 @@ use crate::pages::words::{badge, word};
 
 #[derive(Deserialize)]
 struct Effect {
+    id: String,
     kind: String,
     subject: String,
     state: String,
@@ -21,6 +22,7 @@ struct Effect {
     next_at: Option<String>,
     order_id: Option<String>,
     user_id: Option<String>,
+    resendable: bool,
 }
 
 #[derive(Deserialize)]
@@ -54,7 +56,11 @@ pub(super) async fn show(v: &Visit) -> Result<Page, Trouble> {
             badge(v, &it.state),
             cell(it.attempts),
             or_dash(it.last_code.as_ref()),
-            or_dash(it.next_at.as_deref().map(exact_time)),
+            if it.resendable {
+                verb::button(v, &format!("effects/{}/resends", it.id))
+            } else {
+                or_dash(it.next_at.as_deref().map(exact_time))
+            },
         ]
     });
     let body = html! {

@@ -114,6 +114,7 @@ fn verb(v: &Visit, path: &str) -> Option<Verb> {
             ..named("Create a key", "키 만들기")
         },
         ["api-keys", _, "removal"] => Verb { note: for_good, ..named("Revoke", "폐기") },
+        ["effects", _, "resends"] => named("Resend", "다시 보내기"),
         ["webhooks"] => Verb {
             required: &[Field("url", Text)],
             optional: &[Field("events", Words)],

@@ -45,7 +45,7 @@ pub(super) fn register(routes: Routes) -> Routes {
 
 async fn alarms(call: Call) -> Result<Answer, Problem> {
     let cluster = call.app.node.survey().await;
-    whole_list(&call, alarm::raised(&cluster, call.now()), cluster.revision)
+    whole_list(&call, alarm::raised(&call.app.node, &cluster, call.now()), cluster.revision)
 }
 
 /// The result of all checks.
@@ -67,7 +67,7 @@ async fn diagnosis(call: Call) -> Result<Answer, Problem> {
     let body = DiagnosisBody {
         object: "diagnosis",
         quorum: cluster.quorum().into(),
-        alarms: alarm::raised(&cluster, call.now()),
+        alarms: alarm::raised(&call.app.node, &cluster, call.now()),
         advice: alarm::advice(&cluster),
     };
     Answer::json(call.route, &body)
@@ -99,7 +99,7 @@ async fn dump(call: Call) -> Result<Answer, Problem> {
         object: "dump",
         created_at: rfc3339::format(call.now()),
         commit: call.app.options.commit,
-        cluster: ClusterBody::of(&call.app.node.survey().await, call.now()),
+        cluster: ClusterBody::of(&call.app.node, &call.app.node.survey().await, call.now()),
         settings: call.app.options.settings.clone(),
         metrics: metrics.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect(),
         log: recent_log::lines(),

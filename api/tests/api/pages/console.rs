@@ -1,10 +1,13 @@
 //! The console without script.
 
+use firstcome_api::Faces;
 use firstcome_domain::Role;
+use firstcome_domain::kernel::version::Level;
 use serde_json::json;
 
 use super::{Browser, shop};
 use crate::buying::path;
+use crate::mail;
 use crate::site::Site;
 
 /// A browser in which somebody with this role is logged in.
@@ -161,4 +164,23 @@ async fn a_change_of_members_that_would_be_refused_has_no_button() {
     browser.open("/console/cluster/members/1/remove").await;
     assert_eq!(browser.status, 409, "{}", browser.page);
     assert!(!browser.page.contains("action=\"/console"));
+}
+
+#[tokio::test]
+async fn a_failed_mail_is_resent_from_the_outbox() {
+    let faces = Faces { store: true, console: true };
+    let (site, relay) = mail::start_at(Level::KNOWN, |options| options.faces = faces).await;
+    relay.refuse(|step, _| (step == "RCPT").then_some("550 5.1.1 unknown"));
+    mail::ask_for_code(&site, "ann").await;
+    mail::none_waits(&site).await;
+    relay.accept_all();
+
+    let mut browser = staff(&site, Role::Support);
+    browser.open("/console/outbox").await;
+    browser.shows("smtp_refused");
+    let action = format!("/console/effects/{}", browser.after("action=\"/console/effects/"));
+    browser.submit(&action, &[]).await;
+    assert_eq!((browser.path.as_str(), browser.status), ("/console/outbox", 200));
+    mail::none_waits(&site).await;
+    assert_eq!(*relay.accepted.lock(), ["ann@example.com"]);
 }

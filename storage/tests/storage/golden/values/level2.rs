@@ -1,9 +1,11 @@
 //! The values that feature level 2 added. Those of the parent module are released, and stay as they are.
 
+use firstcome_domain::command::MailResend;
+
 use super::*;
 
 pub(crate) fn actions() -> Vec<Action> {
-    vec![]
+    vec![Action::MailResend(MailResend { id: EFFECT })]
 }
 
 pub(crate) fn done() -> Vec<Done> {
@@ -11,7 +13,7 @@ pub(crate) fn done() -> Vec<Done> {
 }
 
 pub(crate) fn refusals() -> Vec<Refusal> {
-    vec![]
+    vec![Refusal::MailNotFailed, Refusal::MailExpired]
 }
 
 pub(crate) fn facts() -> Vec<Fact> {

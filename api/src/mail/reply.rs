@@ -1,0 +1,207 @@
+//! Whom a negative SMTP reply concerns: one mail, the sender's account, or the server.
+//!
+//! The reply code alone does not tell. Amazon SES says 554 for an unverified sender as well as for a
+//! message that is too long, and Google says 550 for a used-up quota as well as for an unknown
+//! mailbox. So the step, the enhanced status code (RFC 3463) and the text count too.
+//!
+//! In doubt a reply concerns the account, because holding mail loses nothing. `suspects` corrects a
+//! wrong guess when other mails get through.
+
+use super::error::MailError;
+
+/// A part of the dialogue.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Step {
+    Greeting,
+    Login,
+    Sender,
+    Recipient,
+    Content,
+}
+
+/// Too much at once.
+const RATE: &[&str] = &[
+    "too many con",
+    "too many sim",
+    "concurrent",
+    "sending rate",
+    "rate limit",
+    "ratelimit",
+    "submission rate",
+    "too fast",
+    "peak smtp",
+];
+/// Too much in a day or a month.
+const QUOTA: &[&str] = &[
+    "daily",
+    "monthly",
+    "per day",
+    "per hour",
+    "sending limit",
+    "relay limit",
+    "sending quota",
+    "message quota",
+    "submission quota",
+    "credits",
+    "throttling",
+];
+/// The account may not send.
+const ACCOUNT: &[&str] =
+    &["sending paused", "sending suspended", "not authorized", "authenticat", "your account"];
+/// Usually the account, but servers also say so of one recipient.
+const SENDER: &[&str] =
+    &["sender", "relay", "not verified", "access denied", "client host", "sandbox", "suspended"];
+const RECIPIENT: &[&str] = &["recipient", "mailbox", "user unknown", "unknown user", "no such"];
+const MESSAGE: &[&str] =
+    &["too long", "too large", "too big", "size", "virus", "illegal", "invalid address", "content"];
+
+/// What a negative reply to this step means.
+pub(super) fn judge(step: Step, code: u16, text: &str) -> MailError {
+    let reply = Reply::new(text);
+    let is_final = code >= 500;
+    let this_mail = || {
+        if is_final {
+            MailError::refused("smtp_refused")
+        } else {
+            MailError::delayed("smtp_temporary")
+        }
+    };
+    let account = MailError::setup("smtp_account");
+    let names_a_mail = matches!(step, Step::Recipient | Step::Content);
+    let error = match step {
+        _ if code != 421 && names_a_mail && reply.has_status_of_one_mail(step) => this_mail(),
+        _ if reply.says(RATE) => MailError::busy(),
+        _ if reply.status() == Some((4, 5)) && is_final || reply.says(QUOTA) => {
+            MailError::setup("smtp_quota")
+        }
+        _ if code == 421 => MailError::busy(),
+        Step::Login => MailError::setup("smtp_login"),
+        _ if matches!(code, 530 | 534 | 535 | 538) => MailError::setup("smtp_login"),
+        _ if reply.says(ACCOUNT) => account,
+        Step::Greeting | Step::Sender if is_final || reply.says(SENDER) => account,
+        Step::Greeting | Step::Sender => MailError::server("smtp_busy"),
+        _ if reply.says(SENDER) => account.final_for_one_mail(is_final),
+        _ if reply.says(RECIPIENT) => this_mail(),
+        // 554 and a status of class 7 are a matter of policy, not of an address.
+        Step::Recipient if is_final && (code == 554 || matches!(reply.status(), Some((7, _)))) => {
+            account.final_for_one_mail(true)
+        }
+        Step::Recipient => this_mail(),
+        Step::Content if is_final && (code == 552 || reply.says(MESSAGE)) => this_mail(),
+        // All our mails come from a few templates, so a server that refuses one refuses all.
+        Step::Content if is_final => account.final_for_one_mail(true),
+        Step::Content => MailError::server("smtp_busy"),
+    };
+    error.with_reply(code)
+}
+
+/// The text of a reply in lower case, without addresses, hosts and links: a customer chooses those.
+struct Reply(String);
+
+impl Reply {
+    fn new(text: &str) -> Self {
+        let is_name = |word: &str| {
+            let inner = word.trim_matches(|c: char| !c.is_alphanumeric());
+            word.contains('@') || inner.contains('.') && inner.contains(char::is_alphabetic)
+        };
+        let words: Vec<_> = text.split_whitespace().filter(|word| !is_name(word)).collect();
+        Self(words.join(" ").to_lowercase())
+    }
+
+    fn says(&self, phrases: &[&str]) -> bool {
+        phrases.iter().any(|phrase| self.0.contains(phrase))
+    }
+
+    /// Subject and detail of the enhanced status code.
+    fn status(&self) -> Option<(u16, u16)> {
+        let mut numbers = self.0.split(' ').next()?.split('.').map(|part| part.parse().ok());
+        let (_class, subject, detail) = (numbers.next()??, numbers.next()??, numbers.next()??);
+        Some((subject, detail))
+    }
+
+    fn has_status_of_one_mail(&self, step: Step) -> bool {
+        match self.status() {
+            // The recipient's address; a message that is too large, or whose content is refused.
+            Some((1, 1..=6 | 10) | (2, 3) | (3, 4) | (6, _)) => true,
+            // A disabled or full mailbox. Relays use these for the sender's limits too.
+            Some((2, 1 | 2)) => step == Step::Recipient && !self.says(&["relay", "submission"]),
+            _ => false,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Step::{Content, Greeting, Login, Recipient, Sender};
+    use super::*;
+    use crate::mail::error::About;
+
+    #[track_caller]
+    fn check(steps: &[Step], line: &str, expected: (&str, bool, About)) {
+        for &step in steps {
+            let error = judge(step, line[..3].parse().unwrap(), &line[3..]);
+            assert_eq!((error.code, error.permanent, error.about), expected, "{step:?}: {line}");
+        }
+    }
+
+    #[test]
+    fn a_refusal_of_the_account_is_one_at_every_step() {
+        for (line, code) in [
+            ("554 Message rejected: Email address is not verified.", "smtp_account"),
+            ("554 Access denied: User arn is not authorized to perform it", "smtp_account"),
+            ("554 Transaction failed: Sending paused for this account", "smtp_account"),
+            ("554 5.7.1 <ann@example.org>: Relay access denied", "smtp_account"),
+            ("454 4.7.1 <ann@example.org>: Relay access denied", "smtp_account"),
+            ("553 5.1.8 <a@shop.example>: Sender address rejected", "smtp_account"),
+            ("550 5.7.1 Words that nobody has listed", "smtp_account"),
+            ("554", "smtp_account"),
+            ("454 Throttling failure: Daily message quota exceeded", "smtp_quota"),
+            ("550 5.7.1 Daily SMTP relay limit exceeded for customer.", "smtp_quota"),
+            ("550 5.4.5 See help.", "smtp_quota"),
+            ("530 5.7.0 Authentication required", "smtp_login"),
+        ] {
+            check(&[Greeting, Sender, Recipient, Content], line, (code, false, About::Setup));
+        }
+        for line in ["535 5.7.8 wrong", "454 Temporary authentication failure", "500 what?"] {
+            check(&[Login], line, ("smtp_login", false, About::Setup));
+        }
+        check(&[Greeting, Sender, Content], "550 no", ("smtp_account", false, About::Setup));
+    }
+
+    #[test]
+    fn a_refusal_of_one_recipient_or_message_concerns_no_other() {
+        let refused = ("smtp_refused", true, About::Mail);
+        for line in [
+            "550 5.1.1 User unknown in relay recipient table",
+            "550 no such user",
+            "550",
+            "552 5.2.2 Daily quota of this mailbox exceeded",
+            "550 5.7.1 Recipient is on the suppression list",
+            "550 <daily.sender@relay.example>: unknown at daily.example",
+        ] {
+            check(&[Recipient], line, refused);
+        }
+        for line in ["552 no", "554 5.6.0 no", "554 Transaction failed: Illegal address"] {
+            check(&[Content], line, refused);
+        }
+        for line in ["450 4.2.1 later", "451 4.7.1 Greylisted", "450 4.1.2 Domain not found"] {
+            check(&[Recipient], line, ("smtp_temporary", false, About::Mail));
+        }
+    }
+
+    #[test]
+    fn a_server_under_load_asks_for_fewer_connections() {
+        for line in [
+            "421 Too many concurrent SMTP connections",
+            "421 4.4.5 Server busy",
+            "454 Throttling failure: Maximum sending rate exceeded",
+            "450 4.2.1 Peak SMTP relay limit exceeded for customer.",
+        ] {
+            for step in [Greeting, Login, Sender, Recipient, Content] {
+                let error = judge(step, line[..3].parse().unwrap(), &line[3..]);
+                assert!(error.is_overload && !error.permanent, "{step:?}: {line}");
+            }
+        }
+        check(&[Sender, Content], "451 Try later", ("smtp_busy", false, About::Server));
+    }
+}

@@ -1,0 +1,61 @@
+//! The queue of mail: which mail goes first, and which is held through no fault of its own.
+//!
+//! The codes below decide the keys of an index. Changing them takes an index with a new id.
+
+use crate::kernel::id::EffectId;
+use crate::kernel::row::{IndexKind, indexes};
+use crate::kernel::value::Millis;
+
+/// Codes of attempts that fail until somebody repairs the sender's account or settings.
+const ACCOUNT_CODES: [&str; 5] =
+    ["smtp_account", "smtp_quota", "smtp_login", "smtp_tls", "smtp_no_starttls"];
+/// Codes of attempts that fail until the server, or the way to it, works again.
+const SERVER_CODES: [&str; 5] =
+    ["smtp_unreachable", "smtp_timeout", "smtp_broken", "smtp_busy", "disk"];
+
+/// How soon a mail has to leave.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Priority {
+    /// Somebody waits for it, and it expires: codes, reset links, and "it is your turn".
+    Urgent,
+    /// All other notices.
+    Normal,
+}
+
+impl Priority {
+    /// The most urgent first.
+    pub const ALL: [Self; 2] = [Self::Urgent, Self::Normal];
+
+    /// Its number in indexes.
+    pub const fn number(self) -> u8 {
+        match self {
+            Self::Urgent => 0,
+            Self::Normal => 1,
+        }
+    }
+}
+
+/// Why an attempt failed that would have failed for any other mail too.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Hold {
+    /// The server refuses the sender's account, or a setting is wrong.
+    Account,
+    /// The server cannot be reached, or does not work.
+    Server,
+}
+
+impl Hold {
+    /// What the code of a failed attempt means; `None` if it is about that mail alone.
+    pub fn of(code: &str) -> Option<Self> {
+        if ACCOUNT_CODES.contains(&code) {
+            Some(Self::Account)
+        } else {
+            SERVER_CODES.contains(&code).then_some(Self::Server)
+        }
+    }
+}
+
+indexes! {
+    /// Mail to be sent, by priority, whether it is held, and the instant of the next attempt.
+    MailByPriority(1100, "mail_by_priority", IndexKind::Live): (u8, bool, Millis, EffectId);
+}
