@@ -6,6 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Output, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Barrier, Mutex};
 use std::time::Duration;
 
@@ -150,6 +151,27 @@ fn refresh() -> (String, Option<String>) {
 fn session_file(here: &Path) -> Value {
     let text = std::fs::read(here.join("session.json")).expect("the file");
     serde_json::from_slice(&text).expect("JSON")
+}
+
+#[test]
+fn login_keeps_trying_while_the_node_is_busy() {
+    let here = tempfile::tempdir().expect("a directory");
+    let here = here.path();
+    std::fs::write(here.join("password.txt"), "vXq9-kfz \n").expect("a file");
+    let (tries, usual) = (AtomicU32::new(0), node(&["a0"]));
+    let node = StandIn::start(move |asked| match tries.fetch_add(1, Ordering::Relaxed) {
+        0 | 1 => problem(503, "auth_busy"),
+        _ => usual(asked),
+    });
+    let login = ["login", "--email", "ann@example.com", "--password-file", "password.txt"];
+    let impatient = ask(here, &node, &[&login[..], &["--wait", "0"]].concat());
+    assert_ne!(code(&impatient), 0);
+    assert!(stderr(&impatient).contains("auth_busy"), "{}", stderr(&impatient));
+    assert_eq!(node.asked().len(), 1);
+    let patient = ask(here, &node, &login);
+    assert_eq!(code(&patient), 0, "{}", stderr(&patient));
+    assert!(stderr(&patient).contains("the node is busy; trying again"), "{}", stderr(&patient));
+    assert_eq!(node.asked().len(), 2);
 }
 
 #[test]

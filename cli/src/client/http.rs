@@ -112,7 +112,7 @@ impl<'a> Request<'a> {
 
 impl Response {
     /// The error for a response that is not successful.
-    pub(super) fn refusal(&self) -> Stop {
+    pub(crate) fn refusal(&self) -> Stop {
         let mut stop = refusal(self.status, &self.body);
         if let Some(seconds) = self.headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()) {
             stop.message.push_str(&format!("\n  Retry-After: {seconds} s"));

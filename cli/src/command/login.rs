@@ -2,10 +2,13 @@
 
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
-use serde_json::json;
+use http::header::RETRY_AFTER;
+use serde_json::{Value, json};
 
-use crate::client::{Endpoint, Request};
+use crate::client::{Client, Endpoint, Request, Response};
+use crate::config::value::parse_seconds;
 use crate::exit::{Exit, Stop};
 use crate::session::{Session, SessionFile};
 use crate::{output, password};
@@ -31,6 +34,9 @@ pub(crate) struct Args {
     /// File with the password; - is standard input.
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
+    /// How long to keep trying while the node is too busy to check the password.
+    #[arg(long, default_value = "5m", value_name = "TIME", value_parser = parse_seconds)]
+    wait: u64,
 }
 
 pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
@@ -44,7 +50,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     };
     let password = password::read(args.password_file.as_deref(), false)?;
     let body = json!({ "email": email, "password": password });
-    let response = client.send_ok(Request::post("/v1/auth/login", &body)).await?;
+    let response = log_in(&client, &body, Duration::from_secs(args.wait), json).await?;
     let session = Session::of(&email, &response.body)?;
     file.put(client.base(), session.clone())?;
     if json {
@@ -57,4 +63,33 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         output::line(&format!("logged in as {email} at {}", client.base()));
     }
     Ok(Exit::Done)
+}
+
+/// Sends the login until the node has had time for it, with backoff and jitter.
+async fn log_in(
+    client: &Client,
+    body: &Value,
+    wait: Duration,
+    json: bool,
+) -> anyhow::Result<Response> {
+    let (began, mut tries) = (Instant::now(), 0);
+    loop {
+        let response = client.send(Request::post("/v1/auth/login", body)).await?;
+        if response.status.is_success() {
+            return Ok(response);
+        }
+        let is_busy = matches!(response.body["code"].as_str(), Some("auth_busy" | "overloaded"));
+        let left = wait.saturating_sub(began.elapsed());
+        if !is_busy || left.is_zero() {
+            return Err(response.refusal().into());
+        }
+        if tries == 0 && !json {
+            output::note(&format!("the node is busy; trying again for up to {} s", wait.as_secs()));
+        }
+        tries += 1;
+        let asked = response.headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
+        let jitter = Duration::from_millis(rand::random_range(0..1000 * tries.min(10)));
+        let pause = Duration::from_secs(asked.unwrap_or(1)).saturating_add(jitter);
+        tokio::time::sleep(pause.min(left)).await;
+    }
 }
