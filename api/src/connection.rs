@@ -6,16 +6,19 @@
 //! | request body | 10 s ([`crate::body`]) |
 //! | handler | 15 s for most routes ([`crate::spec`]) |
 //! | response of which the client takes nothing | 30 s |
-//! | between two requests | 60 s |
+//! | between two requests | 60 s, or until another connection needs the slot ([`slots`]) |
 //! | the connection | 1 hour, then it closes after a response; streams go on |
 //! | a body that nobody reads, after the response | 5 s, 16 MiB |
 //!
 //! hyper has one timer for heads and for idle connections, and none for clients that do not read, so
 //! the stream is watched here. [`http2`] has the same limits for HTTP/2.
 
+pub(crate) mod file_limit;
 pub(crate) mod http2;
+pub(crate) mod slots;
 
 use std::convert::Infallible;
+use std::future::poll_fn;
 use std::io;
 use std::mem::MaybeUninit;
 use std::net::IpAddr;
@@ -28,20 +31,24 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::{Body, HttpBody};
 use bytes::Bytes;
+use futures_util::FutureExt as _;
 use http::header::{CONNECTION, CONTENT_TYPE, HOST, STRICT_TRANSPORT_SECURITY};
-use http::{HeaderValue, Request, Response, Version};
+use http::{HeaderValue, Request, Response, StatusCode, Version};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use self::slots::Slot;
 use crate::door::{self, Door};
 use crate::problem::{Code, Problem};
 use crate::rate::PeerAddress;
 use crate::stream::MEDIA;
 
 const HEAD_TIME: Duration = Duration::from_secs(5);
+/// A new connection that has sent nothing for this long counts as idle: browsers open some in advance.
+const UNUSED_TIME: Duration = Duration::from_secs(2);
 const WRITE_TIME: Duration = Duration::from_secs(30);
 const IDLE_TIME: Duration = Duration::from_mins(1);
 const LIFE_TIME: Duration = Duration::from_hours(1);
@@ -50,26 +57,29 @@ const LINGER_TIME: Duration = Duration::from_secs(5);
 const LINGER_BYTES: usize = 16 * 1024 * 1024;
 /// A URI above the 8 KiB limit still gets a problem document.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
+pub(crate) const FULL: &str = "Too many connections are open.";
 
 /// What the requests of a connection may be about.
-#[derive(Clone, Copy)]
-pub(crate) enum Scope {
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Scope {
     Everything,
-    /// Health checks and metrics; the code and the detail for all else.
-    Health(Code, &'static str),
+    /// Health checks and metrics, on their own port.
+    HealthPort,
+    /// One request for a health check or metrics, on a spare slot.
+    OverLimit,
 }
 
 /// Serves a connection until it ends, or until the node stops and the last response is out.
 pub(crate) async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: Option<IpAddr>,
-    scope: Scope,
+    mut slot: Slot,
     door: Door,
     mut stopping: watch::Receiver<bool>,
 ) {
     let phase = Arc::new(Phase::default());
     let (peer, routes) = (peer.map(PeerAddress), door.routes());
-    let requests = Requests { door, routes, scope, peer, phase: Arc::clone(&phase) };
+    let requests = Requests { door, routes, scope: slot.scope, peer, phase: Arc::clone(&phase) };
     let watched = Watched { stream, phase: Arc::clone(&phase), refusal: None, thrown_away: 0 };
     let io = TokioIo::new(watched);
     let mut builder = hyper::server::conn::http1::Builder::new();
@@ -82,13 +92,27 @@ pub(crate) async fn serve(
     let mut connection = pin!(builder.serve_connection(io, TowerToHyperService::new(requests)));
     let mut watch = tokio::time::interval(HEAD_TIME / 2);
     let mut drains = false;
+    let eviction = slot.eviction();
+    let mut evicted = pin!(eviction.notified().fuse());
     loop {
+        let serving = poll_fn(|cx| {
+            let served = connection.as_mut().poll(cx);
+            slot.set_idle(phase.idle_after());
+            served
+        });
         tokio::select! {
-            served = connection.as_mut() => {
+            served = serving => {
                 if let Err(error) = served {
                     tracing::debug!(%error, "a connection ended early");
                 }
                 return;
+            }
+            () = &mut evicted => {
+                // A request that has just arrived still gets its response.
+                if poll_fn(|cx| Poll::Ready(connection.as_mut().poll(cx))).await.is_ready() {
+                    return;
+                }
+                connection.as_mut().graceful_shutdown();
             }
             changed = stopping.changed(), if !drains => {
                 drains = true;
@@ -127,6 +151,10 @@ struct Phase {
     unread_since: AtomicU64,
     /// A handler is working on a request, so what arrives now is its body.
     in_flight: AtomicBool,
+    /// Requests so far.
+    requests: AtomicU64,
+    /// The last response is made while it is sent, so its end is not known here.
+    is_open_ended: AtomicBool,
     /// The response goes on until somebody leaves.
     is_stream: AtomicBool,
     /// The client may still be sending what nobody reads.
@@ -142,6 +170,8 @@ impl Default for Phase {
             head_since: AtomicU64::new(0),
             unread_since: AtomicU64::new(0),
             in_flight: AtomicBool::new(false),
+            requests: AtomicU64::new(0),
+            is_open_ended: AtomicBool::new(false),
             is_stream: AtomicBool::new(false),
             leaves_body: AtomicBool::new(false),
             closed_since: AtomicU64::new(0),
@@ -171,7 +201,19 @@ impl Phase {
         }
     }
 
+    /// The number of requests so far, if closing the connection now would cut nothing off.
+    fn idle_after(&self) -> Option<u64> {
+        let requests = self.requests.load(Ordering::Relaxed);
+        let phases = [&self.head_since, &self.unread_since, &self.closed_since];
+        let is_busy = self.in_flight.load(Ordering::Relaxed)
+            || self.is_open_ended.load(Ordering::Relaxed)
+            || phases.iter().any(|since| since.load(Ordering::Relaxed) != 0)
+            || (requests == 0 && self.born.elapsed() < UNUSED_TIME);
+        (!is_busy).then_some(requests)
+    }
+
     fn head_complete(&self) {
+        self.requests.fetch_add(1, Ordering::Relaxed);
         self.in_flight.store(true, Ordering::Relaxed);
         self.head_since.store(0, Ordering::Relaxed);
     }
@@ -206,8 +248,12 @@ impl Requests {
             return Some(door::refusal(&problem, path));
         }
         match self.scope {
-            Scope::Health(code, detail) if !door::is_health(path) => {
-                Some(door::refusal(&Problem::new(code).detail(detail), path))
+            Scope::HealthPort if !door::is_health(path) => {
+                let detail = "This port serves health checks and metrics only.";
+                Some(door::refusal(&Problem::new(Code::NotFound).detail(detail), path))
+            }
+            Scope::OverLimit if !door::is_health(path) => {
+                Some(door::refusal(&Problem::new(Code::Overloaded).detail(FULL), path))
             }
             _ if self.routes.is_none() => Some(self.door.starting(path)),
             _ => None,
@@ -245,6 +291,11 @@ where
         if let Some(peer) = self.peer {
             request.extensions_mut().insert(peer);
         }
+        let has_body = !request.body().is_end_stream();
+        let is_over_limit = self.scope == Scope::OverLimit;
+        // HTTP/2 has other requests on the same connection.
+        let wants_stream =
+            request.version() < Version::HTTP_2 && request.uri().path().ends_with("/events");
         let routed = match &mut self.routes {
             Some(routes) if refused.is_none() => Some(tower::Service::call(routes, request)),
             _ => None,
@@ -262,11 +313,20 @@ where
                 let always = HeaderValue::from_static("max-age=31536000");
                 response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, always);
             }
-            if response.headers().get(CONTENT_TYPE).is_some_and(|media| media == MEDIA) {
-                phase.is_stream.store(true, Ordering::Relaxed);
-            }
+            let is_stream = response.headers().get(CONTENT_TYPE).is_some_and(|it| it == MEDIA);
+            phase.is_stream.store(is_stream, Ordering::Relaxed);
+            let is_open_ended = response.body().size_hint().exact().is_none();
+            phase.is_open_ended.store(is_open_ended, Ordering::Relaxed);
             if response.headers().get(CONNECTION).is_some_and(|value| value == "close") {
                 phase.leaves_body.store(true, Ordering::Relaxed);
+            }
+            let is_shed = matches!(
+                response.status(),
+                StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE
+            );
+            if is_over_limit || (wants_stream && (is_stream || is_shed)) {
+                response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+                phase.leaves_body.fetch_or(has_body, Ordering::Relaxed);
             }
             phase.in_flight.store(false, Ordering::Relaxed);
             Ok(response)
@@ -373,7 +433,19 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Watched<S> {
         // TLS takes bytes before the client does.
         let flushed = Pin::new(&mut self.stream).poll_flush(cx);
         self.phase.wrote(&flushed);
-        flushed
+        ready!(flushed)?;
+        // hyper does not read during a response. A watcher who has left would keep the slot until
+        // the second heartbeat fails.
+        let phase = &self.phase;
+        if phase.is_stream.load(Ordering::Relaxed)
+            && phase.closed_since.load(Ordering::Relaxed) == 0
+        {
+            let mut byte = [0];
+            if Pin::new(&mut self.stream).poll_read(cx, &mut ReadBuf::new(&mut byte)).is_ready() {
+                return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
+            }
+        }
+        Poll::Ready(Ok(()))
     }
 
     /// Closes this side. Closing both while the client still sends would reset the connection, and
@@ -444,8 +516,9 @@ mod tests {
     ) -> watch::Sender<bool> {
         let routes = Router::new().route("/livez", get(async || "x".repeat(1_000)));
         let (stop, stopping) = watch::channel(false);
-        let peer = Some(IpAddr::from([192, 0, 2, 1]));
-        tokio::spawn(serve(server, peer, Scope::Everything, Door::from(routes), stopping));
+        let peer = IpAddr::from([192, 0, 2, 1]);
+        let slot = slots::Slots::of_api(&crate::ApiOptions::default()).take(peer).unwrap();
+        tokio::spawn(serve(server, Some(peer), slot, Door::from(routes), stopping));
         stop
     }
 

@@ -7,6 +7,7 @@
 //! Identity comes from the token and from no other header. The log line has ids, codes and
 //! durations, never headers, query strings or bodies.
 
+use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -31,10 +32,10 @@ use crate::language::prefers_korean;
 use crate::negotiate::Wishes;
 use crate::problem::{Code, Problem};
 use crate::query::Query;
-use crate::rate::{Checked, PeerAddress, tighter};
+use crate::rate::{Checked, PeerAddress, is_refunded, tighter};
 use crate::spec::{SETUP, Spec, Verb};
 use crate::token::Bearer;
-use crate::{body, idempotency, identity, pages, token};
+use crate::{body, idempotency, identity, pages, stream, token};
 
 const URI_BYTES_MAX: usize = 8 * 1024;
 /// Header fields of most responses.
@@ -47,6 +48,8 @@ const IDEMPOTENCY_REPLAYED: HeaderName = HeaderName::from_static("idempotency-re
 const REQUEST_ID: HeaderName = HeaderName::from_static("request-id");
 /// The trace that a request belongs to (<https://www.w3.org/TR/trace-context/>).
 const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
+/// nginx holds a response back until its buffer is full, unless this says `no`.
+const X_ACCEL_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 const X_LEADER: HeaderName = HeaderName::from_static("x-leader");
 const X_REVISION: HeaderName = HeaderName::from_static("x-revision");
 const X_SERVED_BY: HeaderName = HeaderName::from_static("x-served-by");
@@ -100,6 +103,12 @@ pub(crate) async fn serve(
         Err(_) => Err(Problem::new(Code::Internal)),
     };
     let result = result.map_err(|problem| in_doubt(problem, route.verb));
+    if let (Err(problem), Some(address)) = (&result, known.address)
+        && is_refunded(route.budget, problem.code())
+    {
+        app.limits.refund(route.budget, address, known.caller);
+        known.limit = None;
+    }
     let response = respond(&app, slot, &sent, &known, result);
     #[cfg(feature = "otlp")]
     if known.caller.is_some() {
@@ -113,6 +122,8 @@ pub(crate) async fn serve(
 #[derive(Default)]
 struct Known<'a> {
     caller: Option<Caller>,
+    /// Where the client is, if rate limits apply to it.
+    address: Option<IpAddr>,
     /// The rate limit that is closest to being reached.
     limit: Option<Checked<'a>>,
     /// The body was not read to its end.
@@ -212,6 +223,7 @@ async fn admit<'a>(
     app.budgets.pressure.count();
     let peer = parts.extensions.get::<PeerAddress>().copied();
     let address = app.limits.address(peer, &parts.headers);
+    known.address = address;
     known.keep_to(address.and_then(|address| app.limits.check_address(route.budget, address)))?;
     if uri_is_too_long(&parts.uri) {
         return Err(Problem::new(Code::UriTooLong));
@@ -441,6 +453,9 @@ fn success(app: &App, sent: &Sent, known: &Known<'_>, answer: Answer) -> Result<
     if answer.media.starts_with("text/html") {
         let policy = HeaderValue::from_static(pages::POLICY);
         headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+    }
+    if answer.media == stream::MEDIA {
+        headers.insert(X_ACCEL_BUFFERING, HeaderValue::from_static("no"));
     }
     if answer.is_packed {
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));

@@ -95,6 +95,8 @@ pub use audit_entry::read_audit_entry;
 pub use audit_head::log_audit_head;
 pub use backups::{BackupOptions, Backups, BucketOptions};
 pub use certificate::{Certificates, TlsFiles, certificate_validity};
+pub use connection::file_limit::fit_file_limit;
+pub use connection::slots::Connections;
 pub use country::{Country, NoCountry};
 pub use door::Door;
 pub use issuer::{IssuerAlgorithm, IssuerError, IssuerOptions, Issuers, JwksUrl, KeySource};
@@ -111,6 +113,7 @@ pub use order_archive::archive_orders;
 #[cfg(feature = "otlp")]
 pub use otlp::Traces;
 pub use outbox::Outbox;
+pub use password::pool::PasswordPool;
 pub use payment::{
     InvalidUrl, PaymentOptions, PaymentRunner, PaymentSetupError, ProviderLimits, ProviderUrl,
     Providers, Reconciler, StripeOptions, TossOptions,

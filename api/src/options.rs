@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use crate::backups::Backups;
 use crate::certificate::Certificates;
+use crate::connection::slots::Connections;
 use crate::country::Country;
 use crate::issuer::Issuers;
 use crate::mail::{MailOptions, Mailer};
 use crate::negotiate::Origins;
+use crate::password::pool::PasswordPool;
 use crate::payment::Providers;
 use crate::query::Consistency;
 use crate::rate::RateLimits;
@@ -40,10 +42,14 @@ pub struct ApiOptions {
     pub test_clock: bool,
     /// Refuses tokens of `firstcome token`, except for making the first admin.
     pub production: bool,
-    /// Maximum number of open connections; further ones get 503 at once.
+    /// Maximum number of open connections. Further ones replace idle ones, or get 503 at once.
     pub max_connections: usize,
     /// Maximum number of open connections of one client address.
     pub max_connections_ip: usize,
+    /// The connections that are open, for `/readyz` and the metrics.
+    pub connections: Arc<Connections>,
+    /// Where passwords are hashed.
+    pub passwords: Arc<PasswordPool>,
     /// Maximum number of in-flight purchases; further ones wait up to 500 ms, then get 503.
     pub purchase_slots: usize,
     /// With a certificate for the API, clients have to use TLS.
@@ -82,6 +88,8 @@ impl Default for ApiOptions {
             production: false,
             max_connections: 10_000,
             max_connections_ip: 1_000,
+            connections: Arc::default(),
+            passwords: Arc::default(),
             purchase_slots: 2048,
             certificates: Arc::default(),
             limits: RateLimits::default(),

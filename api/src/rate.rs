@@ -8,6 +8,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::num::NonZeroU32;
+use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_domain::throttle::Device;
@@ -127,6 +128,21 @@ impl Client {
     fn at(address: IpAddr) -> Self {
         Self::Address(network(address))
     }
+
+    fn of(caller: Caller) -> Self {
+        caller.key.map_or(Self::Account(caller.id), |key| Self::ApiKey(key.id))
+    }
+
+    fn email(email: EmailIndex, device: Device) -> Self {
+        Self::Email(email.head(), device == Device::Known)
+    }
+}
+
+/// Whether a request that failed like this is taken back from its limits. Those for logging in are
+/// so tight that a few retries at a busy node would use them up.
+pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
+    let is_unavailable = matches!(code, Code::Overloaded | Code::NoQuorum | Code::NotReady);
+    code == Code::AuthBusy || (budget == Budget::Auth && is_unavailable)
 }
 
 /// What one customer has: an IPv4 address, or the first half of an IPv6 address.
@@ -140,9 +156,9 @@ pub(crate) fn network(address: IpAddr) -> IpAddr {
 }
 
 /// When each client's bucket will be full again, for clients whose bucket is not.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Buckets {
-    kept: Mutex<Kept>,
+    kept: Arc<Mutex<Kept>>,
     clients_max: usize,
 }
 
@@ -192,6 +208,8 @@ impl StateStore for Buckets {
 /// One limit.
 struct Limit {
     limiter: RateLimiter<Client, Buckets, DefaultClock, StateInformationMiddleware>,
+    /// Those of the limiter, which has no way to give a request back.
+    buckets: Buckets,
     rate: Rate,
     name: &'static str,
     policy: HeaderValue,
@@ -200,12 +218,19 @@ struct Limit {
 impl Limit {
     fn new(name: &'static str, rate: Rate, clients_max: usize) -> Option<Self> {
         let quota = Quota::with_period(rate.per / rate.requests.get())?.allow_burst(rate.requests);
-        let buckets = Buckets { kept: Mutex::default(), clients_max };
-        let limiter = RateLimiter::new(quota, buckets, DefaultClock::default());
+        let buckets = Buckets { kept: Arc::default(), clients_max };
+        let limiter = RateLimiter::new(quota, buckets.clone(), DefaultClock::default());
         let seconds = rate.per.as_secs().max(1);
         let policy = format!("\"{name}\";q={};w={seconds}", rate.requests);
         let policy = HeaderValue::try_from(policy).ok()?;
-        Some(Self { limiter, rate, name, policy })
+        Some(Self { limiter, buckets, rate, name, policy })
+    }
+
+    /// Takes back a request that was counted.
+    fn refund(&self, client: Client) {
+        if let Some(full_at) = self.buckets.kept.lock().full_at.get_mut(&client) {
+            *full_at = full_at.saturating_sub((self.rate.per / self.rate.requests.get()).into());
+        }
     }
 
     /// Counts a request.
@@ -326,6 +351,10 @@ impl Limits {
 
     /// Counts a request against the limit of its address.
     pub(crate) fn check_address(&self, budget: Budget, address: IpAddr) -> Option<Checked<'_>> {
+        Some(self.of_address(budget)?.check(Client::at(address)))
+    }
+
+    fn of_address(&self, budget: Budget) -> Option<&Limit> {
         let limit = match budget {
             Budget::PublicRead | Budget::Callback => &self.public_read_ip,
             Budget::Purchase => &self.purchase_ip,
@@ -338,11 +367,15 @@ impl Limits {
             | Budget::Admin
             | Budget::Import => &None,
         };
-        Some(limit.as_ref()?.check(Client::at(address)))
+        limit.as_ref()
     }
 
     /// Counts a request against the limit of its account, or of its API key.
     pub(crate) fn check_account(&self, budget: Budget, caller: Caller) -> Option<Checked<'_>> {
+        Some(self.of_account(budget)?.check(Client::of(caller)))
+    }
+
+    fn of_account(&self, budget: Budget) -> Option<&Limit> {
         let limit = match budget {
             Budget::Purchase => &self.purchase_account,
             Budget::Payment => &self.payment_account,
@@ -353,15 +386,30 @@ impl Limits {
             Budget::Auth => &self.auth_account,
             Budget::Unbounded | Budget::PublicRead | Budget::Callback => &None,
         };
-        let client = caller.key.map_or(Client::Account(caller.id), |key| Client::ApiKey(key.id));
-        Some(limit.as_ref()?.check(client))
+        limit.as_ref()
+    }
+
+    /// Takes back what [`Self::check_address`] and [`Self::check_account`] counted.
+    pub(crate) fn refund(&self, budget: Budget, address: IpAddr, caller: Option<Caller>) {
+        if let Some(limit) = self.of_address(budget) {
+            limit.refund(Client::at(address));
+        }
+        if let (Some(limit), Some(caller)) = (self.of_account(budget), caller) {
+            limit.refund(Client::of(caller));
+        }
+    }
+
+    /// Takes back what [`Self::check_email`] counted.
+    pub(crate) fn refund_email(&self, email: EmailIndex, device: Device) {
+        if let Some(limit) = &self.auth_account {
+            limit.refund(Client::email(email, device));
+        }
     }
 
     /// Counts a request of somebody who is not logged in against the limit of the e-mail address
     /// that they name. Strangers use up nothing of an owner whose device is known.
     pub(crate) fn check_email(&self, email: EmailIndex, device: Device) -> Option<Checked<'_>> {
-        let client = Client::Email(email.head(), device == Device::Known);
-        Some(self.auth_account.as_ref()?.check(client))
+        Some(self.auth_account.as_ref()?.check(Client::email(email, device)))
     }
 
     /// Counts a mail with a code or a link against the limit of the address that asked for it.

@@ -299,6 +299,22 @@ pub(crate) fn open_letter(keys: &Keys, effect: EffectId, sealed: &Sealed) -> Opt
     open(BY_MASTER, &version.data_key(&owner), &names, sealed)
 }
 
+/// Seals a form that a browser is to send to `action` again. It is never stored.
+pub(crate) fn seal_form(keys: &Keys, action: &str, plain: &[u8]) -> Option<Sealed> {
+    let version = keys.signer()?;
+    seal(BY_MASTER, &version.data_key("form"), version.number, &form_for(action), plain)
+}
+
+/// Opens such a form. `None` if it is damaged, or for another action.
+pub(crate) fn open_form(keys: &Keys, action: &str, sealed: &Sealed) -> Option<Vec<u8>> {
+    let version = keys.version(version_of(sealed)?)?;
+    open(BY_MASTER, &version.data_key("form"), &form_for(action), sealed)
+}
+
+const fn form_for(action: &str) -> [&[u8]; 3] {
+    [b"form", action.as_bytes(), b"fields"]
+}
+
 /// Seals why staff did something to a target.
 pub(crate) fn seal_reason(keys: &Keys, target: &str, reason: &str) -> Result<Sealed, Problem> {
     let names = [b"audit".as_slice(), target.as_bytes(), b"reason"];

@@ -1,11 +1,14 @@
 //! Server-sent events: responses that go on until the client leaves or the node stops
 //! (<https://html.spec.whatwg.org/multipage/server-sent-events.html>).
 //!
-//! A client that comes back sends the `id` of the last event that it got as `Last-Event-ID`. The
-//! number of open streams is limited per client and per node, because each one takes memory.
+//! A client that comes back sends the `id` of the last event that it got as `Last-Event-ID`.
+//!
+//! A stream keeps its connection for as long as it likes, so streams get only a share of them: half
+//! for watchers, and a tenth for staff, whose downloads count as well. The rest is left to buyers.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,95 +17,150 @@ use bytes::Bytes;
 use firstcome_domain::UserId;
 use futures_util::stream;
 use parking_lot::Mutex;
-use prometheus_client::metrics::gauge::ConstGauge;
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 use serde::Serialize;
 
+use crate::access::Caller;
 use crate::problem::{Code, Problem};
+use crate::rate::network;
 
 /// Proxies close connections that are silent for a minute, and some earlier.
 pub(crate) const HEARTBEAT: Duration = Duration::from_secs(15);
 /// The media type.
 pub(crate) const MEDIA: &str = "text/event-stream";
 
-/// Streams of one node.
-const STREAMS_MAX: usize = 20_000;
+/// When a refused client should come back. Streams last, so sooner would not help.
+const RETRY_SECONDS: RangeInclusive<u32> = 30..=60;
 /// Streams of one account.
 const ACCOUNT_MAX: usize = 5;
-/// Streams of one address: a family, or an office.
+/// Streams of one address without a token: a family, or an office.
 const ADDRESS_MAX: usize = 20;
 
 /// Who has a stream.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Client {
     Account(UserId),
+    /// Those at an address who have no token.
+    Anonymous(IpAddr),
+    /// All watchers at an address, who share its connections with its buyers.
     Address(IpAddr),
 }
 
 /// The open streams of a node.
-#[derive(Default)]
 pub(crate) struct Streams {
     open: Arc<Mutex<Open>>,
+    address_max: usize,
 }
 
-#[derive(Default)]
 struct Open {
-    all: usize,
+    watchers: Share,
+    staff: Share,
     by_client: HashMap<Client, usize>,
+}
+
+struct Share {
+    open: usize,
+    max: usize,
+    refusals: u64,
+}
+
+impl Open {
+    const fn share(&mut self, is_staff: bool) -> &mut Share {
+        if is_staff { &mut self.staff } else { &mut self.watchers }
+    }
 }
 
 /// A place among the streams, until it is dropped.
 pub(crate) struct Place {
     open: Arc<Mutex<Open>>,
-    client: Option<Client>,
+    is_staff: bool,
+    clients: Vec<Client>,
 }
 
 impl Streams {
+    /// The shares of a node with these limits on connections, in all and for one address.
+    pub(crate) fn new(connections: usize, connections_ip: usize) -> Self {
+        let share = |max: usize| Share { open: 0, max, refusals: 0 };
+        let (watchers, staff) = (share(connections / 2), share(connections.div_ceil(10)));
+        let open = Open { watchers, staff, by_client: HashMap::new() };
+        Self { open: Arc::new(Mutex::new(open)), address_max: connections_ip.div_ceil(2) }
+    }
+
     /// Takes a place for a client. Clients on this machine are not counted one by one.
     pub(crate) fn enter(
         &self,
-        user: Option<UserId>,
+        caller: Option<Caller>,
         address: Option<IpAddr>,
     ) -> Result<Place, Problem> {
-        let client = address.map(|address| user.map_or(Client::Address(address), Client::Account));
+        let is_staff = caller.is_some_and(Caller::is_staff);
+        let mut limits = Vec::new();
+        if let Some(address) = address.map(network) {
+            limits.push(match caller {
+                Some(caller) => (Client::Account(caller.id), ACCOUNT_MAX),
+                None => (Client::Anonymous(address), ADDRESS_MAX),
+            });
+            limits.extend((!is_staff).then_some((Client::Address(address), self.address_max)));
+        }
+        let later = |problem: Problem| problem.retry_after(rand::random_range(RETRY_SECONDS));
         let mut open = self.open.lock();
-        if open.all >= STREAMS_MAX {
-            return Err(Problem::new(Code::Overloaded));
-        }
-        if let Some(client) = client {
-            let most = if user.is_some() { ACCOUNT_MAX } else { ADDRESS_MAX };
-            let own = open.by_client.entry(client).or_default();
-            if *own >= most {
-                let detail = format!("You have {most} streams open. Close one first.");
-                return Err(Problem::new(Code::RateLimited).detail(detail));
+        for (client, max) in &limits {
+            if open.by_client.get(client).is_some_and(|own| own >= max) {
+                let detail = format!("You have {max} streams open. Close one first.");
+                return Err(later(Problem::new(Code::RateLimited).detail(detail)));
             }
-            *own += 1;
         }
-        open.all += 1;
-        Ok(Place { open: Arc::clone(&self.open), client })
+        let share = open.share(is_staff);
+        if share.open >= share.max {
+            share.refusals += 1;
+            let detail = if is_staff {
+                "This node has as many streams and downloads open as it allows. Use another node, or retry later."
+            } else {
+                "This node has as many streams open as it allows. Poll GET /v1/sales/{id}?consistency=local instead."
+            };
+            return Err(later(Problem::new(Code::Overloaded).detail(detail)));
+        }
+        share.open += 1;
+        let clients: Vec<_> = limits.into_iter().map(|(client, _)| client).collect();
+        for client in &clients {
+            *open.by_client.entry(*client).or_default() += 1;
+        }
+        Ok(Place { open: Arc::clone(&self.open), is_staff, clients })
     }
 
-    fn count(&self) -> usize {
-        self.open.lock().all
-    }
-
-    /// Adds how many there are.
+    /// Adds how many there are, and how full the shares are.
     pub(crate) fn register_metrics(&self, registry: &mut Registry) {
-        let open = ConstGauge::new(self.count());
-        registry.register("event_streams", "Open streams of events", open);
+        let open = self.open.lock();
+        let all = ConstGauge::new(open.watchers.open + open.staff.open);
+        registry.register("event_streams", "Open streams of events", all);
+        let (used, sizes) = (Family::<_, Gauge>::default(), Family::<_, Gauge>::default());
+        let refusals = Family::<_, Counter>::default();
+        for (name, share) in [("watchers", &open.watchers), ("staff", &open.staff)] {
+            let (labels, number) = ([("share", name)], |n| i64::try_from(n).unwrap_or(i64::MAX));
+            used.get_or_create(&labels).set(number(share.open));
+            sizes.get_or_create(&labels).set(number(share.max));
+            refusals.get_or_create(&labels).inc_by(share.refusals);
+        }
+        registry.register("streams", "Open streams and downloads, by share", used);
+        registry.register("streams_max", "How many there may be, by share", sizes);
+        registry.register(
+            "streams_refused",
+            "Streams refused because their share was full",
+            refusals,
+        );
     }
 }
 
 impl Drop for Place {
     fn drop(&mut self) {
         let mut open = self.open.lock();
-        open.all = open.all.saturating_sub(1);
-        if let Some(client) = self.client
-            && let Some(own) = open.by_client.get_mut(&client)
-        {
-            *own = own.saturating_sub(1);
-            if *own == 0 {
-                open.by_client.remove(&client);
+        open.share(self.is_staff).open -= 1;
+        for client in &self.clients {
+            match open.by_client.get_mut(client) {
+                Some(own) if *own > 1 => *own -= 1,
+                _ => drop(open.by_client.remove(client)),
             }
         }
     }
@@ -139,23 +197,40 @@ where
 
 #[cfg(test)]
 mod tests {
+    use firstcome_domain::Role;
+
     use super::*;
+
+    fn customer(id: u128) -> Caller {
+        Caller::new(UserId::new(id), Role::Customer)
+    }
 
     #[test]
     fn a_client_has_a_few_streams_and_gets_a_place_back() {
-        let streams = Streams::default();
+        let streams = Streams::new(100, 100);
         let address = Some("203.0.113.7".parse().unwrap());
-        let mut own: Vec<_> =
-            (0..5).map(|_| streams.enter(Some(UserId::new(1)), address)).collect();
+        let mut own: Vec<_> = (0..5).map(|_| streams.enter(Some(customer(1)), address)).collect();
         assert!(own.iter().all(Result::is_ok));
-        assert!(streams.enter(Some(UserId::new(1)), address).is_err());
-        assert!(streams.enter(Some(UserId::new(2)), address).is_ok(), "somebody else");
+        assert!(streams.enter(Some(customer(1)), address).is_err());
+        assert!(streams.enter(Some(customer(2)), address).is_ok(), "somebody else");
         own.pop();
-        let again = streams.enter(Some(UserId::new(1)), address);
+        let again = streams.enter(Some(customer(1)), address);
         assert!(again.is_ok());
-        assert_eq!(streams.count(), 5);
+        assert_eq!(streams.open.lock().watchers.open, 5);
         drop((own, again));
-        assert_eq!((streams.count(), streams.open.lock().by_client.len()), (0, 0));
+        let open = streams.open.lock();
+        assert_eq!((open.watchers.open, open.by_client.len()), (0, 0));
+    }
+
+    #[test]
+    fn the_watchers_of_a_network_leave_half_of_its_connections_to_its_buyers() {
+        let streams = Streams::new(100, 6);
+        let enter = |id| {
+            let address = format!("2001:db8::{id}").parse().unwrap();
+            streams.enter(Some(customer(id)), Some(address))
+        };
+        let open: Vec<_> = (0..6).map_while(|id| enter(id).ok()).collect();
+        assert_eq!(open.len(), 3);
     }
 
     #[test]

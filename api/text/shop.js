@@ -83,25 +83,40 @@ let events;
 function watch() {
   const page = document.querySelector("[data-sale]");
   events?.close();
+  events = undefined;
   if (!page || document.hidden || isSending) return;
-  events = new EventSource(`/v1/sales/${page.dataset.sale}/events?consistency=local`);
-  const changed = ({ data }) => {
-    const { state, stock, opens_at } = JSON.parse(data);
-    showStock(stock);
-    if (page.dataset.state === "scheduled" && state === "open") {
-      page.dataset.state = state;
-      openSale();
-    } else if (state !== page.dataset.state || (state === "scheduled" && opens_at !== page.dataset.opensAt)) {
-      events.close();
-      renewSale(page);
-    }
-  };
+  const own = (events = new EventSource(`/v1/sales/${page.dataset.sale}/events?consistency=local`));
   for (const name of ["stock.changed", "sale.opened", "sale.sold_out", "sale.available_again", "sale.paused", "sale.resumed", "sale.updated", "sale.closed"]) {
-    events.addEventListener(name, changed);
+    own.addEventListener(name, ({ data }) => showSale(page, JSON.parse(data)));
   }
-  events.onerror = ({ target }) => {
-    if (target.readyState === EventSource.CLOSED) setTimeout(watch, 5000 + Math.random() * 5000);
-  };
+  own.onerror = () => own.readyState === EventSource.CLOSED && poll(page, own);
+}
+
+function showSale(page, { state, stock, opens_at }) {
+  showStock(stock);
+  if (page.dataset.state === "scheduled" && state === "open") {
+    page.dataset.state = state;
+    openSale();
+  } else if (state !== page.dataset.state || (state === "scheduled" && opens_at !== page.dataset.opensAt)) {
+    events?.close();
+    events = undefined;
+    renewSale(page);
+  }
+}
+
+// A page that was refused a stream reads the sale, which any cache may keep for a second. After 30 to
+// 60 s it asks for a stream again.
+async function poll(page, refused) {
+  const isCurrent = () => events === refused && !isSending;
+  for (const end = performance.now() + 30_000 * (1 + Math.random()); performance.now() < end; ) {
+    await pause(2000 + Math.random() * 3000);
+    if (!isCurrent()) return;
+    const sale = await fetch(`/v1/sales/${page.dataset.sale}?consistency=local`, { signal: AbortSignal.timeout(10_000) })
+      .then((answer) => answer.ok && answer.json())
+      .catch(() => {});
+    if (sale && isCurrent()) showSale(page, sale);
+  }
+  if (isCurrent()) watch();
 }
 
 // A new stream begins with the state of the sale, so a page that came from a cache is renewed once more.
@@ -170,6 +185,38 @@ async function order(form) {
   }
 }
 
+// Sends a form with a password until a node has had time for it. A busy node responds with the form to
+// send next. The pauses grow to 5 to 15 s, and differ, so that a crowd does not come back at once.
+async function sendPassword(form) {
+  for (const input of all("input", form)) input.readOnly = true;
+  let next = form;
+  for (let tries = 1; ; tries++) {
+    try {
+      const body = new URLSearchParams(new FormData(next));
+      const answer = await fetch(next.getAttribute("action"), { method: "POST", body, redirect: "manual", signal: AbortSignal.timeout(30_000) });
+      // Scripts cannot see where a redirect leads.
+      if (answer.type === "opaqueredirect") return location.assign(form.elements.next.value);
+      const page = await parse(answer);
+      const pending = page.querySelector("form[data-pending]");
+      // A full node and a proxy refuse without a page.
+      const isTurnedAway = !page.querySelector("main") && (answer.status >= 500 || answer.status === 429);
+      if (!pending && !isTurnedAway) return showOutcome(answer, page);
+      next = pending ?? next;
+      if (pending && !document.querySelector(".waiting")) form.before(page.querySelector(".waiting"));
+      setOffline(!pending);
+    } catch {
+      setOffline(true);
+    }
+    await waitToResend(next, tries);
+  }
+}
+
+function waitToResend(form, tries) {
+  for (const notice of all(".waiting")) notice.hidden = false;
+  const seconds = Math.max(form.dataset.pending ?? 0, Math.min(tries, 5));
+  return pause(1000 * (seconds + Math.random() * 2 * Math.min(tries, 5)));
+}
+
 function showOutcome(answer, page) {
   const main = page.querySelector("main");
   if (!main) return location.reload();
@@ -191,6 +238,9 @@ addEventListener("submit", (event) => {
   if (form.matches(".buy")) {
     event.preventDefault();
     if (!isSending) order(form);
+  } else if (form.matches("[data-pending]") || form.querySelector("[type=password]")) {
+    event.preventDefault();
+    if (!isSending) sendPassword(form);
   }
   isSending = form.method === "post";
   events?.close();
@@ -204,6 +254,7 @@ addEventListener("pageshow", ({ persisted }) => {
 });
 
 for (const form of all("form[data-again]")) setTimeout(() => form.requestSubmit(), form.dataset.again * 1000);
+for (const form of all("form[data-pending]")) waitToResend(form, 1).then(() => form.requestSubmit());
 for (const form of all("form[data-returned]")) if (sessionStorage.paying === location.pathname) form.requestSubmit();
 // A reload must not make another secret.
 if (document.querySelector(".secret")) history.replaceState(null, "", document.querySelector("main a.button").href);

@@ -153,7 +153,7 @@ async fn serve(
         test_clock: launch.test_clock,
         production: settings.is_production(),
         certificates: Arc::clone(&certificates),
-        max_connections: settings.connections(),
+        max_connections: firstcome_api::fit_file_limit(settings.connections()),
         max_connections_ip: settings.connections_ip(),
         limits: settings.limits().clone(),
         country: settings.country(),

@@ -5,16 +5,18 @@ const assert = require("node:assert/strict");
 const buyer = require("./buyer");
 const { Cluster, customers, firstcome, run } = require("./cluster");
 const providers = require("./providers");
+const rush = require("./rush");
 const staff = require("./staff");
-const everyPage = require("./tour");
+const { everyPage } = require("./tour");
 const { complaints, visitor } = require("./visitor");
 
-// A busy machine should not cause elections of its own.
+// A busy machine should not cause elections of its own. With few connections, a test can take all streams.
 const SETTINGS = `
 raft.election_min = "1500ms"
 raft.election_max = "2500ms"
 webhooks.private_networks = "127.0.0.1"
 backup.dir = "backups"
+admission.connections = 600
 `;
 
 async function apiViewerSendsARequest({ cluster }) {
@@ -42,6 +44,7 @@ run(async () => {
   const world = { cluster, sessions: {}, paths: {}, screenshots: process.argv[2] };
   for (const step of [
     ...buyer,
+    ...rush,
     providers.providersSendTheBuyerBack,
     staff.aDropOutlivesItsLeader,
     staff.rolesKeysWebhooksAndSettings,

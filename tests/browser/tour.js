@@ -68,7 +68,9 @@ async function tour({ cluster, sessions, paths, screenshots }, locale, onPhone, 
   }
 }
 
-module.exports = async function everyPage(world) {
+async function everyPage(world) {
   world.paths.scheduled = `/sales/${(await world.cluster.sale("Celadon vase", 30, { opens_at: tomorrow() })).id}`;
   await Promise.all([tour(world, "en", "dark", "light"), tour(world, "ko", "light", "dark")]);
-};
+}
+
+module.exports = { everyPage, inspect };

@@ -12,6 +12,7 @@ mod encryption;
 mod extending;
 mod fault_build;
 mod faults;
+mod file_limit;
 mod first_hour;
 mod floods;
 mod http;

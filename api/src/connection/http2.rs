@@ -30,7 +30,8 @@ use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use tower::ServiceExt as _;
 
-use super::{IDLE_TIME, LIFE_TIME, LINGER_BYTES, LINGER_TIME, Requests, Scope, WRITE_TIME};
+use super::slots::Slot;
+use super::{IDLE_TIME, LIFE_TIME, LINGER_BYTES, LINGER_TIME, Requests, UNUSED_TIME, WRITE_TIME};
 use crate::door::{self, Door};
 use crate::problem::{Code, Problem};
 use crate::rate::PeerAddress;
@@ -40,6 +41,8 @@ const STREAMS_MAX: u32 = 100;
 /// Requests that a client may cancel within one [`LOOK_PERIOD`] (CVE-2023-44487).
 const CANCELED_MAX: u32 = 2 * STREAMS_MAX;
 const LOOK_PERIOD: Duration = Duration::from_secs(2);
+/// How long an evicted connection stays for its client to take note of GOAWAY.
+const EVICTED_TIME: Duration = Duration::from_secs(1);
 const HEAD_BYTES_MAX: u32 = 32 * 1024;
 /// What hyper allows in HTTP/1.1.
 const HEADERS_MAX: usize = 100;
@@ -53,14 +56,16 @@ const PART_BYTES: usize = 16 * 1024;
 pub(crate) async fn serve<P: Send + Sync + 'static>(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: IpAddr,
-    scope: Scope,
+    slot: Slot,
     door: Door,
     mut stopping: watch::Receiver<bool>,
     another: impl Fn() -> Option<P>,
 ) {
     let (peer, routes) = (Some(PeerAddress(peer)), door.routes());
-    let requests = Requests { door, routes, scope, peer, phase: Arc::default() };
-    let (shared, born) = (Arc::new(Shared::default()), Instant::now());
+    let requests = Requests { door, routes, scope: slot.scope, peer, phase: Arc::default() };
+    let (eviction, born) = (slot.eviction(), Instant::now());
+    let state = Mutex::new(State { slot: Some(slot), ..State::default() });
+    let shared = Arc::new(Shared { state, changed: Notify::new() });
     let (counted, stop) = (Arc::clone(&shared), stopping.clone());
     let service = service_fn(move |request| {
         answer(requests.clone(), request, Exchange::begin(&counted, &another), stop.clone())
@@ -84,6 +89,14 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
                 return;
             }
             _ = stopping.changed(), if told_at.is_none() => shared.state.lock().closes = true,
+            () = eviction.notified() => {
+                told_at.get_or_insert_with(Instant::now);
+                connection.as_mut().graceful_shutdown();
+                let has_ended = tokio::time::timeout(EVICTED_TIME, connection.as_mut()).await.is_ok();
+                if has_ended || shared.state.lock().open == 0 {
+                    return;
+                }
+            }
             () = shared.changed.notified() => {}
             _ = look.tick() => {}
         }
@@ -93,6 +106,9 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
             return;
         }
         let idle = (state.open == 0).then(|| state.ended_at.unwrap_or(born).elapsed());
+        if idle >= Some(UNUSED_TIME) {
+            state.report_idleness();
+        }
         let (closes, begun_at) = (state.closes, state.begun_at);
         drop(state);
         if let Some(told_at) = told_at {
@@ -155,7 +171,6 @@ fn as_http1<B>(request: &mut Request<B>) {
 }
 
 /// What the requests of a connection tell it.
-#[derive(Default)]
 struct Shared {
     state: Mutex<State>,
     changed: Notify,
@@ -163,6 +178,9 @@ struct Shared {
 
 #[derive(Default)]
 struct State {
+    /// That of the connection itself.
+    slot: Option<Slot>,
+    requests: u64,
     /// Exchanges that have not ended.
     open: usize,
     is_own_place_taken: bool,
@@ -174,6 +192,14 @@ struct State {
     unsent: BTreeMap<u64, Instant>,
     /// The client is to be sent away.
     closes: bool,
+}
+
+impl State {
+    fn report_idleness(&mut self) {
+        if let Some(slot) = &mut self.slot {
+            slot.set_idle((self.open == 0).then_some(self.requests));
+        }
+    }
 }
 
 /// What a request counts as, among the connections of the node.
@@ -197,6 +223,8 @@ impl Exchange {
     ) -> Self {
         let mut state = shared.state.lock();
         state.open += 1;
+        state.requests += 1;
+        state.report_idleness();
         state.begun_at = Some(Instant::now());
         let place = if std::mem::replace(&mut state.is_own_place_taken, true) {
             another().map_or(Place::None, |held| Place::Another { _held: Box::new(held) })
@@ -211,6 +239,7 @@ impl Drop for Exchange {
     fn drop(&mut self) {
         let mut state = self.shared.state.lock();
         state.open -= 1;
+        state.report_idleness();
         state.ended_at = Some(Instant::now());
         state.is_own_place_taken &= !matches!(self.place, Place::Own);
         state.canceled += u32::from(!self.is_answered);

@@ -8,10 +8,17 @@ use super::look::{self, field, optional_field, refusal};
 use super::model::{Address, List, Login, Place, Problem, Product, Proof, Sale, User};
 use super::purchase::address_lines;
 use super::visit::{Trouble, Visit};
-use super::{Page, Shown};
+use super::{Page, Shown, pending};
 
 /// Shows a form again with what is wrong with it; any other trouble has a page of its own.
-fn again(trouble: Trouble, form: impl FnOnce(&Problem) -> Page) -> Result<Page, Trouble> {
+fn again(
+    v: &Visit,
+    trouble: Trouble,
+    form: impl FnOnce(&Problem) -> Page,
+) -> Result<Page, Trouble> {
+    if let Some(page) = pending::page(v, &trouble, v.path(), &[]) {
+        return Ok(page);
+    }
     match trouble {
         Trouble::Refused(problem) if problem.status < 500 => Ok(form(&problem)),
         trouble => Err(trouble),
@@ -53,7 +60,11 @@ pub(super) async fn log_in(v: &Visit) -> Result<Page, Trouble> {
             v.log_in(&login);
             Ok(Page::Moved(v.next()))
         }
-        Err(trouble) => again(trouble, |problem| login_page(v, Some(problem))),
+        // After a sign-up, only the login is left to repeat.
+        Err(trouble) => match pending::page(v, &trouble, "/login", &[]) {
+            Some(page) => Ok(page),
+            None => again(v, trouble, |problem| login_page(v, Some(problem))),
+        },
     }
 }
 
@@ -91,6 +102,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
         form method="post" action="/sign-up" {
             input type="hidden" name="next" value=(v.next());
             input type="hidden" name="email" value=(v.entered("email"));
+            (look::key())
             @if let Some(proof) = proof { input type="hidden" name="proof" value=(proof); }
             @else {
                 p { (v.say("We have mailed a code to ", "인증 코드를 보냈습니다: ")) (v.entered("email")) }
@@ -117,7 +129,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, Trouble> {
         let sent: Result<Value, _> = v.act_as_stranger("/v1/auth/email-verifications", &body).await;
         return match sent {
             Ok(_) => Ok(details_page(v, None, None)),
-            Err(trouble) => again(trouble, |problem| email_page(v, Some(problem))),
+            Err(trouble) => again(v, trouble, |problem| email_page(v, Some(problem))),
         };
     }
     let proof = match v.entered("proof") {
@@ -127,7 +139,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, Trouble> {
             match v.act_as_stranger::<Proof>(path, &body).await {
                 Ok(proof) => proof.verification_token,
                 Err(trouble) => {
-                    return again(trouble, |problem| details_page(v, None, Some(problem)));
+                    return again(v, trouble, |problem| details_page(v, None, Some(problem)));
                 }
             }
         }
@@ -137,15 +149,21 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, Trouble> {
         "email": email, "name": name, "phone": v.entered("phone"), "password": secret(v),
         "verification_token": proof,
     });
-    match v.act_as_stranger::<Value>("/v1/auth/sign-up", &body).await {
-        Ok(_) => log_in(v).await,
+    let key = Some(v.entered("key")).filter(|key| !key.is_empty());
+    let Err(trouble) = v.act_once_as_stranger::<Value>("/v1/auth/sign-up", key, &body).await else {
+        return log_in(v).await;
+    };
+    // The code is used up, so its proof stays with the form.
+    if let Some(page) = pending::page(v, &trouble, "/sign-up", &[("proof", &proof)]) {
+        return Ok(page);
+    }
+    match trouble {
         // The proof was too old: it takes another code.
-        Err(Trouble::Refused(problem)) if problem.code == "email_unverified" => {
+        Trouble::Refused(problem) if problem.code == "email_unverified" => {
             Ok(email_page(v, Some(&problem)))
         }
-        // The code is used up, so its proof stays with the form, also if the node is busy.
-        Err(Trouble::Refused(problem)) => Ok(details_page(v, Some(&proof), Some(&problem))),
-        Err(trouble) => Err(trouble),
+        Trouble::Refused(problem) => Ok(details_page(v, Some(&proof), Some(&problem))),
+        trouble => Err(trouble),
     }
 }
 
@@ -170,13 +188,14 @@ pub(super) async fn forgotten(v: &Visit) -> Result<Page, Trouble> {
                 "가입된 이메일이라면 재설정 링크를 보내 드렸습니다.",
             )) } },
         )),
-        Err(trouble) => again(trouble, |problem| forgotten_page(v, Some(problem))),
+        Err(trouble) => again(v, trouble, |problem| forgotten_page(v, Some(problem))),
     }
 }
 
 pub(super) fn reset_page(v: &Visit, token: &str, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action={ "/password/" (token) } {
+            (look::hidden("next", "/login"))
             (field(v.say("New password", "새 비밀번호"), "password", "password", "", "new-password"))
             button.big { (v.say("Change my password", "비밀번호 변경")) }
         }
@@ -188,7 +207,7 @@ pub(super) async fn reset(v: &Visit, token: &str) -> Result<Page, Trouble> {
     let body = json!({ "reset_token": token, "new_password": secret(v) });
     match v.act_as_stranger::<Value>("/v1/auth/password-resets/confirm", &body).await {
         Ok(_) => Ok(Page::Moved("/login".to_owned())),
-        Err(trouble) => again(trouble, |problem| reset_page(v, token, Some(problem))),
+        Err(trouble) => again(v, trouble, |problem| reset_page(v, token, Some(problem))),
     }
 }
 

@@ -16,6 +16,7 @@ mod console;
 mod cookies;
 mod look;
 mod model;
+mod pending;
 mod purchase;
 mod recent;
 mod trouble;
@@ -30,9 +31,10 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::any;
-use http::{Method, Request, StatusCode};
+use http::{Method, Request, StatusCode, header};
 use maud::Markup;
 
+use crate::keys::Keys;
 use crate::negotiate::Wishes;
 use crate::options::Faces;
 pub(crate) use look::POLICY;
@@ -49,6 +51,8 @@ const TIME_MAX: Duration = Duration::from_secs(20);
 /// What all pages of a node share.
 struct Pages {
     api: Router,
+    /// For [`pending`] forms.
+    keys: Arc<Keys>,
     shop_name: String,
     recent: Recent,
 }
@@ -67,6 +71,8 @@ pub(crate) struct Shown {
     pub(crate) body: Markup,
     /// Without script, the page is loaded again after this many seconds.
     pub(crate) again_seconds: Option<u32>,
+    /// The seconds of a `Retry-After` header.
+    pub(crate) retry_after: Option<u32>,
     /// The same for everyone: it may be kept for a second.
     pub(crate) is_public: bool,
     /// The content security policy of a page with the form of a payment provider.
@@ -92,6 +98,7 @@ impl Shown {
             title: title.into(),
             body,
             again_seconds: None,
+            retry_after: None,
             is_public: false,
             policy: None,
         }
@@ -99,7 +106,7 @@ impl Shown {
 }
 
 /// Adds the pages to the routes of the API.
-pub(crate) fn with_pages(api: Router, faces: Faces, shop_name: &str) -> Router {
+pub(crate) fn with_pages(api: Router, keys: Arc<Keys>, faces: Faces, shop_name: &str) -> Router {
     let parts =
         [(faces.store || faces.console, SHARED), (faces.store, STORE), (faces.console, CONSOLE)];
     let folders = parts.into_iter().filter(|(is_on, _)| *is_on).flat_map(|(_, folders)| folders);
@@ -112,8 +119,12 @@ pub(crate) fn with_pages(api: Router, faces: Faces, shop_name: &str) -> Router {
             .route(&format!("/{folder}"), any(serve))
             .route(&format!("/{folder}/{{*rest}}"), any(serve));
     }
-    let pages =
-        Pages { api: api.clone(), shop_name: shop_name.to_owned(), recent: Recent::default() };
+    let pages = Pages {
+        api: api.clone(),
+        keys,
+        shop_name: shop_name.to_owned(),
+        recent: Recent::default(),
+    };
     api.merge(routes.with_state(Arc::new(pages)))
 }
 
@@ -122,7 +133,7 @@ async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Respo
     if request.uri().path().starts_with("/assets/") {
         return assets::response(request.uri().path(), &wishes);
     }
-    let visit = match Visit::begin(pages.api.clone(), &pages.shop_name, request).await {
+    let visit = match Visit::begin(&pages, request).await {
         Ok(visit) => visit,
         Err(refused) => return refused,
     };
@@ -140,6 +151,9 @@ async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Respo
                 pages.recent.put(key, text.clone());
             }
             let mut response = look::response(&visit, &wishes, shown.status, text, keeps);
+            if let Some(seconds) = shown.retry_after {
+                response.headers_mut().insert(header::RETRY_AFTER, seconds.into());
+            }
             if let Some(policy) = shown.policy {
                 look::admit_provider(response.headers_mut(), policy);
             }
@@ -150,6 +164,10 @@ async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Respo
 
 /// Every page and form.
 async fn page(v: &Visit) -> Result<Page, Trouble> {
+    // One that could be opened has been replaced by its content.
+    if v.form().contains_key(pending::FIELD) {
+        return Ok(pending::expired(v));
+    }
     let path = v.path().trim_matches('/').to_owned();
     let parts: Vec<&str> = path.split('/').collect();
     let is_form = v.method() == Method::POST;

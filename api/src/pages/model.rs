@@ -195,6 +195,9 @@ pub(super) struct Problem {
     pub(super) detail: Option<String>,
     #[serde(default)]
     pub(super) retryable: bool,
+    /// From the header, in seconds.
+    #[serde(skip)]
+    pub(super) retry_after: Option<u32>,
     #[serde(default)]
     pub(super) errors: Vec<FieldError>,
     pub(super) order_id: Option<String>,
@@ -225,6 +228,7 @@ impl Problem {
     /// A field that a page could not make sense of itself.
     pub(super) fn field(title: &str, name: &str, detail: String) -> Self {
         Self {
+            retry_after: None,
             status: 422,
             code: "validation_failed".to_owned(),
             title: title.to_owned(),

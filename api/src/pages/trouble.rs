@@ -5,11 +5,14 @@ use maud::{Markup, html};
 
 use super::model::Problem;
 use super::visit::{Trouble, Visit};
-use super::{Page, Shown, look};
+use super::{Page, Shown, look, pending};
 
 impl Trouble {
     /// The page that says so.
     pub(super) fn page(self, v: &Visit) -> Page {
+        if let Some(page) = pending::page(v, &self, v.path(), &[]) {
+            return page;
+        }
         let problem = match self {
             Self::LoggedOut => {
                 let here = if v.method() == Method::POST { v.next() } else { v.uri().to_string() };
@@ -94,11 +97,12 @@ fn explanation<'p>(v: &Visit, problem: &'p Problem) -> Option<&'p str> {
 }
 
 /// The same form with the same key, which the script sends by itself: whatever became of it, it counts
-/// once. A form without a key, or with a password, is not repeated, and the routes of webhooks take no keys.
+/// once. A form without a key is not repeated, and the routes of webhooks take no keys. A password must
+/// never be in a page: [`pending`] repeats those forms.
 fn repeat_form(v: &Visit) -> Markup {
     let counts_once = v.form().contains_key("key") && !v.path().starts_with("/console/webhooks");
     html! {
-        @if counts_once && !v.form().contains_key("current_password") {
+        @if counts_once && !pending::has_password(v) {
             form method="post" action=(v.path()) data-again="2" {
                 @for (name, value) in v.form() { input type="hidden" name=(name) value=(value); }
                 button { (v.say("Try again", "다시 시도")) }

@@ -1,6 +1,7 @@
 //! One visit: who asks for a page, in which language, and what the API answers them.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::Router;
 use axum::body::Body;
@@ -16,8 +17,9 @@ use tower::ServiceExt as _;
 
 use super::cookies::Cookies;
 use super::model::{Login, Problem, Tokens};
-use super::recent;
+use super::{Pages, pending, recent};
 use crate::body;
+use crate::keys::Keys;
 use crate::language::prefers_korean;
 use crate::rate::PeerAddress;
 
@@ -28,16 +30,20 @@ const LONG_FORM_BYTES_MAX: usize = 96 * 1024;
 /// Forms are read before anybody knows who sends them, so only a few at a time may be long.
 static LONG_FORMS: Semaphore = Semaphore::const_new(64);
 
+/// The fields of a form, by name.
+pub(super) type Form = BTreeMap<String, String>;
+
 /// A request for a page.
 pub(super) struct Visit {
     api: Router,
+    pub(super) keys: Arc<Keys>,
     pub(super) shop_name: String,
     peer: Option<PeerAddress>,
     method: Method,
     uri: Uri,
     headers: HeaderMap,
     /// What was entered.
-    form: BTreeMap<String, String>,
+    form: Form,
     pub(super) is_korean: bool,
     cookies: Mutex<Cookies>,
 }
@@ -66,11 +72,7 @@ struct Question<'q> {
 
 impl Visit {
     /// Reads a request. Forms of other sites are refused.
-    pub(super) async fn begin(
-        api: Router,
-        shop_name: &str,
-        request: Request<Body>,
-    ) -> Result<Self, Response> {
+    pub(super) async fn begin(pages: &Pages, request: Request<Body>) -> Result<Self, Response> {
         let (parts, sent) = request.into_parts();
         let is_form = parts.method == Method::POST;
         if !is_form && parts.method != Method::GET && parts.method != Method::HEAD {
@@ -84,13 +86,18 @@ impl Visit {
         let bytes_max = if long.is_some() { LONG_FORM_BYTES_MAX } else { FORM_BYTES_MAX };
         let sent = if is_form { body::read(sent, bytes_max).await } else { Ok("".into()) };
         let sent = sent.map_err(|problem| problem.status().into_response())?;
+        let form: Form = form_urlencoded::parse(&sent).into_owned().collect();
+        let open =
+            |field: &String| pending::open(&pages.keys, parts.uri.path(), field, pending::now());
+        let form = form.get(pending::FIELD).and_then(open).unwrap_or(form);
         Ok(Self {
-            api,
-            shop_name: shop_name.to_owned(),
+            api: pages.api.clone(),
+            keys: Arc::clone(&pages.keys),
+            shop_name: pages.shop_name.clone(),
             peer: parts.extensions.get().copied(),
             method: parts.method,
             uri: parts.uri,
-            form: form_urlencoded::parse(&sent).into_owned().collect(),
+            form,
             is_korean: prefers_korean(&parts.headers),
             cookies: Mutex::new(Cookies::sent(&parts.headers)),
             headers: parts.headers,
@@ -132,7 +139,7 @@ impl Visit {
     }
 
     /// The form as it was sent.
-    pub(super) const fn form(&self) -> &BTreeMap<String, String> {
+    pub(super) const fn form(&self) -> &Form {
         &self.form
     }
 
@@ -225,8 +232,18 @@ impl Visit {
         path: &str,
         body: &Value,
     ) -> Result<T, Trouble> {
+        self.act_once_as_stranger(path, None, body).await
+    }
+
+    /// The same with an idempotency key.
+    pub(super) async fn act_once_as_stranger<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        key: Option<&str>,
+        body: &Value,
+    ) -> Result<T, Trouble> {
         let question =
-            Question { method: Method::POST, path, body: Some(body), ..Question::default() };
+            Question { method: Method::POST, path, key, body: Some(body), version: None };
         parsed(&self.ask(&question, None).await?)
     }
 
@@ -329,7 +346,10 @@ impl Visit {
         if response.status().is_success() {
             Ok(response)
         } else {
-            Err(Trouble::Refused(parsed(&response)?))
+            let mut problem: Box<Problem> = parsed(&response)?;
+            let wait = response.headers().get(header::RETRY_AFTER);
+            problem.retry_after = wait.and_then(|seconds| seconds.to_str().ok()?.parse().ok());
+            Err(Trouble::Refused(problem))
         }
     }
 }

@@ -9,6 +9,8 @@ use std::time::Duration;
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{self, PasswordHasher as _, PasswordVerifier as _};
 use argon2::{ARGON2ID_IDENT, Algorithm, Argon2, Params, Version};
+use prometheus_client::metrics::gauge::ConstGauge;
+use prometheus_client::registry::Registry;
 use rand::TryRng as _;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
@@ -47,25 +49,42 @@ pub(crate) struct Verified {
 }
 
 /// Hashes and verifies passwords, a few at a time.
-pub(crate) struct PasswordPool {
+#[derive(Debug)]
+pub struct PasswordPool {
+    size: usize,
     /// One permit for each that is hashed or waits.
     places: Arc<Semaphore>,
     /// One permit for each that is hashed.
     slots: Arc<Semaphore>,
 }
 
-impl PasswordPool {
+impl Default for PasswordPool {
     /// A pool for half of the cores of this machine.
-    pub(crate) fn new() -> Self {
+    fn default() -> Self {
         let cores = thread::available_parallelism().map_or(1, usize::from);
         Self::with_slots((cores / 2).max(1))
     }
+}
 
+impl PasswordPool {
     fn with_slots(slots: usize) -> Self {
         Self {
+            size: slots,
             places: Arc::new(Semaphore::new(slots + QUEUE)),
             slots: Arc::new(Semaphore::new(slots)),
         }
+    }
+
+    /// Takes every slot, after those who are waiting already, until the result is dropped. Tests make
+    /// a node busy with this.
+    pub async fn occupy(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.slots).acquire_many_owned(u32::try_from(self.size).ok()?).await.ok()
+    }
+
+    pub(crate) fn register_metrics(&self, registry: &mut Registry) {
+        let taken = (self.size + QUEUE).saturating_sub(self.places.available_permits());
+        let help = "Passwords that are being hashed, or wait for it";
+        registry.register("password_hashes", help, ConstGauge::new(taken));
     }
 
     /// A PHC string of a password, with a new salt.
@@ -181,7 +200,7 @@ mod tests {
 
     #[tokio::test]
     async fn the_right_password_verifies_and_no_other() {
-        let pool = PasswordPool::new();
+        let pool = PasswordPool::default();
         let phc = pool.hash(password("vXq9-kfz")).await.unwrap();
         let head = format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p={LANES}$");
         assert!(phc.starts_with(&head), "{phc}");
@@ -206,7 +225,7 @@ mod tests {
             (salt.len(), hash.hash.unwrap().len())
         };
         assert_eq!(bytes(&dummy), bytes(&made));
-        let verified = PasswordPool::new().verify(password("vXq9-kfz"), None).await.unwrap();
+        let verified = PasswordPool::default().verify(password("vXq9-kfz"), None).await.unwrap();
         assert_eq!(verified, WRONG);
     }
 
@@ -234,7 +253,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_malformed_hash_is_an_internal_error() {
-        let pool = PasswordPool::new();
+        let pool = PasswordPool::default();
         for phc in [
             "",
             "x",

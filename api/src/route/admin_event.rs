@@ -156,7 +156,7 @@ async fn follow(call: &Call, after: Option<EventPosition>) -> Result<Answer, Pro
     require_kept(after, &read.value).map_err(|problem| problem.at(read.revision))?;
     let now = EventPosition::end_of(read.revision);
     let caller = call.caller()?;
-    let place = call.app.streams.enter(Some(caller.id), call.address)?;
+    let place = call.app.streams.enter(Some(caller), call.address)?;
     let state = (Arc::clone(&call.app), after.unwrap_or(now));
     let route = call.route;
     let body = stream::body(place, state, move |(app, mut after)| async move {

@@ -148,7 +148,7 @@ async fn file<P: Send + 'static>(
     + 'static,
 ) -> Result<Answer, Problem> {
     let until = call.read(|_| ()).await?.revision;
-    let place = call.app.streams.enter(call.caller.map(|caller| caller.id), call.address)?;
+    let place = call.app.streams.enter(call.caller, call.address)?;
     let route = call.route;
     let mut head = Some(columns);
     let parts = stream::try_unfold((call, place, Some(None)), move |(call, place, next)| {

@@ -36,6 +36,7 @@ use crate::keys::{Mac, Ring};
 use crate::mail::{Letter, Template};
 use crate::password::Password;
 use crate::problem::{Code, Problem};
+use crate::rate::is_refunded;
 use crate::refresh::{RefreshToken, refresh_token};
 use crate::resource::session::{LoginBody, TokensBody, VerificationBody};
 use crate::resource::user::UserBody;
@@ -217,13 +218,22 @@ struct ResetRequest {
     new_password: Password,
 }
 
-/// An address that somebody names who is not logged in, by its keyed hash.
-async fn email_of(call: &Call, typed: &str) -> Result<(EmailAddress, EmailIndex), Problem> {
-    let (email, index) = read_email(call, typed).await?;
-    call.limit_email(index, Device::Unknown)?;
-    Ok((email, index))
+/// Does the work of a request that names an e-mail address, within the limit of that address. It
+/// does not count if the node was too busy for it.
+async fn limited(
+    call: &Call,
+    (email, device): (EmailIndex, Device),
+    work: impl Future<Output = Result<Answer, Problem>>,
+) -> Result<Answer, Problem> {
+    call.limit_email(email, device)?;
+    work.await.inspect_err(|problem| {
+        if call.address.is_some() && is_refunded(call.route.budget, problem.code()) {
+            call.app.limits.refund_email(email, device);
+        }
+    })
 }
 
+/// An address that somebody names who is not logged in, and its keyed hash.
 async fn read_email(call: &Call, typed: &str) -> Result<(EmailAddress, EmailIndex), Problem> {
     let mut fields = Fields::default();
     let email = EmailAddress::read(typed, "/email", &mut fields);
@@ -240,12 +250,15 @@ fn ring(call: &Call) -> Result<Arc<Ring>, Problem> {
 
 async fn verify(call: Call) -> Result<Answer, Problem> {
     let EmailRequest { email } = call.json()?;
-    let (email, index) = email_of(&call, &email).await?;
-    let code = OneTimeCode::draw().map_err(|_| Problem::new(Code::Internal))?;
-    let mac = code_mac(&ring(&call)?.own.code.active.1, &code, index);
-    let template = Template::SignUpCode { code: code.as_str().to_owned() };
-    let reply = request(&call, CodePurpose::SignUp, (&email, index), mac, template).await?;
-    call.wrote(&EmptyBody {}, &reply)
+    let (email, index) = read_email(&call, &email).await?;
+    let work = async {
+        let code = OneTimeCode::draw().map_err(|_| Problem::new(Code::Internal))?;
+        let mac = code_mac(&ring(&call)?.own.code.active.1, &code, index);
+        let template = Template::SignUpCode { code: code.as_str().to_owned() };
+        let reply = request(&call, CodePurpose::SignUp, (&email, index), mac, template).await?;
+        call.wrote(&EmptyBody {}, &reply)
+    };
+    limited(&call, (index, Device::Unknown), work).await
 }
 
 fn code_mac(key: &Mac, code: &OneTimeCode, email: EmailIndex) -> [u8; 32] {
@@ -291,15 +304,18 @@ async fn request(
 
 async fn confirm(call: Call) -> Result<Answer, Problem> {
     let CodeRequest { email, code } = call.json()?;
-    let (_, email) = email_of(&call, &email).await?;
-    // Anything but six digits cannot be the code, so it needs no log entry.
-    let code = OneTimeCode::parse(&code).filter(|_| !seeded::is_used_up_here(email));
-    let code = code.ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
-    let mac = typed_mac(&call, &code, email).await?;
-    let token = draw_secret().map_err(|_| Problem::new(Code::Internal))?;
-    let ask = EmailCodeConfirm { email, mac, proof: hash_of(&token) };
-    let reply = call.propose_as(Actor::Anyone, &email.0, Action::EmailCodeConfirm(ask)).await?;
-    call.wrote(&VerificationBody::new(&token), &reply)
+    let (_, email) = read_email(&call, &email).await?;
+    let work = async {
+        // Anything but six digits cannot be the code, so it needs no log entry.
+        let code = OneTimeCode::parse(&code).filter(|_| !seeded::is_used_up_here(email));
+        let code = code.ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
+        let mac = typed_mac(&call, &code, email).await?;
+        let token = draw_secret().map_err(|_| Problem::new(Code::Internal))?;
+        let ask = EmailCodeConfirm { email, mac, proof: hash_of(&token) };
+        let reply = call.propose_as(Actor::Anyone, &email.0, Action::EmailCodeConfirm(ask)).await?;
+        call.wrote(&VerificationBody::new(&token), &reply)
+    };
+    limited(&call, (email, Device::Unknown), work).await
 }
 
 async fn sign_up(call: Call) -> Result<Answer, Problem> {
@@ -314,31 +330,33 @@ async fn sign_up(call: Call) -> Result<Answer, Problem> {
     fields.finish()?;
     let email = email.ok_or_else(|| Problem::new(Code::Internal))?;
     let index = email_index(&call, &email).await?;
-    call.limit_email(index, Device::Unknown)?;
-    let proof = hash_of(&verification_token);
-    // Hashing and the log are not for strangers. A repeat has used its proof, but has a receipt.
-    let code = EmailCode::key_of((CodePurpose::SignUp, index));
-    let Read { value: code, revision } =
-        call.read_current(|rows| rows.get::<EmailCode>(code)).await?;
-    let is_proven = code.is_some_and(|code| code.proves(&proof, call.now()));
-    if !is_proven && !call.is_repeat(&index.0)? {
-        return Err(Problem::new(Code::EmailUnverified).at(revision));
-    }
-    let hash = call.app.passwords.hash(password).await?;
-    let id = UserId::new(Uuid::now_v7().as_u128());
-    let keys = &call.app.keys;
-    let key = DataKey::draw(keys, id)?;
-    let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;
-    let address = address.map(|address| {
-        let body = seal_address(&key, &address, "/address")?;
-        Ok::<_, Problem>(AddressAdd { id: AddressId::new(Uuid::now_v7().as_u128()), body })
-    });
-    let address = address.transpose()?;
-    let ask = UserSignUp { id, data_key: key.wrapped, account, proof, address };
-    let reply = call.propose_as(Actor::Anyone, &index.0, Action::UserSignUp(ask)).await?;
-    let user = call.decided_user(&reply).await?;
-    let answer = call.wrote(&UserBody::of(keys, &user)?, &reply)?;
-    Ok(answer.located("/v1/me".to_owned()).tagged(user.row.version))
+    let work = async {
+        let proof = hash_of(&verification_token);
+        // Hashing and the log are not for strangers. A repeat has used its proof, but has a receipt.
+        let code = EmailCode::key_of((CodePurpose::SignUp, index));
+        let Read { value: code, revision } =
+            call.read_current(|rows| rows.get::<EmailCode>(code)).await?;
+        let is_proven = code.is_some_and(|code| code.proves(&proof, call.now()));
+        if !is_proven && !call.is_repeat(&index.0)? {
+            return Err(Problem::new(Code::EmailUnverified).at(revision));
+        }
+        let hash = call.app.passwords.hash(password).await?;
+        let id = UserId::new(Uuid::now_v7().as_u128());
+        let keys = &call.app.keys;
+        let key = DataKey::draw(keys, id)?;
+        let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;
+        let address = address.map(|address| {
+            let body = seal_address(&key, &address, "/address")?;
+            Ok::<_, Problem>(AddressAdd { id: AddressId::new(Uuid::now_v7().as_u128()), body })
+        });
+        let address = address.transpose()?;
+        let ask = UserSignUp { id, data_key: key.wrapped, account, proof, address };
+        let reply = call.propose_as(Actor::Anyone, &index.0, Action::UserSignUp(ask)).await?;
+        let user = call.decided_user(&reply).await?;
+        let answer = call.wrote(&UserBody::of(keys, &user)?, &reply)?;
+        Ok(answer.located("/v1/me".to_owned()).tagged(user.row.version))
+    };
+    limited(&call, (index, Device::Unknown), work).await
 }
 
 async fn log_in(call: Call) -> Result<Answer, Problem> {
@@ -346,26 +364,29 @@ async fn log_in(call: Call) -> Result<Answer, Problem> {
     let (address, email) = read_email(&call, &email).await?;
     let keys = ring(&call)?;
     let device = device::read(&keys.own, email, device_token.as_deref());
-    call.limit_email(email, device)?;
-    let user = call.read_current(|rows| account::find(rows, &keys.own, &address)).await?.value;
-    // A blocked user is told no more than somebody without an account.
-    let user = user.filter(|user| user.is_active());
-    let opened = user.as_ref().map(|user| Opened::of(&call.app.keys, user)).transpose()?.flatten();
-    let rehashed = verify_password(&call, (email, device), opened.as_ref(), password).await?;
-    let (Some(user), Some(opened)) = (&user, &opened) else {
-        return Err(Problem::new(Code::LoginRefused));
+    let work = async {
+        let user = call.read_current(|rows| account::find(rows, &keys.own, &address)).await?.value;
+        // A blocked user is told no more than somebody without an account.
+        let user = user.filter(|user| user.is_active());
+        let opened =
+            user.as_ref().map(|user| Opened::of(&call.app.keys, user)).transpose()?.flatten();
+        let rehashed = verify_password(&call, (email, device), opened.as_ref(), password).await?;
+        let (Some(user), Some(opened)) = (&user, &opened) else {
+            return Err(Problem::new(Code::LoginRefused));
+        };
+        let open = SessionOpen {
+            id: SessionId::new(Uuid::now_v7().as_u128()),
+            user: user.id,
+            password_version: opened.account.password_version,
+            refresh_key: ring(&call)?.own.refresh.active.0,
+            rehashed,
+            device,
+        };
+        let reply = call.propose_as(Actor::Anyone, &email.0, Action::SessionOpen(open)).await?;
+        let tokens = tokens_of(&call, decided_session(&reply)?)?;
+        call.wrote(&LoginBody { tokens, device_token: device::token(&keys.own, email) }, &reply)
     };
-    let open = SessionOpen {
-        id: SessionId::new(Uuid::now_v7().as_u128()),
-        user: user.id,
-        password_version: opened.account.password_version,
-        refresh_key: ring(&call)?.own.refresh.active.0,
-        rehashed,
-        device,
-    };
-    let reply = call.propose_as(Actor::Anyone, &email.0, Action::SessionOpen(open)).await?;
-    let tokens = tokens_of(&call, decided_session(&reply)?)?;
-    call.wrote(&LoginBody { tokens, device_token: device::token(&keys.own, email) }, &reply)
+    limited(&call, (email, device), work).await
 }
 
 /// A session as a decision left it.
@@ -438,30 +459,36 @@ const RESET_PREFIX: &str = "rst_";
 
 async fn reset(call: Call) -> Result<Answer, Problem> {
     let EmailRequest { email } = call.json()?;
-    let (email, index) = email_of(&call, &email).await?;
-    let keys = ring(&call)?;
-    let user = call.read_current(|rows| account::find(rows, &keys.own, &email)).await?.value;
-    // Without an account no mail is sent; the rest must look the same.
-    let index =
-        user.as_ref().and_then(|user| Some(user.account.as_ref()?.email_index)).unwrap_or(index);
-    let user = user.map_or_else(|| UserId::new(Uuid::now_v7().as_u128()), |user| user.id);
-    let secret = draw_secret().map_err(|_| Problem::new(Code::Internal))?;
-    let user = user.to_string();
-    let user = user.strip_prefix(UserId::PREFIX).unwrap_or_default();
-    let token = format!("{RESET_PREFIX}{user}.{}", *secret);
-    let mac = hash_of(&secret);
-    let template = Template::PasswordReset { token };
-    let asked = request(&call, CodePurpose::PasswordReset, (&email, index), mac, template).await;
-    match asked {
-        Ok(reply) => call.wrote(&EmptyBody {}, &reply),
-        // Any other response would reveal that the account exists.
-        Err(problem)
-            if matches!(problem.code(), Code::EmailCodeTooSoon | Code::EmailCodeTooMany) =>
-        {
-            Answer::json(call.route, &EmptyBody {})
+    let (email, index) = read_email(&call, &email).await?;
+    let work = async {
+        let keys = ring(&call)?;
+        let user = call.read_current(|rows| account::find(rows, &keys.own, &email)).await?.value;
+        // Without an account no mail is sent; the rest must look the same.
+        let index = user
+            .as_ref()
+            .and_then(|user| Some(user.account.as_ref()?.email_index))
+            .unwrap_or(index);
+        let user = user.map_or_else(|| UserId::new(Uuid::now_v7().as_u128()), |user| user.id);
+        let secret = draw_secret().map_err(|_| Problem::new(Code::Internal))?;
+        let user = user.to_string();
+        let user = user.strip_prefix(UserId::PREFIX).unwrap_or_default();
+        let token = format!("{RESET_PREFIX}{user}.{}", *secret);
+        let mac = hash_of(&secret);
+        let template = Template::PasswordReset { token };
+        let asked =
+            request(&call, CodePurpose::PasswordReset, (&email, index), mac, template).await;
+        match asked {
+            Ok(reply) => call.wrote(&EmptyBody {}, &reply),
+            // Any other response would reveal that the account exists.
+            Err(problem)
+                if matches!(problem.code(), Code::EmailCodeTooSoon | Code::EmailCodeTooMany) =>
+            {
+                Answer::json(call.route, &EmptyBody {})
+            }
+            Err(problem) => Err(problem),
         }
-        Err(problem) => Err(problem),
-    }
+    };
+    limited(&call, (index, Device::Unknown), work).await
 }
 
 /// The user and the secret of a reset token.

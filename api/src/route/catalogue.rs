@@ -347,7 +347,7 @@ async fn sale_events(call: Call) -> Result<Answer, Problem> {
     let id: SaleId = call.id()?;
     call.read(|_| ()).await?;
     let news = call.app.feed.watch(&call.app.node, id).ok_or_else(|| missing("sale"))?;
-    let place = call.app.streams.enter(call.caller.map(|caller| caller.id), call.address)?;
+    let place = call.app.streams.enter(call.caller, call.address)?;
     let last_seen: Option<u64> = call.last_event_id().and_then(|id| id.parse().ok());
     let body = stream::body(
         place,

@@ -210,7 +210,7 @@ async fn snapshot(call: Call) -> Result<Answer, Problem> {
 
 /// The file is made while the client reads it.
 async fn backup(call: Call) -> Result<Answer, Problem> {
-    let place = call.app.streams.enter(call.caller.map(|caller| caller.id), call.address)?;
+    let place = call.app.streams.enter(call.caller, call.address)?;
     // A backup is needed most when there is no majority to record it.
     if record(&call, ClusterRequest::Backup(call.app.node.id())).await.is_err() {
         tracing::warn!(by = %call.caller()?.id, "this backup may be missing from the audit log");

@@ -68,7 +68,11 @@ async fn live(call: Call) -> Result<Answer, Problem> {
 }
 
 async fn ready(call: Call) -> Result<Answer, Problem> {
-    let failing = call.app.keyring.not_ready();
+    let (mut failing, options) = (call.app.keyring.not_ready(), &call.app.options);
+    if options.connections.is_full(options.max_connections) {
+        let max = options.max_connections;
+        failing.push(format!("all {max} connections are busy (admission.connections)"));
+    }
     if failing.is_empty() {
         let warnings = call.app.node.warnings();
         Answer::json(call.route, &HealthBody { status: "ready", warnings })
@@ -94,6 +98,8 @@ pub(super) async fn metrics_text(call: &Call) -> Result<String, Problem> {
     app.metrics.register(registry);
     alarm::register_metrics(&alarms, registry);
     app.budgets.register_metrics(registry);
+    app.options.connections.register_metrics(app.options.max_connections, registry);
+    app.passwords.register_metrics(registry);
     app.streams.register_metrics(registry);
     app.options.certificates.register_metrics(registry);
     app.options.backups.register_metrics(registry);

@@ -87,8 +87,8 @@ pub(crate) fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
     if let Ok(runtime) = Handle::try_current() {
         runtime.spawn(watch_pressure(Arc::downgrade(&app)));
     }
-    let api = routes.into_router(app);
-    pages::with_pages(api, faces, &shop_name)
+    let keys = Arc::clone(&app.keys);
+    pages::with_pages(routes.into_router(app), keys, faces, &shop_name)
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ fn codes(site: &Site, email: &str) -> Vec<String> {
 }
 
 /// The code that was mailed to an address last, once `count` were.
-async fn code(site: &Site, email: &str, count: usize) -> String {
+pub(crate) async fn code(site: &Site, email: &str, count: usize) -> String {
     let newest = |_: &str| codes(site, email).pop().filter(|_| codes(site, email).len() >= count);
     site.mailed(newest).await
 }

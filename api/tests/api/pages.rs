@@ -2,6 +2,7 @@
 
 mod checkout;
 mod console;
+mod rush;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -269,6 +269,14 @@ impl Site {
         tokio::time::timeout(Duration::from_secs(20), wait).await.expect("a mail is sent")
     }
 
+    /// The value of a metric, named without `firstcome_`.
+    pub(crate) async fn metric(&self, name: &str) -> u64 {
+        let text = String::from_utf8(self.get("/metrics").send().await.body).unwrap();
+        let start = format!("firstcome_{name} ");
+        let value = text.lines().find_map(|line| line.strip_prefix(&start));
+        value.unwrap_or_else(|| panic!("{name} in\n{text}")).parse().unwrap()
+    }
+
     /// Sends bytes and reads until the node closes the connection.
     pub(crate) async fn exchange(&self, bytes: &[u8]) -> Vec<u8> {
         let mut stream = TcpStream::connect(&self.address).await.unwrap();

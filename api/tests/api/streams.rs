@@ -1,5 +1,8 @@
 //! Server-sent events: what buyers and staff hear as it happens.
 
+mod crowd;
+mod nginx;
+
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, Lines};
 use tokio::net::TcpStream;
@@ -21,7 +24,11 @@ struct Heard {
 
 impl Listener {
     async fn open(site: &Site, path: &str, headers: &str) -> Self {
-        let mut socket = TcpStream::connect(site.address()).await.unwrap();
+        Self::open_at(site.address(), path, headers).await
+    }
+
+    async fn open_at(address: &str, path: &str, headers: &str) -> Self {
+        let mut socket = TcpStream::connect(address).await.unwrap();
         let ask =
             format!("GET {path} HTTP/1.1\r\nhost: x\r\naccept: text/event-stream\r\n{headers}\r\n");
         socket.write_all(ask.as_bytes()).await.unwrap();

@@ -12,12 +12,16 @@ use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 use super::*;
+use crate::ApiOptions;
+use crate::connection::slots::Slots;
 
 const LONG_BYTES: usize = 200_000;
 
 struct Server {
     serving: JoinHandle<()>,
     stop: watch::Sender<bool>,
+    /// There is one, and the connection has it.
+    slots: Slots,
 }
 
 impl Server {
@@ -37,8 +41,10 @@ impl Server {
         let ((stop, stopping), places) = (watch::channel(false), Arc::new(Semaphore::new(1)));
         let another = move || Arc::clone(&places).try_acquire_owned().ok();
         let peer = IpAddr::from([192, 0, 2, 1]);
-        let serving = serve(server, peer, Scope::Everything, routes.into(), stopping, another);
-        (Self { serving: tokio::spawn(serving), stop }, client)
+        let slots = Slots::of_api(&ApiOptions { max_connections: 1, ..ApiOptions::default() });
+        let serving =
+            serve(server, peer, slots.take(peer).unwrap(), routes.into(), stopping, another);
+        (Self { serving: tokio::spawn(serving), stop, slots }, client)
     }
 
     /// After how many seconds from now the connection ends.
@@ -147,5 +153,18 @@ async fn a_stop_ends_event_streams_and_lets_requests_finish() {
 async fn a_drained_node_sends_its_client_away_after_the_response() {
     let (server, mut client) = connect().await;
     assert_eq!(client.send_request(ask("/drained")).await.unwrap().status(), 200);
+    assert_eq!(server.ends().await, 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_gives_way_when_it_is_idle_and_not_while_it_streams() {
+    let (server, mut client) = connect().await;
+    let peer = IpAddr::from([192, 0, 2, 2]);
+    let events = client.send_request(ask("/events")).await.unwrap();
+    sleep(Duration::from_secs(10)).await;
+    assert!(server.slots.take(peer).is_none());
+    drop(events);
+    sleep(Duration::from_secs(1)).await;
+    assert!(server.slots.take(peer).is_some());
     assert_eq!(server.ends().await, 0);
 }

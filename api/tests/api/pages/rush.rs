@@ -1,0 +1,145 @@
+//! The rush to log in: nobody types a password twice because the node was busy.
+
+use std::num::NonZeroU32;
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api::{ApiOptions, Faces, PasswordPool, Rate, RateLimits};
+use futures_util::future::join_all;
+use serde_json::json;
+
+use super::Browser;
+use crate::accounts::{PASSWORD, admin, code, login, post, signed_up};
+use crate::site::Site;
+
+const EMAIL: &str = "kim@example.com";
+
+async fn shop(limits: RateLimits) -> (Site, Arc<PasswordPool>) {
+    let (faces, passwords) = (Faces { store: true, console: true }, Arc::default());
+    let options = ApiOptions { faces, limits, passwords, ..ApiOptions::default() };
+    let passwords = Arc::clone(&options.passwords);
+    (Site::start_with(options).await, passwords)
+}
+
+/// Limits that apply to these tests, and do not fill up again while they run.
+fn allowing(requests: u32) -> RateLimits {
+    let requests = NonZeroU32::new(requests).unwrap();
+    let rate = Some(Rate { requests, per: Duration::from_hours(24) });
+    RateLimits { loopback: true, auth_ip: rate, auth_account: rate, ..RateLimits::default() }
+}
+
+impl Browser<'_> {
+    /// The page has a form that can be sent as it is, and no password.
+    #[track_caller]
+    fn is_waiting(&self, password: &str) {
+        self.shows("data-pending=");
+        self.shows("You do not need to type your password again.");
+        assert!(!self.page.contains(password) && !self.page.contains("type=\"password\""));
+    }
+}
+
+/// Story: five tries at a busy node locked the buyer out for a minute.
+#[tokio::test]
+async fn a_busy_node_counts_neither_a_request_nor_a_wrong_password() {
+    // Three for signing up; the other eight are more than the six wrong passwords that are free.
+    let (site, passwords) = shop(allowing(11)).await;
+    signed_up(&site, EMAIL).await;
+    let busy = passwords.occupy().await;
+    for reply in join_all((0..8).map(|_| login(&site, EMAIL, "a wrong one").send())).await {
+        reply.is_problem(503, "auth_busy");
+    }
+    drop(busy);
+    for _ in 0..8 {
+        login(&site, EMAIL, PASSWORD).send().await.is(200);
+    }
+    login(&site, EMAIL, PASSWORD).send().await.is_problem(429, "rate_limited");
+}
+
+#[tokio::test]
+async fn the_login_page_keeps_the_password_sealed_until_the_node_has_time() {
+    let (site, passwords) = shop(RateLimits::default()).await;
+    signed_up(&site, EMAIL).await;
+    let mut browser = Browser::new(&site);
+    browser.open("/login?next=/account").await;
+    let busy = passwords.occupy().await;
+    browser.submit("/login", &[("email", EMAIL), ("password", PASSWORD)]).await;
+    assert_eq!(browser.status, 503);
+    browser.is_waiting(PASSWORD);
+    browser.submit("/login", &[]).await;
+    browser.is_waiting(PASSWORD);
+    drop(busy);
+
+    let form = browser.form("/login", &[]);
+    browser.request(Some(form.replace("pending=", "pending=A"))).await;
+    assert_eq!(browser.status, 400);
+    browser.shows("This form has expired");
+    browser.request(Some(form)).await;
+    assert_eq!((browser.status, &*browser.path), (200, "/account"));
+}
+
+#[tokio::test]
+async fn a_rate_limit_does_not_cost_the_password_either() {
+    let (site, _) = shop(allowing(3)).await;
+    signed_up(&site, EMAIL).await;
+    let mut browser = Browser::new(&site);
+    browser.log_in(EMAIL).await;
+    browser.is_waiting(PASSWORD);
+    assert_eq!(browser.status, 429);
+    assert!(browser.after("data-pending=\"").parse::<u32>().unwrap() > 3600, "as the limit says");
+}
+
+#[tokio::test]
+async fn a_sign_up_that_waits_keeps_its_code_and_goes_on_to_the_login() {
+    // Enough for the code, its confirmation and the sign-up. The login has to wait.
+    let (site, passwords) = shop(allowing(3)).await;
+    let mut browser = Browser::new(&site);
+    browser.open("/sign-up").await;
+    browser.submit("/sign-up", &[("email", EMAIL)]).await;
+    let code = code(&site, EMAIL, 1).await;
+    let busy = passwords.occupy().await;
+    let form =
+        [("code", &*code), ("name", "Kim"), ("phone", "01012345678"), ("password", PASSWORD)];
+    browser.submit("/sign-up", &form).await;
+    browser.is_waiting(PASSWORD);
+    drop(busy);
+    browser.submit("/sign-up", &[]).await;
+    browser.is_waiting(PASSWORD);
+    browser.shows("action=\"/login\"");
+    assert_eq!(site.metric("events_total{event=\"user.signed_up\"}").await, 1);
+}
+
+#[tokio::test]
+async fn a_reset_that_waits_keeps_its_link() {
+    let (site, passwords) = shop(RateLimits::default()).await;
+    signed_up(&site, EMAIL).await;
+    post(&site, "/v1/auth/password-resets", &json!({ "email": EMAIL })).send().await.is(202);
+    let link = site.mailed(|mail| {
+        let token = mail.split_once("rst_")?.1.replace("=\r\n", "");
+        Some(format!("/password/rst_{}", token.split_whitespace().next()?))
+    });
+    let (link, mut browser) = (link.await, Browser::new(&site));
+    browser.open(&link).await;
+    let busy = passwords.occupy().await;
+    browser.submit(&link, &[("password", "quite another one")]).await;
+    browser.is_waiting("quite another one");
+    drop(busy);
+    browser.submit(&link, &[]).await;
+    assert_eq!(browser.path, "/login");
+    login(&site, EMAIL, "quite another one").send().await.is(200);
+}
+
+#[tokio::test]
+async fn a_form_of_the_console_that_asks_for_the_password_waits_too() {
+    let (site, passwords) = shop(RateLimits::default()).await;
+    admin(&site).await;
+    let mut browser = Browser::new(&site);
+    browser.log_in("root@example.com").await;
+    browser.open("/console/api-keys").await;
+    let busy = passwords.occupy().await;
+    let form = [("name", "Till"), ("orders:read", "true"), ("current_password", PASSWORD)];
+    browser.submit("/console/api-keys", &form).await;
+    browser.is_waiting(PASSWORD);
+    drop(busy);
+    browser.submit("/console/api-keys", &[]).await;
+    browser.shows("Copy this secret now");
+}
