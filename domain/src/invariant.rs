@@ -319,10 +319,10 @@ impl Check {
         });
         let is_paid_for = order.status.is_sold() && !is_given_up;
         for (position, capture) in (0u32..).zip(&order.payment.captures) {
-            let is_listed = order.payment.extra.refunds.iter().any(|it| it.capture == position);
             let is_back = order.payment.succeeded(position) == capture.amount;
             let adds_up = order.payment.going(position) <= capture.amount
-                && (!is_listed || is_back == (capture.refund == Refund::Done));
+                && (order.payment.is_unlisted(position)
+                    || is_back == (capture.refund == Refund::Done));
             self.require(adds_up, Rule::S13, || {
                 format!("the refunds of capture {position} of {} do not add up", order.id)
             });

@@ -28,7 +28,7 @@ pub fn listed(order: &Order) -> Cow<'_, [RefundEntry]> {
             Refund::Pending => RefundStatus::Pending,
             Refund::Done => RefundStatus::Succeeded,
         };
-        if all.iter().all(|refund| refund.capture != position) {
+        if order.payment.is_unlisted(position) {
             all.to_mut().push(RefundEntry {
                 id: RefundId::new(order.id.get() ^ u128::from(position)),
                 capture: position,
@@ -87,10 +87,9 @@ pub(crate) fn request<V: View>(
 /// The captures that have to go back, and of which some money has no refund: it failed.
 pub(crate) fn to_retry(order: &Order) -> Vec<u32> {
     let payment = &order.payment;
-    let has_entries = |position| payment.extra.refunds.iter().any(|it| it.capture == position);
     let is_short = |(position, capture): &(u32, &Capture)| {
         capture.refund == Refund::Pending
-            && has_entries(*position)
+            && !payment.is_unlisted(*position)
             && payment.uncovered(*position) > 0
     };
     (0u32..).zip(&payment.captures).filter(is_short).map(|(position, _)| position).collect()
@@ -144,14 +143,13 @@ pub(crate) fn refuse<V: View>(
     announce(draft, order, &before);
 }
 
-/// Records the refunds that a provider has for a capture.
+/// Records the refunds that a provider has for a capture. Those of level 1 must be [adopted](adopt).
 pub(crate) fn merge<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
     capture: u32,
     charge: &Charge,
 ) {
-    adopt(order);
     let before = order.payment.extra.refunds.clone();
     // Those that name their entry get it first, and a failed one takes none that another fits.
     let mut reported: Vec<&ChargeRefund> = charge.refunds.iter().collect();
@@ -161,8 +159,9 @@ pub(crate) fn merge<V: View>(
         let is_full = refunds.len() >= REPORTED_MAX;
         match position_of(refunds, capture, theirs).and_then(|found| refunds.get_mut(found)) {
             Some(ours) => {
-                ours.provider_ref = Some(theirs.provider_ref.clone());
-                ours.amount = theirs.amount;
+                let was_named = ours.provider_ref.replace(theirs.provider_ref.clone()).is_some();
+                ours.amount =
+                    if was_named { ours.amount.max(theirs.amount) } else { theirs.amount };
                 if theirs.status > ours.status {
                     ours.status = theirs.status;
                     ours.failure_code.clone_from(&theirs.failure_code);
@@ -221,7 +220,9 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
     update(order);
     let payment = order.payment_id();
     for refund in order.payment.extra.refunds.clone() {
-        let was = before.iter().find(|it| it.id == refund.id).map(|it| it.status);
+        // One that has grown is news again.
+        let was = before.iter().find(|it| it.id == refund.id && it.amount >= refund.amount);
+        let was = was.map(|was| was.status);
         if was == Some(refund.status) {
             continue;
         }

@@ -133,10 +133,16 @@ fn record_all<V: View>(
             order = life::named(draft, id)?;
         }
         let Some(position) = order.payment.position_of(&charge.provider_ref) else { continue };
+        refunds::adopt(&mut order);
+        let was_covered = refunds::to_retry(&order).is_empty();
         if let Some(dispute) = &charge.dispute {
             record_dispute(draft, &mut order, position, dispute);
         }
         refunds::merge(draft, &mut order, position, charge);
+        if was_covered && !refunds::to_retry(&order).is_empty() {
+            // For whatever reason, money is owed that nothing is giving back.
+            order.payment.extra.review.get_or_insert(Review::RefundFailed);
+        }
     }
     Ok(order)
 }

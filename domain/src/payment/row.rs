@@ -353,12 +353,19 @@ impl Payment {
         self.extra.checks.push((provider, news));
     }
 
-    /// The first capture with a refund that its provider has not been asked for. A capture of level 1
-    /// goes back without an entry.
+    /// Whether level 1 gave a capture back, or began to, and level 2 has not touched it: then its refund
+    /// has no entry.
+    pub(crate) fn is_unlisted(&self, position: u32) -> bool {
+        self.capture(position).is_some_and(|capture| capture.refund != Refund::None)
+            && self.extra.refunds.iter().all(|refund| refund.capture != position)
+            && self.extra.dispute.as_ref().is_none_or(|(capture, _)| *capture != position)
+    }
+
+    /// The first capture with a refund that its provider has not been asked for.
     fn capture_to_refund(&self) -> Option<u32> {
         let is_wanted = |(position, capture): &(u32, &Capture)| {
             let mut refunds = self.extra.refunds.iter().filter(|it| it.capture == *position);
-            let is_of_level_1 = capture.refund == Refund::Pending && refunds.clone().count() == 0;
+            let is_of_level_1 = capture.refund == Refund::Pending && self.is_unlisted(*position);
             capture.provider.is_some() && (is_of_level_1 || refunds.any(RefundEntry::is_unsent))
         };
         (0u32..).zip(&self.captures).find(is_wanted).map(|(position, _)| position)

@@ -13,6 +13,7 @@ use firstcome_domain::kernel::version::{Decoder, Encoder, Level};
 use firstcome_domain::keyring::Purpose;
 use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::{Revision, Sealed};
@@ -21,6 +22,7 @@ use firstcome_domain::{AddressId, ApiKeyId, EffectId, Millis, SessionId, UserId,
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use crate::payment_facts;
 use crate::shop::*;
 
 /// Stands in for storage's codec.
@@ -260,6 +262,9 @@ fn one_of_each() -> Vec<Action> {
             orders: vec![(id, 2)],
             journal: vec![Revision::new(3)],
         }),
+        payment_facts::report(1, payment_facts::disputed(DisputeStatus::Open)),
+        payment_facts::retry(),
+        payment_facts::review(),
     ]
 }
 

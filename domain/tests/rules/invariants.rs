@@ -258,6 +258,19 @@ fn s12_a_line_behind_a_closed_sale_is_found() {
 }
 
 #[test]
+fn s13_refunds_beyond_their_capture_are_found() {
+    let mut shop = Shop::with_sale(1);
+    crate::payment_facts::finalize(&mut shop);
+    shop.order(1, S, 1);
+    shop.pay(1);
+    shop.cancel(1);
+    let mut order = shop.row(1);
+    order.payment.extra.refunds[0].amount += 1;
+    shop.memory.put(order);
+    assert_eq!(rules(&shop.memory), [Rule::S13]);
+}
+
+#[test]
 fn w1_a_wrong_count_and_a_second_place_are_found() {
     let mut memory = with_a_line();
     let first = memory.all::<WaitlistEntry>().next().unwrap().clone();

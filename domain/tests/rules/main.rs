@@ -15,6 +15,7 @@ mod invariants;
 mod keyring;
 mod model;
 mod order_archive;
+mod payment_facts;
 mod payments;
 mod people;
 mod personal;

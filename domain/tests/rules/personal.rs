@@ -24,6 +24,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("outcome", "code", "one of our codes"),
     ("outcome", "pointer", "the name of a field"),
     ("payment", "code", "a code of the provider"),
+    ("payment", "failure_code", "a code of the provider"),
     ("payment", "last_code", "a code of the provider"),
     ("payment", "provider_ref", "names a payment"),
     ("payment", "reference", "names a payment"),

@@ -11,6 +11,7 @@ use firstcome_domain::journal::row::Retention;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{IndexDef, IndexKind, LiveRows, TableId};
 use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
+use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::registry::{
     AnyRow, Declared, INDEXES, KindVisitor, TABLES, TableDef, index_rows, visit_kind,
 };
@@ -22,6 +23,7 @@ use firstcome_domain::throttle::Device;
 use firstcome_domain::value::{Revision, RowStamp, Sealed, Stamp};
 use firstcome_domain::{ApiKeyId, EffectId, Millis, SaleId, SessionId, UserId, WebhookId};
 
+use crate::payment_facts::{disputed, report};
 use crate::shop::*;
 
 /// The first id of an index.
@@ -52,7 +54,10 @@ fn one_of_each() -> Memory {
     let settings = Settings::default();
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }));
     let row = RowStamp::first(Stamp { revision: Revision::new(50), now: Millis::new(0) });
-    shop.memory.put(FeatureLevel { level: 1, release: "0.1.0".into(), row });
+    shop.memory.put(FeatureLevel { level: 2, release: "0.2.0".into(), row });
+    shop.order(86, S, 1);
+    shop.done(Actor::Node, report(86, disputed(DisputeStatus::Open)));
+    shop.cancel(86);
     shop.done(Actor::Node, first_keyring(1, &[1, 2]));
     shop.memory.put(Retention { row, ..Retention::default() });
     shop.memory.put(TestClock { ahead_ms: 1, row });
