@@ -13,7 +13,7 @@ use prometheus_client::registry::Registry;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{mail, rfc3339};
+use crate::{mail, payment, rfc3339};
 
 /// How long before its end a certificate raises an alarm: 14 days.
 const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
@@ -102,6 +102,11 @@ const CHECKS: &[Check] = &[
         name: "mail_delayed",
         test: Test::Rows(mail::alarms::delayed),
         remedy: "Raise mail.connections, or the limits of the account: docs/runbook/mail-held.md",
+    },
+    Check {
+        name: "payment_review",
+        test: Test::Rows(payment::alarms::review),
+        remedy: "Decide about each of `firstcome payment list --attention review`: docs/payments.md",
     },
     Check {
         name: "member_behind",

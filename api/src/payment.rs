@@ -12,6 +12,7 @@
 //! - `runner`: what the leader does
 //! - `reconciler`: how the leader compares a provider's transactions with the orders
 
+pub(crate) mod alarms;
 mod credentials;
 mod gateway;
 mod http;

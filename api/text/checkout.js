@@ -3,7 +3,7 @@
 const checkout = document.querySelector("#checkout");
 const button = checkout.querySelector("button");
 const refusal = checkout.querySelector(".refused");
-const { provider, clientKey, clientSecret, orderId, amount, name, done, back } = checkout.dataset;
+const { provider, clientKey, clientSecret, orderId, amount, name, email, done, back } = checkout.dataset;
 // The page that the provider returns to confirms by itself only in the tab that began the payment.
 sessionStorage.paying = done;
 
@@ -16,7 +16,8 @@ const providers = {
         method: "CARD",
         amount: { currency: "KRW", value: Number(amount) },
         orderId,
-        orderName: name.slice(0, 100),
+        orderName: name,
+        customerEmail: email,
         successUrl: location.origin + done,
         failUrl: location.origin + back,
       });

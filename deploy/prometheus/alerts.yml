@@ -111,6 +111,14 @@ groups:
           description: firstcome doctor names the cause. Codes expire after 10 minutes; notices wait.
           runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/runbook/mail-held.md
 
+      - alert: FirstcomePaymentReview
+        expr: max(firstcome_alarm{name="payment_review"}) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: A refund failed, a payment is disputed, or money was refunded at the provider.
+          description: Its order is not shipped until staff decide. firstcome payment list --attention review has all of them.
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/payments.md#reviews
+
       - alert: FirstcomeAlarm
         expr: firstcome_alarm{name=~"hash_mismatch|restart_loop|snapshot_stuck|cert_expiring|cert_unusable|cert_untrusted"} == 1
         for: 1m

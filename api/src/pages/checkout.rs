@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::look::{self, countdown, hidden, money};
 use super::model::{self, Order, Payment};
 use super::visit::{Trouble, Visit};
-use super::words::word;
+use super::words::{listed, word};
 use super::{Page, Shown, assets};
 
 const TOSS_SCRIPT: &str = "https://js.tosspayments.com/v2/standard";
@@ -29,7 +29,11 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
 
 /// A button for each way to pay.
 pub(super) fn choices(v: &Visit, order: &Order, methods: &[model::Method]) -> Markup {
-    let offers = |name: &str| methods.iter().any(|it| it.available && it.provider == name);
+    let refusals = &order.payment.refusals;
+    let offers = |name: &str| {
+        methods.iter().any(|it| it.available && it.provider == name)
+            && refusals.iter().all(|it| it.provider != name)
+    };
     let button = |provider: &str, token: &str, label: &str| {
         html! {
             form method="post" action={ "/orders/" (order.id) "/payments" } {
@@ -40,7 +44,7 @@ pub(super) fn choices(v: &Visit, order: &Order, methods: &[model::Method]) -> Ma
         }
     };
     let buttons = html! {
-        @if offers("toss") && order.total.currency == "KRW" { (button("toss", "", &word(v, "toss"))) }
+        @if offers("toss") { (button("toss", "", &word(v, "toss"))) }
         @if offers("stripe") { (button("stripe", "", &word(v, "stripe"))) }
         @if offers("sandbox") {
             (button("sandbox", "ok", v.say("Pay (test, no money moves)", "결제하기 (테스트)")))
@@ -48,23 +52,57 @@ pub(super) fn choices(v: &Visit, order: &Order, methods: &[model::Method]) -> Ma
         }
     };
     html! {
-        @if order.payment.attempts > 0 {
-            p.refused role="alert" { (v.say("The last payment was declined. You can try again.", "결제가 거절되었습니다. 다시 시도할 수 있습니다.")) }
-        }
+        @for refusal in refusals { p.hint { (word(v, &refusal.code)) } }
         @if buttons.0.is_empty() {
             p { (v.say("The shop will tell you how to pay.", "결제 방법은 쇼핑몰에서 안내해 드립니다.")) }
         } @else { div.steps { (buttons) } }
     }
 }
 
+/// Why the last attempt did not pay: what the provider sent the buyer back with, or its decline.
+pub(super) fn failure(v: &Visit, order: &Order) -> Markup {
+    let is_payable = order.status == "payment_pending";
+    let sent_back = v.parameter("code").filter(|_| is_payable);
+    let declined = order.payment.decline_code.as_ref();
+    let declined = declined.filter(|_| is_payable || order.status == "payment_failed");
+    let Some(code) = sent_back.as_ref().or(declined) else { return html! {} };
+    // Anybody can write a link, so its words are quoted, and cut short.
+    let clipped = |text: &str, most| text.chars().take(most).collect::<String>();
+    let message = v.parameter("message").filter(|_| sent_back.is_some());
+    html! {
+        p.refused role="alert" {
+            @if sent_back.is_some() { (v.say("The payment was not completed.", "결제가 완료되지 않았습니다.")) }
+            @else { (v.say("The last payment was declined.", "결제가 거절되었습니다.")) }
+            " "
+            @match (listed(v, &format!("decline.{}", code.to_ascii_lowercase())), message) {
+                (known, Some(message)) => { @if let Some(known) = known { (known) " " } q { (clipped(&message, 200)) } },
+                (Some(known), None) => (known),
+                (None, None) => code { (clipped(code, 64)) },
+            }
+            @if is_payable { " " (v.say("You can try again.", "다시 시도할 수 있습니다.")) }
+        }
+    }
+}
+
 /// Says how the buyer pays. The sandbox has no form of its own, and is asked at once.
 pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, Trouble> {
     let (path, key) = (format!("/v1/orders/{id}/payments"), format!("{}-chosen", v.entered("key")));
-    v.act::<Value>(Method::POST, &path, Some(&key), &filled(v, ["provider", "token"])).await?;
+    match v.act::<Value>(Method::POST, &path, Some(&key), &filled(v, ["provider", "token"])).await {
+        // The page of the order says why, and offers the other providers.
+        Err(Trouble::Refused(problem)) if problem.status == 422 && has_refused(v, id).await? => {
+            return Ok(Page::Moved(format!("/orders/{id}")));
+        }
+        chosen => chosen?,
+    };
     if v.entered("provider") == "sandbox" {
         return confirm(v, id).await;
     }
     Ok(Page::Moved(format!("/orders/{id}/checkout")))
+}
+
+async fn has_refused(v: &Visit, id: &str) -> Result<bool, Trouble> {
+    let order: Order = v.own(&format!("/v1/orders/{id}")).await?;
+    Ok(order.payment.refusals.iter().any(|it| it.provider == v.entered("provider")))
 }
 
 fn filled(v: &Visit, names: [&str; 2]) -> Value {
@@ -85,7 +123,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, Trouble> {
         (Some(checkout), Some("stripe")) => (checkout, STRIPE_SCRIPT, STRIPE_POLICY),
         _ => return Ok(Page::Moved(back)),
     };
-    let name = order.lines.first().map_or("", |line| &line.name);
+    let name = &checkout.order_name;
     let body = html! {
         div.narrow {
             h1 { (money(v, &order.total)) }
@@ -95,7 +133,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, Trouble> {
             }
             div #checkout data-provider=[&payment.provider] data-client-key=(checkout.client_key)
                 data-client-secret=[checkout.client_secret] data-order-id=[checkout.provider_order_id]
-                data-amount=(order.total.amount) data-name=(name) data-back=(back)
+                data-amount=(order.total.amount) data-name=(name) data-email=[checkout.customer_email]
+                data-back=(back)
                 data-done={ (back) "/confirmations/" (look::new_key()) } {
                 div #card {}
                 p.refused role="alert" hidden {
@@ -114,6 +153,10 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, Trouble> {
 
 /// Where the provider sends the buyer. The key is in the address, so a reload is the same attempt.
 pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Page {
+    if v.parameter("redirect_status").is_some_and(|status| status == "failed") {
+        // Stripe sends every buyer here. A confirmation would only use up an attempt.
+        return Page::Moved(format!("/orders/{id}?code=authentication_required"));
+    }
     let title = v.say("Completing your payment", "결제를 완료하고 있습니다");
     let body = html! {
         form.notice method="post" action={ "/orders/" (id) "/confirmations" } data-returned {

@@ -14,6 +14,7 @@ mod ledger;
 mod member;
 mod orders;
 mod outbox;
+mod payments;
 mod people;
 mod story;
 mod traffic;
@@ -39,6 +40,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["orders"]) => orders::list(v).await,
         (false, ["orders", id]) => orders::show(v, id, None).await,
         (true, ["orders", id, "reveals"]) => orders::reveal(v, id).await,
+        (false, ["payments"]) => payments::list(v).await,
         (false, ["outbox"]) => outbox::show(v).await,
         (false, ["webhooks"]) => outbox::webhooks(v).await,
         (false, ["webhooks", id]) => outbox::webhook(v, id).await,

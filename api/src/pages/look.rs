@@ -20,9 +20,9 @@ pub(crate) const POLICY: &str = "default-src 'none'; script-src 'self'; style-sr
                       base-uri 'none'; frame-ancestors 'none'";
 
 /// The pages in the navigation of the console.
-const CONSOLE_SECTIONS: [&str; 10] = [
-    "sales", "products", "orders", "outbox", "webhooks", "users", "api-keys", "audit", "settings",
-    "cluster",
+const CONSOLE_SECTIONS: [&str; 11] = [
+    "sales", "products", "orders", "payments", "outbox", "webhooks", "users", "api-keys", "audit",
+    "settings", "cluster",
 ];
 
 /// The whole page as text.

@@ -85,8 +85,10 @@ pub(super) struct Line {
 pub(super) struct Payment {
     pub(super) id: String,
     pub(super) status: String,
-    pub(super) attempts: u32,
-    pub(super) captures: Vec<Capture>,
+    pub(super) decline_code: Option<String>,
+    pub(super) refunds: Vec<Refund>,
+    #[serde(default)]
+    pub(super) refusals: Vec<Refusal>,
     pub(super) provider: Option<String>,
     pub(super) checkout: Option<Checkout>,
 }
@@ -97,12 +99,24 @@ pub(super) struct Checkout {
     pub(super) client_key: String,
     pub(super) client_secret: Option<String>,
     pub(super) provider_order_id: Option<String>,
+    pub(super) order_name: String,
+    pub(super) customer_email: Option<String>,
 }
 
 #[derive(Deserialize)]
-pub(super) struct Capture {
+pub(super) struct Refund {
     pub(super) amount: Money,
-    pub(super) refund: String,
+    pub(super) status: String,
+    pub(super) reason: String,
+    pub(super) failure_code: Option<String>,
+    pub(super) created_at: String,
+}
+
+/// A provider that does not take a payment.
+#[derive(Deserialize)]
+pub(super) struct Refusal {
+    pub(super) provider: String,
+    pub(super) code: String,
 }
 
 #[derive(Deserialize)]

@@ -111,12 +111,15 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, Trouble> {
     let is_asked = order.payment.status == "confirming";
     let is_payable = order.status == "payment_pending" && !is_asked;
     let methods: Vec<model::Method> = if is_payable {
-        v.public::<List<model::Method>>("/v1/payment-methods").await?.data
+        let model::Money { amount, currency } = &order.total;
+        let path = format!("/v1/payment-methods?amount={amount}&currency={currency}");
+        v.public::<List<model::Method>>(&path).await?.data
     } else {
         Vec::new()
     };
     let body = html! {
         h1 { (status(v, &order)) }
+        @if !is_asked { (checkout::failure(v, &order)) }
         @if is_payable {
             div.won {
                 p { strong { (v.say("You got it.", "구매에 성공했습니다.")) } }
@@ -176,14 +179,18 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, Trouble> {
     Ok(Page::Shown(Shown { again_seconds, ..Shown::new(status(v, &order), body) }))
 }
 
+/// A refund that failed is shown until another one follows it.
 fn refunds(v: &Visit, order: &Order) -> Markup {
+    let refunds = &order.payment.refunds;
     html! {
-        @for capture in &order.payment.captures {
-            @match capture.refund.as_str() {
-                "pending" => p { (money(v, &capture.amount))
-                    (v.say(" is on its way back to you.", " 환불이 진행 중입니다.")) },
-                "done" => p { (money(v, &capture.amount))
+        @for (position, refund) in refunds.iter().enumerate() {
+            @match refund.status.as_str() {
+                "pending" => p { (money(v, &refund.amount))
+                    (v.say(" is being refunded.", " 환불이 진행 중입니다.")) },
+                "succeeded" => p { (money(v, &refund.amount))
                     (v.say(" was paid back.", " 환불되었습니다.")) },
+                _ if position + 1 == refunds.len() => p.refused { (money(v, &refund.amount))
+                    (v.say(" could not be refunded. The shop has been told.", " 환불에 실패했습니다. 판매자에게 알렸습니다.")) },
                 _ => {}
             }
         }

@@ -14,12 +14,16 @@ static WORDS: LazyLock<HashMap<&str, &str>> = LazyLock::new(|| {
 
 /// A word in the visitor's language. One that is not listed is spelled out: `sold_out` is "Sold out".
 pub(super) fn word(v: &Visit, name: &str) -> String {
-    let listed = WORDS.get(name).and_then(|it| it.split(" | ").nth(usize::from(!v.is_korean)));
-    let mut text = listed.map_or_else(|| name.replace(['_', '.'], " "), str::to_owned);
+    let mut text = listed(v, name).map_or_else(|| name.replace(['_', '.'], " "), str::to_owned);
     if let Some(first) = text.get_mut(..1) {
         first.make_ascii_uppercase();
     }
     text
+}
+
+/// The words for a name, if it is listed in the visitor's language.
+pub(super) fn listed(v: &Visit, name: &str) -> Option<&'static str> {
+    WORDS.get(name)?.split(" | ").nth(usize::from(!v.is_korean))
 }
 
 /// A state, in its colour.

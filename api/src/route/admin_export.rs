@@ -10,7 +10,7 @@ use axum::body::Body;
 use bytes::Bytes;
 use firstcome_domain::command::AddressExport;
 use firstcome_domain::kernel::currency::show_price;
-use firstcome_domain::order::Order;
+use firstcome_domain::order::{Order, Status};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::User;
 use firstcome_domain::{Action, Revision, View as _};
@@ -69,7 +69,7 @@ const EXPORT: Spec = Spec {
 const ORDERS: Spec = Spec {
     path: "/v1/admin/exports/orders",
     operation: "export_orders",
-    summary: "Returns orders as a CSV file, oldest first, with a line for each line of an order.",
+    summary: "Returns orders as a CSV file, oldest first, with a line for each line of an order. Paid orders with addresses, the list for labels, leave out those whose payment is under review.",
     query: &ORDER_QUERY,
     ..EXPORT
 };
@@ -187,6 +187,8 @@ async fn orders(call: Call) -> Result<Answer, Problem> {
     let filter = filter_of(&call)?;
     let with_addresses = call.query.word("addresses", &[("true", true), ("false", false)])?;
     let with_addresses = with_addresses.unwrap_or_default();
+    // What is on this list gets shipped, so it leaves out orders whose payment is under review.
+    let is_for_labels = with_addresses && filter.status == Some(Status::Paid);
     let mut columns = ORDER_COLUMNS.to_vec();
     if with_addresses {
         note_addresses(&call, filter).await?;
@@ -196,6 +198,8 @@ async fn orders(call: Call) -> Result<Answer, Problem> {
         let read = call.read_applied(|view| {
             let page = view.orders(filter, Direction::Up, after, PAGE_ROWS);
             let orders = page.items.iter().filter(|order| order.ticket.revision <= until);
+            let orders =
+                orders.filter(|order| !is_for_labels || order.payment.extra.review.is_none());
             let orders = orders.map(|order| {
                 let customer = with_addresses.then(|| view.get::<User>(order.customer)).flatten();
                 (current(view, order), customer)

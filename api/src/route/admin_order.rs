@@ -113,6 +113,7 @@ const SHIP: Spec = Spec {
     operation: "ship_order",
     summary: "Marks a paid order as shipped, ahead of the timer, or adds the tracking number to one that the timer has marked.",
     body: Some(schema_of::<Shipment>()),
+    codes: &[Code::WrongStatus, Code::PaymentUnderReview],
     ..STEP
 };
 const DELIVER: Spec = Spec {

@@ -6,6 +6,7 @@ mod rush;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use firstcome_api::{ApiOptions, Faces, PaymentOptions, Providers};
 use serde_json::json;
@@ -69,6 +70,17 @@ impl<'s> Browser<'s> {
     async fn open(&mut self, path: &str) {
         path.clone_into(&mut self.path);
         self.request(None).await;
+    }
+
+    /// Loads a page again and again, until it has this text.
+    async fn open_until(&mut self, path: &str, text: &str) {
+        let deadline = Instant::now() + Duration::from_secs(30);
+        self.open(path).await;
+        while !self.page.contains(text) && Instant::now() < deadline {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+            self.open(path).await;
+        }
+        self.shows(text);
     }
 
     /// What the form with this action would send, with these fields filled in.

@@ -25,6 +25,9 @@ Examples:
   firstcome payment show pay_...                      what became of it
   firstcome payment lookup pay_... --reason \"customer called\"
   firstcome payment resolve pay_... --outcome not-captured --reason \"not in the provider's books\"
+  firstcome payment list                              to whom money is owed
+  firstcome payment list --attention review           what you have to decide
+  firstcome payment retry-refund pay_... --reason \"the balance is topped up\"
   firstcome payment calls                             what providers are still to be asked
   firstcome payment reconcile --day 2026-12-21 --provider toss
 
@@ -54,10 +57,47 @@ enum Books {
     Stripe,
 }
 
+/// Why a payment needs attention.
+#[derive(Clone, Copy, ValueEnum)]
+enum Attention {
+    /// Money has to go back and is not confirmed back, also money that was paid by transfer.
+    Owed,
+    /// A refund failed, the payment is disputed, or money was refunded at the provider.
+    Review,
+}
+
 #[derive(Subcommand)]
 enum Verb {
     /// List the payment providers, and whether each can be used now.
     Methods,
+    /// Staff: list the payments that need attention.
+    List {
+        /// Which ones.
+        #[arg(long, default_value = "owed")]
+        attention: Attention,
+        /// Rows per page, 1 to 100.
+        #[arg(long, default_value_t = 20)]
+        limit: u32,
+        /// Cursor of the next page, as printed with the previous one.
+        #[arg(long)]
+        cursor: Option<String>,
+    },
+    /// Staff: make a new refund for the money that a failed one did not give back.
+    RetryRefund {
+        /// Payment id (pay_...).
+        id: String,
+        /// Why, for the audit log.
+        #[arg(long)]
+        reason: String,
+    },
+    /// Staff: close the review of a payment, so that its order can be shipped.
+    Review {
+        /// Payment id (pay_...).
+        id: String,
+        /// What you found, for the audit log.
+        #[arg(long)]
+        reason: String,
+    },
     /// Staff: show a payment.
     Show {
         /// Payment id (pay_...).
@@ -124,6 +164,10 @@ pub(crate) async fn run(args: Args, form: Form) -> anyhow::Result<Exit> {
     let role = if matches!(args.verb, Verb::Methods) { Role::Customer } else { Role::Admin };
     let client = args.remote.client(role)?;
     let payment = |id: &str, step: &str| format!("/v1/admin/payments/{id}{step}");
+    let step = async |id: &str, step: &str, reason: String| {
+        let body = json!({"reason": reason});
+        show(&client, Request::post(&payment(id, step), &body), form, object).await
+    };
     match args.verb {
         Verb::Methods => show(&client, Request::get("/v1/payment-methods"), form, methods).await,
         Verb::Show { id } => show(&client, Request::get(&payment(&id, "")), form, object).await,
@@ -131,10 +175,18 @@ pub(crate) async fn run(args: Args, form: Form) -> anyhow::Result<Exit> {
             let path = page(EFFECTS, limit, cursor.as_deref(), &[]);
             show(&client, Request::get(&path), form, calls).await
         }
-        Verb::Lookup { id, reason } => {
-            let body = json!({"reason": reason});
-            show(&client, Request::post(&payment(&id, "/lookups"), &body), form, object).await
+        Verb::List { attention, limit, cursor } => {
+            let attention = match attention {
+                Attention::Owed => "owed",
+                Attention::Review => "review",
+            };
+            let filter = [("attention", attention)];
+            let path = page("/v1/admin/payments", limit, cursor.as_deref(), &filter);
+            show(&client, Request::get(&path), form, payments).await
         }
+        Verb::Lookup { id, reason } => step(&id, "/lookups", reason).await,
+        Verb::RetryRefund { id, reason } => step(&id, "/refund-retries", reason).await,
+        Verb::Review { id, reason } => step(&id, "/reviews", reason).await,
         Verb::Resolve { id, outcome, reason, provider_ref, amount } => {
             let outcome = match outcome {
                 Outcome::Captured => "captured",
@@ -210,6 +262,13 @@ fn methods(answer: &Value) -> String {
     let names = ["provider", "available"];
     let rows: Vec<_> = rows(answer).map(|o| names.map(|name| field(o, name)).to_vec()).collect();
     table(&["PROVIDER", "AVAILABLE"], &rows)
+}
+
+fn payments(answer: &Value) -> String {
+    let names = ["id", "order_status", "provider", "status", "owed", "review"];
+    let rows: Vec<_> = rows(answer).map(|o| names.map(|name| field(o, name)).to_vec()).collect();
+    let heads = ["PAYMENT", "ORDER STATUS", "PROVIDER", "STATUS", "OWED", "REVIEW"];
+    format!("{}{}", table(&heads, &rows), more(answer))
 }
 
 fn calls(answer: &Value) -> String {

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::{cell, link, more, story, table, titled, verb};
+use super::{cell, link, more, payments, story, table, titled, verb};
 use crate::pages::Page;
 use crate::pages::look::{self, exact_time, money};
 use crate::pages::model::{List, Order, Revealed};
@@ -74,6 +74,7 @@ pub(super) fn rows(v: &Visit, orders: &[Order]) -> Markup {
 pub(super) async fn show(v: &Visit, id: &str, revealed: Option<Revealed>) -> Result<Page, Trouble> {
     let order: Order = v.own(&format!("/v1/admin/orders/{id}")).await?;
     let story = story::of(v, &order).await?;
+    let money_facts = payments::of(v, &order).await?;
     let steps: &[&str] = match order.status.as_str() {
         "payment_pending" => &["settlements", "extensions", "cancellations"],
         "paid" => &["shipments", "cancellations"],
@@ -107,6 +108,7 @@ pub(super) async fn show(v: &Visit, id: &str, revealed: Option<Revealed>) -> Res
             div { dt { (word(v, "ticket")) } dd { (order.ticket) } }
         }
         (table(v, ["items", "stock", "units", "price"], lines))
+        (money_facts)
         (story)
     };
     Ok(titled(&word(v, "order"), &body))

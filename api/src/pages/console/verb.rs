@@ -98,6 +98,26 @@ fn verb(v: &Visit, path: &str) -> Option<Verb> {
             Verb { note: for_good, ..named("Cancel the order", "주문 취소") }
         }
         ["orders", _, "refunds"] => Verb { note: for_good, ..named("Refund", "환불") },
+        ["payments", _, "refund-retries"] => Verb {
+            required: &[Field("reason", Text)],
+            ..named("Retry the refund", "환불 다시 시도")
+        },
+        ["payments", _, "resolutions"] => Verb {
+            note: note(
+                "Only if you gave the money back yourself, such as by transfer. No money moves.",
+                "계좌 이체 등으로 직접 환불한 경우에만 사용하세요. 돈은 이동하지 않습니다.",
+            ),
+            required: &[Field("outcome", Given), Field("reason", Text)],
+            ..named("Mark as refunded", "환불 완료 처리")
+        },
+        ["payments", _, "reviews"] => Verb {
+            note: note(
+                "The order can be shipped again. Money that is owed stays owed.",
+                "주문을 다시 발송할 수 있습니다. 환불할 금액은 그대로 남습니다.",
+            ),
+            required: &[Field("reason", Text)],
+            ..named("Close the review", "검토 완료")
+        },
         ["orders" | "users", _, "reveals"] => Verb {
             note: note("This is noted in the audit log.", "감사 기록에 남습니다."),
             required: &[Field("reason", Text)],
@@ -180,8 +200,7 @@ impl Verb {
 /// Shows a refused form again, as it was filled in.
 fn again(v: &Visit, path: &str, problem: &Problem) -> Result<Page, Trouble> {
     let verb = verb(v, path).ok_or(Trouble::NoPage)?;
-    let given =
-        html! { @for name in ["product_id", "now"] { (look::hidden(name, v.entered(name))) } };
+    let given = html! { @for name in ["product_id", "now", "outcome"] { (look::hidden(name, v.entered(name))) } };
     let body = html! {
         h1 { (verb.label) }
         (look::refusal(Some(problem)))

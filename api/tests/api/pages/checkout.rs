@@ -1,7 +1,11 @@
 //! From the order to a provider's form and back.
 
+use firstcome_domain::Role;
+use serde_json::json;
+
 use super::{Browser, shop_with};
 use crate::buying::path;
+use crate::provider::stripe::intent_of;
 use crate::provider::{Operation, Provider};
 use crate::site::Site;
 
@@ -44,4 +48,80 @@ async fn stripe_captures_what_its_form_set_aside() {
     browser.open(&browser.after("data-done=\"")).await;
     browser.submit(&format!("{order}/confirmations"), &[]).await;
     browser.shows("<h1>Paid</h1>");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_order_page_says_why_the_provider_sent_the_buyer_back() {
+    let toss = Provider::toss().await;
+    let site = shop_with(&toss.options()).await;
+    let (mut browser, _) = checkout(&site, "js.tosspayments.com").await;
+    let back = browser.after("data-back=\"");
+    browser.open(&format!("{back}?code=REJECT_CARD_COMPANY&message=%3Cb%3ENo")).await;
+    browser.shows("The card issuer did not approve it. <q>&lt;b&gt;No</q>");
+    browser.open(&format!("{back}?code=NEW_CODE")).await;
+    browser.shows("The payment was not completed. <code>NEW_CODE</code> You can try again.");
+
+    let stripe = Provider::stripe().await;
+    let site = shop_with(&stripe.options()).await;
+    let (mut browser, _) = checkout(&site, "js.stripe.com").await;
+    browser.open(&format!("{}?redirect_status=failed", browser.after("data-done=\""))).await;
+    browser.shows("The card could not be authenticated.");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_provider_that_would_refuse_the_total_is_not_offered() {
+    let stripe = Provider::stripe().await;
+    let site = shop_with(&stripe.options()).await;
+    for (user, amount, is_offered) in [(1, 49, false), (2, 50, true)] {
+        let price = json!({ "price": { "amount": amount, "currency": "EUR" } });
+        let product = site.product_of("Sticker", 1, &price).await;
+        let sale = site.sale_of(&product, json!({ "units": 1 })).await;
+        let order = site.order(user, "k", &sale, 1).send().await.is(201);
+        let mut browser = Browser::new(&site);
+        browser.cookies.insert("__Host-fc_at".to_owned(), site.customer(user));
+        browser.open(&path(&order, "/orders", "")).await;
+        assert_eq!(browser.page.contains("value=\"stripe\""), is_offered, "{amount}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn staff_decide_about_a_dispute_and_a_failed_refund_in_the_console() {
+    let stripe = Provider::stripe().await;
+    let site = shop_with(&stripe.options()).await;
+    let (mut buyer, order) = checkout(&site, "js.stripe.com").await;
+    let secret = buyer.after("data-client-secret=\"");
+    stripe.authorize(&secret);
+    buyer.open(&buyer.after("data-done=\"")).await;
+    buyer.submit(&format!("{order}/confirmations"), &[]).await;
+    let mut staff = Browser::new(&site);
+    staff.cookies.insert("__Host-fc_at".to_owned(), site.token(1 << 72, Role::Admin));
+    let page = format!("/console{order}");
+    let payment = page.replace("orders/ord_", "payments/pay_");
+    let is_labelled = async || {
+        let labels = "/v1/admin/exports/orders?status=paid&addresses=true&reason=labels";
+        let file = site.get(labels).token(&site.admin()).send().await;
+        String::from_utf8(file.body).unwrap().contains("ord_")
+    };
+
+    stripe.books(|books| books.dispute(intent_of(&secret), "warning_needs_response"));
+    stripe.deliver(&site).await;
+    staff.open_until("/console/payments", "The payment is disputed").await;
+    staff.open(&page).await;
+    staff.shows("This order is not shipped until you decide.");
+    assert!(!is_labelled().await);
+    stripe.books(|books| books.dispute(intent_of(&secret), "warning_closed"));
+    staff.submit(&format!("{payment}/reviews"), &[("reason", "Only an inquiry.")]).await;
+    assert!(is_labelled().await);
+
+    staff.submit(&format!("{page}/cancellations"), &[]).await;
+    buyer.open_until(&order, "15,000 KRW was paid back.").await;
+    stripe.books(|books| books.end_refund(0, "failed"));
+    stripe.deliver(&site).await;
+    buyer.open_until(&order, "15,000 KRW could not be refunded.").await;
+    staff.open("/console/payments?attention=owed").await;
+    staff.shows("15,000 KRW");
+    staff.open(&page).await;
+    staff.submit(&format!("{payment}/refund-retries"), &[("reason", "New card.")]).await;
+    buyer.open_until(&order, "15,000 KRW was paid back.").await;
+    assert!(!buyer.page.contains("could not be refunded"));
 }
