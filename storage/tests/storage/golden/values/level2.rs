@@ -53,12 +53,8 @@ pub(crate) fn done() -> Vec<Done> {
 }
 
 pub(crate) fn refusals() -> Vec<Refusal> {
-    vec![
-        Refusal::MailNotFailed,
-        Refusal::MailExpired,
-        Refusal::PaymentUnderReview { review: Review::Disputed },
-        Refusal::TooManyRefunds,
-    ]
+    let review = Refusal::PaymentUnderReview { review: Review::Disputed };
+    vec![review, Refusal::TooManyRefunds, Refusal::MailNotFailed, Refusal::MailExpired]
 }
 
 pub(crate) fn facts() -> Vec<Fact> {
