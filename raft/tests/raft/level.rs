@@ -1,10 +1,16 @@
 //! The feature level: where a new cluster begins, and what must not get into the log.
 
 use firstcome_domain::audit::AuditEntry;
-use firstcome_domain::command::{FeatureLevelRaise, Tick};
+use firstcome_domain::command::{
+    ClockAdvance, FeatureLevelRaise, OrderCancel, SettingsUpdate, Tick,
+};
 use firstcome_domain::kernel::version::{Level, RELEASE};
-use firstcome_domain::{Action, Actor, Outcome, Refusal, Role, UserId, View as _};
+use firstcome_domain::order::Order;
+use firstcome_domain::order_archive::select::Search;
+use firstcome_domain::settings::Settings;
+use firstcome_domain::{Action, Actor, Done, Outcome, Refusal, Role, UserId, View as _};
 use firstcome_raft::{Executed, Node};
+use firstcome_storage::order_archive::pack;
 use firstcome_storage::{DataDir, Identity};
 
 use crate::cluster::{Cluster, command, eventually, insist, is_order, key, open_sale, order};
@@ -75,6 +81,52 @@ async fn an_empty_cluster_of_an_earlier_release_keeps_its_level() {
     }
     open_sale(&cluster.node(0), 10).await;
     assert_eq!(level(&cluster.node(0)).await, Level::FIRST);
+}
+
+/// Has an admin do something, once.
+async fn by_admin(node: &Node, n: u128, action: Action) {
+    let admin = Actor::User { id: UserId::new(1), role: Role::Admin };
+    let mut command = command(admin, action);
+    command.receipt = Some(key(100 + n));
+    let reply = insist(node, command).await;
+    assert!(matches!(reply.outcome, Outcome::Done(_)), "{reply:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_archive_file_of_level_1_is_committed_at_level_2_and_is_the_same_on_all_nodes() {
+    const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
+    let cluster = Cluster::start(3, |options| options.first_level = Level::FIRST).await;
+    let node = cluster.node(cluster.leader().await);
+    open_sale(&node, 10).await;
+    let Outcome::Done(Done::Order(placed)) = insist(&node, order(0)).await.outcome else {
+        panic!("no order");
+    };
+    by_admin(&node, 1, Action::OrderCancel(OrderCancel { id: placed.id })).await;
+    let settings = Settings { order_retention_ms: Some(DAY_MS), ..Settings::default() };
+    by_admin(&node, 2, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings })).await;
+    by_admin(&node, 3, Action::ClockAdvance(ClockAdvance { by_ms: 9 * DAY_MS })).await;
+    let contents = eventually("the order is old enough", || async {
+        let found = node.read(|rows| Search::default().step(rows, node.log_time())).ok();
+        found.filter(|contents| !contents.is_empty())
+    })
+    .await;
+    let file = eventually("a file", || node.store_archive_file(1, contents.clone())).await;
+
+    let raise = FeatureLevelRaise { to: Level::SECOND.0, release: RELEASE.to_owned() };
+    by_admin(&node, 4, Action::FeatureLevelRaise(raise)).await;
+    let commit = command(Actor::Node, Action::ArchiveCommit(contents.commit(file)));
+    eventually("the order has left the state", || async {
+        drop(node.propose(&commit).await);
+        node.read(|rows| rows.get::<Order>(placed.id).is_none()).ok().filter(|is_gone| *is_gone)
+    })
+    .await;
+    let (_, at_level_1) = pack(1, &contents, Level::FIRST).expect("a file");
+    for (i, node) in cluster.running().iter().enumerate() {
+        assert_eq!(eventually("its copy", || node.read_archive_file(file)).await, contents);
+        let path = cluster.data_dir(i).join(format!("order-archive/{file}.zst"));
+        assert_eq!(std::fs::read(path).expect("the file"), at_level_1);
+    }
+    cluster.assert_equal_hashes().await;
 }
 
 /// In the log, it would stop every node: none of them knows that level.

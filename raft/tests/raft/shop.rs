@@ -5,6 +5,7 @@ use firstcome_domain::command::{
 };
 use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::product::Product;
+use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::{
     Action, Actor, Command, Done, Millis, Outcome, Role, UserId, View as _, early_refusal,
 };
@@ -53,6 +54,10 @@ impl Application for Shop {
 
     fn housekeeping(&self, _: &ReadView, _: Millis) -> Option<Command> {
         None
+    }
+
+    fn ahead_ms(&self, rows: &ReadView) -> i64 {
+        rows.get::<TestClock>(()).map_or(0, |clock| clock.ahead_ms)
     }
 
     fn is_unfinished(&self, outcome: &Outcome) -> bool {
