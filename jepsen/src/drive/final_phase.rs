@@ -9,10 +9,11 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::drive::admin_client::AdminClient;
 use crate::drive::client_loop::{ClientLoop, LiveRun};
+use crate::drive::provider::Provider;
 use crate::drive::workload::Sale;
 use crate::record::dump::Dump;
 use crate::record::invocation::{self, Customer, Reply};
@@ -72,8 +73,26 @@ pub fn sell_out(
     Ok(())
 }
 
+/// Lets all payments come to rest. Meanwhile staff retry every other refund that has failed.
+pub fn settle_payments(
+    admin: &mut AdminClient,
+    api: SocketAddr,
+    provider: &Provider,
+) -> anyhow::Result<()> {
+    provider.wait_until_idle();
+    wait_for_calls(admin, api)?;
+    let orders = admin.list(api, "/v1/admin/orders")?;
+    let orders = orders.iter().map(order_row).collect::<anyhow::Result<Vec<_>>>()?;
+    let failed = orders.iter().filter(|row| row.refunds.last().is_some_and(|it| it == "failed"));
+    for row in failed.step_by(2) {
+        let path = format!("/v1/admin/orders/{}/refunds", row.id);
+        admin.post(api, &path, &format!("retry-{}", row.id), &json!({}))?;
+    }
+    wait_for_calls(admin, api)
+}
+
 /// Waits until no node has anything left to ask the payment provider.
-pub fn settle_payments(admin: &mut AdminClient, api: SocketAddr) -> anyhow::Result<()> {
+fn wait_for_calls(admin: &mut AdminClient, api: SocketAddr) -> anyhow::Result<()> {
     let began = Instant::now();
     loop {
         let left = admin.list(api, "/v1/admin/effects")?;

@@ -1,17 +1,19 @@
 //! A payment provider for the nodes of a run, with the API of Toss Payments. A fifth of its answers
 //! is late, an error or none at all.
 
-use std::collections::BTreeMap;
+mod toss;
+
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use serde_json::{Value, json};
+use serde_json::json;
 
+use self::toss::{Ask, Toss};
 use crate::record::payment::Charge;
 use crate::seed::Seed;
 
@@ -27,9 +29,7 @@ pub struct Provider {
 
 #[derive(Debug)]
 struct Books {
-    charges: BTreeMap<String, Charge>,
-    /// What was answered to a key; it is answered again.
-    replies: BTreeMap<String, (u16, Value)>,
+    toss: Toss,
     seed: Seed,
 }
 
@@ -42,21 +42,13 @@ enum Fault {
     Late,
 }
 
-/// A request of a node.
-struct Ask {
-    method: String,
-    path: String,
-    key: Option<String>,
-    body: Value,
-}
-
 impl Provider {
-    /// Starts one on loopback.
-    pub fn start(seed: Seed) -> anyhow::Result<Self> {
+    /// Starts one on loopback. With late outcomes, some confirmations take up to 30 s, and some
+    /// refunds fail after they were accepted.
+    pub fn start(seed: Seed, has_late_outcomes: bool) -> anyhow::Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let address = listener.local_addr()?;
-        let (charges, replies) = (BTreeMap::new(), BTreeMap::new());
-        let books = Arc::new(Mutex::new(Books { charges, replies, seed }));
+        let books = Arc::new(Mutex::new(Books { toss: Toss::new(has_late_outcomes), seed }));
         let shared = Arc::clone(&books);
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
@@ -81,10 +73,20 @@ impl Provider {
         ])
     }
 
-    /// All money that it took.
-    pub fn charges(&self) -> Vec<Charge> {
-        locked(&self.books).charges.values().cloned().collect()
+    /// Waits until no confirmation and no refund is in progress.
+    pub fn wait_until_idle(&self) {
+        let until = locked(&self.books).toss.busy_until();
+        thread::sleep(until.map(time_until).unwrap_or_default());
     }
+
+    /// What became of each confirmation.
+    pub fn charges(&self) -> Vec<Charge> {
+        locked(&self.books).toss.charges(Instant::now())
+    }
+}
+
+fn time_until(at: Instant) -> Duration {
+    at.saturating_duration_since(Instant::now())
 }
 
 fn locked(books: &Mutex<Books>) -> MutexGuard<'_, Books> {
@@ -98,12 +100,13 @@ fn serve(stream: TcpStream, books: &Mutex<Books>) -> std::io::Result<()> {
     if fault == Some(Fault::LostRequest) {
         return Ok(());
     }
-    let answered = locked(books).answer(&ask);
+    let answered = locked(books).toss.answer(&ask, Instant::now());
     let (status, body) = match fault {
         Some(Fault::LostAnswer) => return Ok(()),
         Some(Fault::Error) => (500, json!({"code": "FAILED_INTERNAL_SYSTEM_PROCESSING"})),
-        _ => answered,
+        _ => (answered.status, answered.body),
     };
+    thread::sleep(time_until(answered.at));
     if fault == Some(Fault::Late) {
         thread::sleep(LATE);
     }
@@ -144,66 +147,5 @@ impl Books {
             3 => Some(Fault::Late),
             _ => None,
         }
-    }
-
-    fn answer(&mut self, ask: &Ask) -> (u16, Value) {
-        let key = ask.key.as_ref().map(|key| format!("{key} {}", ask.path));
-        if let Some(known) = key.as_ref().and_then(|key| self.replies.get(key)) {
-            return known.clone();
-        }
-        let reply = self.carry_out(ask);
-        if let Some(key) = key {
-            self.replies.insert(key, reply.clone());
-        }
-        reply
-    }
-
-    fn carry_out(&mut self, ask: &Ask) -> (u16, Value) {
-        let refused = |status: u16, code: &str| (status, json!({"code": code}));
-        let path = ask.path.trim_start_matches("/v1/payments/");
-        let names: Vec<&str> = path.split('/').collect();
-        match (ask.method.as_str(), names.as_slice()) {
-            ("POST", ["confirm"]) => {
-                let text = |name: &str| ask.body.get(name).and_then(Value::as_str);
-                let amount = ask.body.get("amount").and_then(Value::as_u64);
-                let (Some(name), Some(attempt), Some(taken)) =
-                    (text("paymentKey"), text("orderId"), amount)
-                else {
-                    return refused(400, "INVALID_REQUEST");
-                };
-                if self.charges.contains_key(name) {
-                    return refused(400, "ALREADY_PROCESSED_PAYMENT");
-                }
-                let charge = Charge { attempt: attempt.to_owned(), taken, returned: 0 };
-                self.charges.insert(name.to_owned(), charge);
-                self.shown(name)
-            }
-            ("POST", [name, "cancel"]) => match self.charges.get_mut(*name) {
-                Some(charge) if charge.returned == charge.taken => {
-                    refused(400, "ALREADY_CANCELED_PAYMENT")
-                }
-                Some(charge) => {
-                    charge.returned = charge.taken;
-                    self.shown(name)
-                }
-                None => refused(404, "NOT_FOUND_PAYMENT"),
-            },
-            ("GET", ["orders", attempt]) => self.shown(&format!("tk_{attempt}")),
-            ("GET", [name]) => self.shown(name),
-            _ => refused(404, "NOT_FOUND"),
-        }
-    }
-
-    fn shown(&self, name: &str) -> (u16, Value) {
-        let Some(charge) = self.charges.get(name) else {
-            return (404, json!({"code": "NOT_FOUND_PAYMENT"}));
-        };
-        let Charge { attempt, taken, returned } = charge;
-        let status = if returned == taken { "CANCELED" } else { "DONE" };
-        let body = json!({
-            "paymentKey": name, "orderId": attempt, "status": status, "currency": "KRW",
-            "totalAmount": taken, "balanceAmount": taken - returned,
-        });
-        (200, body)
     }
 }

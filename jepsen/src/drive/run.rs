@@ -84,8 +84,9 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let binary_sha256 = run_metadata::sha256(binary)?;
     let dir = directory(plan)?;
     let mut options = plan.options.clone();
+    let has_late_outcomes = payment::has_late_outcomes(plan.nemesis.name());
     let provider = (plan.workload == workload::Kind::Payments)
-        .then(|| Provider::start(Seed::of(plan.seed, 3_000)))
+        .then(|| Provider::start(Seed::of(plan.seed, 3_000), has_late_outcomes))
         .transpose()?;
     if let Some(provider) = &provider {
         options.set.extend(provider.settings(&dir)?);
@@ -168,7 +169,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     }
     let workload = workload.into_inner().unwrap_or_else(PoisonError::into_inner);
     if let (true, Some(provider)) = (recovered, &provider) {
-        if let Err(error) = final_phase::settle_payments(&mut admin, api) {
+        if let Err(error) = final_phase::settle_payments(&mut admin, api, provider) {
             live.record_event(UNEXPECTED, json!({"what": format!("{error:#}")}));
         }
         write_json(&dir.join(payment::BOOKS), &provider.charges())?;

@@ -48,6 +48,12 @@ pub struct OrderRow {
     /// The status of its payment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<String>,
+    /// The money that its payment shows as given back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refunded: Option<u64>,
+    /// The status of each refund.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refunds: Vec<String>,
 }
 
 impl OrderRow {

@@ -62,7 +62,12 @@ pub fn pay(customer: &Customer, key: &str, checkout: &Checkout, units: u64) -> I
     }
     let path = format!("/v1/payments/{payment}/confirmations");
     let request = Request::post(path, &customer.token, key, body);
-    Invocation { f: PAY, pool: None, value: json!({"payment": payment}), request }
+    Invocation {
+        f: PAY,
+        pool: None,
+        value: json!({"payment": payment, "attempt": attempt}),
+        request,
+    }
 }
 
 /// The part of an answer that counts; `None` if it is missing.
@@ -74,7 +79,7 @@ pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
     })
 }
 
-/// Money that the provider took.
+/// A confirmation that reached the provider.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Charge {
     /// The attempt that it was taken for.
@@ -83,6 +88,25 @@ pub struct Charge {
     pub taken: u64,
     /// What went back.
     pub returned: u64,
+    /// Whether the card was declined.
+    #[serde(default)]
+    pub declined: bool,
+    /// Refunds that were accepted, and failed later.
+    #[serde(default)]
+    pub failed_refunds: usize,
+}
+
+impl Charge {
+    /// The order that it was for: `ord_x` for the attempt `pay_x-1`.
+    pub fn order(&self) -> String {
+        self.attempt.rsplit_once('-').map_or("", |(payment, _)| payment).replace("pay_", "ord_")
+    }
+}
+
+/// Whether the provider of a run with this nemesis is slow, and fails refunds. Feature level 1 takes a
+/// timeout for a decline and knows no failed refund, so upgrades from it are spared.
+pub fn has_late_outcomes(nemesis: &str) -> bool {
+    nemesis != "upgrade"
 }
 
 /// The books in a run directory, if a provider kept some.

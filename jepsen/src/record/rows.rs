@@ -10,6 +10,7 @@ use super::invocation;
 pub fn order_row(row: &Value) -> anyhow::Result<OrderRow> {
     let text = |name: &str| row.get(name).and_then(Value::as_str).map(str::to_owned);
     let line = row.get("lines").and_then(|lines| lines.get(0));
+    let refunds = row.pointer("/payment/refunds").and_then(Value::as_array).into_iter().flatten();
     let shortened = || {
         Some(OrderRow {
             id: text("id")?,
@@ -20,6 +21,8 @@ pub fn order_row(row: &Value) -> anyhow::Result<OrderRow> {
             revision: row.get("ticket").and_then(Value::as_u64)?,
             pay_by: text("pay_by"),
             payment: row.get("payment")?.get("status").and_then(Value::as_str).map(str::to_owned),
+            refunded: row.pointer("/payment/refunded/amount").and_then(Value::as_u64),
+            refunds: refunds.filter_map(|refund| self::text(refund, "status")).collect(),
         })
     };
     shortened().with_context(|| format!("not an order: {row}"))

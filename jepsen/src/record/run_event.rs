@@ -10,5 +10,7 @@ pub const NODE_EXITED: &str = "fallen";
 pub const UNEXPECTED: &str = "finding";
 /// Some request still had no outcome when the clients of a healed cluster ran out of time.
 pub const STILL_OPEN: &str = "still_open";
+/// All nodes run the current binary, and `upgrade finalize` has succeeded.
+pub const FINALIZED: &str = "upgrade_finalized";
 /// Fresh buyers were refused on every sale: everything is sold.
 pub const SOLD_OUT_PHASE: &str = "sell_out";

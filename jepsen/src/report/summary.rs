@@ -88,7 +88,7 @@ pub(super) fn meaning(checker: &str) -> &'static str {
         "tries" => "Five wrong tries make a code worthless, and the right one counts once.",
         "last_admin" => "Somebody always stays who can sign in as an admin.",
         "payments" => {
-            "The provider has the money of the paid orders and no other, whatever failed on the way."
+            "The orders show what the provider took, declined and gave back, and nobody paid twice."
         }
         "line" => "Units that come back go to those in line, first come, first served.",
         "restore" => "A backup or a surviving disk has what was acknowledged up to its revision.",

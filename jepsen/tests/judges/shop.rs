@@ -245,6 +245,8 @@ impl Shop {
                     revision: self.revision,
                     pay_by: None,
                     payment: None,
+                    refunded: None,
+                    refunds: Vec::new(),
                 });
                 self.holds.push((now_ms + PAY_WITHIN_MS, order.clone()));
                 self.event("order.created", order, now_ms, None);

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::context::FaultContext;
 use super::{FaultInjector, Outcome};
 use crate::drive::cluster::process::{Build, Node};
+use crate::record::run_event::FINALIZED;
 
 /// Moves all nodes to the current binary for good, while the clients go on.
 pub(super) fn finalize(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
@@ -17,9 +18,11 @@ pub(super) fn finalize(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
         context.wanted().into_iter().try_for_each(|at| restart(context, at, Build::Current))
     };
     roll(context)?;
+    let before = context.operate(&["upgrade", "status"])?;
     match context.operate(&["upgrade", "finalize"]) {
         Ok(status) if status["feature_level"] == status["feature_level_max"] => {
-            context.live.record_event("upgrade_finalized", status);
+            let levels = json!({"from": before["feature_level"], "to": status["feature_level"]});
+            context.live.record_event(FINALIZED, levels);
         }
         other => context.finding(&format!("the upgrade was not finalized: {other:?}")),
     }

@@ -1,7 +1,7 @@
 //! Did the run do enough? Every floor is compared with what was seen.
 
 use firstcome_jepsen::judge::check::Finding;
-use firstcome_jepsen::record::run_event::SOLD_OUT_PHASE;
+use firstcome_jepsen::record::run_event::{FINALIZED, SOLD_OUT_PHASE};
 use serde_json::{Value, json};
 
 use super::Unknown;
@@ -120,7 +120,24 @@ const FLOORS: &[FloorCase] = &[
         "answers before the first fault",
         Some((12, 80)),
     ),
+    (|run| lasts(run, "order_set", "upgrade", 10), "finalized upgrades", Some((0, 1))),
+    (finalized, "finalized upgrades", None),
+    (finalized, "writes before the finalization", None),
+    (finalized, "writes after the finalization", Some((0, 5))),
+    (
+        |run| {
+            finalized(run);
+            run.last()["t"] = json!(20_000 * MS);
+        },
+        "writes before the finalization",
+        Some((0, 5)),
+    ),
 ];
+
+fn finalized(run: &mut Run) {
+    lasts(run, "order_set", "upgrade", 10);
+    run.record_event(FINALIZED, json!({"from": 1, "to": 2}));
+}
 
 /// What is changed, and how many orders are then older than the run.
 type OlderCase = (fn(&mut Run), u64);

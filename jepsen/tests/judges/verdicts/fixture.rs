@@ -6,6 +6,7 @@ use firstcome_jepsen::record::dump::{Dump, EditRow, EventRow, LedgerRow};
 use firstcome_jepsen::record::history;
 use firstcome_jepsen::record::inspect::Inspected;
 use firstcome_jepsen::record::node_log::Scan;
+use firstcome_jepsen::record::payment::Charge;
 use firstcome_jepsen::record::run_event::{RECOVERED, SOLD_OUT_PHASE};
 use serde_json::{Value, json};
 
@@ -19,6 +20,7 @@ pub(super) struct Run {
     pub(super) inspected: Vec<Inspected>,
     pub(super) logs: Scan,
     pub(super) copies: Vec<DataCopy>,
+    pub(super) charges: Option<Vec<Charge>>,
 }
 
 impl Run {
@@ -76,6 +78,7 @@ impl Run {
             inspected: inspected.to_vec(),
             logs,
             copies: Vec::new(),
+            charges: None,
         };
         run.keyed(1, "sale", "k-0", json!({"units": 2, "limit": 1}), json!({"sale": "sal_1"}), 10);
         run.keyed(2, "order", "k-1", buys("usr_a"), ordered("ord_a"), 11);
@@ -177,6 +180,7 @@ impl Run {
         let mut evidence = Evidence::of(self.metadata.clone(), history, self.dumps.clone())?;
         (evidence.inspected, evidence.logs) = (self.inspected.clone(), self.logs.clone());
         evidence.copies.clone_from(&self.copies);
+        evidence.charges.clone_from(&self.charges);
         Ok(evidence)
     }
 

@@ -8,6 +8,7 @@ mod coverage;
 mod fixture;
 mod nodes;
 mod once;
+mod payments;
 mod restore;
 mod sessions;
 mod stock;

@@ -1,0 +1,228 @@
+//! The payments of the provider, as the API reference of Toss Payments describes them.
+//!
+//! Nothing runs in the background: each outcome is fixed when it is requested, and shows from its
+//! time on.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use crate::record::payment::Charge;
+
+/// Longer than a client of the harness waits.
+const SLOW: Duration = Duration::from_secs(4);
+/// Toss asks shops to wait for twice as long.
+const VERY_SLOW: Duration = Duration::from_secs(30);
+/// How long an asynchronous cancellation is `IN_PROGRESS`.
+const CANCEL_TIME: Duration = Duration::from_secs(3);
+
+/// A request of a node.
+pub(super) struct Ask {
+    pub(super) method: String,
+    pub(super) path: String,
+    pub(super) key: Option<String>,
+    pub(super) body: Value,
+}
+
+/// A response, and when it is sent.
+#[derive(Clone, Debug)]
+pub(super) struct Reply {
+    pub(super) status: u16,
+    pub(super) body: Value,
+    pub(super) at: Instant,
+}
+
+/// Everything that the provider knows.
+#[derive(Debug)]
+pub(super) struct Toss {
+    /// Whether some confirmations and cancellations take their time, and some of the latter fail.
+    has_late_outcomes: bool,
+    /// By payment key.
+    payments: BTreeMap<String, Payment>,
+    cancels: u64,
+    /// What was answered to an idempotency key; it is answered again.
+    replies: BTreeMap<String, Reply>,
+}
+
+#[derive(Debug)]
+struct Payment {
+    attempt: String,
+    amount: u64,
+    confirmation: Outcome,
+    cancels: Vec<Cancel>,
+}
+
+#[derive(Debug)]
+struct Cancel {
+    amount: u64,
+    reason: String,
+    outcome: Outcome,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Outcome {
+    at: Instant,
+    fails: bool,
+}
+
+impl Outcome {
+    fn status(self, now: Instant) -> &'static str {
+        match (now < self.at, self.fails) {
+            (true, _) => "IN_PROGRESS",
+            (false, true) => "ABORTED",
+            (false, false) => "DONE",
+        }
+    }
+}
+
+impl Toss {
+    pub(super) const fn new(has_late_outcomes: bool) -> Self {
+        Self { has_late_outcomes, payments: BTreeMap::new(), cancels: 0, replies: BTreeMap::new() }
+    }
+
+    pub(super) fn answer(&mut self, ask: &Ask, now: Instant) -> Reply {
+        let key = ask.key.as_ref().map(|key| format!("{key} {}", ask.path));
+        match key.as_ref().and_then(|key| self.replies.get(key)) {
+            Some(first) if now < first.at => refused(409, "IDEMPOTENT_REQUEST_PROCESSING", now),
+            Some(first) => first.clone(),
+            None => {
+                let reply = self.carry_out(ask, now);
+                self.replies.extend(key.map(|key| (key, reply.clone())));
+                reply
+            }
+        }
+    }
+
+    /// When the last outcome is known.
+    pub(super) fn busy_until(&self) -> Option<Instant> {
+        let confirmations = self.payments.values().map(|payment| payment.confirmation.at);
+        let cancels = self.payments.values().flat_map(|payment| &payment.cancels);
+        confirmations.chain(cancels.map(|cancel| cancel.outcome.at)).max()
+    }
+
+    pub(super) fn charges(&self, now: Instant) -> Vec<Charge> {
+        let charge = |payment: &Payment| {
+            let status = payment.confirmation.status(now);
+            Charge {
+                attempt: payment.attempt.clone(),
+                taken: if status == "DONE" { payment.amount } else { 0 },
+                returned: payment.canceled("DONE", now).sum(),
+                declined: status == "ABORTED",
+                failed_refunds: payment.canceled("ABORTED", now).count(),
+            }
+        };
+        self.payments.values().map(charge).collect()
+    }
+
+    fn carry_out(&mut self, ask: &Ask, now: Instant) -> Reply {
+        let path = ask.path.trim_start_matches("/v1/payments/");
+        let names: Vec<&str> = path.split('/').collect();
+        match (ask.method.as_str(), names.as_slice()) {
+            ("POST", ["confirm"]) => self.confirm(&ask.body, now),
+            ("POST", [name, "cancel"]) => self.cancel(name, &ask.body, now),
+            ("GET", ["orders", attempt]) => self.shown(&format!("tk_{attempt}"), now),
+            ("GET", [name]) => self.shown(name, now),
+            _ => refused(404, "NOT_FOUND", now),
+        }
+    }
+
+    /// Outcomes go by count, so that even a short run meets each of them.
+    fn confirm(&mut self, body: &Value, now: Instant) -> Reply {
+        let text = |name: &str| body.get(name).and_then(Value::as_str);
+        let amount = body.get("amount").and_then(Value::as_u64);
+        let (Some(name), Some(attempt), Some(amount)) =
+            (text("paymentKey"), text("orderId"), amount)
+        else {
+            return refused(400, "INVALID_REQUEST", now);
+        };
+        if self.payments.contains_key(name) {
+            return refused(400, "ALREADY_PROCESSED_PAYMENT", now);
+        }
+        let number = self.payments.len();
+        let at = match number {
+            2 if self.has_late_outcomes => now + VERY_SLOW,
+            _ if self.has_late_outcomes && number % 20 == 12 => now + SLOW,
+            _ => now,
+        };
+        let confirmation = Outcome { at, fails: number % 9 == 3 };
+        let (attempt, cancels) = (attempt.to_owned(), Vec::new());
+        self.payments.insert(name.to_owned(), Payment { attempt, amount, confirmation, cancels });
+        if confirmation.fails {
+            refused(403, "REJECT_CARD_PAYMENT", at)
+        } else {
+            self.shown(name, at)
+        }
+    }
+
+    fn cancel(&mut self, name: &str, body: &Value, now: Instant) -> Reply {
+        let Some(reason) = body.get("cancelReason").and_then(Value::as_str) else {
+            return refused(400, "INVALID_REQUEST", now);
+        };
+        let Some(payment) = self.payments.get_mut(name) else {
+            return refused(404, "NOT_FOUND_PAYMENT", now);
+        };
+        if payment.confirmation.status(now) != "DONE" {
+            return refused(403, "NOT_CANCELABLE_PAYMENT", now);
+        }
+        if payment.balance(now) == 0 {
+            return refused(400, "ALREADY_CANCELED_PAYMENT", now);
+        }
+        let left = payment.balance(now) - payment.canceled("IN_PROGRESS", now).sum::<u64>();
+        let amount = body.get("cancelAmount").and_then(Value::as_u64).unwrap_or(left);
+        if amount == 0 || amount > left {
+            return refused(403, "NOT_CANCELABLE_AMOUNT", now);
+        }
+        self.cancels += 1;
+        let outcome = match self.cancels % 5 {
+            turn @ (0 | 2) if self.has_late_outcomes => {
+                Outcome { at: now + CANCEL_TIME, fails: turn == 2 }
+            }
+            _ => Outcome { at: now, fails: false },
+        };
+        payment.cancels.push(Cancel { amount, reason: reason.to_owned(), outcome });
+        self.shown(name, now)
+    }
+
+    fn shown(&self, name: &str, at: Instant) -> Reply {
+        let Some(payment) = self.payments.get(name) else {
+            return refused(404, "NOT_FOUND_PAYMENT", at);
+        };
+        let balance = payment.balance(at);
+        let status = match payment.confirmation.status(at) {
+            "DONE" if balance == 0 => "CANCELED",
+            "DONE" if balance < payment.amount => "PARTIAL_CANCELED",
+            other => other,
+        };
+        let cancels = payment.cancels.iter().enumerate().map(|(place, cancel)| {
+            json!({
+                "transactionKey": format!("tx{place}_{name}"), "cancelAmount": cancel.amount,
+                "cancelReason": cancel.reason, "cancelStatus": cancel.outcome.status(at),
+            })
+        });
+        let cancels = Some(cancels.collect::<Vec<_>>()).filter(|all| !all.is_empty());
+        let failure = json!({"code": "REJECT_CARD_PAYMENT", "message": "over the limit"});
+        let body = json!({
+            "paymentKey": name, "orderId": payment.attempt, "status": status, "currency": "KRW",
+            "totalAmount": payment.amount, "balanceAmount": balance, "cancels": cancels,
+            "failure": (status == "ABORTED").then_some(failure),
+        });
+        Reply { status: 200, body, at }
+    }
+}
+
+impl Payment {
+    /// The amounts of its cancellations in this status.
+    fn canceled(&self, status: &str, now: Instant) -> impl Iterator<Item = u64> {
+        let cancels = self.cancels.iter().filter(move |it| it.outcome.status(now) == status);
+        cancels.map(|cancel| cancel.amount)
+    }
+
+    fn balance(&self, now: Instant) -> u64 {
+        self.amount - self.canceled("DONE", now).sum::<u64>()
+    }
+}
+
+fn refused(status: u16, code: &str, at: Instant) -> Reply {
+    Reply { status, body: json!({"code": code, "message": "refused"}), at }
+}

@@ -1,0 +1,30 @@
+//! Was the upgrade finalized, and did clients write on both sides of that?
+
+use super::{Evidence, Finding, floor};
+use crate::record::history::{Attempt, End};
+use crate::record::run_event::FINALIZED;
+
+/// Writes that must be decided in the seconds before it, and after it.
+const WRITES: u64 = 5;
+/// What counts as shortly before, in nanoseconds: every node was restarted just then.
+const BEFORE_NS: u64 = 10_000_000_000;
+
+/// Judges the end of an upgrade.
+pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
+    if evidence.metadata.nemesis != "upgrade" {
+        return;
+    }
+    let finalized = evidence.history.faults.iter().find(|event| event.f == FINALIZED);
+    floor("finalized upgrades", finalized.is_some().into(), 1, finding);
+    let Some(finalized) = finalized else { return };
+    if finalized.value.get("from") == finalized.value.get("to") {
+        finding.note("both binaries have the same feature level, so finalizing changed nothing");
+    }
+    let is_write = |it: &&Attempt| it.key.is_some() && matches!(it.end, End::Ok { .. });
+    let called = || evidence.history.attempts.iter().filter(is_write).map(|it| it.called);
+    let shortly_before = finalized.t.saturating_sub(BEFORE_NS)..finalized.t;
+    let before = called().filter(|at| shortly_before.contains(at)).count();
+    floor("writes before the finalization", before as u64, WRITES, finding);
+    let after = called().filter(|at| *at >= finalized.t).count();
+    floor("writes after the finalization", after as u64, WRITES, finding);
+}

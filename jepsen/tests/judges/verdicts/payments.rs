@@ -1,0 +1,142 @@
+//! Do the orders agree with the provider's books?
+
+use firstcome_jepsen::record::dump::OrderRow;
+use firstcome_jepsen::record::payment::Charge;
+use serde_json::{Value, json};
+
+use super::fixture::{Run, order_row};
+use super::{False, True, Unknown, check};
+
+/// `ord_a` is paid at its second attempt, `ord_b` is refunded, and the refund of `ord_c` has failed.
+fn paid(run: &mut Run) {
+    run.metadata.workload = "payments".into();
+    run.each_dump(|dump| {
+        dump.orders
+            .push(serde_json::from_value(order_row("ord_c", "usr_c", "canceled", 30)).unwrap());
+        let payments = [
+            ("paid", 0, None),
+            ("refunded", 1000, Some("succeeded")),
+            ("refund_pending", 0, Some("failed")),
+        ];
+        for (row, (status, refunded, refund)) in dump.orders.iter_mut().zip(payments) {
+            (row.payment, row.refunded) = (Some(status.into()), Some(refunded));
+            row.refunds = refund.into_iter().map(str::to_owned).collect();
+        }
+    });
+    run.charges = Some(vec![
+        Charge { declined: true, ..charge("pay_a-1", 0, 0) },
+        charge("pay_a-2", 1000, 0),
+        charge("pay_b-1", 1000, 1000),
+        Charge { failed_refunds: 1, ..charge("pay_c-1", 1000, 0) },
+    ]);
+    told(run, "pay_a-1", json!({"refused": "payment_declined"}));
+    told(run, "pay_a-2", json!({"status": "paid"}));
+}
+
+fn charge(attempt: &str, taken: u64, returned: u64) -> Charge {
+    Charge { attempt: attempt.into(), taken, returned, declined: false, failed_refunds: 0 }
+}
+
+fn told(run: &mut Run, attempt: &str, answer: Value) {
+    let asked = json!({"payment": attempt.split('-').next(), "attempt": attempt});
+    run.keyed(30, "pay", attempt, asked, answer, 31);
+}
+
+fn books(run: &mut Run) -> &mut Vec<Charge> {
+    paid(run);
+    run.charges.as_mut().unwrap()
+}
+
+fn shows(run: &mut Run, order: usize, change: fn(&mut OrderRow)) {
+    paid(run);
+    run.each_dump(|dump| change(&mut dump.orders[order]));
+}
+
+#[test]
+fn the_provider_has_the_money_of_the_paid_orders() {
+    check(
+        "payments",
+        &[
+            (paid, True, &[]),
+            (|run| books(run)[1].taken = 0, False, &["ord_a", "1000", "has 0"]),
+            (|run| books(run).push(charge("pay_x-1", 700, 0)), False, &["pay_x-1", "700"]),
+            (|run| shows(run, 0, |row| row.quantity = 2), False, &["sal_1", "2 are paid"]),
+            (
+                |run| shows(run, 0, |row| row.payment = Some("pending".into())),
+                False,
+                &["told", "pay_a"],
+            ),
+        ],
+    );
+}
+
+#[test]
+fn nobody_is_charged_twice_even_if_the_money_goes_back() {
+    check(
+        "payments",
+        &[(|run| books(run).push(charge("pay_a-3", 1000, 1000)), False, &["ord_a", "2 times"])],
+    );
+}
+
+#[test]
+fn every_decline_is_the_providers() {
+    fn invented(run: &mut Run) {
+        paid(run);
+        told(run, "pay_b-2", json!({"refused": "payment_declined"}));
+    }
+    check(
+        "payments",
+        &[
+            (invented, False, &["pay_b-2", "decline"]),
+            (
+                |run| shows(run, 1, |row| row.status = "payment_failed".into()),
+                False,
+                &["ord_b", "decline"],
+            ),
+            // The previous release is not held to it.
+            (
+                |run| {
+                    invented(run);
+                    run.metadata.nemesis = "upgrade".into();
+                },
+                True,
+                &[],
+            ),
+        ],
+    );
+}
+
+#[test]
+fn refunds_show_as_they_went() {
+    check(
+        "payments",
+        &[
+            (|run| shows(run, 1, |row| row.refunded = Some(400)), False, &["ord_b", "400", "1000"]),
+            (
+                |run| shows(run, 2, |row| row.refunded = Some(1000)),
+                False,
+                &["ord_c", "0 went back"],
+            ),
+            (
+                |run| shows(run, 2, |row| row.payment = Some("refunded".into())),
+                False,
+                &["ord_c", "has 1000"],
+            ),
+            (
+                |run| shows(run, 2, |row| row.refunds = vec!["pending".into()]),
+                False,
+                &["ord_c", "0 failed"],
+            ),
+            (|run| books(run)[3].failed_refunds = 0, False, &["ord_c", "no refund has failed"]),
+        ],
+    );
+}
+
+#[test]
+fn a_run_without_a_failed_refund_does_not_count() {
+    let nothing_failed = |run: &mut Run| {
+        books(run).pop();
+        run.each_dump(|dump| drop(dump.orders.pop()));
+    };
+    check("payments", &[(nothing_failed, Unknown, &["0 refunds failed"])]);
+}
