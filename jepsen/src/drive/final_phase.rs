@@ -1,7 +1,7 @@
 //! The end of a run on a healed cluster: open requests are completed, every sale is sold out to
 //! fresh buyers, and every node is dumped.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -176,12 +176,20 @@ fn node_dump(
             });
         }
     }
+    let mut orders = orders.iter().map(order_row).collect::<anyhow::Result<Vec<_>>>()?;
+    if orders.iter().any(|row| !row.refunds.is_empty()) {
+        let owed = admin.list(api, "/v1/admin/payments?attention=owed")?;
+        let owed: BTreeSet<&str> = owed.iter().filter_map(|it| it["order_id"].as_str()).collect();
+        for row in &mut orders {
+            row.owed = owed.contains(row.id.as_str());
+        }
+    }
     let events = admin.events(api, baseline).ok();
     Ok(Dump {
         node: name.to_owned(),
         revision: *revision,
         hash: hashes.get(name).cloned(),
-        orders: orders.iter().map(order_row).collect::<anyhow::Result<_>>()?,
+        orders,
         pools,
         edits: events.iter().flatten().filter_map(edit_row).collect(),
         waiting: events.iter().flatten().filter_map(wait_row).collect(),

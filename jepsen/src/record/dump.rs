@@ -54,6 +54,9 @@ pub struct OrderRow {
     /// The status of each refund.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refunds: Vec<String>,
+    /// Whether staff find it in the list of money that is owed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub owed: bool,
 }
 
 impl OrderRow {

@@ -23,6 +23,7 @@ pub fn order_row(row: &Value) -> anyhow::Result<OrderRow> {
             payment: row.get("payment")?.get("status").and_then(Value::as_str).map(str::to_owned),
             refunded: row.pointer("/payment/refunded/amount").and_then(Value::as_u64),
             refunds: refunds.filter_map(|refund| self::text(refund, "status")).collect(),
+            owed: false,
         })
     };
     shortened().with_context(|| format!("not an order: {row}"))

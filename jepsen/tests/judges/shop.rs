@@ -247,6 +247,7 @@ impl Shop {
                     payment: None,
                     refunded: None,
                     refunds: Vec::new(),
+                    owed: false,
                 });
                 self.holds.push((now_ms + PAY_WITHIN_MS, order.clone()));
                 self.event("order.created", order, now_ms, None);

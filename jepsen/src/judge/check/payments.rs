@@ -96,6 +96,10 @@ fn check_order(row: &OrderRow, charges: &[&Charge], finding: &mut Finding) {
     if is_owed && failed == 0 {
         finding.wrong(format!("{id} is still {status}, although no refund has failed"));
     }
+    if row.owed != is_owed {
+        let listed = if row.owed { "listed" } else { "not listed" };
+        finding.wrong(format!("{id} is {status}, but {listed} as owed"));
+    }
     let due = if status == "paid" || is_owed { price } else { 0 };
     if kept != due {
         finding.wrong(format!("{id} is {status}: {due} KRW are due, the provider has {kept}"));

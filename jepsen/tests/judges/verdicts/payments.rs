@@ -20,6 +20,7 @@ fn paid(run: &mut Run) {
         ];
         for (row, (status, refunded, refund)) in dump.orders.iter_mut().zip(payments) {
             (row.payment, row.refunded) = (Some(status.into()), Some(refunded));
+            row.owed = status == "refund_pending";
             row.refunds = refund.into_iter().map(str::to_owned).collect();
         }
     });
@@ -127,6 +128,7 @@ fn refunds_show_as_they_went() {
                 False,
                 &["ord_c", "0 failed"],
             ),
+            (|run| shows(run, 2, |row| row.owed = false), False, &["ord_c", "not listed"]),
             (|run| books(run)[3].failed_refunds = 0, False, &["ord_c", "no refund has failed"]),
         ],
     );
