@@ -47,6 +47,7 @@ const CODES: &[(u16, &[&str])] = &[
             "key_version_retired",
             "last_admin",
             "limit_reached",
+            "mail_not_failed",
             "not_cancelable",
             "not_enough_units",
             "not_returnable",

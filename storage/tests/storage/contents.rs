@@ -5,7 +5,7 @@ use firstcome_domain::View as _;
 use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::api_key::row::{ApiKeysByEnd, ApiKeysByTicket};
 use firstcome_domain::effect::queue::MailByPriority;
-use firstcome_domain::effect::row::{EffectsByNext, EffectsByTicket, EffectsFailed};
+use firstcome_domain::effect::row::{CallsByQueue, EffectsByNext, EffectsByTicket, EffectsFailed};
 use firstcome_domain::email_code::row::EmailCodesByEnd;
 use firstcome_domain::id::{
     AddressId, ApiKeyId, EffectId, OrderId, ProductId, SaleId, SessionId, UserId, WaitlistEntryId,
@@ -16,7 +16,8 @@ use firstcome_domain::kernel::row::{Due, Index, TableId};
 use firstcome_domain::order::Status;
 use firstcome_domain::order::row::{
     EndedOrders, EndedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool, OngoingOrders,
-    OrdersByCustomer, OrdersByPool, OrdersByTicket, PaidOrders, UnpaidOrders,
+    OrdersByCharge, OrdersByCustomer, OrdersByPool, OrdersByTicket, OrdersOwed, OrdersToReview,
+    PaidOrders, UnpaidOrders,
 };
 use firstcome_domain::product::row::{NamePart, ProductsByName, ProductsByTicket, ProductsOffered};
 use firstcome_domain::reconciliation::row::ReconciliationsWanted;
@@ -175,6 +176,10 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         WaitlistEnded,
         LoginFailuresByEnd,
         MailByPriority,
+        CallsByQueue,
+        OrdersOwed,
+        OrdersToReview,
+        OrdersByCharge,
     )
 }
 
