@@ -162,6 +162,18 @@ def measure_priority(node: Node, server: MailServer, count: int) -> None:
     print(f"a code behind them, 5 times: median {statistics.median(times):.2f} s, max {max(times):.2f} s")
 
 
+def measure_backlog(node: Node, server: MailServer, count: int) -> None:
+    before, asked = len(server.accepted), 0
+    while (queued := asked - (len(server.accepted) - before)) < count:
+        print(f"{queued} codes queued: {node.memory_mib()} MiB", flush=True)
+        in_parallel(lambda _: node.ask_for_code(uuid.uuid4().hex), 10_000)
+        asked += 10_000
+    before = len(server.accepted)
+    time.sleep(10)
+    rate = (len(server.accepted) - before) / 10
+    print(f"{queued} codes queued: {node.memory_mib()} MiB, {rate:.0f} mails a second")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     mode = parser.add_mutually_exclusive_group(required=True)
@@ -170,6 +182,7 @@ def main() -> None:
     parser.add_argument("--delay", type=float, default=0.3, help="seconds for each message (0.3)")
     parser.add_argument("--codes", type=int, default=600, help="0 skips this part (600)")
     parser.add_argument("--notices", type=int, default=10_000, help="0 skips this part (10000)")
+    parser.add_argument("--backlog", type=int, default=0, help="memory with this many codes queued")
     args = parser.parse_args()
     host, port = (args.serve or "127.0.0.1:0").rsplit(":", 1)
     server = MailServer((host, int(port)), args.delay)
@@ -184,6 +197,8 @@ def main() -> None:
                 measure_codes(node, server, args.codes)
             if args.notices > 0:
                 measure_priority(node, server, args.notices)
+            if args.backlog > 0:
+                measure_backlog(node, server, args.backlog)
 
 
 if __name__ == "__main__":
