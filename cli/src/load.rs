@@ -13,4 +13,5 @@ pub(crate) mod demo;
 mod connection;
 mod latency;
 pub(crate) mod local_cluster;
+mod orders;
 mod retry_client;

@@ -362,6 +362,8 @@ fn ref60_load_run_ends_with_invariants() {
     let verdict: Value = serde_json::from_str(&stdout(&output)).expect("JSON");
     assert_eq!(verdict["violations"], serde_json::json!([]));
     assert_eq!((&verdict["orders"], &verdict["hashes_equal"]), (&20.into(), &true.into()));
+    let money = serde_json::json!({"amount": 20 * 15_000, "currency": "KRW"});
+    assert_eq!((&verdict["money_paid_by_buyers"], &verdict["money_captured"]), (&money, &money));
     assert!(verdict["leader_killed"].is_string(), "the leader was never killed: {verdict}");
 }
 

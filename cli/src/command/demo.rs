@@ -16,7 +16,7 @@ Examples:
 Starts real node processes in a temporary directory, sells the units to distinct buyers through
 all nodes, kills the leader with SIGKILL halfway, restarts it, and checks every unit and every order
 on every node. Buyers who get a unit pay for it, in a sandbox. Exits with 1 if units were oversold or
-left unsold, or an order was lost or duplicated.
+left unsold, an order was lost or duplicated, or the money captured is not what the buyers paid.
 
 With --failures or --abandon, buyers who find the sale sold out get in line, and deadlines pass on a
 test clock, in seconds.")]

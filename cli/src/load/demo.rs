@@ -1,11 +1,13 @@
-//! The demo: one sale, real nodes, a killed leader, and a verdict on every unit.
+//! The demo: one sale, real nodes, a killed leader, and a verdict on units and money.
 //!
 //! `buyers` simulates the customers, `paying` what they do with an order, and `line` what becomes of
 //! units that are not paid for. `sale` records their responses, `progress` shows the sale while it
-//! runs, and `verdict` compares what all nodes report afterwards with what the buyers were told.
+//! runs, and `verdict` compares what all nodes report afterwards with what the buyers were told;
+//! `money` does that for what they paid.
 
 mod buyers;
 mod line;
+mod money;
 mod paying;
 mod plan;
 mod progress;
@@ -23,7 +25,7 @@ use tokio::time::{sleep, timeout};
 
 pub(crate) use self::plan::Plan;
 
-use self::plan::{ADMIN_LIMIT, Outage};
+use self::plan::{ADMIN_LIMIT, CURRENCY, Outage};
 use self::progress::Display;
 use self::sale::Sale;
 use super::local_cluster::LocalCluster;
@@ -123,7 +125,7 @@ async fn open_sale(plan: &Plan, cluster: &LocalCluster) -> anyhow::Result<String
     let admin = cluster.admin(0, ADMIN_LIMIT)?;
     let product = json!({
         "name": "Lamp", "description": "A limited edition.", "no_shipping": true,
-        "price": {"amount": 15000, "currency": "KRW"}, "stock": plan.units,
+        "price": {"amount": 15000, "currency": CURRENCY}, "stock": plan.units,
     });
     let product = admin.retry("/v1/admin/products", &product).await?.body;
     let sale = json!({

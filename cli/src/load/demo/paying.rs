@@ -46,7 +46,7 @@ async fn pay(
     if paid.status != 200 {
         return Err(format!("{}: {}", paid.label(), paid.body));
     }
-    sale.tally.borrow_mut().paid += 1;
+    sale.tally.borrow_mut().paid.insert(text(order, "/id").to_owned(), total(order));
     Ok(())
 }
 
@@ -97,7 +97,7 @@ async fn confirm(
     attempt: u64,
     deadline: Instant,
 ) -> Result<Response, String> {
-    let amount = order.pointer("/total/amount").and_then(Value::as_i64).unwrap_or_default();
+    let amount = total(order);
     let path = format!("/v1/payments/{}/confirmations", text(order, "/payment/id"));
     let post = Post::new("firstcome", &path, &format!(r#"{{"amount":{amount}}}"#));
     let key = format!("pay-{}-{attempt}", text(order, "/id"));
@@ -115,6 +115,10 @@ async fn send(
     let token = sale.buyers.get(buyer).map_or("", |buyer| &buyer.token);
     let sent = client.post(buyer, post, token, key, deadline).await;
     sent.map_err(|_| "no definite response".to_owned())
+}
+
+fn total(order: &Value) -> i64 {
+    order.pointer("/total/amount").and_then(Value::as_i64).unwrap_or_default()
 }
 
 fn text<'a>(object: &'a Value, pointer: &str) -> &'a str {

@@ -6,6 +6,8 @@ use std::time::Duration;
 const ARRIVALS: Duration = Duration::from_millis(3500);
 /// With more buyers per second than this, they arrive over a longer time.
 const ARRIVALS_PER_SECOND: usize = 4000;
+/// Currency of the sale.
+pub(super) const CURRENCY: &str = "KRW";
 /// Timeout of an administrative request.
 pub(super) const ADMIN_LIMIT: Duration = Duration::from_secs(10);
 

@@ -62,8 +62,8 @@ pub(super) struct Tally {
     pub(super) latency: Histogram<u64>,
     /// Every acknowledged order, with its buyer.
     pub(super) acknowledged: BTreeMap<String, String>,
-    /// Orders that their buyers paid for.
-    pub(super) paid: u64,
+    /// Orders that their buyers paid for, with the amounts that they confirmed.
+    pub(super) paid: BTreeMap<String, i64>,
     /// Orders that were lost because the card was declined.
     pub(super) declined: u64,
     /// Orders that their buyers left unpaid.
@@ -110,7 +110,7 @@ impl Sale {
                 retries: BTreeMap::new(),
                 latency: histogram()?,
                 acknowledged: BTreeMap::new(),
-                paid: 0,
+                paid: BTreeMap::new(),
                 declined: 0,
                 abandoned: 0,
                 waited: 0,

@@ -6,25 +6,20 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::plan::{ADMIN_LIMIT, Outage, Plan};
+use super::money;
+use super::plan::{ADMIN_LIMIT, CURRENCY, Outage, Plan};
 use super::sale::Sale;
-use crate::client::{Client, Request, Response, rows};
+use crate::client::{Client, Request, Response};
 use crate::exit::{Exit, Stop};
 use crate::load::latency::milliseconds;
 use crate::load::local_cluster::LocalCluster;
+use crate::load::orders::{self, Order};
 use crate::output::{field, table};
 
 /// Time for a restarted node to catch up.
 const CATCH_UP_LIMIT: Duration = Duration::from_secs(30);
 /// Pause between two checks of the applied revisions.
 const POLL_PAUSE: Duration = Duration::from_millis(50);
-
-/// An order as staff see it.
-struct SoldOrder {
-    customer: String,
-    /// Units that it holds or has bought.
-    units: u64,
-}
 
 /// The sale's units as one node reports them.
 struct NodeStock {
@@ -70,7 +65,7 @@ pub(super) async fn judge(
         return Err(Stop::new(Exit::Bug, "there are no nodes").into());
     };
     hashes(client, revision, &mut nodes).await?;
-    let orders = orders(client, &sale.id).await?;
+    let orders = orders::of_sale(client, &sale.id).await?;
     Ok(compare(plan, sale, outage, lasted, nodes, &orders))
 }
 
@@ -129,29 +124,6 @@ async fn hashes(client: &Client, revision: u64, nodes: &mut [NodeStock]) -> anyh
     Ok(())
 }
 
-/// All orders of the sale.
-async fn orders(client: &Client, sale_id: &str) -> anyhow::Result<BTreeMap<String, SoldOrder>> {
-    let mut orders = BTreeMap::new();
-    let mut cursor = String::new();
-    loop {
-        let path = format!("/v1/admin/orders?sale_id={sale_id}&limit=100{cursor}");
-        let page = client.send_ok(Request::get(&path)).await?.body;
-        for order in rows(&page) {
-            let lines = order.get("lines").and_then(Value::as_array);
-            let quantities = lines.into_iter().flatten();
-            let units = quantities.filter_map(|l| l.get("quantity").and_then(Value::as_u64)).sum();
-            let is_over = ["payment_failed", "expired"].contains(&field(order, "status").as_str());
-            let units = if is_over { 0 } else { units };
-            let order_of = SoldOrder { customer: field(order, "customer_id"), units };
-            orders.insert(field(order, "id"), order_of);
-        }
-        match page.get("next_cursor").and_then(Value::as_str) {
-            Some(next) => cursor = format!("&cursor={next}"),
-            None => return Ok(orders),
-        }
-    }
-}
-
 /// Compares the state of the nodes with the responses to the buyers.
 fn compare(
     plan: &Plan,
@@ -159,10 +131,13 @@ fn compare(
     outage: &Outage,
     lasted: Duration,
     nodes: Vec<NodeStock>,
-    orders: &BTreeMap<String, SoldOrder>,
+    orders: &BTreeMap<String, Order>,
 ) -> Verdict {
     let tally = sale.tally.borrow();
     let mut violations = tally.violations.clone();
+    let money = money::count(&tally.paid, orders);
+    violations.extend(money.violations);
+    let paid = tally.paid.len() as u64;
     let mut per_buyer: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
     for order in orders.values() {
         let had = per_buyer.entry(&order.customer).or_default();
@@ -200,10 +175,7 @@ fn compare(
             format!("{name}: undersold, {taken} of {}", plan.expected_sales()),
         );
         broken(node.held > 0, format!("{name}: {} units are still held", node.held));
-        broken(
-            node.sold != tally.paid,
-            format!("{name}: {} units sold, {} orders paid", node.sold, tally.paid),
-        );
+        broken(node.sold != paid, format!("{name}: {} units sold, {paid} orders paid", node.sold));
     }
     let hashes: BTreeSet<_> = nodes.iter().map(|node| node.hash.as_deref()).collect();
     let equal = hashes.len() == 1 && !hashes.contains(&None);
@@ -215,6 +187,7 @@ fn compare(
     #[expect(clippy::cast_precision_loss, reason = "a rounded figure for display")]
     let rate = (answered as f64 / lasted.as_secs_f64()).round();
     let gap = outage.without_leader.map(|gap| u64::try_from(gap.as_millis()).unwrap_or(u64::MAX));
+    let price = |amount: i64| json!({"amount": amount, "currency": CURRENCY});
     let facts = vec![
         ("buyers", json!(plan.buyers)),
         ("arrival_seconds", json!(sale.arrivals.as_secs_f64())),
@@ -224,7 +197,9 @@ fn compare(
         ("duplicates", json!(duplicates)),
         ("acknowledged_orders_missing", json!(missing)),
         ("clicked_twice", json!(tally.clicked_twice)),
-        ("paid", json!(tally.paid)),
+        ("paid", json!(paid)),
+        ("money_paid_by_buyers", price(money.paid)),
+        ("money_captured", price(money.captured)),
         ("seconds", json!((lasted.as_secs_f64() * 1000.0).round() / 1000.0)),
         ("answers_per_second", json!(rate)),
         ("latency_p50_ms", json!(ms(0.5))),
@@ -295,7 +270,7 @@ impl Verdict {
         let nodes: Vec<_> = self.nodes.iter().map(row).collect();
         let mut text = format!("\n{}\n", table(&headers, &nodes));
         for (name, value) in &self.facts {
-            let value = value.as_str().map_or_else(|| value.to_string(), ToOwned::to_owned);
+            let value = field(&json!({ "value": value }), "value");
             text.push_str(&format!("{:<28}  {value}\n", name.replace('_', " ")));
         }
         for (title, counts) in [
@@ -309,6 +284,7 @@ impl Verdict {
         }
         if self.violations.is_empty() {
             text.push_str("\nNothing oversold, nothing lost, nothing duplicated.\n");
+            text.push_str("Every paid order was charged once, and no other order at all.\n");
         } else {
             text.push_str("\nVIOLATIONS\n");
             for violation in self.violations.iter().take(20) {
