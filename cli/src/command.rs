@@ -34,6 +34,7 @@ mod order;
 mod payment;
 mod product;
 mod recover;
+mod rehearse;
 mod sale;
 mod serve;
 mod session;
@@ -162,8 +163,10 @@ enum Command {
     Recover(recover::Args),
     /// Inspect the data directory of a stopped node.
     Inspect(inspect::Args),
-    /// Sell out on three real nodes with the leader killed, and check every unit.
+    /// Sell out on three real nodes with the leader killed, and check units and money.
     Demo(demo::Args),
+    /// Rehearse a drop from sign-up to paid and mailed, and find its bottleneck.
+    Rehearse(rehearse::Args),
     /// Measure purchases per second, then check every unit.
     Bench(bench::Args),
     /// Print a shell completion script.
@@ -221,6 +224,7 @@ impl Cli {
             Command::Recover(args) => recover::run(args, json),
             Command::Inspect(args) => inspect::run(&args, json),
             Command::Demo(args) => wait(demo::run(args, json)),
+            Command::Rehearse(args) => wait(rehearse::run(args, json)),
             Command::Bench(args) => wait(bench::run(args, json)),
             Command::Completions(args) => Ok(completions::run(&args, Self::command())),
             Command::Man(args) => man::run(&args, Self::command()),

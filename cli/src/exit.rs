@@ -10,7 +10,7 @@ use firstcome_storage::Error as StorageError;
 pub enum Exit {
     /// Success, or stopped on request.
     Done = 0,
-    /// Refused, nothing was changed. For `demo` and `bench`: a check failed.
+    /// Refused, nothing was changed. For `demo`, `rehearse` and `bench`: a check failed.
     Refused = 1,
     /// The outcome is unknown: check, then retry.
     Unknown = 2,

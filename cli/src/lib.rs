@@ -8,7 +8,7 @@
 //! - `authority`: issues certificates
 //! - `client`: JSON over HTTP for the commands that talk to a node
 //! - `node`: the process behind `serve`, with its two runtimes
-//! - `load`: `demo` and `bench`, which start real nodes on loopback and send them traffic
+//! - `load`: `demo`, `rehearse` and `bench`, which start real nodes on loopback and send them traffic
 
 #![expect(
     clippy::format_push_string,

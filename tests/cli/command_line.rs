@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use crate::process::{code, run, stderr, stdout};
 
-const COMMANDS: [&str; 19] = [
+const COMMANDS: [&str; 20] = [
     "apikey",
     "archive",
     "serve",
@@ -22,6 +22,7 @@ const COMMANDS: [&str; 19] = [
     "health",
     "inspect",
     "demo",
+    "rehearse",
     "bench",
     "completions",
 ];

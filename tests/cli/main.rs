@@ -28,6 +28,7 @@ mod order_archive;
 mod process;
 mod reads;
 mod recover;
+mod rehearse;
 mod runbook;
 mod scenarios;
 mod sessions;

@@ -22,6 +22,8 @@ pub(crate) struct Response<'a> {
     pub(crate) status: u16,
     /// Whether this is the stored response to an earlier request with the same key.
     pub(crate) replayed: bool,
+    /// How long to wait before the next attempt.
+    pub(crate) retry_after: Option<Duration>,
     /// The body.
     pub(crate) body: &'a [u8],
 }
@@ -30,6 +32,7 @@ pub(crate) struct Response<'a> {
 struct Head {
     status: u16,
     replayed: bool,
+    retry_after: Option<Duration>,
     closes: bool,
     end: usize,
     body_len: usize,
@@ -100,7 +103,12 @@ impl Connection {
         }
         self.open = !head.closes;
         let body = self.buffer.get(head.end..end).unwrap_or_default();
-        Ok(Response { status: head.status, replayed: head.replayed, body })
+        Ok(Response {
+            status: head.status,
+            replayed: head.replayed,
+            retry_after: head.retry_after,
+            body,
+        })
     }
 
     /// Reads more bytes after the `filled` ones.
@@ -126,13 +134,17 @@ fn parse(bytes: &[u8]) -> io::Result<Option<Head>> {
     let parsed = response.parse(bytes).map_err(io::Error::other)?;
     let httparse::Status::Complete(end) = parsed else { return Ok(None) };
     let status = response.code.unwrap_or(0);
-    let mut head = Head { status, replayed: false, closes: false, end, body_len: 0 };
+    let mut head =
+        Head { status, replayed: false, retry_after: None, closes: false, end, body_len: 0 };
     for header in response.headers.iter() {
         if header.name.eq_ignore_ascii_case("content-length") {
             let length = std::str::from_utf8(header.value).ok().and_then(|v| v.parse().ok());
             head.body_len = length.ok_or_else(|| io::Error::other("invalid Content-Length"))?;
         } else if header.name.eq_ignore_ascii_case("idempotency-replayed") {
             head.replayed = header.value == b"true";
+        } else if header.name.eq_ignore_ascii_case("retry-after") {
+            let seconds = std::str::from_utf8(header.value).ok().and_then(|v| v.parse().ok());
+            head.retry_after = seconds.map(Duration::from_secs);
         } else if header.name.eq_ignore_ascii_case("connection") {
             head.closes = header.value.eq_ignore_ascii_case(b"close");
         } else if header.name.eq_ignore_ascii_case("transfer-encoding") {
@@ -157,6 +169,17 @@ impl Post {
             body.len()
         );
         Self { head: head.into_bytes(), body: body.as_bytes().to_vec() }
+    }
+
+    /// The same request with one more header.
+    pub(crate) fn header(mut self, name: &str, value: &str) -> Self {
+        self.head.extend_from_slice(format!("{name}: {value}\r\n").as_bytes());
+        self
+    }
+
+    /// The request as it is, without adding a token or a key.
+    pub(crate) fn to_bytes(&self) -> Vec<u8> {
+        [&self.head[..], b"\r\n", &self.body].concat()
     }
 
     /// Writes one request into `buffer`, replacing its content.

@@ -1,0 +1,139 @@
+//! `firstcome rehearse`: a whole drop on a throwaway cluster, from sign-up to paid and mailed.
+
+use std::num::NonZeroU32;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::builder::RangedU64ValueParser;
+
+use crate::config::value::{format_duration, parse_duration};
+use crate::exit::{Exit, Stop};
+use crate::load::rehearse::{self, Plan, Preset, Speed};
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome rehearse
+  firstcome rehearse --buyers 1000 --units 400 --hold 5m --chart drop.html
+  firstcome rehearse --mail-delay 1s --set mail.connections=64
+  firstcome rehearse --provider toss --buyers 3000 --units 3000 --skip-accounts --together
+  firstcome rehearse --json | jq .bottleneck
+
+Starts nodes in a temporary directory, and stand-ins for the payment provider and the mail server on
+loopback. All buyers ask for a code, sign up and log in. Then the sale opens: all order, and the
+winners pay and wait for their mail. No real provider or mail server is ever contacted.
+
+Prints the rate and waiting time of each stage, the bottleneck, and what to change. Exits with 1 if a
+buyer did not get through, or units, money or mails do not add up.")]
+pub(crate) struct Args {
+    /// Number of buyers; each wants one unit.
+    #[arg(long, default_value_t = 200, value_parser = count(100_000))]
+    buyers: usize,
+    /// Units on sale.
+    #[arg(long, default_value_t = 100, value_parser = count(100_000))]
+    units: usize,
+    /// How long an unpaid order holds its unit: 1m to 1d.
+    #[arg(long, value_name = "TIME", default_value = "15m", value_parser = hold)]
+    hold: Duration,
+    /// Number of nodes to start.
+    #[arg(long, default_value_t = 3, value_parser = count(7))]
+    nodes: usize,
+    /// Override one setting of the nodes; may be repeated.
+    #[arg(long, value_name = "SECTION.KEY=VALUE")]
+    set: Vec<String>,
+    /// Start at the opening, with tokens signed by the master key: no sign-up, no login, no mail.
+    #[arg(long)]
+    skip_accounts: bool,
+    /// Let the winners wait for each other, and confirm their payments at the same moment.
+    #[arg(long)]
+    together: bool,
+    /// How long a buyer waits at one stage before giving up.
+    #[arg(long, value_name = "TIME", default_value = "10m", value_parser = patience)]
+    patience: Duration,
+    /// Write the report with charts to this HTML file.
+    #[arg(long, value_name = "FILE", help_heading = "Output")]
+    chart: Option<PathBuf>,
+    /// The payment provider to imitate.
+    #[arg(long, value_enum, default_value_t = Preset::Stripe, help_heading = STAND_INS)]
+    provider: Preset,
+    /// Time that the provider takes for a call [default: stripe 300ms, toss 1s].
+    #[arg(long, value_name = "TIME", value_parser = delay, help_heading = STAND_INS)]
+    provider_delay: Option<Duration>,
+    /// Calls a second that the provider accepts at each endpoint; 0 is no limit [default: stripe 25, toss 0].
+    #[arg(long, value_name = "PER_SECOND", value_parser = rate, help_heading = STAND_INS)]
+    provider_rate: Option<u32>,
+    /// The same for all endpoints together [default: 4 times --provider-rate].
+    #[arg(long, value_name = "PER_SECOND", value_parser = rate, help_heading = STAND_INS)]
+    provider_total_rate: Option<u32>,
+    /// Time that the mail server takes for a message [default: 300ms].
+    #[arg(long, value_name = "TIME", value_parser = delay, help_heading = STAND_INS, conflicts_with = "skip_accounts")]
+    mail_delay: Option<Duration>,
+    /// Messages a second that the mail server accepts; 0 is no limit [default: 0].
+    #[arg(long, value_name = "PER_SECOND", value_parser = rate, help_heading = STAND_INS, conflicts_with = "skip_accounts")]
+    mail_rate: Option<u32>,
+}
+
+const STAND_INS: &str = "Stand-ins";
+const MAIL_DELAY: Duration = Duration::from_millis(300);
+
+pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
+    if let Some(wrong) = args.set.iter().find(|assignment| !assignment.contains('=')) {
+        return Err(Stop::new(Exit::Usage, format!("--set {wrong}: use section.key=value")).into());
+    }
+    let provider_rate = args.provider_rate.unwrap_or(args.provider.rate());
+    let plan = Plan {
+        buyers: args.buyers,
+        units: args.units,
+        hold: args.hold,
+        nodes: args.nodes,
+        settings: args.set,
+        has_accounts: !args.skip_accounts,
+        together: args.together,
+        patience: args.patience,
+        preset: args.provider,
+        provider: Speed {
+            delay: args.provider_delay.unwrap_or(args.provider.delay()),
+            rate: NonZeroU32::new(provider_rate),
+            total_rate: NonZeroU32::new(args.provider_total_rate.unwrap_or(4 * provider_rate)),
+        },
+        mail: Speed {
+            delay: args.mail_delay.unwrap_or(MAIL_DELAY),
+            rate: args.mail_rate.and_then(NonZeroU32::new),
+            total_rate: None,
+        },
+    };
+    rehearse::run(plan, args.chart.as_deref(), json).await
+}
+
+fn count(max: u64) -> RangedU64ValueParser<usize> {
+    RangedU64ValueParser::new().range(1..=max)
+}
+
+fn rate(text: &str) -> Result<u32, &'static str> {
+    let rate = text.parse().ok().filter(|rate| *rate <= 1_000_000);
+    rate.ok_or("use a whole number up to 1000000, or 0 for no limit")
+}
+
+fn hold(text: &str) -> Result<Duration, String> {
+    let hold = between(text, Duration::from_mins(1), Duration::from_hours(24))?;
+    if hold.subsec_nanos() == 0 { Ok(hold) } else { Err("use whole seconds".to_owned()) }
+}
+
+fn patience(text: &str) -> Result<Duration, String> {
+    between(text, Duration::from_secs(1), Duration::from_hours(1))
+}
+
+fn delay(text: &str) -> Result<Duration, String> {
+    if text == "0" {
+        return Ok(Duration::ZERO);
+    }
+    between(text, Duration::ZERO, Duration::from_mins(10))
+}
+
+fn between(text: &str, min: Duration, max: Duration) -> Result<Duration, String> {
+    let time = parse_duration(text)?;
+    if (min..=max).contains(&time) {
+        return Ok(time);
+    }
+    Err(format!("use a time from {} to {}", format_duration(min), format_duration(max)))
+}

@@ -1,0 +1,233 @@
+//! The rehearsal: a whole drop on real nodes, with stand-ins for the provider and the mail server.
+//!
+//! - `plan`: what to run; `settings`: what the nodes are started with
+//! - `provider`, `smtp`: the stand-ins; `meter`: their rate limits and counts
+//! - `buyer`: one buyer's way through the stages; `nodes`: the connections that all buyers share
+//! - `timeline`: when each buyer entered and left each stage; `progress` shows it during the run
+//! - `checks`: units, money and mails; `advice`: the bottleneck, and what to change
+//! - `report`: the result as text and JSON; `chart`: as HTML
+//!
+//! Buyers and stand-ins share one thread, which leaves the other cores to the nodes.
+
+mod advice;
+mod buyer;
+mod chart;
+mod checks;
+mod meter;
+mod nodes;
+mod plan;
+mod progress;
+mod provider;
+mod report;
+mod settings;
+mod smtp;
+mod timeline;
+
+use std::fs::{self, OpenOptions};
+use std::io;
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::rc::Rc;
+use std::time::Duration;
+
+use firstcome_domain::Role;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use serde_json::json;
+use tokio::net::{TcpListener, TcpSocket};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::task::{LocalSet, spawn_local};
+use tokio::time::timeout;
+
+pub(crate) use self::plan::{Plan, Preset, Speed};
+
+use self::buyer::Crowd;
+use self::checks::{Evidence, Stock};
+use self::nodes::{CONNECTIONS_MAX, Nodes};
+use self::progress::Progress;
+use self::provider::Provider;
+use self::report::Report;
+use self::settings::NodeSettings;
+use self::smtp::MailServer;
+use super::local_cluster::LocalCluster;
+use super::orders;
+use crate::client::{Client, Request};
+use crate::credentials::fresh_user;
+use crate::exit::{Exit, Stop};
+use crate::output::{self, field};
+use crate::rfc3339;
+
+/// Timeout of an administrative request.
+const ADMIN_LIMIT: Duration = Duration::from_secs(30);
+/// Interval between two updates of the progress display.
+const TICK: Duration = Duration::from_millis(100);
+/// Longest wait for the last webhooks, and for the calls that they cause.
+const SETTLE_LIMIT: Duration = Duration::from_secs(10);
+
+/// Runs the rehearsal and prints its report. A signal stops the nodes and removes their files.
+pub(crate) async fn run(plan: Plan, chart: Option<&Path>, json: bool) -> anyhow::Result<Exit> {
+    let settings = NodeSettings::check(&plan.settings)?;
+    let unwritable = |exit, file: &Path, error: io::Error| {
+        Stop::new(exit, format!("--chart {}: cannot write it: {error}", file.display()))
+    };
+    if let Some(file) = chart {
+        try_writing(file).map_err(|error| unwritable(Exit::Usage, file, error))?;
+    }
+    allow_open_files(&plan)?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut hangup = signal(SignalKind::hangup())?;
+    let local = LocalSet::new();
+    let report = tokio::select! {
+        report = local.run_until(play(Rc::new(plan), &settings, json)) => report?,
+        _ = interrupt.recv() => return Err(Stop::new(Exit::Refused, "interrupted").into()),
+        _ = terminate.recv() => return Err(Stop::new(Exit::Refused, "terminated").into()),
+        _ = hangup.recv() => return Err(Stop::new(Exit::Refused, "terminated").into()),
+    };
+    // Written first, because a closed pipe ends the process; a failure does not cost the report.
+    let written = chart.map(|file| {
+        fs::write(file, chart::page(&report)).map_err(|error| unwritable(Exit::Io, file, error))
+    });
+    if json {
+        output::json(&report.to_json());
+    } else {
+        output::write(&report.to_text());
+    }
+    written.transpose()?;
+    Ok(if report.is_ok() { Exit::Done } else { Exit::Refused })
+}
+
+/// Fails now, and not after the run, if a file cannot be written. Leaves it as it is.
+fn try_writing(file: &Path) -> io::Result<()> {
+    match OpenOptions::new().write(true).create_new(true).open(file) {
+        Ok(_) => fs::remove_file(file),
+        Err(_) => OpenOptions::new().write(true).open(file).map(drop),
+    }
+}
+
+/// Raises the limit of open files for this process and its nodes: each waiting buyer has a
+/// connection, and so has each call to the provider.
+fn allow_open_files(plan: &Plan) -> Result<(), Stop> {
+    let needed = (2 * plan.buyers.min(CONNECTIONS_MAX) + 512) as u64;
+    let limit = getrlimit(Resource::Nofile);
+    if limit.current.is_none_or(|current| current >= needed) {
+        return Ok(());
+    }
+    setrlimit(Resource::Nofile, Rlimit { current: Some(needed), ..limit }).map_err(|_| {
+        let message = format!(
+            "{} buyers need {needed} open files, which is above this system's limit (ulimit -Hn): \
+             raise it, or use fewer --buyers",
+            plan.buyers
+        );
+        Stop::new(Exit::Usage, message)
+    })
+}
+
+/// Starts the stand-ins and the cluster, and runs the drop on them.
+async fn play(plan: Rc<Plan>, settings: &NodeSettings, json: bool) -> anyhow::Result<Report> {
+    let progress = Progress::new(&plan, json)?;
+    let (provider_socket, mail_socket) = (listen()?, listen()?);
+    let secrets = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
+    let arguments = settings.arguments(
+        plan.preset,
+        provider_socket.local_addr()?,
+        mail_socket.local_addr()?,
+        secrets.path(),
+    )?;
+    progress.say(&format!("starting {} ...", plan::counted(plan.nodes, "node")));
+    let arguments: Vec<_> = arguments.iter().map(String::as_str).collect();
+    let mut cluster = LocalCluster::start(plan.nodes, &arguments).await?;
+    let provider = Provider::start(&plan, provider_socket, &cluster.addresses());
+    let mail = MailServer::start(&plan, mail_socket);
+    let report = async {
+        let admin = cluster.admin(0, ADMIN_LIMIT)?;
+        let sale_id = create_sale(&plan, &admin).await?;
+        let nodes = Nodes::new(&cluster.addresses(), CONNECTIONS_MAX);
+        let crowd = Rc::new(Crowd::new(Rc::clone(&plan), sale_id, nodes, provider, mail));
+        sell(&crowd, &mut cluster, progress).await?;
+        judge(&crowd, &cluster, settings).await
+    }
+    .await;
+    if !report.as_ref().is_ok_and(Report::is_ok) {
+        let kept = cluster.keep();
+        output::note(&format!("logs and data of the nodes were kept in {}", kept.display()));
+    }
+    report
+}
+
+/// A free port on loopback, with a backlog for a node that opens all its connections at once.
+fn listen() -> io::Result<TcpListener> {
+    let socket = TcpSocket::new_v4()?;
+    socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
+    socket.listen(4096)
+}
+
+/// Creates a product and its sale. It is open from the start; the buyers keep to the opening.
+async fn create_sale(plan: &Plan, admin: &Client) -> anyhow::Result<String> {
+    let (amount, currency) = plan.preset.price();
+    let product = json!({
+        "name": "Lamp", "description": "A limited edition.", "no_shipping": true,
+        "price": {"amount": amount, "currency": currency}, "stock": plan.units,
+    });
+    let product = admin.retry("/v1/admin/products", &product).await?.body;
+    let sale = json!({
+        "product_id": product.get("id"), "title": "Rehearsal", "units": plan.units,
+        "opens_at": rfc3339::format(rfc3339::now_ms()), "per_customer_limit": 1,
+        "pay_within_seconds": plan.hold.as_secs(), "waitlist": false,
+    });
+    let sale = admin.retry("/v1/admin/sales", &sale).await?.body;
+    // Buyers do not renew their sessions, so their tokens last as long as a token can.
+    let (path, change) = ("/v1/admin/settings", json!({"access_token_seconds": 3600}));
+    admin.send_ok(Request::patch(path, &change, admin.etag(path).await?)).await?;
+    Ok(field(&sale, "id"))
+}
+
+/// Runs the buyers and shows their progress. Fails as soon as a node exits.
+async fn sell(
+    crowd: &Rc<Crowd>,
+    cluster: &mut LocalCluster,
+    mut progress: Progress,
+) -> anyhow::Result<()> {
+    let token = |_| cluster.keys.mint(fresh_user(), Role::Customer, 24 * 3600);
+    let tokens = (!crowd.plan.has_accounts).then(|| (0..crowd.plan.buyers).map(token).collect());
+    let mut buyers = spawn_local(buyer::run_all(Rc::clone(crowd), tokens));
+    loop {
+        if let Some((at, status)) = cluster.ended()?.first() {
+            let message = format!("node n{} exited during the rehearsal ({status})", at + 1);
+            return Err(Stop::new(Exit::Refused, message).into());
+        }
+        let finished = timeout(TICK, &mut buyers).await;
+        progress.show(&crowd.timeline);
+        if let Ok(finished) = finished {
+            return Ok(finished??);
+        }
+    }
+}
+
+/// Reads orders, stock and the provider's books, and makes the report.
+async fn judge(
+    crowd: &Crowd,
+    cluster: &LocalCluster,
+    settings: &NodeSettings,
+) -> anyhow::Result<Report> {
+    crowd.provider.settle(SETTLE_LIMIT.min(crowd.plan.patience)).await;
+    let orders = orders::of_sale(&cluster.admin(0, ADMIN_LIMIT)?, &crowd.sale_id).await?;
+    let mut stocks = Vec::new();
+    for (at, node) in cluster.names().into_iter().enumerate() {
+        let path = format!("/v1/sales/{}/stock?consistency=linearizable", crowd.sale_id);
+        let stock = cluster.admin(at, ADMIN_LIMIT)?.send_ok(Request::get(&path)).await?.body;
+        stocks.push(Stock::read(node, &stock));
+    }
+    // The books are read after the orders, so they have the charge of every order that was paid.
+    let evidence = Evidence {
+        units: crowd.plan.units as u64,
+        stages: crowd.timeline.summaries(),
+        winners: crowd.winners(),
+        orders,
+        stocks,
+        books: crowd.provider.books(),
+        inboxes: crowd.plan.has_accounts.then(|| crowd.mail.inboxes()),
+    };
+    let traffic = (crowd.provider.traffic(), crowd.mail.traffic());
+    let paying = crowd.timeline.paying_time(crowd.plan.together);
+    Ok(Report::new(Rc::clone(&crowd.plan), settings, evidence, traffic, paying))
+}

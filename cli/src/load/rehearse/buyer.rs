@@ -1,0 +1,200 @@
+//! The buyers. All create their accounts at once; when the last one is done, the sale opens.
+//!
+//! A buyer does not pause to read or type, and stops at the first stage that fails.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use serde_json::{Value, json};
+use tokio::sync::Barrier;
+use tokio::task::{JoinError, JoinSet};
+
+use super::checks::Winner;
+use super::nodes::{Nodes, Response};
+use super::plan::Plan;
+use super::provider::Provider;
+use super::smtp::{MailServer, address_of};
+use super::timeline::{Stage, Timeline};
+use crate::load::connection::Post;
+use crate::output::field;
+
+const PASSWORD: &str = "a lamp for the rehearsal";
+
+/// What all buyers share.
+pub(super) struct Crowd {
+    pub(super) plan: Rc<Plan>,
+    pub(super) sale_id: String,
+    pub(super) provider: Rc<Provider>,
+    pub(super) mail: Rc<MailServer>,
+    pub(super) timeline: Timeline,
+    nodes: Nodes,
+    opening: Barrier,
+    /// Used with `--together`.
+    confirming: Barrier,
+    winners: RefCell<Vec<Winner>>,
+}
+
+impl Crowd {
+    pub(super) fn new(
+        plan: Rc<Plan>,
+        sale_id: String,
+        nodes: Nodes,
+        provider: Rc<Provider>,
+        mail: Rc<MailServer>,
+    ) -> Self {
+        Self {
+            timeline: Timeline::new(&plan),
+            opening: Barrier::new(plan.buyers),
+            confirming: Barrier::new(plan.buyers),
+            winners: RefCell::default(),
+            plan,
+            sale_id,
+            provider,
+            mail,
+            nodes,
+        }
+    }
+
+    /// The buyers who were told that they have a unit.
+    pub(super) fn winners(&self) -> Vec<Winner> {
+        self.winners.borrow().clone()
+    }
+}
+
+/// Runs all buyers to their end. With `tokens`, one for each, they need no accounts.
+pub(super) async fn run_all(
+    crowd: Rc<Crowd>,
+    tokens: Option<Vec<String>>,
+) -> Result<(), JoinError> {
+    let mut tokens = tokens.into_iter().flatten();
+    let mut buyers = JoinSet::new();
+    for number in 0..crowd.plan.buyers {
+        buyers.spawn_local(Buyer { crowd: Rc::clone(&crowd), number, token: tokens.next() }.run());
+    }
+    while let Some(finished) = buyers.join_next().await {
+        finished?;
+    }
+    Ok(())
+}
+
+struct Buyer {
+    crowd: Rc<Crowd>,
+    number: usize,
+    token: Option<String>,
+}
+
+/// An order that can be paid for.
+struct Checkout {
+    /// Its place among the winners.
+    winner: usize,
+    order_id: String,
+    /// As the API shows it.
+    payment: Value,
+}
+
+impl Buyer {
+    async fn run(mut self) {
+        if self.token.is_none() {
+            self.token = self.create_account().await;
+        }
+        self.crowd.opening.wait().await;
+        let checkout = if self.token.is_some() { self.get_unit().await } else { None };
+        if self.crowd.plan.together {
+            self.crowd.confirming.wait().await;
+        }
+        let Some(checkout) = checkout else { return };
+        let timeline = &self.crowd.timeline;
+        let is_paid = timeline.pass(Stage::Payment, self.pay(&checkout)).await.is_some();
+        if is_paid && self.crowd.plan.has_accounts {
+            timeline.pass(Stage::Mail, self.crowd.mail.confirmation(self.number)).await;
+        }
+    }
+
+    /// Returns an access token.
+    async fn create_account(&self) -> Option<String> {
+        let (timeline, email) = (&self.crowd.timeline, address_of(self.number));
+        let code = timeline.pass(Stage::Code, self.get_code(&email)).await?;
+        timeline.pass(Stage::SignUp, self.sign_up(&email, &code)).await?;
+        timeline.pass(Stage::Login, self.log_in(&email)).await
+    }
+
+    async fn get_code(&self, email: &str) -> Result<String, String> {
+        let body = json!({ "email": email });
+        let response = self.post(Stage::Code, "/v1/auth/email-verifications", &body).await;
+        // 429 means that an attempt whose response was lost has sent the code.
+        if response.status != 429 {
+            response.ok()?;
+        }
+        self.crowd.mail.code(self.number).await
+    }
+
+    async fn sign_up(&self, email: &str, code: &str) -> Result<Value, String> {
+        let (path, body) =
+            ("/v1/auth/email-verifications/confirm", json!({"email": email, "code": code}));
+        let verified = self.post(Stage::SignUp, path, &body).await.ok()?;
+        let account = json!({
+            "email": email, "password": PASSWORD, "name": format!("Buyer {}", self.number),
+            "phone": "01000000000", "verification_token": verified.get("verification_token"),
+        });
+        self.post(Stage::SignUp, "/v1/auth/sign-up", &account).await.ok()
+    }
+
+    async fn log_in(&self, email: &str) -> Result<String, String> {
+        let body = json!({"email": email, "password": PASSWORD});
+        let session = self.post(Stage::Login, "/v1/auth/login", &body).await.ok()?;
+        Ok(field(&session, "access_token"))
+    }
+
+    async fn get_unit(&self) -> Option<Checkout> {
+        let timeline = &self.crowd.timeline;
+        let order_id = timeline.pass(Stage::Order, self.order()).await??;
+        let winner = self.crowd.winners.borrow().len();
+        let won = Winner { buyer: self.number, order_id: order_id.clone(), ..Winner::default() };
+        self.crowd.winners.borrow_mut().push(won);
+        let payment = timeline.pass(Stage::Checkout, self.choose_provider(&order_id)).await?;
+        Some(Checkout { winner, order_id, payment })
+    }
+
+    /// Returns the id of the order, or `None` if it is sold out.
+    async fn order(&self) -> Result<Option<String>, String> {
+        let body = json!({"lines": [{"sale_id": self.crowd.sale_id, "quantity": 1}]});
+        let response = self.post(Stage::Order, "/v1/orders", &body).await;
+        if response.label() == "409 sold_out" {
+            return Ok(None);
+        }
+        response.ok().map(|order| Some(field(&order, "id")))
+    }
+
+    async fn choose_provider(&self, order_id: &str) -> Result<Value, String> {
+        let path = format!("/v1/orders/{order_id}/payments");
+        let body = json!({"provider": self.crowd.plan.preset.key()});
+        let payment = self.post(Stage::Checkout, &path, &body).await.ok()?;
+        if payment.get("checkout").is_none() {
+            return Err("the hold ended before the provider's form could be shown".to_owned());
+        }
+        Ok(payment)
+    }
+
+    async fn pay(&self, checkout: &Checkout) -> Result<Value, String> {
+        let confirmation = self.crowd.provider.authorize(&checkout.order_id, &checkout.payment)?;
+        let path = format!("/v1/payments/{}/confirmations", field(&checkout.payment, "id"));
+        let response = self.post(Stage::Payment, &path, &confirmation).await;
+        if let Some(winner) = self.crowd.winners.borrow_mut().get_mut(checkout.winner) {
+            winner.was_told_paid = response.status == 200;
+            winner.was_told_declined = response.status == 402;
+        }
+        response.ok()
+    }
+
+    /// Sends a request, and repeats it with the same key until the response is definite.
+    async fn post(&self, stage: Stage, path: &str, body: &Value) -> Response {
+        let mut post = Post::new("firstcome", path, &body.to_string())
+            .header("Accept-Language", "en")
+            .header("Idempotency-Key", &uuid::Uuid::now_v7().to_string());
+        if let Some(token) = &self.token {
+            post = post.header("Authorization", &format!("Bearer {token}"));
+        }
+        let retried = |reason: &str| self.crowd.timeline.retried(stage, reason);
+        self.crowd.nodes.post(self.number, &post, retried).await
+    }
+}

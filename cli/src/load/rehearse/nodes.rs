@@ -1,0 +1,111 @@
+//! Connections to the nodes that many clients share, and the retries of a well-behaved client.
+//!
+//! Unlike the demo's client, this one keeps to `Retry-After` and has a connection only while it
+//! waits for a response, so that thousands of buyers can wait at once.
+
+use std::cell::RefCell;
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+use tokio::sync::Semaphore;
+use tokio::time::{sleep, timeout};
+
+use crate::load::connection::{Connection, Post};
+
+/// Requests of buyers in flight; more wait their turn. A node takes 10 000 connections.
+pub(super) const CONNECTIONS_MAX: usize = 6000;
+/// Timeout of one attempt: longer than a node waits for anything.
+const ATTEMPT_LIMIT: Duration = Duration::from_secs(30);
+/// A connection that was idle for longer is not used again, since its node may be closing it.
+const IDLE_MAX: Duration = Duration::from_secs(5);
+/// Shortest and longest pause between attempts, without `Retry-After`.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+
+pub(super) struct Nodes(Vec<Node>);
+
+struct Node {
+    address: String,
+    permits: Semaphore,
+    idle: RefCell<Vec<(Connection, Instant)>>,
+}
+
+pub(super) struct Response {
+    pub(super) status: u16,
+    pub(super) body: Value,
+    retry_after: Option<Duration>,
+}
+
+impl Response {
+    /// Status and error code: `409 sold_out`.
+    pub(super) fn label(&self) -> String {
+        let code = self.body.get("code").and_then(Value::as_str);
+        code.map_or_else(|| self.status.to_string(), |code| format!("{} {code}", self.status))
+    }
+
+    /// The body of a success, or else the label.
+    pub(super) fn ok(self) -> Result<Value, String> {
+        if self.status < 300 { Ok(self.body) } else { Err(self.label()) }
+    }
+
+    fn is_definite(&self) -> bool {
+        // That one says that an earlier attempt worked.
+        self.status < 500 && (self.status != 429 || self.label() == "429 code_too_soon")
+    }
+}
+
+impl Nodes {
+    /// Clients of these nodes, with at most `connections` to all of them together.
+    pub(super) fn new(addresses: &[String], connections: usize) -> Self {
+        let node = |address: &String| Node {
+            address: address.clone(),
+            permits: Semaphore::new(connections.div_ceil(addresses.len())),
+            idle: RefCell::default(),
+        };
+        Self(addresses.iter().map(node).collect())
+    }
+
+    /// Sends a request to the node of this client until the response is definite, which may be
+    /// never. Calls `retried` with the reason of each retry.
+    pub(super) async fn post(
+        &self,
+        client: usize,
+        post: &Post,
+        retried: impl Fn(&str),
+    ) -> Response {
+        let (node, request) = (&self.0[client % self.0.len()], post.to_bytes());
+        let mut pause = PAUSE.0;
+        loop {
+            let (reason, retry_after) = match node.attempt(&request).await {
+                Ok(response) if response.is_definite() => return response,
+                Ok(response) => (response.label(), response.retry_after),
+                Err(why) => (why.to_owned(), None),
+            };
+            retried(&reason);
+            sleep(retry_after.unwrap_or(pause)).await;
+            pause = (pause * 2).min(PAUSE.1);
+        }
+    }
+}
+
+impl Node {
+    async fn attempt(&self, request: &[u8]) -> Result<Response, &'static str> {
+        let _permit = self.permits.acquire().await;
+        let idle = self.idle.borrow_mut().pop();
+        let connection = match idle.filter(|(_, since)| since.elapsed() < IDLE_MAX) {
+            Some((connection, _)) => Ok(connection),
+            None => Connection::open(&self.address, ATTEMPT_LIMIT).await,
+        };
+        let mut connection = connection.map_err(|_| "cannot connect")?;
+        let exchanged = timeout(ATTEMPT_LIMIT, connection.exchange(request)).await;
+        let reply = exchanged.map_err(|_| "no response in time")?.map_err(|_| "connection lost")?;
+        let response = Response {
+            status: reply.status,
+            body: serde_json::from_slice(reply.body).unwrap_or_default(),
+            retry_after: reply.retry_after,
+        };
+        if connection.is_open() {
+            self.idle.borrow_mut().push((connection, Instant::now()));
+        }
+        Ok(response)
+    }
+}

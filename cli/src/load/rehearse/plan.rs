@@ -1,0 +1,117 @@
+//! What a rehearsal runs.
+
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+/// The flags of `firstcome rehearse`, with the preset filled in.
+pub(crate) struct Plan {
+    pub(crate) buyers: usize,
+    pub(crate) units: usize,
+    pub(crate) hold: Duration,
+    pub(crate) nodes: usize,
+    /// `section.key=value`, for the nodes.
+    pub(crate) settings: Vec<String>,
+    /// Whether buyers sign up, log in and get mail.
+    pub(crate) has_accounts: bool,
+    /// Whether all winners confirm their payments at the same moment.
+    pub(crate) together: bool,
+    /// How long a buyer waits at one stage.
+    pub(crate) patience: Duration,
+    pub(crate) preset: Preset,
+    pub(crate) provider: Speed,
+    pub(crate) mail: Speed,
+}
+
+/// How fast a stand-in is.
+#[derive(Clone, Copy)]
+pub(crate) struct Speed {
+    /// Time for one call.
+    pub(crate) delay: Duration,
+    /// Calls a second at each endpoint; `None` is no limit.
+    pub(crate) rate: Option<NonZeroU32>,
+    /// Calls a second at all endpoints together.
+    pub(crate) total_rate: Option<NonZeroU32>,
+}
+
+/// A payment provider.
+#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Preset {
+    Stripe,
+    Toss,
+}
+
+impl Preset {
+    /// An assumption: neither provider publishes how long a call takes.
+    pub(crate) const fn delay(self) -> Duration {
+        match self {
+            Self::Stripe => Duration::from_millis(300),
+            Self::Toss => Duration::from_secs(1),
+        }
+    }
+
+    /// The published limit of each endpoint, in calls a second; 0 if there is none.
+    pub(crate) const fn rate(self) -> u32 {
+        match self {
+            Self::Stripe => 25,
+            Self::Toss => 0,
+        }
+    }
+
+    /// Its name in the API and in settings.
+    pub(super) const fn key(self) -> &'static str {
+        match self {
+            Self::Stripe => "stripe",
+            Self::Toss => "toss",
+        }
+    }
+
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Stripe => "Stripe",
+            Self::Toss => "Toss",
+        }
+    }
+
+    /// Stripe creates a payment and captures it; Toss only confirms it.
+    pub(super) const fn calls_per_payment(self) -> u32 {
+        match self {
+            Self::Stripe => 2,
+            Self::Toss => 1,
+        }
+    }
+
+    /// The price of a unit: minor units and currency.
+    pub(super) const fn price(self) -> (i64, &'static str) {
+        match self {
+            Self::Stripe => (4900, "USD"),
+            Self::Toss => (15_000, "KRW"),
+        }
+    }
+}
+
+impl Plan {
+    /// Payments a second that the provider's rate limits allow.
+    pub(super) fn payment_limit(&self) -> Option<f64> {
+        self.provider.limit(self.preset.calls_per_payment())
+    }
+}
+
+impl Speed {
+    /// How many buyers a second the limits allow, if each needs one call to each of `endpoints`.
+    pub(super) fn limit(&self, endpoints: u32) -> Option<f64> {
+        let each = self.rate.map(|rate| f64::from(rate.get()));
+        let total = self.total_rate.map(|rate| f64::from(rate.get()) / f64::from(endpoints));
+        each.into_iter().chain(total).reduce(f64::min)
+    }
+}
+
+/// `1 node`, `3 nodes`.
+pub(super) fn counted(count: usize, thing: &str) -> String {
+    format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
+}
+
+/// A count, to compute a rate or a share with.
+#[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
+pub(super) const fn real(count: usize) -> f64 {
+    count as f64
+}
