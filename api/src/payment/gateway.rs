@@ -87,6 +87,8 @@ pub(super) struct Request<'a> {
 
 /// The code of a confirmation that was answered and took no money.
 pub(super) const NOT_EXECUTED: &str = "not_executed";
+/// The code of an attempt that the provider dropped because no confirmation came in time.
+pub(super) const TIMED_OUT: &str = "authentication_expired";
 /// The code of a refund that was refused at level 1.
 pub(super) const REFUND_REFUSED: &str = "refund_refused";
 
@@ -128,6 +130,8 @@ pub(crate) struct Checkout<'g> {
     pub(crate) client_key: &'g str,
     /// What the provider is to call the next attempt, if the browser tells it.
     pub(crate) order_id: Option<String>,
+    /// Its form refuses to open with a longer e-mail address.
+    pub(crate) email_chars_max: usize,
 }
 
 /// The result of creating an object for a payment.

@@ -73,12 +73,25 @@ pub(super) struct Reply {
     pub(super) status: StatusCode,
     pub(super) retry_after: Option<Duration>,
     body: Bytes,
+    /// Whether the request had an idempotency key.
+    was_keyed: bool,
 }
 
 impl Reply {
     /// The typed body.
     pub(super) fn json<T: DeserializeOwned>(&self) -> Result<T, CallError> {
         serde_json::from_slice(&self.body).map_err(|_| unknown("reply_unreadable"))
+    }
+
+    /// The provider failed. Only if it will replay that does the next try get a new key: after a
+    /// read that failed, an earlier request with the old key may still be running.
+    pub(super) const fn failure(&self) -> CallError {
+        unknown(if self.was_keyed { "server_error" } else { "provider_error" })
+    }
+
+    /// The code of a refusal that will pass, with the same distinction.
+    pub(super) const fn code_of_temporary_error(&self) -> &'static str {
+        if self.was_keyed { "temporary_error" } else { "provider_error" }
     }
 }
 
@@ -133,6 +146,7 @@ impl HttpClient {
         outgoing: Outgoing<'_>,
     ) -> Result<Reply, CallError> {
         let (endpoint, url) = (outgoing.endpoint, self.url.with_path(outgoing.path));
+        let was_keyed = outgoing.key.is_some();
         let request = self.request(outgoing).map_err(|_| not_sent("request_invalid"))?;
         permit.turn(endpoint).await;
         // The operator chose the address, so it may be any.
@@ -151,6 +165,7 @@ impl HttpClient {
                 status: head.status,
                 retry_after: outbound::retry_after(&head.headers),
                 body: body.map_err(|_| unknown("reply_incomplete"))?.to_bytes(),
+                was_keyed,
             })
         };
         let reply = tokio::time::timeout(permit.answer_time(), exchange).await;

@@ -12,7 +12,9 @@ use std::time::Duration;
 
 use firstcome_domain::Millis;
 use firstcome_domain::order::Order;
-use firstcome_domain::payment::facts::{Charge, RefundEntry, RefundStatus, Unpayable};
+use firstcome_domain::payment::facts::{
+    self, Charge, DisputeStatus, RefundEntry, RefundStatus, Unpayable,
+};
 use firstcome_domain::payment::{Provider, refunds};
 use firstcome_domain::value::Money;
 use form_urlencoded::Serializer;
@@ -52,6 +54,8 @@ const DECLINED: &[&str] = &[
     "stolen_card",
     "withdrawal_count_limit_exceeded",
 ];
+/// The code of a 403: a restricted key lacks a permission.
+const PERMISSION_MISSING: &str = "permission_missing";
 const INTENTS: &str = "/v1/payment_intents";
 const REFUNDS: &str = "/v1/refunds";
 const DISPUTES: &str = "/v1/disputes";
@@ -82,7 +86,7 @@ impl Gateway for Stripe {
     }
 
     fn checkout(&self, _: &Order) -> Option<Checkout<'_>> {
-        Some(Checkout { client_key: &self.client_key, order_id: None })
+        Some(Checkout { client_key: &self.client_key, order_id: None, email_chars_max: usize::MAX })
     }
 
     fn is_authentic(&self, headers: &HeaderMap, body: &[u8], now: Millis) -> bool {
@@ -365,9 +369,18 @@ impl Stripe {
             charge.refunds = refunds.map(Refund::fact).collect();
         }
         if intent.is_disputed() {
-            let page: Page<Dispute> = self.page(permit, DISPUTES, &query).await?;
-            charge.dispute =
-                page.data.iter().find(|it| is_its(&it.payment_intent)).map(Dispute::fact);
+            charge.dispute = match self.page::<Dispute>(permit, DISPUTES, &query).await {
+                Ok(page) => {
+                    page.data.iter().find(|it| is_its(&it.payment_intent)).map(Dispute::fact)
+                }
+                // The key may not read how it stands. That there is one is enough to stop the parcel.
+                Err(error) if error.code == PERMISSION_MISSING => {
+                    tracing::error!("Stripe's disputes cannot be read; let the key read them");
+                    let (provider_ref, amount) = (intent.id.clone(), charge.amount);
+                    Some(facts::Dispute { provider_ref, status: DisputeStatus::Open, amount })
+                }
+                Err(error) => return Err(error),
+            };
         }
         Ok(Some(charge))
     }
@@ -412,13 +425,13 @@ impl Stripe {
         match reply.status {
             StatusCode::OK => reply.json().map(Ok),
             StatusCode::UNAUTHORIZED => failed("secret_key_refused", Failure::Misconfigured),
-            StatusCode::FORBIDDEN => failed("permission_missing", Failure::Misconfigured),
+            StatusCode::FORBIDDEN => failed(PERMISSION_MISSING, Failure::Misconfigured),
             // The first request with the same key is not done yet.
             StatusCode::CONFLICT => failed("busy", Failure::Busy(reply.retry_after)),
             status if status.is_client_error() => {
                 reply.json().map(|ErrorBody { error }| Err((status, error)))
             }
-            _ => failed("server_error", Failure::Unknown),
+            _ => Err(reply.failure()),
         }
     }
 }

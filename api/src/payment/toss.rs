@@ -20,10 +20,10 @@ use firstcome_domain::value::{Currency, Money};
 use form_urlencoded::Serializer;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use self::codes::{ALREADY_DONE, DECLINED, KEY_REFUSED, LATER, NOT_FOUND, TEMPORARY};
-use self::objects::{ErrorBody, Payment, Transaction, order_id, unlisted};
+use self::codes::{ALREADY_DONE, DECLINED, KEY_IN_USE, KEY_REFUSED, LATER, NOT_FOUND, TEMPORARY};
+use self::objects::{ErrorBody, NO_DEPOSITS, Payment, Transaction, order_id, unlisted};
 use super::credentials::{check_pair, read_secret};
 use super::gateway::{
     Booked, CallError, Checkout, Failure, Gateway, Listed, Listing, Progress, Refunded, Request,
@@ -62,7 +62,7 @@ impl Gateway for Toss {
 
     fn checkout(&self, order: &Order) -> Option<Checkout<'_>> {
         let next = order_id(order.payment_id(), order.payment.attempt.saturating_add(1));
-        Some(Checkout { client_key: &self.client_key, order_id: Some(next) })
+        Some(Checkout { client_key: &self.client_key, order_id: Some(next), email_chars_max: 100 })
     }
 
     fn news(&self, body: &[u8]) -> Option<News> {
@@ -80,10 +80,7 @@ impl Gateway for Toss {
                 Ok(found) if found.order_id != ours => {
                     Err(CallError { code: "reply_mismatched", kind: Failure::Unknown })
                 }
-                Ok(found) if found.status == "WAITING_FOR_DEPOSIT" => {
-                    self.close_account(request.permit, &found).await
-                }
-                Ok(found) => in_currency_of(order, &found)?.progress(),
+                Ok(found) => self.progress(request, &found).await,
                 Err(code) if DECLINED.contains(&code.as_str()) => {
                     Ok(Progress::declined(&plain_code(&code), false))
                 }
@@ -112,8 +109,9 @@ impl Gateway for Toss {
                 let found = self.payment(request.permit, &name).await?;
                 // A browser may send the key of somebody else's payment.
                 let Some(found) = found.filter(|found| found.order_id == ours) else { continue };
-                let progress = in_currency_of(order, &found)?.progress()?;
-                statement.is_open |= progress == Progress::Authorized;
+                let progress = self.progress(request, &found).await?;
+                statement.is_open |=
+                    matches!(progress, Progress::Authorized | Progress::Processing);
                 statement.charges.extend(found.charge());
                 if is_last {
                     statement.attempt = progress;
@@ -148,13 +146,14 @@ impl Gateway for Toss {
             if amount < found.balance_amount {
                 body["cancelAmount"] = amount.into();
             }
-            let key = request.refund_key(refund);
-            match self.cancel(request.permit, name, &key, body).await? {
+            let (path, key) = (cancel_path(name)?, request.refund_key(refund));
+            let cancel = Outgoing::post("cancel", &path, Content::Json(body)).keyed(&key);
+            match self.send::<Payment>(request.permit, cancel).await? {
                 Ok(found) => {
                     found.charge().map_or(refused("not_found"), |it| Ok(Refunded::Charge(it)))
                 }
                 // Somebody was faster: the next try sees their refund.
-                Err(code) if code == "ALREADY_CANCELED_PAYMENT" => {
+                Err(code) if ALREADY_DONE.contains(&code.as_str()) => {
                     Err(CallError::refused("temporary_error"))
                 }
                 Err(code) => refused(&code),
@@ -212,31 +211,25 @@ impl Toss {
         Ok(Self { http, client_key: options.client_key.clone() })
     }
 
-    /// Cancels a virtual account before anything is paid into it: a transfer that comes hours later
-    /// would find no units, and could not be refunded without the buyer's bank account.
-    async fn close_account(
+    /// How far an attempt is. A virtual account is canceled before anything is paid into it: a
+    /// transfer that comes hours later would find no units, and could not be refunded without the
+    /// buyer's bank account.
+    async fn progress(
         &self,
-        permit: &Permit<'_>,
+        request: &Request<'_>,
         found: &Payment,
     ) -> Result<Progress, CallError> {
-        let code = "deposit_not_supported";
-        let (key, body) = (format!("{}:close", found.order_id), json!({ "cancelReason": code }));
-        Ok(match self.cancel(permit, name_in_path(&found.key)?, &key, body).await {
-            Ok(Ok(closed)) if closed.status == "CANCELED" => Progress::declined(code, false),
+        if found.status != "WAITING_FOR_DEPOSIT" {
+            return in_currency_of(request.order, found)?.progress();
+        }
+        // Without a key, under which Toss would replay a failure. No money can move.
+        let (path, body) = (cancel_path(&found.key)?, json!({ "cancelReason": NO_DEPOSITS }));
+        let cancel = Outgoing::post("cancel", &path, Content::Json(body));
+        match self.send::<Payment>(request.permit, cancel).await {
+            Ok(Ok(closed)) => closed.progress(),
             // The confirmation went through, so whatever failed here is to be looked up.
-            _ => Progress::Processing,
-        })
-    }
-
-    async fn cancel(
-        &self,
-        permit: &Permit<'_>,
-        name: &str,
-        key: &str,
-        body: Value,
-    ) -> Result<Answer, CallError> {
-        let path = format!("/v1/payments/{name}/cancel");
-        self.send(permit, Outgoing::post("cancel", &path, Content::Json(body)).keyed(key)).await
+            _ => Ok(Progress::Processing),
+        }
     }
 
     /// A payment by its key, or by `orders/` and our name for it.
@@ -259,12 +252,17 @@ impl Toss {
             return reply.json().map(Ok);
         }
         if !reply.status.is_client_error() {
-            return failed("server_error", Failure::Unknown);
+            return Err(reply.failure());
         }
         let ErrorBody { code } = reply.json()?;
         match code.as_str() {
-            code if LATER.contains(&code) => failed("busy", Failure::Busy(reply.retry_after)),
-            code if TEMPORARY.contains(&code) => failed("temporary_error", Failure::Unknown),
+            KEY_IN_USE => failed("busy", Failure::Busy(reply.retry_after)),
+            code if LATER.contains(&code) => {
+                failed(reply.code_of_temporary_error(), Failure::Busy(reply.retry_after))
+            }
+            code if TEMPORARY.contains(&code) => {
+                failed(reply.code_of_temporary_error(), Failure::Unknown)
+            }
             code if KEY_REFUSED.contains(&code) => {
                 failed("secret_key_refused", Failure::Misconfigured)
             }
@@ -277,6 +275,10 @@ impl Toss {
 fn chosen(order: &Order) -> Option<&str> {
     let method = order.payment.method.as_ref().filter(|it| it.provider == Provider::Toss);
     method?.reference.as_deref()
+}
+
+fn cancel_path(name: &str) -> Result<String, CallError> {
+    Ok(format!("/v1/payments/{}/cancel", name_in_path(name)?))
 }
 
 /// Staff have to look at a payment in another currency: the amounts do not compare.

@@ -201,6 +201,7 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     let user = call.read_applied(|view| view.get::<User>(order.customer))?.value;
     let account = user.as_deref().map(|user| Opened::of(&call.app.keys, user)).transpose()?;
     let email = account.flatten().map(|account| account.email()).transpose()?;
+    let email = email.filter(|it| it.as_str().chars().count() <= checkout.email_chars_max);
     let sealed = order.payment.method.as_ref().and_then(|method| method.client_secret.as_ref());
     let owner = if sealed.is_some() { call.owner(order.customer)? } else { None };
     let secret =

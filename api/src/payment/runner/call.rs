@@ -27,7 +27,7 @@ use crate::breaker::{Attempt as Admitted, Verdict, wait_ms};
 use crate::keyring::Keyring;
 use crate::payment::gateway::{
     CallError, Created, Failure, Gateway, NOT_EXECUTED, Progress, REFUND_REFUSED, Refunded,
-    Request, Response,
+    Request, Response, TIMED_OUT,
 };
 use crate::payment::limiter::Permit;
 use crate::payment::{Link, sandbox};
@@ -149,6 +149,12 @@ impl ProviderCall<'_> {
                 }
             }
             Progress::Authorized | Progress::Absent if !statement.is_open && self.is_over() => {
+                self.give_up()
+            }
+            // We did not reach the provider while the order lasted: that is not its decline.
+            Progress::Declined { code, .. }
+                if code == TIMED_OUT && self.order.status != Status::PaymentPending =>
+            {
                 self.give_up()
             }
             progress => self.outcome(progress).unwrap_or(Next::Retry(OPEN)),

@@ -47,15 +47,22 @@ pub(super) const DECLINED: &[&str] = &[
     "RESTRICTED_TRANSFER_ACCOUNT",
     "UNAPPROVED_ORDER_ID",
 ];
-/// Something happened to the payment before: a look-up shows what.
-pub(super) const ALREADY_DONE: &[&str] = &["ALREADY_PROCESSED_PAYMENT", "DUPLICATED_ORDER_ID"];
+/// Something happened to the payment before, or is happening: a look-up shows what.
+pub(super) const ALREADY_DONE: &[&str] = &[
+    "ALREADY_CANCELED_PAYMENT",
+    "ALREADY_PROCESSED_PAYMENT",
+    "ALREADY_PROCESSING_REQUEST",
+    "ALREADY_REFUND_PAYMENT",
+    "DUPLICATED_ORDER_ID",
+];
 /// There is no such payment.
 pub(super) const NOT_FOUND: &[&str] = &["NOT_FOUND_PAYMENT", "NOT_FOUND"];
 /// The secret key is wrong.
 pub(super) const KEY_REFUSED: &[&str] =
     &["INVALID_API_KEY", "UNAUTHORIZED_KEY", "INCORRECT_BASIC_AUTH_FORMAT"];
-/// The first request with the same key is not done yet, or there were too many in a row.
-pub(super) const LATER: &[&str] =
-    &["IDEMPOTENT_REQUEST_PROCESSING", "FORBIDDEN_CONSECUTIVE_REQUEST"];
+/// The first request with the same key is not done yet.
+pub(super) const KEY_IN_USE: &str = "IDEMPOTENT_REQUEST_PROCESSING";
+/// There were too many requests in a row. Toss may replay that for the same key.
+pub(super) const LATER: &[&str] = &["FORBIDDEN_CONSECUTIVE_REQUEST"];
 /// "Temporary" errors that come as a 400, after which nobody knows.
 pub(super) const TEMPORARY: &[&str] = &["PROVIDER_ERROR", "COMMON_ERROR"];

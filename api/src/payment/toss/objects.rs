@@ -8,8 +8,11 @@ use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::codes::DECLINED;
-use crate::payment::gateway::{CallError, Progress, plain_code};
+use crate::payment::gateway::{CallError, Progress, TIMED_OUT, plain_code};
 use crate::payment::news::{Claim, News};
+
+/// Why a virtual account is canceled, and the code of that decline.
+pub(super) const NO_DEPOSITS: &str = "deposit_not_supported";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -95,12 +98,16 @@ impl Payment {
 
     pub(super) fn progress(&self) -> Result<Progress, CallError> {
         let failure = self.failure.as_ref().map(|failure| failure.code.as_str());
+        let is_closed_account = |it: &Cancel| it.reason.as_deref() == Some(NO_DEPOSITS);
         Ok(match (self.status.as_str(), self.charge()) {
             (_, Some(charge)) if charge.kept() > 0 => Progress::Captured(charge),
+            (_, Some(_)) if self.cancels.iter().flatten().any(is_closed_account) => {
+                Progress::declined(NO_DEPOSITS, false)
+            }
             (_, Some(_)) => Progress::declined("canceled_at_provider", false),
             ("ABORTED" | "EXPIRED", _) => {
                 let code = failure.filter(|code| DECLINED.contains(code));
-                Progress::declined(&plain_code(code.unwrap_or("authentication_expired")), false)
+                Progress::declined(&plain_code(code.unwrap_or(TIMED_OUT)), false)
             }
             ("READY", _) => Progress::Absent,
             ("IN_PROGRESS" | "WAITING_FOR_DEPOSIT", _) => Progress::Authorized,
