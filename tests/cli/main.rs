@@ -25,6 +25,7 @@ mod monitoring;
 mod node;
 mod openapi;
 mod order_archive;
+mod payment_keys;
 mod process;
 mod reads;
 mod recover;

@@ -21,7 +21,7 @@ use firstcome_domain::reconciliation::row::{FINDINGS_MAX, ReconciliationsWanted}
 use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
 use firstcome_domain::restore::Restored;
 use firstcome_domain::value::Money;
-use firstcome_domain::{Action, Actor, Command, Millis, Outcome, View as _};
+use firstcome_domain::{Action, Actor, Command, Millis, Outcome, View};
 use firstcome_raft::{Failure as NodeFailure, Node};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
@@ -269,7 +269,7 @@ impl Reconciler {
             difference = None;
         }
         let is_missing = difference == Some(Difference::CaptureMissingHere);
-        let record = if self.node.read(|rows| rows.level())? < Level::SECOND {
+        let record = if self.node.read(View::level)? < Level::SECOND {
             let (provider_ref, amount) = (name.to_owned(), charge.kept());
             let settlement = Settlement::Captured { provider, provider_ref, amount };
             is_missing

@@ -396,12 +396,12 @@ impl Stripe {
         let mut next = query.to_owned();
         loop {
             let page: Page<T> = patiently(|| self.page(permit, list, &next)).await?;
-            let mut last = None;
+            let mut cursor = None;
             for object in page.data {
-                last = Some(visit(object));
+                cursor = Some(visit(object));
             }
-            let Some(last) = last.filter(|_| page.has_more) else { return Ok(()) };
-            next = format!("{query}&starting_after={}", name_in_path(&last)?);
+            let Some(cursor) = cursor.filter(|_| page.has_more) else { return Ok(()) };
+            next = format!("{query}&starting_after={}", name_in_path(&cursor)?);
         }
     }
 

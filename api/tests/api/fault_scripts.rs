@@ -8,6 +8,7 @@ use std::time::Duration;
 use firstcome_api::{PaymentOptions, Providers};
 use firstcome_domain::View as _;
 use firstcome_domain::id::SaleId;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, PaymentStatus, Status};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_storage::query::{Direction, OrderFilter};
@@ -23,7 +24,7 @@ use crate::clock::{advance, hurry};
 use crate::provider::stripe::{Stripe, intent_of};
 use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
-use crate::reconciliation::{morning, reconcile, report, seconds, text};
+use crate::reconciliation::{morning_at, reconcile, report, seconds, text};
 use crate::site::{Reply, Site};
 
 /// Late ones count twice: they are the hardest.
@@ -196,11 +197,20 @@ impl Shop {
 
 #[tokio::test]
 async fn any_fault_script_settles() {
-    let scripts = std::env::var("PROPTEST_CASES").map_or(256, |count| count.parse().unwrap());
+    settles(Level::KNOWN, 256).await;
+}
+
+#[tokio::test]
+async fn any_fault_script_settles_at_level_1() {
+    settles(Level::FIRST, 96).await;
+}
+
+async fn settles(level: Level, scripts: u32) {
+    let scripts = std::env::var("PROPTEST_CASES").map_or(scripts, |count| count.parse().unwrap());
     let (toss, stripe) = (Provider::toss().await, Provider::stripe().await);
     let options = PaymentOptions { stripe: stripe.options().stripe, ..toss.options() };
     let payments = Providers::new(&options).unwrap().pausing(Duration::from_millis(20));
-    let (site, day) = morning(payments).await;
+    let (site, day) = morning_at(level, payments).await;
     toss.stop_clock(seconds(day));
     stripe.stop_clock(seconds(day));
     // Not enough for everybody, so that units that come back are sold again.

@@ -21,7 +21,6 @@ mod order_archive;
 mod pages;
 mod payments;
 mod protocol;
-#[expect(dead_code, reason = "the tests of refunds, disputes and queues follow")]
 mod provider;
 mod quorum;
 mod reconciliation;

@@ -59,7 +59,8 @@ pub(crate) enum Fault {
     WrongAmount,
     /// The card is declined.
     Decline,
-    /// Nothing happens, and the reply has this status and error code.
+    /// Nothing happens, and the reply has this status and error code. It is replayed, unless the
+    /// status is 409, 429 or 503, which come before a request is started.
     Refuse(u16, &'static str),
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api::{ApiOptions, Providers, rfc3339};
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::reconciliation::Reconciliation;
 use serde_json::{Value, json};
 
@@ -12,15 +13,20 @@ use crate::clock::advance;
 use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
 use crate::site::{Ask, Site};
-use crate::toss::{becomes, cancel, choose, pay, read};
+use crate::toss::{LEVELS, becomes, cancel, choose, pay, read};
 
 const LIST: &str = "/v1/admin/reconciliations";
 
 /// A shop whose day has just begun, so that nothing in a test happens on two days. Gives the day.
 pub(crate) async fn morning(payments: Providers) -> (Site, u32) {
+    morning_at(Level::KNOWN, payments).await
+}
+
+/// The same at a feature level.
+pub(crate) async fn morning_at(level: Level, payments: Providers) -> (Site, u32) {
     let payments = Arc::new(payments);
     let options = ApiOptions { payments, test_clock: true, ..ApiOptions::default() };
-    let site = Site::start_with(options).await;
+    let site = Site::start_at(level, options).await;
     let day = next_morning(&site).await;
     (site, day)
 }
@@ -82,8 +88,14 @@ pub(crate) fn key_of(toss: &Toss, payment: &Value) -> String {
 
 #[tokio::test]
 async fn reconcile_finds_each_class() {
+    for level in LEVELS {
+        finds_each_class(level).await;
+    }
+}
+
+async fn finds_each_class(level: Level) {
     let toss = Provider::toss().await;
-    let (site, day) = morning(Providers::new(&toss.options()).unwrap()).await;
+    let (site, day) = morning_at(level, Providers::new(&toss.options()).unwrap()).await;
     toss.follow_clock(&site);
     let sale = site.sale(10, 10).await;
     let mut orders = Vec::new();
@@ -147,7 +159,9 @@ async fn reconcile_finds_each_class() {
     assert_eq!(read(&site, unheard).await["status"], "paid");
     reconcile(&site, &text(day), "toss").send().await.is(201);
     let found = report(&site, day).await;
-    assert_eq!(findings(&found).len(), expected.len() - 1);
+    // From level 2 on, neither is the refund that was made there.
+    let settled = if level == Level::FIRST { 1 } else { 2 };
+    assert_eq!(findings(&found).len(), expected.len() - settled);
 }
 
 #[tokio::test]

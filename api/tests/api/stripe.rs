@@ -4,18 +4,20 @@ use std::sync::Arc;
 
 use firstcome_api::{ApiOptions, Providers};
 use firstcome_domain::Role;
+use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use crate::buying::path;
 use crate::provider::stripe::{Stripe, WEBHOOK_SECRET, signature};
 use crate::provider::{Fault, Operation, Provider};
 use crate::site::{Reply, Site};
+use crate::toss::LEVELS;
 
 /// A shop whose customers pay with Stripe.
-async fn start() -> (Site, Provider<Stripe>) {
+async fn start(level: Level) -> (Site, Provider<Stripe>) {
     let stripe = Provider::stripe().await;
     let payments = Arc::new(Providers::new(&stripe.options()).unwrap());
-    (Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await, stripe)
+    (Site::start_at(level, ApiOptions { payments, ..ApiOptions::default() }).await, stripe)
 }
 
 async fn order(site: &Site) -> Value {
@@ -56,143 +58,161 @@ async fn until(stripe: &Provider<Stripe>, is_done: impl Fn(&Stripe) -> bool) {
 
 #[tokio::test]
 async fn an_order_is_paid_with_stripe_and_refunded() {
-    let (site, stripe) = start().await;
-    let order = order(&site).await;
-    let payment = choose(&site, &order, "c").await.is(201);
-    assert_eq!(payment["checkout"]["client_key"], "pk_test_1");
-    stripe.authorize(secret_of(&payment));
-    assert_eq!(confirm(&site, &payment, "p").await.is(200)["status"], "paid");
-    let key = format!("{}:1", payment["id"].as_str().unwrap());
-    assert_eq!(stripe.seen(Operation::Confirm)[0].key.as_ref(), Some(&key));
-    cancel(&site, &order).await;
-    until(&stripe, |books| books.intents.keys().all(|id| books.refunded(id) == 15_000)).await;
+    for level in LEVELS {
+        let (site, stripe) = start(level).await;
+        let order = order(&site).await;
+        let payment = choose(&site, &order, "c").await.is(201);
+        assert_eq!(payment["checkout"]["client_key"], "pk_test_1");
+        stripe.authorize(secret_of(&payment));
+        assert_eq!(confirm(&site, &payment, "p").await.is(200)["status"], "paid");
+        let key = format!("{}:1", payment["id"].as_str().unwrap());
+        assert_eq!(stripe.seen(Operation::Confirm)[0].key.as_ref(), Some(&key));
+        cancel(&site, &order).await;
+        until(&stripe, |books| books.intents.keys().all(|id| books.refunded(id) == 15_000)).await;
+    }
 }
 
 #[tokio::test]
 async fn client_secret_only_for_its_buyer() {
-    let (site, _stripe) = start().await;
-    let order = order(&site).await;
-    let payment = choose(&site, &order, "c").await.is(201);
-    let secret = secret_of(&payment);
-    let at = path(&payment, "/v1/payments", "");
-    let shown = site.get(&at).token(&site.customer(1)).send().await.is(200);
-    assert_eq!(secret_of(&shown), secret);
-    site.get(&at).token(&site.customer(2)).send().await.is_problem(404, "not_found");
-    let at = path(&payment, "/v1/admin/payments", "");
-    for (path, token) in [
-        (at.as_str(), site.admin()),
-        (&path(&order, "/v1/admin/orders", ""), site.token(904, Role::Support)),
-        (&path(&order, "/v1/orders", ""), site.customer(1)),
-        ("/v1/admin/events", site.admin()),
-    ] {
-        let reply = site.get(path).token(&token).send().await;
-        reply.is(200);
-        assert!(!String::from_utf8(reply.body).unwrap().contains("_secret_"), "{path}");
-    }
-    let repeated = choose(&site, &order, "c").await;
-    assert_eq!(repeated.header("idempotency-replayed"), Some("true"));
-    assert_eq!(secret_of(&repeated.is(201)), secret);
-    let (node, dir) = (site.node.clone(), site.stop().await);
-    drop(node);
-    for (name, bytes) in crate::site::written(&dir.path().join("n1")) {
-        let found = bytes.windows(secret.len()).any(|part| part == secret.as_bytes());
-        assert!(!found, "the client secret is in {name}");
+    for level in LEVELS {
+        let (site, _stripe) = start(level).await;
+        let order = order(&site).await;
+        let payment = choose(&site, &order, "c").await.is(201);
+        let secret = secret_of(&payment);
+        let at = path(&payment, "/v1/payments", "");
+        let shown = site.get(&at).token(&site.customer(1)).send().await.is(200);
+        assert_eq!(secret_of(&shown), secret);
+        site.get(&at).token(&site.customer(2)).send().await.is_problem(404, "not_found");
+        let at = path(&payment, "/v1/admin/payments", "");
+        for (path, token) in [
+            (at.as_str(), site.admin()),
+            (&path(&order, "/v1/admin/orders", ""), site.token(904, Role::Support)),
+            (&path(&order, "/v1/orders", ""), site.customer(1)),
+            ("/v1/admin/events", site.admin()),
+        ] {
+            let reply = site.get(path).token(&token).send().await;
+            reply.is(200);
+            assert!(!String::from_utf8(reply.body).unwrap().contains("_secret_"), "{path}");
+        }
+        let repeated = choose(&site, &order, "c").await;
+        assert_eq!(repeated.header("idempotency-replayed"), Some("true"));
+        assert_eq!(secret_of(&repeated.is(201)), secret);
+        let (node, dir) = (site.node.clone(), site.stop().await);
+        drop(node);
+        for (name, bytes) in crate::site::written(&dir.path().join("n1")) {
+            let found = bytes.windows(secret.len()).any(|part| part == secret.as_bytes());
+            assert!(!found, "the client secret is in {name}");
+        }
     }
 }
 
 #[tokio::test]
 async fn money_is_captured_only_when_the_browser_had_it_set_aside() {
-    let (site, stripe) = start().await;
-    let payment = choose(&site, &order(&site).await, "c").await.is(201);
-    let problem = confirm(&site, &payment, "a").await.is_problem(402, "payment_declined");
-    assert_eq!(problem["decline_code"], "action_required");
-    stripe.authorize(secret_of(&payment));
-    stripe.fails(Operation::Confirm, 0, Fault::Decline);
-    let problem = confirm(&site, &payment, "b").await.is_problem(402, "payment_declined");
-    assert_eq!(problem["decline_code"], "expired_card");
-    assert_eq!(confirm(&site, &payment, "c").await.is(200)["attempts"], 3);
+    for level in LEVELS {
+        let (site, stripe) = start(level).await;
+        let payment = choose(&site, &order(&site).await, "c").await.is(201);
+        let problem = confirm(&site, &payment, "a").await.is_problem(402, "payment_declined");
+        assert_eq!(problem["decline_code"], "action_required");
+        stripe.authorize(secret_of(&payment));
+        stripe.fails(Operation::Confirm, 1, Fault::Decline);
+        let problem = confirm(&site, &payment, "b").await.is_problem(402, "payment_declined");
+        assert_eq!(problem["decline_code"], "expired_card");
+        assert_eq!(confirm(&site, &payment, "c").await.is(200)["attempts"], 3);
+    }
 }
 
 /// Stripe replays a failure for the same key, so only a look-up tells what happened.
 #[tokio::test]
 async fn stored_500_resolved_by_lookup() {
-    for fault in [Fault::FailAfter, Fault::DropAfter, Fault::Malformed] {
-        let (site, stripe) = start().await;
-        let payment = choose(&site, &order(&site).await, "c").await.is(201);
-        stripe.authorize(secret_of(&payment));
-        stripe.fails(Operation::Confirm, 0, fault);
-        assert_eq!(confirm(&site, &payment, "a").await.is(200)["status"], "paid", "{fault:?}");
-        assert_eq!(stripe.seen(Operation::Confirm).len(), 1);
+    for level in LEVELS {
+        for fault in [Fault::FailAfter, Fault::DropAfter, Fault::Malformed] {
+            let (site, stripe) = start(level).await;
+            let payment = choose(&site, &order(&site).await, "c").await.is(201);
+            stripe.authorize(secret_of(&payment));
+            stripe.fails(Operation::Confirm, 0, fault);
+            assert_eq!(confirm(&site, &payment, "a").await.is(200)["status"], "paid", "{fault:?}");
+            assert_eq!(stripe.seen(Operation::Confirm).len(), 1);
+        }
     }
 }
 
 #[tokio::test]
 async fn a_payment_that_cannot_be_prepared_is_prepared_again() {
-    let (site, stripe) = start().await;
-    stripe.fails(Operation::Create, 0, Fault::FailAfter);
-    let payment = choose(&site, &order(&site).await, "c").await.is(201);
-    assert_eq!(stripe.seen(Operation::Create).len(), 2);
-    stripe.authorize(secret_of(&payment));
-    confirm(&site, &payment, "a").await.is(200);
+    for level in LEVELS {
+        let (site, stripe) = start(level).await;
+        stripe.fails(Operation::Create, 0, Fault::FailAfter);
+        let payment = choose(&site, &order(&site).await, "c").await.is(201);
+        assert_eq!(stripe.seen(Operation::Create).len(), 2);
+        stripe.authorize(secret_of(&payment));
+        confirm(&site, &payment, "a").await.is(200);
+    }
 }
 
 #[tokio::test]
 async fn money_set_aside_is_released_when_the_order_ends_or_its_buyer_changes_their_mind() {
-    let (site, stripe) = start().await;
-    let order = order(&site).await;
-    let payment = choose(&site, &order, "c").await.is(201);
-    stripe.authorize(secret_of(&payment));
-    let ask = site.post(&path(&order, "/v1/orders", "/payments")).token(&site.customer(1));
-    ask.key("d").json(&json!({ "provider": "sandbox" })).send().await.is(201);
-    until(&stripe, |books| books.intents.values().all(|it| it.status == "canceled")).await;
-    let payment = choose(&site, &order, "e").await.is(201);
-    stripe.authorize(secret_of(&payment));
-    cancel(&site, &order).await;
-    until(&stripe, |books| books.intents.values().all(|it| it.status == "canceled")).await;
-    assert_eq!(stripe.books(|books| books.intents.len()), 2);
+    for level in LEVELS {
+        let (site, stripe) = start(level).await;
+        let order = order(&site).await;
+        let payment = choose(&site, &order, "c").await.is(201);
+        stripe.authorize(secret_of(&payment));
+        let ask = site.post(&path(&order, "/v1/orders", "/payments")).token(&site.customer(1));
+        ask.key("d").json(&json!({ "provider": "sandbox" })).send().await.is(201);
+        until(&stripe, |books| books.intents.values().all(|it| it.status == "canceled")).await;
+        let payment = choose(&site, &order, "e").await.is(201);
+        stripe.authorize(secret_of(&payment));
+        cancel(&site, &order).await;
+        until(&stripe, |books| books.intents.values().all(|it| it.status == "canceled")).await;
+        assert_eq!(stripe.books(|books| books.intents.len()), 2);
+    }
 }
 
 #[tokio::test]
 async fn callbacks_of_stripe_are_signed() {
-    let (site, stripe) = start().await;
-    let payment = choose(&site, &order(&site).await, "c").await.is(201);
-    let object = json!({ "id": "pi_1", "metadata": { "payment_id": payment["id"] } });
-    let body = json!({ "type": "payment_intent.succeeded", "data": { "object": object } });
-    let (body, now) = (body.to_string(), site.node.log_time().get() / 1000);
-    let call_back = |signature: String| {
-        let ask = site.post("/v1/webhooks/stripe").header("stripe-signature", &signature);
-        ask.raw("application/json", body.clone().into_bytes()).send()
-    };
-    for forged in [
-        String::new(),
-        signature(now, &body, "whsec_2"),
-        signature(now - 310, &body, WEBHOOK_SECRET),
-        signature(now, &format!("{body} "), WEBHOOK_SECRET),
-    ] {
-        call_back(forged).await.is_problem(401, "token_invalid");
+    for level in LEVELS {
+        let (site, stripe) = start(level).await;
+        let payment = choose(&site, &order(&site).await, "c").await.is(201);
+        let object = json!({ "id": "pi_1", "metadata": { "payment_id": payment["id"] } });
+        let body = json!({ "type": "payment_intent.succeeded", "data": { "object": object } });
+        let (body, now) = (body.to_string(), site.node.log_time().get() / 1000);
+        let call_back = |signature: String| {
+            let ask = site.post("/v1/webhooks/stripe").header("stripe-signature", &signature);
+            ask.raw("application/json", body.clone().into_bytes()).send()
+        };
+        for forged in [
+            String::new(),
+            signature(now, &body, "whsec_2"),
+            signature(now - 310, &body, WEBHOOK_SECRET),
+            signature(now, &format!("{body} "), WEBHOOK_SECRET),
+        ] {
+            call_back(forged).await.is_problem(401, "token_invalid");
+        }
+        assert_eq!(stripe.seen(Operation::Look), []);
+        // Stripe repeats what it is not sure of, and anybody may who has seen it. All that comes during
+        // a look causes one more at most.
+        stripe.hold(Operation::Look);
+        for _ in 0..5 {
+            call_back(signature(now, &body, WEBHOOK_SECRET)).await.is(200);
+        }
+        stripe.release(Operation::Look);
+        let effects = || site.get("/v1/admin/effects").token(&site.admin()).send();
+        while effects().await.is(200)["data"] != json!([]) {
+            tokio::task::yield_now().await;
+        }
+        assert!((1..=2).contains(&stripe.seen(Operation::Look).len()));
     }
-    assert_eq!(stripe.seen(Operation::Look), []);
-    // Stripe repeats what it is not sure of, and anybody may who has seen it: one look is enough.
-    stripe.fails(Operation::Look, 0, Fault::Delay(200));
-    for _ in 0..5 {
-        call_back(signature(now, &body, WEBHOOK_SECRET)).await.is(200);
-    }
-    let effects = || site.get("/v1/admin/effects").token(&site.admin()).send();
-    while effects().await.is(200)["data"] != json!([]) {
-        tokio::task::yield_now().await;
-    }
-    assert_eq!(stripe.seen(Operation::Look).len(), 1);
 }
 
 #[tokio::test]
 async fn currencies_that_stripe_counts_in_other_units_are_refused() {
-    let (site, stripe) = start().await;
-    let more = json!({ "price": { "amount": 1_500, "currency": "ISK" } });
-    let product = site.product_of("Hat", 1, &more).await;
-    let body = json!({ "lines": [{ "product_id": product["id"], "quantity": 1 }] });
-    let ask = site.post("/v1/orders").token(&site.customer(1)).key("k").json(&body);
-    let order = ask.send().await.is(201);
-    let problem = choose(&site, &order, "c").await.is_problem(422, "validation_failed");
-    assert_eq!(problem["errors"][0]["pointer"], "/provider");
-    assert_eq!(stripe.seen(Operation::Create), []);
+    for level in LEVELS {
+        let (site, stripe) = start(level).await;
+        let more = json!({ "price": { "amount": 1_500, "currency": "ISK" } });
+        let product = site.product_of("Hat", 1, &more).await;
+        let body = json!({ "lines": [{ "product_id": product["id"], "quantity": 1 }] });
+        let ask = site.post("/v1/orders").token(&site.customer(1)).key("k").json(&body);
+        let order = ask.send().await.is(201);
+        let problem = choose(&site, &order, "c").await.is_problem(422, "validation_failed");
+        assert_eq!(problem["errors"][0]["pointer"], "/provider");
+        assert_eq!(stripe.seen(Operation::Create), []);
+    }
 }

@@ -3,20 +3,24 @@
 use std::sync::Arc;
 
 use firstcome_api::{ApiOptions, Providers};
+use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use crate::buying::path;
-use crate::clock::hurry;
+use crate::clock::{advance, hurry};
 use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
 use crate::site::{Reply, Site};
 
+/// The rules differ between them, and the adapters serve both.
+pub(crate) const LEVELS: [Level; 2] = [Level::FIRST, Level::SECOND];
+
 /// A shop whose customers pay with Toss.
-pub(crate) async fn start() -> (Site, Provider<Toss>) {
+async fn start(level: Level) -> (Site, Provider<Toss>) {
     let toss = Provider::toss().await;
     let payments = Arc::new(Providers::new(&toss.options()).unwrap());
     let options = ApiOptions { payments, test_clock: true, ..ApiOptions::default() };
-    (Site::start_with(options).await, toss)
+    (Site::start_at(level, options).await, toss)
 }
 
 async fn order(site: &Site) -> Value {
@@ -78,233 +82,253 @@ pub(crate) async fn becomes(site: &Site, payment: &Value, status: &str) -> Value
 
 #[tokio::test]
 async fn an_order_is_paid_with_toss_and_refunded() {
-    let (site, toss) = start().await;
-    let order = order(&site).await;
-    let payment = choose(&site, &order, "c").await;
-    let checkout = &payment["checkout"];
-    let order_id = format!("{}-1", payment["id"].as_str().unwrap());
-    assert_eq!(*checkout, json!({ "client_key": "test_ck_1", "provider_order_id": order_id }));
-    assert_eq!(read(&site, &payment).await["checkout"], *checkout);
-    let paid = pay(&site, &toss, &payment, "p").await.is(200);
-    assert_eq!((&paid["status"], &paid["checkout"]), (&json!("paid"), &Value::Null));
-    let calls = toss.seen(Operation::Confirm);
-    let key = format!("{}:1", payment["id"].as_str().unwrap());
-    assert_eq!((calls.len(), calls[0].key.as_ref()), (1, Some(&key)));
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let order = order(&site).await;
+        let payment = choose(&site, &order, "c").await;
+        let checkout = &payment["checkout"];
+        let order_id = format!("{}-1", payment["id"].as_str().unwrap());
+        let expected = json!({ "client_key": "test_ck_1", "provider_order_id": order_id, "order_name": "T-shirt" });
+        assert_eq!(*checkout, expected);
+        assert_eq!(read(&site, &payment).await["checkout"], *checkout);
+        let paid = pay(&site, &toss, &payment, "p").await.is(200);
+        assert_eq!((&paid["status"], &paid["checkout"]), (&json!("paid"), &Value::Null));
+        let calls = toss.seen(Operation::Confirm);
+        let key = format!("{}:1", payment["id"].as_str().unwrap());
+        assert_eq!((calls.len(), calls[0].key.as_ref()), (1, Some(&key)));
 
-    cancel(&site, &order).await;
-    becomes(&site, &payment, "refunded").await;
-    toss.books(|books| assert!(books.payments.values().all(|it| it.balance == 0)));
+        cancel(&site, &order).await;
+        becomes(&site, &payment, "refunded").await;
+        toss.books(|books| assert!(books.payments.values().all(|it| it.balance == 0)));
+    }
 }
 
 #[tokio::test]
 async fn toss_amount_checked_before_fence() {
-    let (site, toss) = start().await;
-    let payment = choose(&site, &order(&site).await, "c").await;
-    let order_id = payment["checkout"]["provider_order_id"].as_str().unwrap();
-    let key = toss.authenticate(order_id, 1);
-    let other = order_id.replace("-1", "-2");
-    let foreign = order_id.replace("pay_0", "pay_1");
-    let refused = confirm(&site, &payment, "a", &key, order_id, 1).await;
-    refused.is_problem(422, "amount_mismatch");
-    for (n, wrong) in [other.as_str(), foreign.as_str(), "", "x"].into_iter().enumerate() {
-        let refused = confirm(&site, &payment, &format!("b{n}"), &key, wrong, 15_000).await;
-        let problem = refused.is_problem(422, "validation_failed");
-        assert_eq!(problem["errors"][0]["pointer"], "/provider_order_id", "{wrong}");
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let payment = choose(&site, &order(&site).await, "c").await;
+        let order_id = payment["checkout"]["provider_order_id"].as_str().unwrap();
+        let key = toss.authenticate(order_id, 1);
+        let other = order_id.replace("-1", "-2");
+        let foreign = order_id.replace("pay_0", "pay_1");
+        let refused = confirm(&site, &payment, "a", &key, order_id, 1).await;
+        refused.is_problem(422, "amount_mismatch");
+        for (n, wrong) in [other.as_str(), foreign.as_str(), "", "x"].into_iter().enumerate() {
+            let refused = confirm(&site, &payment, &format!("b{n}"), &key, wrong, 15_000).await;
+            let problem = refused.is_problem(422, "validation_failed");
+            assert_eq!(problem["errors"][0]["pointer"], "/provider_order_id", "{wrong}");
+        }
+        let ask = site.post(&path(&payment, "/v1/payments", "/confirmations"));
+        let ask = ask.token(&site.customer(1)).key("c").json(&json!({ "amount": 15_000 }));
+        let problem = ask.send().await.is_problem(422, "validation_failed");
+        assert_eq!(problem["errors"][0]["pointer"], "/payment_key");
+        assert_eq!(toss.seen(Operation::Confirm), [], "no money was asked for");
+        assert_eq!(read(&site, &payment).await["attempts"], 0);
+        // The browser had another amount authenticated: Toss refuses it.
+        let refused = confirm(&site, &payment, "d", &key, order_id, 15_000).await;
+        let problem = refused.is_problem(402, "payment_declined");
+        assert_eq!(problem["decline_code"], "invalid_request");
     }
-    let ask = site.post(&path(&payment, "/v1/payments", "/confirmations"));
-    let ask = ask.token(&site.customer(1)).key("c").json(&json!({ "amount": 15_000 }));
-    let problem = ask.send().await.is_problem(422, "validation_failed");
-    assert_eq!(problem["errors"][0]["pointer"], "/payment_key");
-    assert_eq!(toss.seen(Operation::Confirm), [], "no money was asked for");
-    assert_eq!(read(&site, &payment).await["attempts"], 0);
-    // The browser had another amount authenticated: Toss refuses it.
-    let refused = confirm(&site, &payment, "d", &key, order_id, 15_000).await;
-    let problem = refused.is_problem(402, "payment_declined");
-    assert_eq!(problem["decline_code"], "invalid_request");
 }
 
 #[tokio::test]
 async fn a_declined_card_can_be_replaced() {
-    let (site, toss) = start().await;
-    let payment = choose(&site, &order(&site).await, "c").await;
-    toss.fails(Operation::Confirm, 0, Fault::Decline);
-    let problem = pay(&site, &toss, &payment, "a").await.is_problem(402, "payment_declined");
-    assert_eq!(problem["decline_code"], "reject_card_payment");
-    let payment = read(&site, &payment).await;
-    let order_id = format!("{}-2", payment["id"].as_str().unwrap());
-    assert_eq!(payment["checkout"]["provider_order_id"], order_id);
-    assert_eq!(pay(&site, &toss, &payment, "b").await.is(200)["attempts"], 2);
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let payment = choose(&site, &order(&site).await, "c").await;
+        toss.fails(Operation::Confirm, 0, Fault::Decline);
+        let problem = pay(&site, &toss, &payment, "a").await.is_problem(402, "payment_declined");
+        assert_eq!(problem["decline_code"], "reject_card_payment");
+        let payment = read(&site, &payment).await;
+        let order_id = format!("{}-2", payment["id"].as_str().unwrap());
+        assert_eq!(payment["checkout"]["provider_order_id"], order_id);
+        assert_eq!(pay(&site, &toss, &payment, "b").await.is(200)["attempts"], 2);
+    }
 }
 
 /// Whatever happens to the reply, the buyer pays once and learns it.
 #[tokio::test]
 async fn started_then_silent_is_looked_up() {
-    for fault in [Fault::DropAfter, Fault::FailAfter, Fault::Malformed] {
-        let (site, toss) = start().await;
-        let payment = choose(&site, &order(&site).await, "c").await;
-        toss.fails(Operation::Confirm, 0, fault);
-        let paid = pay(&site, &toss, &payment, "a").await.is(200);
-        assert_eq!((&paid["status"], &paid["attempts"]), (&json!("paid"), &json!(1)), "{fault:?}");
-        assert_eq!(toss.seen(Operation::Confirm).len(), 1, "{fault:?}");
-        assert_eq!(toss.seen(Operation::Look).len(), 1, "{fault:?}");
+    for level in LEVELS {
+        for fault in [Fault::DropAfter, Fault::FailAfter, Fault::Malformed] {
+            let (site, toss) = start(level).await;
+            let payment = choose(&site, &order(&site).await, "c").await;
+            toss.fails(Operation::Confirm, 0, fault);
+            let paid = pay(&site, &toss, &payment, "a").await.is(200);
+            assert_eq!(
+                (&paid["status"], &paid["attempts"]),
+                (&json!("paid"), &json!(1)),
+                "{fault:?}"
+            );
+            assert_eq!(toss.seen(Operation::Confirm).len(), 1, "{fault:?}");
+            assert_eq!(toss.seen(Operation::Look).len(), 1, "{fault:?}");
+        }
     }
 }
 
-/// Only when two looks show no money, the buyer may try again.
+/// A lookup shows that nothing happened, so the same call is made again.
 #[tokio::test]
-async fn a_call_that_got_lost_takes_no_money() {
-    let (site, toss) = start().await;
-    let payment = choose(&site, &order(&site).await, "c").await;
-    toss.fails(Operation::Confirm, 0, Fault::DropBefore);
-    toss.fails(Operation::Confirm, 1, Fault::Delay(50));
-    tokio::select! {
-        () = hurry(&site) => {}
-        reply = pay(&site, &toss, &payment, "a") => {
-            let problem = reply.is_problem(402, "payment_declined");
-            assert_eq!(problem["decline_code"], "not_executed");
-        }
+async fn a_call_that_got_lost_is_repeated() {
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let payment = choose(&site, &order(&site).await, "c").await;
+        toss.fails(Operation::Confirm, 0, Fault::DropBefore);
+        assert_eq!(pay(&site, &toss, &payment, "a").await.is(200)["attempts"], 1);
+        let calls = toss.seen(Operation::Confirm);
+        assert_eq!((calls.len(), &calls[0]), (2, &calls[1]));
+        assert_eq!(toss.seen(Operation::Look).len(), 1);
     }
-    assert!(toss.seen(Operation::Look).len() >= 2);
-    let payment = read(&site, &payment).await;
-    assert_eq!(pay(&site, &toss, &payment, "b").await.is(200)["attempts"], 2);
 }
 
 /// A customer sends the payment key of somebody else, and the refusal gets lost.
 #[tokio::test]
 async fn another_customers_payment_pays_for_nothing() {
-    let (site, toss) = start().await;
-    let sale = site.sale(3, 1).await;
-    let mine = site.order(1, "k", &sale, 1).send().await.is(201);
-    let theirs = site.order(2, "k", &sale, 1).send().await.is(201);
-    let ask = site.post(&path(&theirs, "/v1/orders", "/payments")).token(&site.customer(2));
-    let theirs = ask.key("c").json(&json!({ "provider": "toss" })).send().await.is(201);
-    let their_order = theirs["checkout"]["provider_order_id"].as_str().unwrap();
-    let key = toss.authenticate(their_order, 15_000);
-    let body = json!({
-        "amount": 15_000, "payment_key": key, "provider_order_id": their_order,
-    });
-    let ask = site.post(&path(&theirs, "/v1/payments", "/confirmations")).token(&site.customer(2));
-    ask.key("p").json(&body).send().await.is(200);
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let sale = site.sale(3, 1).await;
+        let mine = site.order(1, "k", &sale, 1).send().await.is(201);
+        let theirs = site.order(2, "k", &sale, 1).send().await.is(201);
+        let ask = site.post(&path(&theirs, "/v1/orders", "/payments")).token(&site.customer(2));
+        let theirs = ask.key("c").json(&json!({ "provider": "toss" })).send().await.is(201);
+        let their_order = theirs["checkout"]["provider_order_id"].as_str().unwrap();
+        let key = toss.authenticate(their_order, 15_000);
+        let body = json!({
+            "amount": 15_000, "payment_key": key, "provider_order_id": their_order,
+        });
+        let ask =
+            site.post(&path(&theirs, "/v1/payments", "/confirmations")).token(&site.customer(2));
+        ask.key("p").json(&body).send().await.is(200);
 
-    let payment = choose(&site, &mine, "c").await;
-    let my_order = payment["checkout"]["provider_order_id"].as_str().unwrap();
-    toss.fails(Operation::Confirm, 1, Fault::DropAfter);
-    tokio::select! {
-        () = hurry(&site) => {}
-        reply = confirm(&site, &payment, "p", &key, my_order, 15_000) => {
-            reply.is_problem(402, "payment_declined");
+        let payment = choose(&site, &mine, "c").await;
+        let my_order = payment["checkout"]["provider_order_id"].as_str().unwrap();
+        toss.fails(Operation::Confirm, 1, Fault::DropAfter);
+        tokio::select! {
+            () = hurry(&site) => {}
+            reply = confirm(&site, &payment, "p", &key, my_order, 15_000) => {
+                reply.is_problem(402, "payment_declined");
+            }
         }
+        assert_eq!(read(&site, &payment).await["captures"], json!([]));
     }
-    assert_eq!(read(&site, &payment).await["captures"], json!([]));
 }
 
 /// Asked to wait, the shop repeats the same call.
 #[tokio::test]
 async fn ref58_effect_retry_keeps_provider_key() {
-    let (site, toss) = start().await;
-    let payment = choose(&site, &order(&site).await, "c").await;
-    toss.fails(Operation::Confirm, 0, Fault::TooMany);
-    assert_eq!(pay(&site, &toss, &payment, "a").await.is(200)["attempts"], 1);
-    let calls = toss.seen(Operation::Confirm);
-    assert_eq!((calls.len(), &calls[0]), (2, &calls[1]));
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let payment = choose(&site, &order(&site).await, "c").await;
+        toss.fails(Operation::Confirm, 0, Fault::TooMany);
+        assert_eq!(pay(&site, &toss, &payment, "a").await.is(200)["attempts"], 1);
+        let calls = toss.seen(Operation::Confirm);
+        assert_eq!((calls.len(), &calls[0]), (2, &calls[1]));
+    }
 }
 
 /// A declined card says nothing about the provider: others can still pay.
 #[tokio::test]
 async fn ref59_refusal_never_trips_breaker() {
-    let (site, toss) = start().await;
-    let sale = site.sale(10, 10).await;
-    for n in 0..5 {
-        let order = site.order(1, &format!("o{n}"), &sale, 1).send().await.is(201);
-        let payment = choose(&site, &order, &format!("c{n}")).await;
-        toss.fails(Operation::Confirm, n, Fault::Decline);
-        let refused = pay(&site, &toss, &payment, &format!("p{n}")).await;
-        refused.is_problem(402, "payment_declined");
-        let cancel = site.post(&path(&order, "/v1/orders", "/cancellations"));
-        cancel.token(&site.customer(1)).key(&format!("x{n}")).send().await.is(201);
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let sale = site.sale(10, 10).await;
+        for n in 0..5 {
+            let order = site.order(1, &format!("o{n}"), &sale, 1).send().await.is(201);
+            let payment = choose(&site, &order, &format!("c{n}")).await;
+            toss.fails(Operation::Confirm, n, Fault::Decline);
+            let refused = pay(&site, &toss, &payment, &format!("p{n}")).await;
+            refused.is_problem(402, "payment_declined");
+            let cancel = site.post(&path(&order, "/v1/orders", "/cancellations"));
+            cancel.token(&site.customer(1)).key(&format!("x{n}")).send().await.is(201);
+        }
+        let effects = site.get("/v1/admin/effects").token(&site.admin()).send().await.is(200);
+        let breakers = effects["breakers"].as_array().unwrap();
+        let toss = breakers.iter().find(|it| it["target"] == "toss").unwrap();
+        assert_eq!((&toss["state"], &toss["failures"]), (&json!("closed"), &json!(0)));
     }
-    let effects = site.get("/v1/admin/effects").token(&site.admin()).send().await.is(200);
-    let breakers = effects["breakers"].as_array().unwrap();
-    let toss = breakers.iter().find(|it| it["target"] == "toss").unwrap();
-    assert_eq!((&toss["state"], &toss["failures"]), (&json!("closed"), &json!(0)));
 }
 
 #[tokio::test]
 async fn money_in_another_amount_goes_back() {
-    let (site, toss) = start().await;
-    let order = order(&site).await;
-    let payment = choose(&site, &order, "c").await;
-    toss.fails(Operation::Confirm, 0, Fault::WrongAmount);
-    pay(&site, &toss, &payment, "a").await.is(200);
-    let payment = becomes(&site, &payment, "refunded").await;
-    assert_eq!(payment["captures"][0]["amount"]["amount"], 15_001);
-    toss.books(|books| assert!(books.payments.values().all(|it| it.balance == 0)));
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let order = order(&site).await;
+        let payment = choose(&site, &order, "c").await;
+        toss.fails(Operation::Confirm, 0, Fault::WrongAmount);
+        pay(&site, &toss, &payment, "a").await.is(200);
+        let payment = becomes(&site, &payment, "refunded").await;
+        assert_eq!(payment["captures"][0]["amount"]["amount"], 15_001);
+        toss.books(|books| assert!(books.payments.values().all(|it| it.balance == 0)));
+    }
 }
 
 /// The provider replays a stored failure, so the refund is looked up before it is asked for again.
 #[tokio::test]
 async fn refund_survives_failures() {
-    let (site, toss) = start().await;
-    let order = order(&site).await;
-    let payment = choose(&site, &order, "c").await;
-    pay(&site, &toss, &payment, "a").await.is(200);
-    toss.fails(Operation::Refund, 0, Fault::FailBefore);
-    toss.fails(Operation::Refund, 1, Fault::DropAfter);
-    cancel(&site, &order).await;
-    becomes(&site, &payment, "refunded").await;
-    assert_eq!(toss.seen(Operation::Refund).len(), 2);
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let order = order(&site).await;
+        let payment = choose(&site, &order, "c").await;
+        pay(&site, &toss, &payment, "a").await.is(200);
+        toss.fails(Operation::Refund, 0, Fault::FailBefore);
+        toss.fails(Operation::Refund, 1, Fault::DropAfter);
+        cancel(&site, &order).await;
+        becomes(&site, &payment, "refunded").await;
+        assert_eq!(toss.seen(Operation::Refund).len(), 2);
+    }
 }
 
 /// Toss does not sign its callbacks: they only have it asked.
 #[tokio::test]
 async fn callbacks_of_toss_are_hints() {
-    let (site, toss) = start().await;
-    let payment = choose(&site, &order(&site).await, "c").await;
-    let order_id = payment["checkout"]["provider_order_id"].as_str().unwrap();
-    let call_back = |order_id: &str| {
-        let data = json!({ "paymentKey": "x", "orderId": order_id, "status": "DONE" });
-        let body = json!({ "eventType": "PAYMENT_STATUS_CHANGED", "data": data });
-        site.post("/v1/webhooks/toss").json(&body).send()
-    };
-    call_back(order_id).await.is(200);
-    call_back("something-else").await.is(200);
-    site.post("/v1/webhooks/toss").json(&json!([])).send().await.is(200);
-    let effects = || site.get("/v1/admin/effects").token(&site.admin()).send();
-    while effects().await.is(200)["data"] != json!([]) {
-        tokio::task::yield_now().await;
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let payment = choose(&site, &order(&site).await, "c").await;
+        let order_id = payment["checkout"]["provider_order_id"].as_str().unwrap();
+        let call_back = |order_id: &str| {
+            let data = json!({ "paymentKey": "x", "orderId": order_id, "status": "DONE" });
+            let body = json!({ "eventType": "PAYMENT_STATUS_CHANGED", "data": data });
+            site.post("/v1/webhooks/toss").json(&body).send()
+        };
+        call_back(order_id).await.is(200);
+        call_back("something-else").await.is(200);
+        site.post("/v1/webhooks/toss").json(&json!([])).send().await.is(200);
+        let effects = || site.get("/v1/admin/effects").token(&site.admin()).send();
+        while effects().await.is(200)["data"] != json!([]) {
+            tokio::task::yield_now().await;
+        }
+        assert_eq!(read(&site, &payment).await["status"], "pending");
+        // About money that the order does not know of, Toss is asked.
+        pay(&site, &toss, &payment, "a").await.is(200);
+        call_back(order_id).await.is(200);
+        while toss.seen(Operation::Look).is_empty() {
+            tokio::task::yield_now().await;
+        }
+        assert_eq!(read(&site, &payment).await["captures"].as_array().unwrap().len(), 1);
     }
-    assert_eq!(read(&site, &payment).await["status"], "pending");
-    // After the payment, Toss is asked.
-    pay(&site, &toss, &payment, "a").await.is(200);
-    call_back(order_id).await.is(200);
-    while toss.seen(Operation::Look).is_empty() {
-        tokio::task::yield_now().await;
-    }
-    assert_eq!(read(&site, &payment).await["captures"].as_array().unwrap().len(), 1);
 }
 
-/// The call arrives when it was given up and the order is over: a callback brings it to light.
+/// Toss answers when the order has expired.
 #[tokio::test]
 async fn money_that_arrives_late_goes_back() {
-    let (site, toss) = start().await;
-    let order = order(&site).await;
-    let payment = choose(&site, &order, "c").await;
-    toss.fails(Operation::Confirm, 0, Fault::Late(1_500));
-    tokio::select! {
-        () = hurry(&site) => {}
-        reply = pay(&site, &toss, &payment, "a") => {
-            reply.is_problem(402, "payment_declined");
+    for level in LEVELS {
+        let (site, toss) = start(level).await;
+        let payment = choose(&site, &order(&site).await, "c").await;
+        toss.hold(Operation::Confirm);
+        let started = async {
+            while toss.running() == 0 {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::select! {
+            () = started => {}
+            reply = pay(&site, &toss, &payment, "a") => panic!("{reply:?}"),
         }
+        advance(&site, 3_600).await;
+        toss.release(Operation::Confirm);
+        becomes(&site, &payment, "refunded").await;
+        toss.books(|books| assert!(books.payments.values().all(|it| it.balance == 0)));
     }
-    cancel(&site, &order).await;
-    while toss.books(|books| books.payments.values().all(|it| it.status != "DONE")) {
-        tokio::task::yield_now().await;
-    }
-    let data = json!({ "orderId": payment["checkout"]["provider_order_id"], "status": "DONE" });
-    let body = json!({ "eventType": "PAYMENT_STATUS_CHANGED", "data": data });
-    site.post("/v1/webhooks/toss").json(&body).send().await.is(200);
-    becomes(&site, &payment, "refunded").await;
-    toss.books(|books| assert!(books.payments.values().all(|it| it.balance == 0)));
 }
 
 #[tokio::test]

@@ -18,12 +18,13 @@ use firstcome_domain::payment::calls::LAST_START_MS;
 use firstcome_domain::payment::facts::{Charge, RefundStatus};
 use firstcome_domain::payment::{Call, CallKind, PaymentStatus, Provider, hold, refunds};
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Actor, Command, Done, Outcome, Revision, View as _};
+use firstcome_domain::{Action, Actor, Command, Done, Outcome, Revision, View};
 use firstcome_fault::{Point, reach};
 use firstcome_raft::Node;
 
 use crate::account::Opened;
 use crate::breaker::{Attempt as Admitted, Verdict, wait_ms};
+use crate::email::EmailAddress;
 use crate::keyring::Keyring;
 use crate::payment::gateway::{
     CallError, Created, Failure, Gateway, NOT_EXECUTED, Progress, REFUND_REFUSED, Refunded,
@@ -104,7 +105,7 @@ impl ProviderCall<'_> {
         let user = self.node.read(|rows| rows.get::<User>(self.order.customer)).ok().flatten();
         let key = DataKey::of(&keys, user.as_deref()).ok().flatten().ok_or_else(not_ready)?;
         let email = user.as_deref().and_then(|user| Opened::of(&keys, user).ok()??.email().ok());
-        let email = email.as_ref().map(|email| email.as_str());
+        let email = email.as_ref().map(EmailAddress::as_str);
         let request = self.request();
         Ok(match self.begun(self.gateway()?.create(&request, email)).await? {
             Some(Created::Object { reference, client_secret }) => {
@@ -389,7 +390,7 @@ impl ProviderCall<'_> {
     }
 
     fn is_level_1(&self) -> bool {
-        self.node.read(|rows| rows.level()).is_ok_and(|level| level < Level::SECOND)
+        self.node.read(View::level).is_ok_and(|level| level < Level::SECOND)
     }
 }
 

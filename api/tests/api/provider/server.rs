@@ -54,7 +54,9 @@ async fn respond<B: Books>(
     let response = match fault {
         Some(Fault::DropBefore) => return Err(Dropped),
         Some(Fault::TooMany) => B::error(Error::RateLimit),
-        Some(Fault::Refuse(status, code)) => B::error(Error::Other(status, code)),
+        Some(Fault::Refuse(status @ (409 | 429 | 503), code)) => {
+            B::error(Error::Other(status, code))
+        }
         _ => {
             state.lock().running += 1;
             // A task of its own, because a provider goes on when its client has given up.
@@ -142,6 +144,7 @@ impl<B: Books> State<B> {
     /// Executes a request, and keeps the response for its key, whether it is an error or not.
     fn execute(&mut self, request: &Request, fault: Option<Fault>) -> Response {
         let response = match fault {
+            Some(Fault::Refuse(status, code)) => B::error(Error::Other(status, code)),
             Some(Fault::FailBefore) => B::error(Error::Internal),
             Some(Fault::FailAfter) => {
                 self.books().execute(request, None);

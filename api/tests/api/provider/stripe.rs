@@ -76,7 +76,7 @@ impl Provider<Stripe> {
             events: Vec::new(),
             refund_status: "succeeded",
             forbidden: Vec::new(),
-            default_version: "2026-08-26.dahlia",
+            default_version: VERSION,
             now: 0,
         })
         .await

@@ -1,0 +1,152 @@
+//! Calls at the provider's speed: queues, priorities and rate limits.
+
+use std::time::{Duration, Instant};
+
+use futures_util::future::join_all;
+use serde_json::json;
+
+use super::shop::{Buyer, Shop, reaches};
+use crate::clock::advance;
+use crate::provider::{Fault, Operation};
+
+async fn authorized<'s>(shop: &'s Shop, provider: &str, count: usize) -> Vec<Buyer<'s>> {
+    join_all((0..count).map(|_| shop.authorized(provider))).await
+}
+
+async fn all_pay(buyers: &[Buyer<'_>]) {
+    for reply in join_all(buyers.iter().map(Buyer::confirm)).await {
+        assert_eq!(reply.is(200)["attempts"], 1);
+    }
+}
+
+/// With 32 calls at a time, a provider that took 1 s took 30 payments a second.
+#[tokio::test]
+async fn a_slow_provider_gets_many_calls_at_once() {
+    let shop = Shop::start().await;
+    let buyers = authorized(&shop, "toss", 110).await;
+    shop.toss.hold(Operation::Confirm);
+    tokio::join!(all_pay(&buyers), async {
+        reaches(buyers.len(), || shop.toss.running()).await;
+        shop.toss.release(Operation::Confirm);
+    });
+    assert_eq!(shop.toss.books(|books| books.transactions.len()), buyers.len());
+}
+
+#[tokio::test]
+async fn our_own_backlog_costs_no_buyer_their_units() {
+    let shop = Shop::start_with(|options| options.toss.limits.concurrency = 2, |it| it).await;
+    let buyers = authorized(&shop, "toss", 6).await;
+    shop.toss.hold(Operation::Confirm);
+    advance(&shop.site, 13 * 60).await;
+    join_all(buyers.iter().map(Buyer::confirm_and_leave)).await;
+    reaches(2, || shop.toss.running()).await;
+    for _ in 0..10 {
+        advance(&shop.site, 60).await;
+    }
+    assert_eq!(shop.toss.running(), 2, "the setting");
+    shop.toss.release(Operation::Confirm);
+    all_pay(&buyers).await;
+}
+
+#[tokio::test]
+async fn a_stripe_that_is_down_does_not_stop_toss() {
+    let shop = Shop::start_with(|_| {}, |it| it.pausing(Duration::from_hours(1))).await;
+    let stuck = authorized(&shop, "stripe", 70).await;
+    shop.stripe.always_fails(Fault::Refuse(503, "lock_timeout"));
+    join_all(stuck.iter().map(Buyer::confirm_and_leave)).await;
+    reaches(stuck.len() + 3, || shop.stripe.calls().len()).await;
+    // Now all of them are due, and older than any call to Toss.
+    advance(&shop.site, 60).await;
+    shop.paid("toss").await;
+}
+
+#[tokio::test]
+async fn a_stripe_that_hangs_does_not_stop_toss() {
+    let shop = Shop::start().await;
+    let stuck = authorized(&shop, "stripe", 40).await;
+    shop.stripe.hold(Operation::Confirm);
+    shop.stripe.hold(Operation::Look);
+    join_all(stuck.iter().map(Buyer::confirm_and_leave)).await;
+    reaches(20, || shop.stripe.running()).await;
+    shop.paid("toss").await;
+    for buyer in &stuck {
+        // No call to Stripe had to time out first.
+        buyer.is(&json!({ "status": "confirming", "outcome_unknown": false })).await;
+    }
+}
+
+#[tokio::test]
+async fn a_waiting_buyer_goes_before_older_refunds() {
+    let shop = Shop::start_with(|options| options.toss.limits.concurrency = 1, |it| it).await;
+    let canceled = authorized(&shop, "toss", 4).await;
+    all_pay(&canceled).await;
+    shop.toss.hold(Operation::Refund);
+    join_all(canceled.iter().map(Buyer::cancel)).await;
+    reaches(1, || shop.toss.running()).await;
+    let buyer = shop.authorized("toss").await;
+    let confirming = json!({ "attempts": 1 });
+    let (reply, ()) = tokio::join!(buyer.confirm(), async {
+        buyer.becomes(&confirming).await;
+        shop.toss.release_one(Operation::Refund);
+    });
+    reply.is(200);
+    assert!(shop.toss.seen(Operation::Refund).len() <= 2);
+    shop.toss.release(Operation::Refund);
+    for buyer in &canceled {
+        buyer.becomes(&json!({ "status": "refunded" })).await;
+    }
+}
+
+#[tokio::test]
+async fn calls_stay_below_the_rate_of_the_settings() {
+    let shop = Shop::start_with(|options| options.toss.limits.rate = 5, |it| it).await;
+    let buyers = authorized(&shop, "toss", 16).await;
+    let start = Instant::now();
+    all_pay(&buyers).await;
+    // Even with a burst of one second's calls. A slow machine only takes longer.
+    assert!(start.elapsed() >= Duration::from_secs(2), "{:?}", start.elapsed());
+}
+
+/// The account allows less than the settings say.
+#[tokio::test]
+async fn calls_slow_down_after_429_and_nobody_is_declined() {
+    let shop = Shop::start().await;
+    let buyers = authorized(&shop, "stripe", 40).await;
+    shop.stripe.limit_rate(8);
+    all_pay(&buyers).await;
+    let exchanges = shop.stripe.exchanges();
+    let refused = exchanges.iter().filter(|(_, (status, _))| *status == 429).count();
+    assert!(refused < buyers.len(), "{refused} responses of 429");
+    let looks = shop.stripe.seen(Operation::Look);
+    assert_eq!(looks, [], "a 429 says that nothing was done");
+}
+
+/// 400 buyers caused 2 847 responses of 429, because every event was looked up.
+#[tokio::test]
+async fn webhooks_that_tell_nothing_new_cause_no_call() {
+    let shop = Shop::start().await;
+    let mut undecided = shop.buyer().await;
+    undecided.choose("stripe").await.is(201);
+    shop.stripe.books(|books| books.decline(&undecided.reference));
+    let calls = || (shop.stripe.calls(), shop.toss.calls());
+    let deliver_twice = async || {
+        shop.idle().await;
+        let (before, events) = (calls(), (shop.stripe.take_events(), shop.toss.take_events()));
+        for _ in 0..2 {
+            for event in &events.0 {
+                shop.stripe.send(&shop.site, event).await.is(200);
+            }
+            for event in &events.1 {
+                shop.toss.send(&shop.site, event).await.is(200);
+            }
+            shop.idle().await;
+        }
+        assert_eq!(calls(), before);
+    };
+    let buyers = [shop.paid("stripe").await, shop.paid("toss").await];
+    deliver_twice().await;
+    for buyer in buyers.iter().chain([&undecided]) {
+        buyer.cancel().await;
+    }
+    deliver_twice().await;
+}

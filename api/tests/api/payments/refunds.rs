@@ -1,0 +1,407 @@
+//! Refunds and disputes are facts of the provider, which reach the order by webhook and by
+//! reconciliation.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::shop::{Buyer, PRICE, Shop, eventually, reaches, won};
+use crate::buying::settle;
+use crate::clock::advance;
+use crate::provider::{Books as _, Fault, Operation};
+use crate::reconciliation::next_morning;
+
+/// How the shop learns what happened at a provider.
+#[derive(Clone, Copy, Debug)]
+enum Channel {
+    Webhook,
+    /// Of the day on which it happened, which is later than that of the payment.
+    Reconciliation,
+}
+
+const CHANNELS: [Channel; 2] = [Channel::Webhook, Channel::Reconciliation];
+
+impl Channel {
+    /// Has something happen at a provider on the next day, and the shop learn of it.
+    async fn reports(self, shop: &Shop, provider: &str, happen: impl FnOnce()) {
+        shop.idle().await;
+        shop.deliver().await;
+        match self {
+            Self::Webhook => {
+                shop.idle().await;
+                happen();
+                shop.deliver().await;
+            }
+            Self::Reconciliation => {
+                let day = next_morning(&shop.site).await;
+                shop.idle().await;
+                happen();
+                shop.reconcile(provider, day).await;
+            }
+        }
+    }
+}
+
+/// A shop whose timer ships after 10 days.
+async fn start() -> Shop {
+    let shop = Shop::start().await;
+    let settings = shop.site.get("/v1/admin/settings").token(&shop.site.admin()).send().await;
+    let ask = shop.site.ask("PATCH", "/v1/admin/settings").token(&shop.site.admin());
+    let ask = ask.header("if-match", settings.header("etag").unwrap());
+    ask.json(&json!({ "ship_after_seconds": 10 * 86_400 })).send().await.is(200);
+    shop
+}
+
+fn refund(status: &str, amount: i64) -> Value {
+    json!({ "status": status, "amount": won(amount) })
+}
+
+fn refund_in_dashboard(shop: &Shop, provider: &str, buyer: &Buyer<'_>, amount: i64) {
+    match provider {
+        "stripe" => shop.stripe.books(|books| books.refund_in_dashboard(&buyer.reference, amount)),
+        _ => shop.toss.books(|books| books.cancel(&buyer.reference, amount, "By phone")),
+    }
+}
+
+/// Asserts that neither staff nor the timer ship the order until its review is closed.
+async fn is_held_until_reviewed(shop: &Shop, buyer: &Buyer<'_>) {
+    shop.review_alarm(true).await;
+    assert_eq!(shop.listed("review").await, [buyer.payment_id()]);
+    buyer.staff_order("/shipments").await.is_problem(409, "payment_under_review");
+    advance(&shop.site, 11 * 86_400).await;
+    buyer.is(&json!({ "order_status": "paid" })).await;
+    assert_eq!(buyer.payment().await.get("review"), None, "that is for staff");
+
+    assert_eq!(buyer.staff_payment("/reviews").await.is(201)["review"], Value::Null);
+    shop.review_alarm(false).await;
+    // The same facts do not open it again.
+    buyer.staff_payment("/lookups").await.is(201);
+    shop.idle().await;
+    assert_eq!(shop.listed("review").await, [""; 0]);
+    advance(&shop.site, 11 * 86_400).await;
+    assert_ne!(buyer.details().await["order_status"], "paid");
+}
+
+#[tokio::test]
+async fn a_pending_refund_is_not_refunded() {
+    for (channel, status) in CHANNELS.into_iter().zip(["requires_action", "pending"]) {
+        let shop = start().await;
+        shop.stripe.books(|books| books.refund_status = status);
+        let buyer = shop.paid("stripe").await;
+        buyer.cancel().await;
+        shop.idle().await;
+        buyer
+            .is(&json!({
+                "status": "refund_pending", "refunded": won(0), "owed": won(PRICE),
+                "refunds": [refund("pending", PRICE)], "captures": [{ "refund": "pending" }],
+            }))
+            .await;
+        assert_eq!(shop.listed("owed").await, [buyer.payment_id()]);
+
+        let succeed = || shop.stripe.books(|books| books.end_refund(0, "succeeded"));
+        channel.reports(&shop, "stripe", succeed).await;
+        buyer
+            .becomes(&json!({
+                "status": "refunded", "refunded": won(PRICE), "owed": won(0), "review": null,
+                "refunds": [refund("succeeded", PRICE)], "captures": [{ "refund": "done" }],
+            }))
+            .await;
+        assert_eq!(shop.listed("owed").await, [""; 0]);
+        assert_eq!(shop.stripe.books(|books| books.refunds.len()), 1);
+    }
+}
+
+#[tokio::test]
+async fn a_refund_that_fails_later_is_owed_until_staff_retry_it() {
+    for channel in CHANNELS {
+        let shop = start().await;
+        let buyer = shop.paid("stripe").await;
+        buyer.cancel().await;
+        buyer.becomes(&json!({ "status": "refunded" })).await;
+        advance(&shop.site, 20 * 86_400).await;
+        let fail = || shop.stripe.books(|books| books.end_refund(0, "failed"));
+        channel.reports(&shop, "stripe", fail).await;
+        let failed = json!({ "status": "failed", "failure_code": "expired_or_canceled_card" });
+        buyer
+            .becomes(&json!({
+                "status": "refund_pending", "refunded": won(0), "owed": won(PRICE),
+                "refunds": [failed], "review": "refund_failed",
+            }))
+            .await;
+        shop.review_alarm(true).await;
+        assert_eq!(shop.listed("owed").await, [buyer.payment_id()]);
+        shop.idle().await;
+        assert_eq!(shop.stripe.seen(Operation::Refund).len(), 1, "staff decide");
+
+        match channel {
+            Channel::Webhook => buyer.staff_payment("/refund-retries").await.is(201),
+            Channel::Reconciliation => buyer.staff_order("/refunds").await.is(201),
+        };
+        let refunded = json!({
+            "status": "refunded", "refunded": won(PRICE), "owed": won(0), "review": null,
+            "refunds": [failed, refund("succeeded", PRICE)],
+        });
+        buyer.becomes(&refunded).await;
+        shop.review_alarm(false).await;
+        assert_eq!(buyer.staff_payment("/refund-retries").await.status, 409);
+
+        // Stripe repeats its events, in any order.
+        let events = shop.stripe.books(|books| books.events().to_vec());
+        for event in events.iter().rev() {
+            shop.stripe.send(&shop.site, event).await.is(200);
+        }
+        shop.idle().await;
+        buyer.is(&refunded).await;
+        assert_eq!(shop.stripe.books(|books| books.refunded(&buyer.reference)), PRICE);
+    }
+}
+
+#[tokio::test]
+async fn a_dispute_holds_back_shipping_until_staff_decide() {
+    for (channel, end) in CHANNELS.into_iter().zip(["won", "lost"]) {
+        let shop = start().await;
+        let buyer = shop.paid("stripe").await;
+        let dispute = |status| shop.stripe.books(|books| books.dispute(&buyer.reference, status));
+        channel.reports(&shop, "stripe", || dispute("needs_response")).await;
+        let open = json!({ "status": "open", "amount": won(PRICE) });
+        buyer.becomes(&json!({ "status": "paid", "dispute": open, "review": "disputed" })).await;
+        assert_eq!(buyer.payment().await["dispute"], open);
+        is_held_until_reviewed(&shop, &buyer).await;
+        channel.reports(&shop, "stripe", || dispute(end)).await;
+        if matches!(channel, Channel::Reconciliation) {
+            // No list of the day has an older dispute, so an open one is polled every hour.
+            eventually(async || {
+                advance(&shop.site, 3_600).await;
+                let dispute = buyer.details().await["dispute"].take();
+                (dispute["status"] == end).then_some(()).ok_or_else(|| dispute.to_string())
+            })
+            .await;
+        }
+        buyer.becomes(&json!({ "dispute": { "status": end } })).await;
+    }
+}
+
+#[tokio::test]
+async fn the_refund_of_a_disputed_charge_fails_and_is_not_repeated() {
+    let shop = start().await;
+    let buyer = shop.paid("stripe").await;
+    shop.stripe.books(|books| books.dispute(&buyer.reference, "needs_response"));
+    buyer.cancel().await;
+    let failed = json!({ "status": "failed", "failure_code": "charge_disputed" });
+    buyer.becomes(&json!({ "status": "refund_pending", "refunds": [failed] })).await;
+    shop.review_alarm(true).await;
+    shop.idle().await;
+    assert_eq!(shop.stripe.seen(Operation::Refund).len(), 1);
+
+    // The bank has given the money back, so the shop owes none.
+    shop.stripe.books(|books| books.dispute(&buyer.reference, "lost"));
+    shop.deliver().await;
+    buyer.becomes(&json!({ "dispute": { "status": "lost" }, "owed": won(0) })).await;
+}
+
+#[tokio::test]
+async fn a_partial_refund_in_the_dashboard_holds_back_shipping_until_staff_decide() {
+    for provider in ["stripe", "toss"] {
+        for channel in CHANNELS {
+            let shop = start().await;
+            let buyer = shop.paid(provider).await;
+            let happen = || refund_in_dashboard(&shop, provider, &buyer, 4_000);
+            channel.reports(&shop, provider, happen).await;
+            buyer
+                .becomes(&json!({
+                    "status": "paid", "refunded": won(4_000), "owed": won(0),
+                    "refunds": [refund("succeeded", 4_000)], "captures": [{ "refund": "none" }],
+                    "review": "refunded_at_provider",
+                }))
+                .await;
+            is_held_until_reviewed(&shop, &buyer).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_order_that_was_refunded_in_the_dashboard_is_canceled_without_a_second_refund() {
+    // In two parts, so that Toss shows PARTIAL_CANCELED with a balance of 0.
+    for (provider, parts) in
+        [("stripe", &[PRICE][..]), ("toss", &[PRICE]), ("toss", &[1, PRICE - 1])]
+    {
+        let shop = start().await;
+        let buyer = shop.paid(provider).await;
+        for amount in parts {
+            refund_in_dashboard(&shop, provider, &buyer, *amount);
+        }
+        shop.deliver().await;
+        let refunded = json!({ "status": "refunded", "refunded": won(PRICE), "owed": won(0) });
+        buyer.becomes(&refunded).await;
+        buyer.staff_order("/shipments").await.is_problem(409, "payment_under_review");
+        assert_eq!(buyer.staff_order("/cancellations").await.is(201)["status"], "canceled");
+        shop.idle().await;
+        buyer.is(&refunded).await;
+        assert_eq!(
+            [shop.stripe.seen(Operation::Refund), shop.toss.seen(Operation::Refund)],
+            [[], []]
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_cancellation_gives_back_what_the_dashboard_left() {
+    for provider in ["stripe", "toss"] {
+        for is_known in [true, false] {
+            let shop = start().await;
+            let buyer = shop.paid(provider).await;
+            refund_in_dashboard(&shop, provider, &buyer, 4_000);
+            if is_known {
+                shop.deliver().await;
+                buyer.becomes(&json!({ "refunded": won(4_000) })).await;
+            }
+            buyer.cancel().await;
+            let refunded = json!({ "status": "refunded", "refunded": won(PRICE), "owed": won(0) });
+            let details = buyer.becomes(&refunded).await;
+            let refunds = details["refunds"].as_array().unwrap().iter();
+            let counted = refunds.filter(|refund| refund["status"] != "failed");
+            let sum: i64 = counted.map(|refund| refund["amount"]["amount"].as_i64().unwrap()).sum();
+            assert_eq!(sum, PRICE, "{details}");
+            assert_eq!(shop.reconcile(provider, shop.day).await["findings"], json!([]));
+        }
+    }
+}
+
+/// The webhook of our own refund may come before the response to the call that made it.
+#[tokio::test]
+async fn our_own_refund_is_not_taken_for_one_from_the_dashboard() {
+    for provider in ["stripe", "toss"] {
+        let shop = start().await;
+        let buyer = shop.paid(provider).await;
+        shop.stripe.fails(Operation::Refund, 0, Fault::DropAfter);
+        shop.toss.fails(Operation::Refund, 0, Fault::DropAfter);
+        shop.deliver().await;
+        buyer.cancel().await;
+        let made = || {
+            shop.stripe.books(|it| it.refunds.len())
+                + shop.toss.books(|it| it.transactions.len() / 2)
+        };
+        reaches(1, made).await;
+        shop.deliver().await;
+        let refunds = [refund("succeeded", PRICE)];
+        let refunded = json!({ "status": "refunded", "refunds": refunds, "review": null });
+        buyer.becomes(&refunded).await;
+        shop.idle().await;
+        buyer.is(&refunded).await;
+    }
+}
+
+/// Toss needs the buyer's bank account for that, which the shop does not have.
+#[tokio::test]
+async fn the_refund_of_a_deposit_fails_and_is_owed_until_it_is_made_in_the_dashboard() {
+    let shop = start().await;
+    let buyer = shop.authorized("toss").await;
+    shop.toss.books(|books| {
+        books.payment(&buyer.reference).is_virtual_account = true;
+        books.approve(&buyer.reference);
+    });
+    buyer.confirm().await.is(200);
+    buyer.cancel().await;
+    let failed = [refund("failed", PRICE)];
+    buyer
+        .becomes(&json!({ "refunds": failed, "owed": won(PRICE), "review": "refund_failed" }))
+        .await;
+    refund_in_dashboard(&shop, "toss", &buyer, PRICE);
+    shop.deliver().await;
+    buyer.becomes(&json!({ "status": "refunded", "refunded": won(PRICE), "owed": won(0) })).await;
+}
+
+#[tokio::test]
+async fn a_forged_toss_webhook_refunds_nothing() {
+    let shop = start().await;
+    let buyer = shop.paid("toss").await;
+    let mut event = shop.toss.take_events().pop().unwrap();
+    event["data"]["status"] = "CANCELED".into();
+    event["data"]["balanceAmount"] = 0.into();
+    event["data"]["cancels"] =
+        json!([{ "transactionKey": "TX9", "cancelAmount": PRICE, "cancelStatus": "DONE" }]);
+    shop.toss.send(&shop.site, &event).await.is(200);
+    shop.idle().await;
+    buyer.is(&json!({ "status": "paid", "refunds": [], "review": null })).await;
+}
+
+#[tokio::test]
+async fn money_that_was_paid_by_transfer_is_owed_until_staff_have_sent_it_back() {
+    let shop = start().await;
+    let (buyer, _kept) = (shop.buyer().await, shop.paid("toss").await);
+    settle(&shop.site, &buyer.order).await;
+    assert_eq!(shop.listed("owed").await, [""; 0]);
+    buyer.cancel().await;
+    buyer.is(&json!({ "status": "refund_pending", "owed": won(PRICE) })).await;
+    assert_eq!(shop.listed("owed").await, [buyer.payment_id()]);
+    let resolutions = format!("/v1/admin/payments/{}/resolutions", buyer.payment_id());
+    let body = json!({ "outcome": "refunded", "reason": "Sent back by transfer." });
+    shop.staff_post(&resolutions, &body).await.is(201);
+    buyer.is(&json!({ "status": "refunded", "refunded": won(PRICE), "owed": won(0) })).await;
+    assert_eq!(shop.listed("owed").await, [""; 0]);
+}
+
+#[tokio::test]
+async fn a_dispute_holds_back_shipping_even_if_the_key_may_not_read_disputes() {
+    let shop = start().await;
+    shop.stripe.books(|books| books.forbidden = vec!["disputes"]);
+    let buyer = shop.paid("stripe").await;
+    shop.stripe.books(|books| books.dispute(&buyer.reference, "needs_response"));
+    shop.deliver().await;
+    buyer.becomes(&json!({ "dispute": { "status": "open" }, "review": "disputed" })).await;
+    assert_eq!(shop.reconcile("stripe", shop.day).await["compared"], 1);
+
+    shop.stripe.books(|books| {
+        books.forbidden.clear();
+        books.dispute(&buyer.reference, "won");
+    });
+    shop.deliver().await;
+    buyer.becomes(&json!({ "dispute": { "status": "won" } })).await;
+}
+
+/// A read that fails says nothing about the refund, which may still be running.
+#[tokio::test]
+async fn a_slow_refund_keeps_its_idempotency_key() {
+    let shop = Shop::start_with(|_| {}, |it| it.answering_within(Duration::from_secs(1))).await;
+    let buyers = [shop.paid("stripe").await, shop.paid("toss").await];
+    shop.stripe.hold(Operation::Refund);
+    shop.toss.hold(Operation::Refund);
+    shop.stripe.fails(Operation::Look, 1, Fault::FailBefore);
+    shop.toss.fails(Operation::Look, 1, Fault::FailBefore);
+    for buyer in &buyers {
+        buyer.cancel().await;
+    }
+    let calls = || [shop.stripe.seen(Operation::Refund), shop.toss.seen(Operation::Refund)];
+    reaches(2, || calls().iter().map(Vec::len).min().unwrap()).await;
+    for calls in calls() {
+        assert_eq!(calls[0].key, calls[1].key);
+    }
+}
+
+#[tokio::test]
+async fn a_refund_that_toss_is_busy_with_has_not_failed() {
+    let shop = start().await;
+    let buyer = shop.paid("toss").await;
+    shop.toss.fails(Operation::Refund, 0, Fault::Refuse(400, "ALREADY_PROCESSING_REQUEST"));
+    buyer.cancel().await;
+    buyer.becomes(&json!({ "refunds": [refund("succeeded", PRICE)], "review": null })).await;
+}
+
+#[tokio::test]
+async fn a_refund_that_was_pending_at_level_1_is_not_made_again_after_finalize() {
+    let shop = Shop::at_level_1().await;
+    shop.stripe.books(|books| books.refund_status = "pending");
+    let buyer = shop.paid("stripe").await;
+    buyer.cancel().await;
+    reaches(1, || shop.stripe.books(|books| books.refunds.len())).await;
+    buyer.is(&json!({ "status": "refund_pending" })).await;
+
+    let finalize = shop.site.post("/v1/cluster/upgrade/finalizations").token(&shop.site.admin());
+    assert!(finalize.send().await.status < 300);
+    shop.stripe.books(|books| books.end_refund(0, "succeeded"));
+    shop.deliver().await;
+    advance(&shop.site, 60).await;
+    let refunds = [refund("succeeded", PRICE)];
+    buyer.becomes(&json!({ "status": "refunded", "refunds": refunds, "review": null })).await;
+    assert_eq!(shop.stripe.books(|books| books.refunds.len()), 1);
+}
