@@ -28,6 +28,7 @@ struct ProductV1 {
 
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Sale")]
+#[expect(clippy::struct_excessive_bools, reason = "the shape is frozen")]
 struct SaleV1 {
     id: SaleId,
     product: ProductId,

@@ -69,7 +69,7 @@ impl Rule for PaymentReport {
                 refunds::refuse(draft, &mut order, *refund, code);
             }
             ProviderReport::Charges(charges) => {
-                order = record_all(draft, order, provider, charges)?
+                order = record_all(draft, order, provider, charges)?;
             }
             ProviderReport::Checked { news, charges, is_open } => {
                 order = record_all(draft, order, provider, charges)?;
