@@ -295,17 +295,17 @@ async fn confirm(call: Call) -> Result<Answer, Problem> {
             || (payment.attempt == attempt && payment.status != PaymentStatus::Confirming)
     };
     let (order, revision) = when(&call, order, has_result).await?;
+    if !has_result(&order) {
+        let detail = "The provider has not said yet whether it took the money. Do not pay again: \
+                      repeat this request with the same key, or read the payment.";
+        return Err(Problem::outcome_unknown().detail(detail).at(revision));
+    }
     match order.payment.status {
         // A refund came after the money was taken.
         PaymentStatus::Paid | PaymentStatus::RefundPending | PaymentStatus::Refunded => {
             let mut answer = call.shown(&PaymentBody::of(&order), revision)?;
             answer.replayed = reply.replayed;
             Ok(answer)
-        }
-        PaymentStatus::Confirming if order.payment.attempt == attempt => {
-            let detail = "The provider has not said yet whether it took the money. Do not pay \
-                          again: repeat this request with the same key, or read the payment.";
-            Err(Problem::outcome_unknown().detail(detail).at(revision))
         }
         // The provider could not be reached while the order held its units. Nobody declined.
         status
