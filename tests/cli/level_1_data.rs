@@ -189,7 +189,7 @@ fn the_old_directory_stays_at_level_1_until_it_is_finalized_and_its_orders_go_on
     shop.shows_what_it_did("audit-log");
 
     // A receipt, a password, a session and an API key.
-    let (admin, customer, none) = (&shop.admin, &shop.customer, &json!({}));
+    let (admin, customer, empty) = (&shop.admin, &shop.customer, &json!({}));
     let line = json!({"sale_id": shop.facts["sale"], "quantity": 1});
     let buy = json!({"lines": [line], "address": shop.facts["address"]}).to_string();
     let again = shop.send(Request::post("/v1/orders", &buy).by(customer).key("before-the-upgrade"));
@@ -205,16 +205,16 @@ fn the_old_directory_stays_at_level_1_until_it_is_finalized_and_its_orders_go_on
     let path = format!("/v1/payments/{}/confirmations", text(&payment["id"]));
     shop.send(Request::post(&path, r#"{"amount":15000}"#).by(customer).key("pay"));
     shop.reaches("payment_pending", "paid", "paid");
-    shop.act(admin, "paid", "refunds", none);
+    shop.act(admin, "paid", "refunds", empty);
     shop.reaches("paid", "canceled", "refunded");
-    assert_eq!(shop.act(admin, "shipping", "deliveries", none)["status"], "delivered");
-    assert_eq!(shop.act(customer, "delivered", "receptions", none)["status"], "confirmed");
+    assert_eq!(shop.act(admin, "shipping", "deliveries", empty)["status"], "delivered");
+    assert_eq!(shop.act(customer, "delivered", "receptions", empty)["status"], "confirmed");
     shop.act(admin, "return_requested", "return-receipts", &json!({"restock": true}));
     shop.reaches("return_requested", "returned", "refunded");
     let owed = text(&shop.order("refund_pending")["payment"]["id"]).to_owned();
     shop.run(&format!("payment resolve {owed} --outcome refunded --reason transferred"));
     shop.reaches("refund_pending", "canceled", "refunded");
-    shop.act(admin, "blocks_the_waitlist", "cancellations", none);
+    shop.act(admin, "blocks_the_waitlist", "cancellations", empty);
     let entry = format!("/v1/waitlist-entries/{}", text(&shop.facts["waitlist_entry"]));
     assert_eq!(shop.send(Request::get(&entry).by(customer)).body["status"], "promoted");
 
