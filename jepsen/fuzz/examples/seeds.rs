@@ -12,16 +12,17 @@ use firstcome_domain::command::{
     AdminBootstrap, Allotment, ApiKeyCreate, ApiKeyRevoke, ArchiveCommit, Attempt, ClockAdvance,
     ClusterChange, ClusterKeyAdd, ClusterKeysStep, ClusterRequest, Command, EffectReport,
     EffectsHold, EffectsRelease, EmailCodeConfirm, EmailCodeRequest, Extended, FeatureLevelRaise,
-    KeyringCreate, LoginFail, MasterCheck, MasterVersionActivate, MasterVersionAdd,
+    KeyringCreate, LoginFail, MailResend, MasterCheck, MasterVersionActivate, MasterVersionAdd,
     MasterVersionRetire, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend,
     OrderRefund, OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset,
-    PaymentBegin, PaymentLook, PaymentResolve, PaymentSelect, Permission, ProductSetStatus,
-    ProductUpdate, ReconciliationReport, ReconciliationRequest, RekeyedUser, Resolution,
-    RestoreSource, ReturnReceive, Role, RoundEnd, SaleCreate, SaleUpdate, Scopes, SessionClose,
-    SessionIssue, SessionOpen, SessionRotate, SettingsUpdate, Settlement, ShipTo, Tick, UserErase,
-    UserManage, UserReveal, UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave,
-    WantedLine, WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate,
-    WebhookTest, WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
+    PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview, PaymentSelect,
+    Permission, ProductSetStatus, ProductUpdate, ProviderReport, ReconciliationReport,
+    ReconciliationRequest, RefundRetry, RekeyedUser, Resolution, RestoreSource, ReturnReceive,
+    Role, RoundEnd, SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen,
+    SessionRotate, SettingsUpdate, Settlement, ShipTo, Tick, UserErase, UserManage, UserReveal,
+    UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave, WantedLine, WebhookCreate,
+    WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate,
+    WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;
@@ -33,6 +34,7 @@ use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::order::row::OrdersByTicket;
 use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::facts::{Charge, ChargeRefund, RefundStatus};
 use firstcome_domain::reconciliation::Report;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::throttle::Device;
@@ -280,6 +282,22 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
     let endless = Settings { receipt_retention_ms: i64::MAX, ..Settings::default() };
     let endless = SettingsUpdate { if_version: 0, settings: endless };
     let level = FeatureLevelRaise { to: 2, release: "0.2.0".into() };
+    let refund = ChargeRefund {
+        provider_ref: "re_1".into(),
+        id: None,
+        amount: 5,
+        status: RefundStatus::Failed,
+        failure_code: Some("declined".into()),
+    };
+    let charge =
+        Charge { provider_ref: "pi_1".into(), amount: 10, refunds: vec![refund], dispute: None };
+    let charges = PaymentReport {
+        order: id(1),
+        provider: Provider::Stripe,
+        report: ProviderReport::Charges(vec![charge]),
+    };
+    let retry = RefundRetry { order: id(1), reason: Sealed(vec![5; 60]) };
+    let review = PaymentReview { order: id(1), reason: Sealed(vec![5; 60]) };
     let ship = OrderShip { id: id(1), tracking_no: Some("T-1".into()) };
     let more = OrderExtend { target: Extended::Order(id(2)), more: MoreTime::Add(600_000) };
     let outage = OutageEnd { since: Millis::new(500) };
@@ -302,6 +320,10 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
         ("settings", staff, Action::SettingsUpdate(settings)),
         ("settings_of_centuries", staff, Action::SettingsUpdate(endless)),
         ("level", staff, Action::FeatureLevelRaise(level)),
+        ("resend_mail", staff, Action::MailResend(MailResend { id: EffectId::new(1) })),
+        ("charges", node, Action::PaymentReport(charges)),
+        ("retry_refund", staff, Action::RefundRetry(retry)),
+        ("review", staff, Action::PaymentReview(review)),
         ("ship", staff, Action::OrderShip(ship)),
         ("more_time", staff, Action::OrderExtend(more)),
         ("outage", node, Action::OutageEnd(outage)),

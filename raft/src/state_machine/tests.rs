@@ -47,8 +47,11 @@ fn proposal(index: u64, command: Bytes) -> EntryResponder<TypeConfig> {
 
 /// Raises the level to one that only a later release knows.
 fn raise() -> Bytes {
+    raise_to(Level::KNOWN.0 + 1)
+}
+
+fn raise_to(to: u16) -> Bytes {
     let release = "7.8.9".to_owned();
-    let to = Level::KNOWN.0 + 1;
     let raise = Action::FeatureLevelRaise(FeatureLevelRaise { to, release });
     let actor = Actor::User { id: UserId::new(1), role: Role::Admin };
     codec::encode_command(
@@ -68,20 +71,26 @@ fn unknown() -> Bytes {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_entry_of_a_later_release_ends_the_node_with_76_and_is_not_applied() {
     let unnamed = "command 65535, version 1,";
+    // Entry 2 raises the level to 2, and so on up to the highest known one. A blank entry follows.
+    let known = u64::from(Level::KNOWN.0);
     for (commands, words, applied) in [
-        (vec![raise()], "7.8.9", None),
-        (vec![raise(), unknown()], "7.8.9", None),
-        (vec![unknown()], unnamed, Some(Revision::new(1))),
-        (vec![unknown(), raise()], unnamed, Some(Revision::new(1))),
+        (vec![raise()], "7.8.9", known),
+        (vec![raise(), unknown()], "7.8.9", known),
+        (vec![unknown()], unnamed, known + 1),
+        (vec![unknown(), raise()], unnamed, known + 1),
     ] {
         let (_dir, _log, mut machine) = OnDisk::real().build().await.unwrap();
-        let commands = (2..).zip(commands).map(|(index, command)| proposal(index, command));
-        let chunk: Vec<_> = [entry(1, Payload::Blank)].into_iter().chain(commands).collect();
+        let raises = (2..=Level::KNOWN.0).map(|to| proposal(to.into(), raise_to(to)));
+        let before: Vec<_> = [entry(1, Payload::Blank)].into_iter().chain(raises).collect();
+        machine.apply(futures_util::stream::iter(before.into_iter().map(Ok))).await.unwrap();
+        let commands = (known + 2..).zip(commands).map(|(index, command)| proposal(index, command));
+        let chunk: Vec<_> =
+            [entry(known + 1, Payload::Blank)].into_iter().chain(commands).collect();
         machine.apply(futures_util::stream::iter(chunk.into_iter().map(Ok))).await.unwrap_err();
         let (code, why) = machine.failure.first().expect("the node ends");
         assert_eq!(code, exit::IDENTITY, "{why}");
         assert!(why.contains(words) && why.contains(codec::RELEASE), "{why}");
-        assert_eq!(machine.state.applied().revision, applied);
+        assert_eq!(machine.state.applied().revision, Some(Revision::new(applied)));
     }
 }
 

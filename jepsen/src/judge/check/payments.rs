@@ -14,7 +14,9 @@ use crate::record::payment::{self, Charge, UNIT_PRICE};
 pub fn check(evidence: &Evidence) -> Finding {
     let mut finding = Finding::new("payments");
     let orders = &evidence.effects.orders;
-    orders.values().for_each(|_| finding.count());
+    for _ in orders.values() {
+        finding.count();
+    }
     check_units(evidence, &mut finding);
     check_told_paid(evidence, &mut finding);
     if let Some(charges) = &evidence.charges {
@@ -115,11 +117,11 @@ fn check_order(row: &OrderRow, charges: &[&Charge], finding: &mut Finding) {
 
 /// A buyer pays again only after a decline, so a second charge means that one was made up.
 fn check_declines(evidence: &Evidence, charges: &[Charge], finding: &mut Finding) {
-    let mut charged: BTreeMap<String, usize> = BTreeMap::new();
+    let mut by_order: BTreeMap<String, usize> = BTreeMap::new();
     for charge in charges.iter().filter(|charge| charge.taken > 0) {
-        *charged.entry(charge.order()).or_default() += 1;
+        *by_order.entry(charge.order()).or_default() += 1;
     }
-    for (order, times) in charged.iter().filter(|(_, times)| **times > 1) {
+    for (order, times) in by_order.iter().filter(|(_, times)| **times > 1) {
         finding.wrong(format!("{order} was charged {times} times"));
     }
     let declined: Vec<&Charge> = charges.iter().filter(|charge| charge.declined).collect();
