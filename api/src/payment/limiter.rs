@@ -1,10 +1,10 @@
 //! Keeps the calls to one provider within its limits, buyers first.
 //!
 //! A call needs a [`Permit`], which bounds concurrency; each of its requests then waits for its turn
-//! at its endpoint. Requests are spaced evenly, so that no window of the provider's sees a burst.
+//! at its endpoint. Requests are spaced evenly, and no second has more of them than the limit.
 //! A 429 lowers the rate of its endpoint, which then recovers by itself.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use super::options::ProviderLimits;
 
 /// The share of a limit that is used: requests do not arrive as evenly as they leave.
-const HEADROOM: f64 = 0.95;
+const HEADROOM: f64 = 0.97;
 /// What a 429 multiplies the rate by, once a second at most.
 const SLOW_DOWN: f64 = 0.7;
 /// What each second without one multiplies it by.
@@ -26,8 +26,8 @@ const RATE_MAX: f64 = 2_000.0;
 /// How long an endpoint rests after a 429, at least and at most. A longer `Retry-After` holds for the
 /// call that got it.
 const REST: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
-/// How late a request may leave without delaying the next one: a few ticks of the timer.
-const SLACK: Duration = Duration::from_millis(5);
+/// How much lost time is made up for: in a rush, the threads wake up late again and again.
+const CATCH_UP: Duration = Duration::from_millis(200);
 /// How often a background request checks whether buyers are still waiting.
 const GIVE_WAY: Duration = Duration::from_millis(20);
 /// Calls of one kind that may wait for their first turn, without a rate to go by.
@@ -183,6 +183,10 @@ struct Pace {
     /// The rate after the last 429, and when that came.
     slowed: Option<(f64, Instant)>,
     next: Instant,
+    /// When the latest requests left, as many as a second may have.
+    latest: VecDeque<Instant>,
+    /// How many that is; 0 without a limit worth keeping them for.
+    per_second: usize,
     /// When the current second began, its requests, and those of the second before.
     counted: (Instant, u32, u32),
 }
@@ -190,8 +194,10 @@ struct Pace {
 impl Pace {
     fn new(limit: u64, now: Instant) -> Self {
         let limit = u32::try_from(limit).ok().filter(|limit| *limit > 0);
+        let per_second = limit.filter(|limit| f64::from(*limit) <= RATE_MAX).unwrap_or(0) as usize;
         let limit = limit.map_or(f64::INFINITY, |limit| f64::from(limit) * HEADROOM);
-        Self { limit, slowed: None, next: now, counted: (now, 0, 0) }
+        let latest = VecDeque::new();
+        Self { limit, slowed: None, next: now, latest, per_second, counted: (now, 0, 0) }
     }
 
     fn rate(&self, now: Instant) -> f64 {
@@ -201,13 +207,20 @@ impl Pace {
 
     /// Lets a request leave, or says when to come back.
     fn take(&mut self, now: Instant) -> Result<(), Instant> {
-        if now < self.next {
-            return Err(self.next);
+        let oldest = self.latest.front().filter(|_| self.latest.len() == self.per_second);
+        let at = oldest.map_or(self.next, |at| self.next.max(*at + SECOND.div_f64(HEADROOM)));
+        if now < at {
+            return Err(at);
+        }
+        self.latest.push_back(now);
+        if self.latest.len() > self.per_second {
+            self.latest.pop_front();
         }
         let rate = self.rate(now);
         if rate <= RATE_MAX {
-            let left_at = if now - self.next <= SLACK { self.next } else { now };
-            self.next = left_at + SECOND.div_f64(rate);
+            // After a 429 the real limit is not known, so nothing bounds a burst.
+            let catch_up = if rate < self.limit { CATCH_UP / 10 } else { CATCH_UP };
+            self.next += (now - self.next).saturating_sub(catch_up) + SECOND.div_f64(rate);
         }
         let (since, this, before) = self.counted;
         self.counted =

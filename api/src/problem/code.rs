@@ -92,7 +92,7 @@ codes! {
     PaymentMethodMissing "payment_method_missing" 409 final "No payment method", "Choose a provider first: POST /v1/orders/{id}/payments.";
     NothingToResolve "nothing_to_resolve" 409 final "Nothing to resolve", "This payment has no open question of this kind: see payment_status.";
     RefundLimitExceeded "refund_limit_exceeded" 409 final "Refund too large", "Your role may refund orders up to limit, in minor units. Ask an admin.";
-    PaymentUnderReview "payment_under_review" 409 final "Payment under review", "Look at the payment before you ship this order: see review. Then close the review, or cancel the order.";
+    PaymentUnderReview "payment_under_review" 409 final "Payment under review", "Close the review of its payment before you ship this order, or cancel it: see review.";
     TooManyRefunds "too_many_refunds" 409 final "Too many refunds", "An order has at most 20 refunds. Give the money back in another way, and record that with a resolution.";
     WishlistFull "wishlist_full" 409 final "Wishlist full", "A wishlist holds at most 100 items. Remove one first.";
     WishlistEmpty "wishlist_empty" 409 final "Wishlist empty", "There is nothing on the wishlist to order.";

@@ -33,6 +33,21 @@ fn a_known_limit_is_used_and_never_exceeded() {
     assert!(accepted >= 25 * 60 * 9 / 10, "{accepted}");
 }
 
+/// Story: under load each request left some 10 ms late, and Stripe was called at 0.75 of its limit.
+#[test]
+fn late_wake_ups_cost_little_and_cause_no_burst() {
+    let start = Instant::now();
+    let (mut pace, mut now, mut sent) = (Pace::new(25, start), start, Vec::new());
+    for late_ms in [10, 3, 25, 8, 14].into_iter().cycle().take(500) {
+        while let Err(at) = pace.take(now) {
+            now = at + Duration::from_millis(late_ms);
+        }
+        sent.push(now);
+    }
+    assert!((now - start).as_secs_f64() < 500.0 / 25.0 / 0.92, "{:?}", now - start);
+    assert!(sent.windows(26).all(|sent| sent[25] - sent[0] > SECOND));
+}
+
 #[test]
 fn a_lower_limit_is_found_from_429s() {
     for (limit, allowed) in [(0, 100), (100, 25)] {
@@ -48,7 +63,7 @@ fn the_rate_recovers_up_to_the_limit() {
     let mut pace = Pace::new(100, now);
     pace.slow_down(now, None);
     assert!(pace.rate(now) < 70.0);
-    assert!((pace.rate(now + Duration::from_hours(24)) - 95.0).abs() < 0.001);
+    assert!((pace.rate(now + Duration::from_hours(24)) - 97.0).abs() < 0.001);
 }
 
 #[test]
