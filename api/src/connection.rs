@@ -517,7 +517,7 @@ mod tests {
         let routes = Router::new().route("/livez", get(async || "x".repeat(1_000)));
         let (stop, stopping) = watch::channel(false);
         let peer = IpAddr::from([192, 0, 2, 1]);
-        let slot = slots::Slots::of_api(&crate::ApiOptions::default()).take(peer).unwrap();
+        let slot = crate::ApiOptions::default().slots().take(peer).unwrap();
         tokio::spawn(serve(server, Some(peer), slot, Door::from(routes), stopping));
         stop
     }

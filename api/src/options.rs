@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::backups::Backups;
 use crate::certificate::Certificates;
-use crate::connection::slots::Connections;
+use crate::connection::slots::{Connections, Slots};
 use crate::country::Country;
 use crate::issuer::Issuers;
 use crate::mail::{MailOptions, Mailer};
@@ -74,6 +74,14 @@ pub struct ApiOptions {
     pub backups: Arc<Backups>,
     /// What sends mail on this node, for its state to be shown.
     pub mailer: Option<Arc<Mailer>>,
+}
+
+impl ApiOptions {
+    /// The connection slots of the API's port.
+    pub(crate) fn slots(&self) -> Slots {
+        let per_client = (self.max_connections_ip, self.limits.clone());
+        Slots::of_api(Arc::clone(&self.connections), self.max_connections, per_client)
+    }
 }
 
 impl Default for ApiOptions {

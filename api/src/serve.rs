@@ -33,8 +33,7 @@ pub async fn serve(
     options: ApiOptions,
     shutdown: impl Future<Output = ()>,
 ) -> io::Result<()> {
-    accept_all(listener, door.into(), Slots::of_api(&options), &options.certificates, shutdown)
-        .await
+    accept_all(listener, door.into(), options.slots(), &options.certificates, shutdown).await
 }
 
 /// Serves health checks and metrics alone, on a port that customers do not reach.

@@ -21,7 +21,6 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::Scope;
-use crate::options::ApiOptions;
 use crate::rate::{RateLimits, network};
 
 /// Slots beyond the limit, for health checks and metrics.
@@ -128,13 +127,12 @@ pub(crate) struct Slots {
 
 impl Slots {
     /// Those of the port of the API.
-    pub(crate) fn of_api(options: &ApiOptions) -> Self {
-        Self {
-            connections: Arc::clone(&options.connections),
-            max: options.max_connections,
-            scope: Scope::Everything,
-            per_client: Some((options.max_connections_ip, options.limits.clone())),
-        }
+    pub(crate) const fn of_api(
+        connections: Arc<Connections>,
+        max: usize,
+        per_client: (usize, RateLimits),
+    ) -> Self {
+        Self { connections, max, scope: Scope::Everything, per_client: Some(per_client) }
     }
 
     /// Those of a port for health checks and metrics alone.

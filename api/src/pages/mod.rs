@@ -19,6 +19,7 @@ mod model;
 mod pending;
 mod purchase;
 mod recent;
+mod sealed_form;
 mod trouble;
 mod visit;
 mod words;
@@ -165,7 +166,7 @@ async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Respo
 /// Every page and form.
 async fn page(v: &Visit) -> Result<Page, Trouble> {
     // One that could be opened has been replaced by its content.
-    if v.form().contains_key(pending::FIELD) {
+    if v.form().contains_key(sealed_form::FIELD) {
         return Ok(pending::expired(v));
     }
     let path = v.path().trim_matches('/').to_owned();

@@ -1,6 +1,5 @@
 //! One visit: who asks for a page, in which language, and what the API answers them.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::Router;
@@ -17,7 +16,8 @@ use tower::ServiceExt as _;
 
 use super::cookies::Cookies;
 use super::model::{Login, Problem, Tokens};
-use super::{Pages, pending, recent};
+use super::sealed_form::{self, Form};
+use super::{Pages, recent};
 use crate::body;
 use crate::keys::Keys;
 use crate::language::prefers_korean;
@@ -29,9 +29,6 @@ const FORM_BYTES_MAX: usize = 16 * 1024;
 const LONG_FORM_BYTES_MAX: usize = 96 * 1024;
 /// Forms are read before anybody knows who sends them, so only a few at a time may be long.
 static LONG_FORMS: Semaphore = Semaphore::const_new(64);
-
-/// The fields of a form, by name.
-pub(super) type Form = BTreeMap<String, String>;
 
 /// A request for a page.
 pub(super) struct Visit {
@@ -87,9 +84,10 @@ impl Visit {
         let sent = if is_form { body::read(sent, bytes_max).await } else { Ok("".into()) };
         let sent = sent.map_err(|problem| problem.status().into_response())?;
         let form: Form = form_urlencoded::parse(&sent).into_owned().collect();
-        let open =
-            |field: &String| pending::open(&pages.keys, parts.uri.path(), field, pending::now());
-        let form = form.get(pending::FIELD).and_then(open).unwrap_or(form);
+        let open = |field: &String| {
+            sealed_form::open(&pages.keys, parts.uri.path(), field, sealed_form::now())
+        };
+        let form = form.get(sealed_form::FIELD).and_then(open).unwrap_or(form);
         Ok(Self {
             api: pages.api.clone(),
             keys: Arc::clone(&pages.keys),

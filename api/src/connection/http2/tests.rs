@@ -41,7 +41,7 @@ impl Server {
         let ((stop, stopping), places) = (watch::channel(false), Arc::new(Semaphore::new(1)));
         let another = move || Arc::clone(&places).try_acquire_owned().ok();
         let peer = IpAddr::from([192, 0, 2, 1]);
-        let slots = Slots::of_api(&ApiOptions { max_connections: 1, ..ApiOptions::default() });
+        let slots = ApiOptions { max_connections: 1, ..ApiOptions::default() }.slots();
         let serving =
             serve(server, peer, slots.take(peer).unwrap(), routes.into(), stopping, another);
         (Self { serving: tokio::spawn(serving), stop, slots }, client)

@@ -4,12 +4,13 @@ use futures_util::FutureExt as _;
 use tokio::time::advance;
 
 use super::*;
+use crate::ApiOptions;
 
 fn slots(max_connections: usize, max_connections_ip: usize) -> Slots {
     let trusted_proxies = vec!["198.51.100.0/24".parse().unwrap()];
     let limits = RateLimits { trusted_proxies, ..RateLimits::default() };
     let options = ApiOptions { max_connections, max_connections_ip, limits, ..Default::default() };
-    Slots::of_api(&options)
+    options.slots()
 }
 
 fn take(slots: &Slots, peer: &str) -> Option<Slot> {

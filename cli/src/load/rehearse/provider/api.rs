@@ -26,11 +26,11 @@ pub(super) trait Api {
 
 /// Money that was taken from a buyer, in minor units.
 #[derive(Clone)]
-pub(in super::super) struct Charge {
+pub(crate) struct Charge {
     /// The order that the buyer meant to pay for, whatever the node told the provider.
-    pub(in super::super) order: String,
-    pub(in super::super) amount: i64,
-    pub(in super::super) refunded: i64,
+    pub(crate) order: String,
+    pub(crate) amount: i64,
+    pub(crate) refunded: i64,
 }
 
 pub(super) struct Call<'a> {

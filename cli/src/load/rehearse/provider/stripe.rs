@@ -17,9 +17,9 @@ use crate::load::connection::Post;
 use crate::output::field;
 use crate::rfc3339;
 
-pub(in super::super) const SECRET_KEY: &str = "sk_test_rehearsal";
-pub(in super::super) const CLIENT_KEY: &str = "pk_test_rehearsal";
-pub(in super::super) const WEBHOOK_SECRET: &str = "whsec_rehearsal";
+pub(crate) const SECRET_KEY: &str = "sk_test_rehearsal";
+pub(crate) const CLIENT_KEY: &str = "pk_test_rehearsal";
+pub(crate) const WEBHOOK_SECRET: &str = "whsec_rehearsal";
 const VERSION: &str = "2026-12-16.endive";
 
 const CREATE: &str = "POST /v1/payment_intents";

@@ -11,8 +11,8 @@ use crate::load::connection::Post;
 use crate::output::field;
 use crate::rfc3339;
 
-pub(in super::super) const SECRET_KEY: &str = "test_sk_rehearsal0000000000000000000";
-pub(in super::super) const CLIENT_KEY: &str = "test_ck_rehearsal0000000000000000000";
+pub(crate) const SECRET_KEY: &str = "test_sk_rehearsal0000000000000000000";
+pub(crate) const CLIENT_KEY: &str = "test_ck_rehearsal0000000000000000000";
 
 const CONFIRM: &str = "POST /v1/payments/confirm";
 const GET: &str = "GET /v1/payments/{id}";
