@@ -81,6 +81,10 @@ fn explanation<'p>(v: &Visit, problem: &'p Problem) -> Option<&'p str> {
             "We cannot tell yet whether it went through.",
             "처리 결과를 아직 확인하지 못했습니다.",
         ),
+        "provider_unavailable" => v.say(
+            "Your payment is not ready yet: many people may be paying. You have not been charged.",
+            "결제하는 분이 많아 결제 준비가 늦어지고 있습니다. 결제된 금액은 없습니다.",
+        ),
         "overloaded" | "no_quorum" | "rate_limited" => {
             v.say("Try again in a moment.", "잠시 후 다시 시도해 주세요.")
         }

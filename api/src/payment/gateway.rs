@@ -83,6 +83,8 @@ pub(super) struct Request<'a> {
     pub(super) effect: &'a Effect,
     pub(super) permit: &'a Permit<'a>,
     pub(super) now: Millis,
+    /// Whether the order holds its units for long enough, at the moment that it is asked.
+    pub(super) may_take_money: Box<dyn Fn() -> bool + Send + Sync + 'a>,
 }
 
 /// The code of a confirmation that was answered and took no money.

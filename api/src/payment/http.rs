@@ -44,20 +44,33 @@ pub(super) struct Outgoing<'a> {
     path: &'a str,
     key: Option<&'a str>,
     content: Content,
+    is_wanted: Option<&'a (dyn Fn() -> bool + Sync)>,
 }
 
 impl<'a> Outgoing<'a> {
     pub(super) const fn get(endpoint: &'static str, path: &'a str) -> Self {
-        Self { endpoint, method: Method::GET, path, key: None, content: Content::Nothing }
+        Self {
+            endpoint,
+            method: Method::GET,
+            path,
+            key: None,
+            content: Content::Nothing,
+            is_wanted: None,
+        }
     }
 
     pub(super) const fn post(endpoint: &'static str, path: &'a str, content: Content) -> Self {
-        Self { endpoint, method: Method::POST, path, key: None, content }
+        Self { endpoint, method: Method::POST, path, key: None, content, is_wanted: None }
     }
 
     /// With a key that makes the provider act on it once, however often it is sent.
     pub(super) fn keyed(self, key: &'a str) -> Self {
         Self { key: Some(key), ..self }
+    }
+
+    /// Sent only if this still holds when its turn has come, which may take seconds.
+    pub(super) fn only_if(self, is_wanted: &'a (dyn Fn() -> bool + Sync)) -> Self {
+        Self { is_wanted: Some(is_wanted), ..self }
     }
 }
 
@@ -146,9 +159,12 @@ impl HttpClient {
         outgoing: Outgoing<'_>,
     ) -> Result<Reply, CallError> {
         let (endpoint, url) = (outgoing.endpoint, self.url.with_path(outgoing.path));
-        let was_keyed = outgoing.key.is_some();
+        let (was_keyed, is_wanted) = (outgoing.key.is_some(), outgoing.is_wanted);
         let request = self.request(outgoing).map_err(|_| not_sent("request_invalid"))?;
         permit.turn(endpoint).await;
+        if is_wanted.is_some_and(|is_wanted| !is_wanted()) {
+            return Err(CallError { code: "hold_ending", kind: Failure::Busy(None) });
+        }
         // The operator chose the address, so it may be any.
         let connecting = Connection::open(&url, self.tls.as_ref(), |_| true);
         let connected = tokio::time::timeout(CONNECT_TIME, connecting).await;

@@ -150,6 +150,7 @@ impl Gateway for Stripe {
                 (format!("{INTENTS}/{}/capture", name_in_path(id)?), request.attempt_key());
             let form = Content::Form(format!("amount_to_capture={}", request.order.total));
             let capture = Outgoing::post("capture", &path, form).keyed(&key);
+            let capture = capture.only_if(&*request.may_take_money);
             Ok(match self.send::<Intent>(request.permit, capture).await? {
                 Ok(intent) => bare_charge(&intent).map_or(Progress::Processing, Progress::Captured),
                 Err((StatusCode::PAYMENT_REQUIRED, error)) => declined(&error),

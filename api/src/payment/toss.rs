@@ -76,7 +76,8 @@ impl Gateway for Toss {
             let body =
                 json!({ "paymentKey": chosen(order), "orderId": ours, "amount": order.total });
             let confirm = Outgoing::post("confirm", "/v1/payments/confirm", Content::Json(body));
-            match self.send::<Payment>(request.permit, confirm.keyed(&key)).await? {
+            let confirm = confirm.keyed(&key).only_if(&*request.may_take_money);
+            match self.send::<Payment>(request.permit, confirm).await? {
                 Ok(found) if found.order_id != ours => {
                     Err(CallError { code: "reply_mismatched", kind: Failure::Unknown })
                 }

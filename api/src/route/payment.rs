@@ -156,8 +156,8 @@ async fn select(call: Call) -> Result<Answer, Problem> {
             return Err(unpayable(*cause).at(revision));
         }
         if !is_done(&order) {
-            let detail = "The payment provider does not answer. No money was taken: repeat this \
-                          request with the same key, or pay in another way.";
+            let detail = "The provider has not prepared the payment yet. No money was taken: repeat \
+                          this request with the same key, or pay in another way.";
             let problem = Problem::new(Code::ProviderUnavailable).detail(detail);
             return Err(problem.executed(Executed::Maybe).at(revision));
         }

@@ -386,7 +386,8 @@ impl ProviderCall<'_> {
 
     fn request(&self) -> Request<'_> {
         let (order, effect, permit) = (&self.order, &self.effect, &self.permit);
-        Request { order, effect, permit, now: self.node.log_time() }
+        let may_take_money = Box::new(|| self.may_take_money());
+        Request { order, effect, permit, now: self.node.log_time(), may_take_money }
     }
 
     fn is_level_1(&self) -> bool {

@@ -87,7 +87,9 @@ async fn an_order_expires_without_a_decline_if_the_provider_never_answers() {
         eventually(async || {
             advance(&shop.site, 60).await;
             let details = buyer.details().await;
-            (details["order_status"] == "expired").then_some(()).ok_or_else(|| details.to_string())
+            // With a lookup next, no request for the money is on its way any more.
+            let is_over = details["order_status"] == "expired" && details["next_call"] != "confirm";
+            is_over.then_some(()).ok_or_else(|| details.to_string())
         })
         .await;
 
