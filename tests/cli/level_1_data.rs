@@ -157,8 +157,11 @@ fn contains(new: &Value, old: &Value, place: &str) {
 fn a_development_node_starts_at_level_2() {
     let here = tempfile::tempdir().expect("a directory");
     let (_node, address) = development_node(here.path());
+    until("the node is ready", || {
+        Request::get("/readyz").send(&address).is_ok_and(|ready| ready.status == 200).then_some(())
+    });
     let status = run(here.path(), &["upgrade", "status", &format!("--url=http://{address}")]);
-    assert!(stdout(&status).starts_with("feature level 2\nnothing left"), "{}", stderr(&status));
+    assert!(stdout(&status).starts_with("feature level 2\nnothing left"), "{status:?}");
 }
 
 /// Every command of the shop's life is decided again, and must store the same bytes.
