@@ -136,7 +136,8 @@ impl Operator {
             }
             self.trace.event("operator", &format!("removes n{}, member {id}", at + 1));
             let mut removed = self.remove(at, id).await;
-            while lost && !removed {
+            // A removal that another leader finishes leaves a learner, and has to be repeated.
+            while !removed && (lost || self.is_half_removed(id)) {
                 removed = self.remove(at, id).await;
             }
             if !removed {
@@ -147,6 +148,13 @@ impl Operator {
         self.wipe(at).await;
         self.add(at).await;
         true
+    }
+
+    /// Whether a leader has begun to take this member's vote, or has done so.
+    fn is_half_removed(&self, id: u64) -> bool {
+        let seen = self.doors.iter().filter_map(|door| Some(door.lock().as_ref()?.node.observe()));
+        seen.filter(|node| node.leads)
+            .any(|node| node.voters.iter().any(|half| !half.contains(&id)))
     }
 
     async fn can_lose_one(&mut self, at: usize) -> bool {
