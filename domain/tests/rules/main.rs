@@ -10,7 +10,6 @@ mod domain_rules;
 mod extension;
 mod fields;
 mod history;
-mod imports;
 mod invariants;
 mod keyring;
 mod model;
