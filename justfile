@@ -55,7 +55,7 @@ long-abuse:
 
 # Runs three nodes at full rate for an hour, and shows what grows.
 long-growth:
-    cargo build --release && docs/soak.sh target/release/firstcome 60 target/soak
+    cargo build --release && bench/soak.sh target/release/firstcome 60 target/soak
 
 # Restarts three nodes in turn, twenty times, while buyers order.
 long-restarts:

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Fills one node with unpaid orders, and prints its rate, its memory, and how long it takes to restart.
 #
-#   docs/many-orders.sh target/release/firstcome [ORDERS [FLAGS OF BENCH]]
+#   bench/many-orders.sh target/release/firstcome [ORDERS [FLAGS OF BENCH]]
 #
 # Needs curl, python3, port 7490, and about 1.5 GB of disk per million orders.
 set -euo pipefail

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Purchases per second of firstcome, and of the stores that a shop would use instead, in one run.
 #
-#   docs/peers/run.sh target/release/firstcome [SECONDS [CONNECTIONS]]
+#   bench/peers/run.sh target/release/firstcome [SECONDS [CONNECTIONS]]
 #
 # Each store is behind the HTTP server of main.rs, which checks a token and parses the same JSON; firstcome
 # is measured by its own bench, with three nodes and with one. Needs redis-server, postgresql, mariadb-server

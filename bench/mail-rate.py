@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures the mail of one node through an SMTP server on loopback that is slow for each message.
 
-    docs/mail-rate.py target/release/firstcome
+    bench/mail-rate.py target/release/firstcome
 
 First the time for many sign-up codes, then the time for one code behind a queue of notices.
 """

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # CPU time that each node of a bench spends per order, by thread name, from /proc; and orders per sync.
 #
-#   docs/cpu-per-order.sh target/release/firstcome [CONNECTIONS] [NODES] [WARMUP_SECONDS] [FLAGS_OF_BENCH...]
+#   bench/cpu-per-order.sh target/release/firstcome [CONNECTIONS] [NODES] [WARMUP_SECONDS] [FLAGS_OF_BENCH...]
 #
 # Starts `firstcome bench`, waits for its warm-up to end, and reads the CPU time of every thread
 # and the applied revision of every node twice, 6 s apart. In a bench nearly every revision is an

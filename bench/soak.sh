@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Does anything grow with time? Three nodes at full rate, with a line after every round of two minutes.
 #
-#   docs/soak.sh target/release/firstcome [MINUTES] [DIRECTORY]
+#   bench/soak.sh target/release/firstcome [MINUTES] [DIRECTORY]
 #
 # DIRECTORY has to be new, and needs 1.1 KiB for each order of each node: 31 GB in an hour on one core.
 # Nobody pays, so every order expires after a minute. Receipts and events are kept for an hour, and log time

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures backup and restore of one node with at least ORDERS orders, and checks the results.
 
-    docs/backup-time.py target/release/firstcome [ORDERS]
+    bench/backup-time.py target/release/firstcome [ORDERS]
 
 A restore must have the state hash of the node. A restore to a second in the middle of the last
 purchases must have exactly the orders placed until then.

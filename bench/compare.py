@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs several `firstcome bench` commands in turn, and prints the medians of each.
 
-    docs/compare.py ROUNDS "old/firstcome bench --nodes 1" "new/firstcome bench --nodes 1"
+    bench/compare.py ROUNDS "old/firstcome bench --nodes 1" "new/firstcome bench --nodes 1"
 
 A shared machine drifts from minute to minute. Taking turns spreads that over all commands.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Bytes that one order leaves on a node, by outcome: docs/bytes-per-order.py target/release/firstcome"""
+"""Bytes that one order leaves on a node, by outcome: bench/bytes-per-order.py target/release/firstcome"""
 
 import collections
 import contextlib
