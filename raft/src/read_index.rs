@@ -12,11 +12,11 @@ use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::raft::ReadPolicy;
 use tokio::sync::mpsc;
 
-use crate::answer::{Failure, FailureReason, not_executed};
 use crate::core::Core;
-use crate::protocol::{Failed, Request, Response};
-use crate::readers::Reader;
-use crate::seeded;
+use crate::core::read_queue::Reader;
+use crate::injection::seeded;
+use crate::interface::result::{Failure, FailureReason, not_executed};
+use crate::network::protocol::{Failed, Request, Response};
 
 /// How long a reader waits for a leader and its majority.
 const ROUND_MAX: Duration = Duration::from_millis(1500);

@@ -8,8 +8,8 @@ use firstcome_domain::value::Millis;
 use firstcome_fault::{Bug, armed};
 use redb::{Database, WriteTransaction};
 
+use crate::db::stored::begin_durable;
 use crate::error::Error;
-use crate::stored::begin_durable;
 
 /// Entries that [`Bug::PurgeTooFar`] takes away besides.
 const PURGED_TOO_FAR: u64 = 20;
@@ -57,6 +57,6 @@ pub(crate) fn before_position(
     if !armed(Bug::AppliedIndexInSecondTransaction) {
         return Ok(txn);
     }
-    txn.commit().map_err(|error| crate::file::failed(path, error))?;
+    txn.commit().map_err(|error| crate::db::file::failed(path, error))?;
     begin_durable(db, path)
 }

@@ -162,7 +162,7 @@ pub const ROWS: &[Row] = &[
         catcher: Catcher::Test {
             package: "raft",
             target: "firstcome_raft",
-            name: "suite::openraft_storage_suite_passes_on_real_files",
+            name: "store::suite::openraft_storage_suite_passes_on_real_files",
         },
     },
     disk("applied_index_in_second_transaction", CRASH),

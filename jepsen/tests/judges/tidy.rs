@@ -55,7 +55,7 @@ const RULES: &[Rule] = &[
         text: ["System", "Time"],
         within: SOURCE,
         except: &[
-            "raft/src/clock.rs",
+            "raft/src/core/clock.rs",
             "fault/src/armed/clock.rs",
             "api/src/token.rs",
             "cli/",

@@ -1,4 +1,4 @@
-//! Which files of the order archive this node has. [`crate::order_archive`] fetches the others.
+//! Which files of the order archive this node has. [`crate::recovery::order_archive`] fetches the others.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use firstcome_storage::Error;
 use firstcome_storage::order_archive::OrderFiles;
 use parking_lot::Mutex;
 
-use crate::files;
+use crate::core::files;
 
 /// The files of this node, and what it knows about them.
 pub(crate) struct OrderArchive {

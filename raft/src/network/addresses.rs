@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use crate::types::Address;
+use crate::format::types::Address;
 
 /// How often a member that does not answer is named in the log.
 const COMPLAINT_PERIOD: Duration = Duration::from_mins(1);

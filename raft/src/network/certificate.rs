@@ -20,7 +20,7 @@ use rustls::{AlertDescription, CertificateError, ClientConfig, RootCertStore, Se
 use tokio_rustls::{TlsConnector, rustls};
 use webpki::EndEntityCert;
 
-use super::stranger::Stranger;
+use super::incompatible::Stranger;
 
 /// What a node shows to its peers, and which authorities it trusts.
 #[derive(Debug)]

@@ -22,10 +22,10 @@ use firstcome_storage::state::Decided;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::config::AppendRequest;
-use crate::entry::Entry;
-use crate::log_format::{Vote, log_id, raft_log_id};
-use crate::protocol::{
+use crate::format::entry::Entry;
+use crate::format::stored::{Vote, log_id, raft_log_id};
+use crate::format::type_config::AppendRequest;
+use crate::network::protocol::{
     AppendHead, Appended, Contact, ContactReply, Request, Response, SnapshotHead,
 };
 
@@ -212,8 +212,8 @@ mod tests {
     use openraft::entry::RaftEntry;
 
     use super::*;
-    use crate::protocol::Failed;
-    use crate::types::{LeaderId, LogId, Payload, Proposal, Vote};
+    use crate::format::types::{LeaderId, LogId, Payload, Proposal, Vote};
+    use crate::network::protocol::Failed;
 
     fn put(value: &impl Frame) -> Vec<u8> {
         let mut body = Vec::new();

@@ -1,18 +1,22 @@
 //! How nodes talk: standing TLS connections, one per purpose, so that none waits behind another.
 //!
-//! Only who has the master key, or a certificate, gets a connection. It opens with a [`crate::protocol::Hello`]. A peer of another cluster, incarnation or
+//! Only who has the master key, or a certificate, gets a connection. It opens with a [`crate::network::protocol::Hello`]. A peer of another cluster, incarnation or
 //! protocol, or one that was removed, is turned away before any other frame is decoded.
 
 pub(crate) mod addresses;
 pub(crate) mod certificate;
+pub(crate) mod client;
 pub(crate) mod frame;
-pub(crate) mod greeting;
+#[doc(hidden)]
+pub mod fuzz;
+pub(crate) mod handshake;
+pub(crate) mod incompatible;
 pub(crate) mod listener;
-pub(crate) mod members;
-pub(crate) mod peer;
+pub(crate) mod pool;
+pub(crate) mod protocol;
 pub(crate) mod rpc;
+pub(crate) mod snapshot_transfer;
 pub(crate) mod socket;
-pub(crate) mod stranger;
 pub(crate) mod stream;
 #[cfg(test)]
 mod tests;
@@ -24,11 +28,11 @@ use std::time::Duration;
 
 use tokio::runtime::Handle;
 
-use crate::failure::{FailureSlot, exit};
-use crate::protocol::{Channel, Hello, Welcome};
+use crate::interface::fatal::{FailureSlot, exit};
+use crate::network::protocol::{Channel, Hello, Welcome};
 use addresses::Addresses;
-use greeting::Greeting;
-use stranger::{Stranger, Strangers};
+use handshake::Greeting;
+use incompatible::{Stranger, Strangers};
 use stream::{Connection, FrameReader, FrameWriter};
 use tls::PeerKeys;
 

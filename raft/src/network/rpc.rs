@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use super::Dialer;
 use super::stream::{FrameReader, FrameWriter};
-use crate::protocol::{Channel, Request, Response};
+use crate::network::protocol::{Channel, Request, Response};
 
 /// The most requests in one frame.
 const BATCH_MAX: usize = 4096;

@@ -4,4 +4,4 @@
 pub(crate) use tokio::net::{TcpListener, TcpStream};
 
 #[cfg(simulation)]
-pub(crate) use crate::simulation::{TcpListener, TcpStream};
+pub(crate) use crate::injection::simulation::{TcpListener, TcpStream};

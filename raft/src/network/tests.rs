@@ -12,17 +12,17 @@ use openraft::raft::AppendEntriesRequest;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::listener::Listener;
-use super::members::Members;
+use super::pool::Members;
 use super::rpc::Rpc;
 use super::*;
 use crate::Node;
-use crate::application::Idle;
-use crate::config::{AppendRequest, TypeConfig};
-use crate::entry::Entry;
-use crate::log_format;
-use crate::protocol::{Admin, Appended, Failed, Request, Response, SnapshotHead};
-use crate::stub::{self, DEADLINE};
-use crate::types::{Address, LogId, Payload, Proposal, Vote};
+use crate::format::entry::Entry;
+use crate::format::stored;
+use crate::format::type_config::{AppendRequest, TypeConfig};
+use crate::format::types::{Address, LogId, Payload, Proposal, Vote};
+use crate::interface::application::Idle;
+use crate::network::protocol::{Admin, Appended, Failed, Request, Response, SnapshotHead};
+use crate::node::stub::{self, DEADLINE};
 
 /// 24 MiB: loopback takes about 10 each way before a writer waits.
 const MESSAGES: u64 = 1024;
@@ -43,13 +43,13 @@ fn dialer(cluster_uuid: String) -> Dialer {
     }
 }
 
-async fn network_to(peer: String) -> peer::PeerNetwork {
+async fn network_to(peer: String) -> client::PeerNetwork {
     network_within(DEADLINE, peer).await
 }
 
-async fn network_within(rpc_timeout: Duration, peer: String) -> peer::PeerNetwork {
+async fn network_within(rpc_timeout: Duration, peer: String) -> client::PeerNetwork {
     let dialer = dialer(String::new());
-    let mut factory = peer::Factory {
+    let mut factory = client::Factory {
         members: Arc::new(Members::new(dialer.clone())),
         dialer,
         transfers: Arc::default(),
@@ -192,7 +192,7 @@ async fn far_away(mut listener: Listener) -> io::Result<()> {
             let bytes: usize = append.entries.iter().map(|entry| entry.bytes().len()).sum();
             tokio::time::sleep(Duration::from_millis(bytes as u64 >> 10)).await;
             let last = append.entries.last().map(|entry| entry.log_id);
-            let answer = Appended::Matches(log_format::log_id(last.as_ref()));
+            let answer = Appended::Matches(stored::log_id(last.as_ref()));
             if writer.write_within(&answer, DEADLINE).await.is_err() {
                 break;
             }
@@ -446,10 +446,8 @@ async fn a_snapshot_of_a_later_release_ends_the_node() {
     let node = Node::start(options, Idle).await.unwrap();
     let dialer = dialer(node.core.identity.cluster_uuid.clone());
     let (mut reader, mut writer) = dialer.open(1, "n1", &address, Channel::Snapshot).await.unwrap();
-    let head = SnapshotHead {
-        vote: log_format::Vote::from(&Vote::new(9, 2)),
-        meta: log_format::Meta::default(),
-    };
+    let head =
+        SnapshotHead { vote: stored::Vote::from(&Vote::new(9, 2)), meta: stored::Meta::default() };
     writer.write_within(&head, DEADLINE).await.unwrap();
     let digits: Vec<u8> = LATER_SNAPSHOT.bytes().filter(u8::is_ascii_hexdigit).collect();
     let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).unwrap(), 16).unwrap();

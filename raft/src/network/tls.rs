@@ -5,7 +5,7 @@
 //! version it means, as the server name, and begins with its newest. So versions can be added to the
 //! key files, and removed from them, one node after the other.
 //!
-//! A node that has the master key may speak for any node: [`crate::protocol::Hello`] says for which.
+//! A node that has the master key may speak for any node: [`crate::network::protocol::Hello`] says for which.
 //! With a [`NodeCertificate`], it can speak only for itself.
 
 use std::collections::BTreeMap;
@@ -30,8 +30,8 @@ use rustls::{
 use tokio_rustls::{LazyConfigAcceptor, TlsAcceptor, TlsConnector, TlsStream, rustls};
 
 use super::certificate::{self, NodeCertificate, explain};
+use super::incompatible::Stranger;
 use super::socket::TcpStream;
-use super::stranger::Stranger;
 
 /// What stands before the 32 secret bytes of an Ed25519 key in PKCS #8 (RFC 8410, section 7).
 const PKCS8_HEAD: [u8; 16] =

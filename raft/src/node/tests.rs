@@ -15,14 +15,14 @@ use tokio::sync::{Notify, mpsc};
 
 use super::*;
 use crate::Executed;
-use crate::application::{EarlyAnswer, Idle};
-use crate::config::{AppendRequest, ServerMetrics};
-use crate::failure::exit;
-use crate::network::greeting::Greeting;
+use crate::format::type_config::{AppendRequest, ServerMetrics};
+use crate::format::types::{Address, Vote};
+use crate::interface::application::{EarlyAnswer, Idle};
+use crate::interface::fatal::exit;
+use crate::network::handshake::Greeting;
+use crate::network::protocol::{Channel, Failed, Request, Response, Welcome};
 use crate::network::stream::Connection;
-use crate::protocol::{Channel, Failed, Request, Response, Welcome};
-use crate::stub::{self, DEADLINE};
-use crate::types::{Address, Vote};
+use crate::node::stub::{self, DEADLINE};
 
 async fn alone() -> (TempDir, Node) {
     let folder = tempfile::tempdir().unwrap();
@@ -386,12 +386,12 @@ async fn writes_stop_until_a_state_hash_has_a_majority() {
     let node = Node::start(options, Idle).await.unwrap();
     decides(&node).await;
 
-    hashes::compare(&node.core).await;
+    hash_check::compare(&node.core).await;
     assert_eq!(node.propose(tick()).await, Err(not_executed(FailureReason::HashMismatch)));
     node.linearize().await.expect("reads go on");
 
     node.change(Change::Remove(2)).await.unwrap();
-    hashes::compare(&node.core).await;
+    hash_check::compare(&node.core).await;
     decides(&node).await;
     node.shutdown().await;
 }

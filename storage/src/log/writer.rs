@@ -10,9 +10,9 @@ use super::queue::Op;
 use super::{Done, Entry, Marks, Shared};
 use crate::error::Error;
 use crate::seeded;
-use crate::segments::frame::FrameBuilder;
-use crate::segments::index::Row;
-use crate::segments::segment::Tail;
+use crate::segment::chain::Tail;
+use crate::segment::frame::FrameBuilder;
+use crate::segment::index::Row;
 
 /// Ops and bytes of entries in one frame at most, unless a single op has more: bounds the frame, not
 /// the throughput.

@@ -9,15 +9,14 @@ use firstcome_fault::{Bug, Point, reach};
 use redb::Database;
 
 use super::{Applied, Pages, Saved, Shared};
+use crate::db::file::{failed, guarded};
+use crate::db::stored::{StateMeta, begin_durable, put_meta, write_table};
+use crate::db::{page_check, table};
 use crate::error::Error;
-use crate::file::{failed, guarded};
-use crate::memtable::Memtable;
-use crate::pages;
-use crate::scan::Base;
+use crate::memory::memtable::Memtable;
+use crate::read::scan::Base;
 use crate::seeded;
-use crate::stored::{StateMeta, begin_durable, put_meta, write_table};
-use crate::table;
-use crate::write::Head;
+use crate::state::write::Head;
 
 fn write_rows(db: &Database, path: &Path, rows: &Memtable, meta: &StateMeta) -> Result<(), Error> {
     let txn = begin_durable(db, path)?;
@@ -54,7 +53,7 @@ impl Shared {
         match saved.pages {
             Pages::Checked => {}
             Pages::Closed => {
-                pages::unmark_closed(&*self.locked.disk, &self.locked.path)?;
+                page_check::unmark_closed(&*self.locked.disk, &self.locked.path)?;
                 saved.pages = Pages::Checked;
             }
             Pages::Unchecked(_) | Pages::GivenUp => return Ok(saved.meta.applied()),

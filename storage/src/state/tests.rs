@@ -23,7 +23,7 @@ use firstcome_domain::{OrderId, ProductId, UserId, View as _};
 use super::*;
 use crate::dir::IdentityState;
 use crate::disk::sim::SimDisk;
-use crate::memtable::NEWEST;
+use crate::memory::memtable::NEWEST;
 use crate::{Identity, LogOptions};
 
 /// Longest wait for anything in these tests.
@@ -320,7 +320,7 @@ fn an_index_of_many_keys_is_the_same_as_one_of_few() {
     let (shared, saved) = (state.shared(), state.shared().saved.lock());
     let keys = |index: table::Table| {
         let layers = Layers::over(Base::open(&saved.db, &shared.path).unwrap());
-        let (all, up) = (Bound::Unbounded, crate::range::Direction::Up);
+        let (all, up) = (Bound::Unbounded, crate::memory::range::Direction::Up);
         let mut scan = layers.scan(index, all, all, up, NEWEST).unwrap();
         std::iter::from_fn(|| scan.next_row().unwrap()).map(|(key, _)| key).collect::<Vec<_>>()
     };
@@ -330,9 +330,9 @@ fn an_index_of_many_keys_is_the_same_as_one_of_few() {
         assert!(before.len() >= 20, "{}", before.len());
         for keys_max in [1, 7, before.len() - 1, before.len()] {
             let layers = Layers::over(Base::open(&saved.db, &shared.path).unwrap());
-            let txn = crate::stored::begin_durable(&saved.db, &shared.path).unwrap();
+            let txn = crate::db::stored::begin_durable(&saved.db, &shared.path).unwrap();
             txn.delete_table(index.definition()).unwrap();
-            indexes::make(&layers, &txn, index, keys_max).unwrap();
+            reindex::make(&layers, &txn, index, keys_max).unwrap();
             txn.commit().unwrap();
             assert_eq!(keys(index), before, "{} by {keys_max}", index.name);
         }
@@ -370,12 +370,12 @@ impl Stopped {
 
     fn file(&self) -> Option<Vec<u8>> {
         let dir = self.dir.locked();
-        dir.disk.read(&dir.file(live_file::NAME)).ok()
+        dir.disk.read(&dir.file(hint_file::NAME)).ok()
     }
 
     fn put_file(&self, bytes: &[u8]) {
         let dir = self.dir.locked();
-        dir.disk.create(&dir.file(live_file::NAME)).unwrap().write_at(0, bytes).unwrap();
+        dir.disk.create(&dir.file(hint_file::NAME)).unwrap().write_at(0, bytes).unwrap();
     }
 }
 
@@ -393,7 +393,7 @@ fn saved_indexes_are_used_after_an_orderly_stop_and_only_then() {
     assert!(live_keys(&node.start()).concat().contains(&mark));
 
     node.put_file(&marked);
-    pages::unmark_closed(&*node.dir.locked().disk, node.dir.path()).unwrap();
+    page_check::unmark_closed(&*node.dir.locked().disk, node.dir.path()).unwrap();
     assert_eq!((live_keys(&node.start()), node.file()), (node.keys, None));
 }
 
@@ -418,7 +418,7 @@ fn saved_indexes_that_are_cut_or_damaged_anywhere_are_not_used() {
     let meta = node.start().shared().head.lock().meta.clone();
     let is_used = |bytes: &[u8]| {
         node.put_file(bytes);
-        live_file::take(node.dir.locked(), Some(&meta)).is_some()
+        hint_file::take(node.dir.locked(), Some(&meta)).is_some()
     };
     assert!(is_used(&whole));
     for at in 0..whole.len() {
@@ -435,7 +435,7 @@ fn a_disk_that_fills_up_while_indexes_are_saved_gets_its_room_back() {
     let state = node.start();
     let head = state.shared().head.lock();
     node.disk.fail_call(node.disk.calls() + 3, ENOSPC);
-    live_file::save(node.dir.locked(), &head.meta, &head.layers.live.read());
+    hint_file::save(node.dir.locked(), &head.meta, &head.layers.live.read());
     assert!(node.disk.has_failed());
     assert_eq!(node.file(), None);
 }

@@ -6,14 +6,14 @@ use rcgen::{
 use tempfile::TempDir;
 
 use super::*;
-use crate::application::Idle;
-use crate::failure::FailureSlot;
+use crate::interface::application::Idle;
+use crate::interface::fatal::FailureSlot;
 use crate::network::addresses::Addresses;
-use crate::network::stranger::Strangers;
+use crate::network::incompatible::Strangers;
+use crate::network::protocol::Channel;
 use crate::network::stream::Connection;
 use crate::network::{Dialer, listener::Listener};
-use crate::protocol::Channel;
-use crate::stub::{self, DEADLINE};
+use crate::node::stub::{self, DEADLINE};
 use crate::{Change, Node, PeerKeys};
 
 struct Authority(CertifiedIssuer<'static, KeyPair>);

@@ -1,0 +1,96 @@
+//! How full the disks are. [`crate::election::disk_space`] keeps it up to date.
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+/// What this node knows about the disks.
+pub(crate) struct Space {
+    /// Bytes below which a disk is almost full.
+    pub(crate) low_bytes: u64,
+    free_bytes: AtomicU64,
+    state_bytes: AtomicU64,
+    is_low: AtomicBool,
+    is_low_for_majority: AtomicBool,
+}
+
+impl Space {
+    pub(crate) const fn new(low_bytes: u64) -> Self {
+        Self {
+            low_bytes,
+            free_bytes: AtomicU64::new(u64::MAX),
+            state_bytes: AtomicU64::new(0),
+            is_low: AtomicBool::new(false),
+            is_low_for_majority: AtomicBool::new(false),
+        }
+    }
+
+    pub(crate) fn free_bytes(&self) -> u64 {
+        self.free_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn state_bytes(&self) -> u64 {
+        self.state_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_state_bytes(&self, bytes: u64) {
+        self.state_bytes.store(bytes, Ordering::Relaxed);
+    }
+
+    /// Whether the disk of this node is almost full.
+    pub(crate) fn is_low(&self) -> bool {
+        self.is_low.load(Ordering::Relaxed)
+    }
+
+    /// Whether the disks of a majority are, as far as known here.
+    pub(crate) fn is_low_for_majority(&self) -> bool {
+        self.is_low_for_majority.load(Ordering::Relaxed)
+    }
+
+    /// Takes how many of the other voters have a disk that is almost full.
+    pub(crate) fn hear(&self, others: usize, voters: usize) {
+        let all = others + usize::from(self.is_low());
+        self.is_low_for_majority.store(all * 2 > voters, Ordering::Relaxed);
+    }
+
+    /// Takes a measurement; answers whether the verdict is another one. It ends with some more room
+    /// than it begins with, so that it does not flicker.
+    pub(crate) fn measure(&self, free_bytes: u64) -> bool {
+        self.free_bytes.store(free_bytes, Ordering::Relaxed);
+        let was_low = self.is_low();
+        let limit = if was_low {
+            self.low_bytes.saturating_add(self.low_bytes / 8)
+        } else {
+            self.low_bytes
+        };
+        let is_low = free_bytes < limit;
+        self.is_low.store(is_low, Ordering::Relaxed);
+        is_low != was_low
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disk_is_low_until_there_is_some_more_room() {
+        let space = Space::new(800);
+        assert!(!space.measure(800) && !space.is_low());
+        assert!(space.measure(799) && space.is_low());
+        assert!(!space.measure(850) && space.is_low(), "it does not flicker");
+        assert!(space.measure(900) && !space.is_low());
+    }
+
+    #[test]
+    fn only_a_majority_of_full_disks_stops_new_orders() {
+        let space = Space::new(800);
+        let is_low = |others, voters| {
+            space.hear(others, voters);
+            space.is_low_for_majority()
+        };
+        assert!(!is_low(1, 3));
+        assert!(is_low(2, 3));
+        space.measure(1);
+        assert!(!is_low(0, 3));
+        assert!(is_low(1, 3) && is_low(0, 1));
+    }
+}

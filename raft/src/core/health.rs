@@ -1,0 +1,61 @@
+//! What a node remembers about its own condition, for its [`crate::Report`].
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+
+use crate::interface::status::Notes;
+
+/// Kept in memory: a node that restarts is not drained, and measures again.
+#[derive(Default)]
+pub(crate) struct Health {
+    is_drained: AtomicBool,
+    is_disputed: AtomicBool,
+    sync_time: Mutex<Duration>,
+    differs_at: Mutex<Option<u64>>,
+    pub(crate) notes: Mutex<Notes>,
+}
+
+impl Health {
+    pub(crate) fn is_drained(&self) -> bool {
+        self.is_drained.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_drained(&self, is_drained: bool) {
+        match (self.is_drained.swap(is_drained, Ordering::Relaxed), is_drained) {
+            (false, true) => tracing::info!("drained: /readyz fails from now on"),
+            (true, false) => tracing::info!("no longer drained"),
+            _ => {}
+        }
+    }
+
+    /// Whether the state hashes of the voters differ, and none has a majority.
+    pub(crate) fn is_disputed(&self) -> bool {
+        self.is_disputed.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_disputed(&self, is_disputed: bool) {
+        match (self.is_disputed.swap(is_disputed, Ordering::Relaxed), is_disputed) {
+            (false, true) => tracing::error!("writes are stopped: no state hash has a majority"),
+            (true, false) => tracing::info!("writes go on: a state hash has a majority again"),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn sync_time(&self) -> Duration {
+        *self.sync_time.lock()
+    }
+
+    pub(crate) fn set_sync_time(&self, mean: Duration) {
+        *self.sync_time.lock() = mean;
+    }
+
+    pub(crate) fn differs_at(&self) -> Option<u64> {
+        *self.differs_at.lock()
+    }
+
+    pub(crate) fn set_differs_at(&self, revision: Option<u64>) {
+        *self.differs_at.lock() = revision;
+    }
+}

@@ -1,0 +1,50 @@
+//! The progress of the log archive. [`crate::recovery::log_archive`] keeps it up to date.
+
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+
+/// A write that takes this long is stuck, as on a network disk that has gone away.
+const STUCK_AFTER: Duration = Duration::from_mins(1);
+
+/// How far the archive of this node is.
+#[derive(Default)]
+pub(crate) struct Archiver(Mutex<Progress>);
+
+#[derive(Default)]
+struct Progress {
+    archived: u64,
+    busy_since: Option<Instant>,
+    error: Option<String>,
+}
+
+impl Archiver {
+    /// Why the archive is falling behind, if it is.
+    pub(crate) fn trouble(&self) -> Option<String> {
+        let progress = self.0.lock();
+        let is_stuck = progress.busy_since.is_some_and(|since| since.elapsed() > STUCK_AFTER);
+        if is_stuck {
+            Some("the directory does not respond".into())
+        } else {
+            progress.error.clone()
+        }
+    }
+
+    pub(crate) fn archived(&self) -> u64 {
+        self.0.lock().archived
+    }
+
+    pub(crate) fn begin_round(&self) {
+        self.0.lock().busy_since = Some(Instant::now());
+    }
+
+    pub(crate) fn end_round(&self, error: Option<String>) {
+        let mut progress = self.0.lock();
+        (progress.error, progress.busy_since) = (error, None);
+    }
+
+    pub(crate) fn reach(&self, archived: u64) {
+        let mut progress = self.0.lock();
+        (progress.archived, progress.busy_since) = (archived, Some(Instant::now()));
+    }
+}

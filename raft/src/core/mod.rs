@@ -1,0 +1,177 @@
+//! What all parts of a running node share. Each part keeps its own state behind its own methods.
+
+pub(crate) mod admission;
+pub(crate) mod batcher;
+pub(crate) mod clock;
+pub(crate) mod disk_space;
+pub(crate) mod files;
+pub(crate) mod health;
+pub(crate) mod in_flight;
+pub(crate) mod leadership;
+pub(crate) mod log_archive;
+pub mod options;
+pub(crate) mod order_archive;
+pub(crate) mod outage;
+pub(crate) mod read_queue;
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use firstcome_storage::dir::IdentityState;
+use firstcome_storage::query::ReadView;
+use firstcome_storage::{DataDir, Identity, Log, State};
+use openraft::async_runtime::WatchReceiver as _;
+use parking_lot::Mutex;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use self::admission::Admission;
+use self::batcher::Queued;
+use self::clock::Clock;
+use self::disk_space::Space;
+use self::health::Health;
+use self::in_flight::InFlight;
+use self::leadership::Leadership;
+use self::log_archive::Archiver;
+use self::options::Options;
+use self::order_archive::OrderArchive;
+use self::outage::Outage;
+use self::read_queue::Readers;
+use crate::format::stored;
+use crate::format::types::StoredMembership;
+use crate::interface::application::Application;
+use crate::interface::fatal::{FailureSlot, exit};
+use crate::interface::result::{Failure, FailureReason, not_executed};
+use crate::network::pool::Members;
+use crate::network::protocol::{Request, Response};
+use crate::network::snapshot_transfer::Transfers;
+use crate::store::applied::AppliedIndex;
+use crate::store::counters::Counters;
+use crate::store::state_machine::{Raft, meta_of};
+
+/// How far an index may be beyond the log of this node and still be waited for: more entries than a
+/// cluster decides while anybody waits.
+const NAMED_AHEAD_MAX: u64 = 100_000;
+
+/// How often a node without work looks for some: its clock may have been set.
+pub(crate) const IDLE_PAUSE: Duration = Duration::from_secs(1);
+
+pub(crate) struct Core {
+    pub(crate) options: Options,
+    pub(crate) identity: Identity,
+    /// Holds the directory's lock for as long as the node lives.
+    pub(crate) dir: Mutex<Option<DataDir>>,
+    pub(crate) raft: Raft,
+    pub(crate) proposals: mpsc::Sender<Queued>,
+    pub(crate) log: Log,
+    pub(crate) state: State,
+    pub(crate) applied: Arc<AppliedIndex>,
+    pub(crate) application: Arc<dyn Application>,
+    pub(crate) admission: Arc<Admission>,
+    pub(crate) in_flight: InFlight,
+    pub(crate) leadership: Leadership,
+    pub(crate) readers: Readers,
+    pub(crate) clock: Clock,
+    pub(crate) started: Instant,
+    pub(crate) outage: Outage,
+    /// See [`crate::membership::feature_level`].
+    pub(crate) awaits_first_level: AtomicBool,
+    pub(crate) space: Space,
+    pub(crate) archiver: Archiver,
+    pub(crate) order_archive: OrderArchive,
+    pub(crate) health: Health,
+    /// Held by the leader from counting the members until it has changed them.
+    pub(crate) changing: tokio::sync::Mutex<()>,
+    pub(crate) members: Arc<Members>,
+    pub(crate) transfers: Arc<Transfers>,
+    pub(crate) counters: Arc<Counters>,
+    pub(crate) failure: FailureSlot,
+}
+
+impl Core {
+    pub(crate) const fn id(&self) -> u64 {
+        self.identity.node_id
+    }
+
+    /// The members as of the newest entry in this node's log.
+    pub(crate) fn membership(&self) -> Arc<StoredMembership> {
+        Arc::clone(&self.leadership.metrics().borrow_watched().membership_config)
+    }
+
+    /// Asks another member on its control connection; `None` without a response in time.
+    pub(crate) async fn ask(&self, id: u64, request: Request, limit: Duration) -> Option<Response> {
+        let address = self.leadership.address(id)?;
+        self.members.control(id, &address).call(request, limit).await.ok()
+    }
+
+    /// Reads rows; if they cannot be read, the process ends.
+    pub(crate) fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Failure> {
+        self.trusted(self.state.read(f))
+    }
+
+    /// Raft's own row of the state; if it cannot be read, the process ends.
+    pub(crate) fn meta(&self) -> Result<stored::Meta, Failure> {
+        self.trusted(meta_of(&self.state.applied()))
+    }
+
+    /// A storage error ends the process, because nothing true can be answered.
+    fn trusted<T>(&self, read: Result<T, firstcome_storage::Error>) -> Result<T, Failure> {
+        read.map_err(|error| {
+            self.failure.set_storage(&error);
+            not_executed(FailureReason::Draining)
+        })
+    }
+
+    /// Notes in `node.json` why this node must not start again.
+    pub(crate) fn keep_out(&self, state: IdentityState) {
+        if let Some(dir) = self.dir.lock().as_mut()
+            && let Err(error) = dir.set_identity(Identity { state, ..self.identity.clone() })
+        {
+            tracing::error!(%error, ?state, "cannot change the state in node.json");
+        }
+    }
+
+    pub(crate) fn fatal(&self, reason: impl Into<String>) {
+        self.failure.set(exit::BUG, reason);
+    }
+
+    /// Waits until this node has applied `index`.
+    pub(crate) async fn wait_index(&self, index: u64, limit: Duration) -> Result<(), Failure> {
+        let reached = tokio::time::timeout(limit, self.applied.reached(index)).await;
+        reached.map_err(|_| not_executed(FailureReason::RevisionNotReached))
+    }
+
+    /// The same for an index that somebody else names. One that is far beyond the log here is not
+    /// waited for: no peer can have got there meanwhile.
+    pub(crate) async fn wait_named(&self, index: u64, limit: Duration) -> Result<(), Failure> {
+        let last = self.leadership.metrics().borrow_watched().last_log_index.unwrap_or(0);
+        if index > last.max(self.applied.get()).saturating_add(NAMED_AHEAD_MAX) {
+            return Err(not_executed(FailureReason::RevisionNotReached));
+        }
+        self.wait_index(index, limit).await
+    }
+
+    /// Waits for the next multiple of `period` since the start. Periodic work that waits this way shares
+    /// its wake-ups, which are most of what an idle node costs.
+    pub(crate) async fn next_period(&self, period: Duration) {
+        let (now, period_ns) = (Instant::now(), period.as_nanos().max(1));
+        let passed = Duration::from_nanos_u128((now - self.started).as_nanos() % period_ns);
+        tokio::time::sleep_until(now + period - passed).await;
+    }
+
+    /// Waits for `period`, and without work until the rows change, for [`IDLE_PAUSE`] at most.
+    pub(crate) async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
+        let shortest = tokio::time::sleep(period);
+        // Before the rows are read, so that no change is missed.
+        let changed = self.applied.advanced();
+        if !self.read(has_work).unwrap_or(false) {
+            tokio::select! {
+                biased;
+                () = changed => {}
+                () = self.next_period(IDLE_PAUSE) => {}
+            }
+        }
+        shortest.await;
+    }
+}

@@ -1,0 +1,202 @@
+//! What a node needs to know before it starts.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::kernel::version::Level;
+use firstcome_storage::{Disk, PageCheck, system_disk};
+use parking_lot::Mutex;
+
+use crate::interface::status::CertificateStore;
+pub use crate::network::addresses::Peer;
+use crate::network::tls::PeerKeys;
+
+/// How a node with an empty directory joins a running cluster.
+#[derive(Clone, Debug)]
+pub struct Join {
+    /// Peer addresses of members, `host:port`; one that answers is enough.
+    pub peers: Vec<String>,
+    /// Whether it stays a learner. Otherwise it becomes a voter once it is in sync.
+    pub as_learner: bool,
+}
+
+/// What a node is waiting for while it starts, for its health checks.
+#[derive(Clone, Debug, Default)]
+pub struct Starting {
+    reason: Arc<Mutex<String>>,
+    pub(crate) pages: PageCheck,
+}
+
+impl Starting {
+    pub(crate) fn waits_for(&self, what: impl Into<String>) {
+        *self.reason.lock() = what.into();
+    }
+
+    /// In words; empty before it has begun.
+    pub fn reason(&self) -> String {
+        self.checking().unwrap_or_else(|| self.reason.lock().clone())
+    }
+
+    /// How far the check of the files is, while there is one. It goes on beside the work of the node
+    /// if they were closed in order.
+    pub(crate) fn checking(&self) -> Option<String> {
+        let (read, all) = self.pages.progress()?;
+        Some(format!("it has checked {} of {} MiB of its files", read >> 20, all >> 20))
+    }
+}
+
+/// The archive of the committed log.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ArchiveOptions {
+    /// The directory; empty: there is no archive.
+    pub dir: String,
+    /// Time between two files.
+    pub every: Duration,
+    /// How long files are kept.
+    pub keep: Duration,
+    /// Size of the log beyond which the purge no longer waits for the archive.
+    pub backlog_bytes: u64,
+}
+
+impl Default for ArchiveOptions {
+    fn default() -> Self {
+        let (every, keep) = (Duration::from_mins(1), Duration::from_hours(14 * 24));
+        Self { dir: String::new(), every, keep, backlog_bytes: 4 << 30 }
+    }
+}
+
+/// Settings of one node.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// This node's name; one of `peers` if there are any.
+    pub name: String,
+    /// Label of the cluster.
+    pub cluster_name: String,
+    /// Where the two files are.
+    pub data_dir: PathBuf,
+    /// What `data_dir` is on: this machine's files, unless a test has its own.
+    pub disk: Arc<dyn Disk>,
+    /// What this node tells others about itself.
+    pub api: String,
+    /// What this node tells others about itself.
+    pub peer: String,
+    /// Where the peer protocol listens; `None`: a lone development node without a peer port.
+    pub peer_listen: Option<SocketAddr>,
+    /// By what the nodes of the cluster know each other; needed for a peer port.
+    pub peer_keys: PeerKeys,
+    /// Its certificates, for reports and reloads.
+    pub certificates: Option<Arc<dyn CertificateStore>>,
+    /// The configured nodes, this one included.
+    pub peers: Vec<Peer>,
+    /// Form a new cluster of `peers` when every directory is empty (a lone node: of itself).
+    pub bootstrap: bool,
+    /// The feature level at which a new cluster begins, if all its nodes know it.
+    pub first_level: Level,
+    /// Join a running cluster instead of waiting to be added.
+    pub join: Option<Join>,
+    /// How long a node that joins must be in sync before it becomes a voter.
+    pub promote_after: Duration,
+    /// How long a learner may be silent before the leader removes it.
+    pub remove_dead_learner_after: Duration,
+    /// Reach a peer elsewhere: name -> `host:port`.
+    pub dial: std::collections::BTreeMap<String, String>,
+    /// Leader's heartbeat.
+    pub heartbeat: Duration,
+    /// Shortest election timeout.
+    pub election_min: Duration,
+    /// Longest election timeout, and the leader's lease.
+    pub election_max: Duration,
+    /// TCP connect to a peer.
+    pub connect_timeout: Duration,
+    /// One peer request.
+    pub rpc_timeout: Duration,
+    /// One forwarded command.
+    pub forward_timeout: Duration,
+    /// A snapshot without progress.
+    pub chunk_timeout: Duration,
+    /// Commands in flight on this node; beyond it: overloaded.
+    pub admission_queue: usize,
+    /// How long a caller waits for the commit; then the outcome is unknown.
+    pub admission_deadline: Duration,
+    /// redb page cache of the state.
+    pub state_cache_bytes: usize,
+    /// Log entries kept in memory.
+    pub log_cache_bytes: usize,
+    /// Size of a file of the log.
+    pub log_segment_bytes: u64,
+    /// Longest time between checkpoints.
+    pub checkpoint_interval: Duration,
+    /// Changed bytes after which a checkpoint starts.
+    pub checkpoint_bytes: usize,
+    /// New entries after which the snapshot mark moves.
+    pub snapshot_entries: u64,
+    /// Time after which the snapshot mark moves if there are new entries.
+    pub snapshot_interval: Duration,
+    /// Entries kept behind the mark when purging.
+    pub retain_entries: u64,
+    /// Where entries go before they are purged.
+    pub archive: ArchiveOptions,
+    /// Check every page of the state before the node works, also if it was closed in order.
+    pub verify: bool,
+    /// Free bytes below which a disk counts as almost full.
+    pub disk_low_bytes: u64,
+    /// Mean duration of syncs above which a disk counts as slow.
+    pub disk_slow: Duration,
+    /// Offset from the voters' median above which a clock is not used.
+    pub clock_max: Duration,
+    /// Added to this node's clock, in ms; for tests of wrong clocks.
+    pub clock_offset_ms: i64,
+    /// Where the node says what its start is waiting for.
+    pub starting: Starting,
+}
+
+impl Options {
+    /// The defaults for a node of this name and directory.
+    pub fn new(name: &str, data_dir: PathBuf) -> Self {
+        Self {
+            name: name.to_owned(),
+            cluster_name: "firstcome".to_owned(),
+            data_dir,
+            disk: system_disk(),
+            api: String::new(),
+            peer: String::new(),
+            peer_listen: None,
+            peer_keys: PeerKeys::default(),
+            certificates: None,
+            peers: Vec::new(),
+            bootstrap: false,
+            first_level: Level::KNOWN,
+            join: None,
+            promote_after: Duration::from_secs(10),
+            remove_dead_learner_after: Duration::from_hours(72),
+            dial: std::collections::BTreeMap::new(),
+            heartbeat: Duration::from_millis(100),
+            election_min: Duration::from_millis(400),
+            election_max: Duration::from_millis(800),
+            connect_timeout: Duration::from_secs(1),
+            rpc_timeout: Duration::from_secs(1),
+            forward_timeout: Duration::from_secs(3),
+            chunk_timeout: Duration::from_mins(2),
+            admission_queue: 8192,
+            admission_deadline: Duration::from_secs(3),
+            // redb keeps about 1.7 times as much resident, and the kernel caches the file too.
+            state_cache_bytes: 64 << 20,
+            log_cache_bytes: 16 << 20,
+            log_segment_bytes: 16 << 20,
+            checkpoint_interval: Duration::from_secs(1),
+            checkpoint_bytes: 16 << 20,
+            snapshot_entries: 250_000,
+            snapshot_interval: Duration::from_mins(5),
+            retain_entries: 1_000_000,
+            archive: ArchiveOptions::default(),
+            verify: false,
+            disk_low_bytes: 1 << 30,
+            disk_slow: Duration::from_millis(50),
+            clock_max: Duration::from_millis(500),
+            clock_offset_ms: 0,
+            starting: Starting::default(),
+        }
+    }
+}

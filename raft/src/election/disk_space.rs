@@ -1,0 +1,65 @@
+//! Room on the disks.
+//!
+//! A disk that is full ends its node, and two of three end the cluster. So a node whose disk is
+//! almost full gives leadership away, and once that is so for a majority of the voters, no node takes
+//! commands that add something to keep. What is left is for payments, cancellations and deadlines.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_storage::reserve;
+
+use crate::core::Core;
+use crate::core::files;
+use crate::membership::admin;
+
+/// How often a node looks at its disk.
+const PERIOD: Duration = Duration::from_secs(2);
+
+/// Looks at the disk for as long as the node runs.
+pub(crate) async fn run(core: Arc<Core>) {
+    // Making the reserve keeps the disk busy, which a start needs for itself.
+    let mut has_started = false;
+    loop {
+        let (disk, dir) = (Arc::clone(&core.options.disk), core.options.data_dir.clone());
+        let (enough, state) = (core.space.low_bytes, core.state.clone());
+        let measured = files::apart(move || {
+            let Some(free) = disk.free_bytes(&dir)? else { return Ok(None) };
+            // There is room for the reserve only beyond what is low.
+            if has_started && free > enough.saturating_add(reserve::BYTES) {
+                reserve::keep(&*disk, &dir)?;
+            }
+            Ok::<_, std::io::Error>(Some((free, state.file_bytes())))
+        });
+        match measured.await {
+            Ok(Ok(Some((free, state_bytes)))) => {
+                core.space.set_state_bytes(state_bytes);
+                take(&core, free);
+            }
+            Ok(Err(error)) => tracing::warn!(%error, "cannot see how full the disk is"),
+            Ok(Ok(None)) | Err(_) => return,
+        }
+        if core.space.is_low() && core.leadership.is_leader() {
+            // Refused if no other voter has more room.
+            drop(admin::transfer(&core, None).await);
+        }
+        core.next_period(PERIOD).await;
+        has_started = true;
+    }
+}
+
+fn take(core: &Core, free_bytes: u64) {
+    if !core.space.measure(free_bytes) {
+        return;
+    }
+    let (free_mib, low_mib) = (free_bytes >> 20, core.space.low_bytes >> 20);
+    if core.space.is_low() {
+        tracing::warn!(
+            free_mib,
+            low_mib,
+            "the disk is almost full: make room; this node gives leadership away"
+        );
+    } else {
+        tracing::info!(free_mib, "the disk has room again");
+    }
+}

@@ -1,0 +1,49 @@
+//! Elects a new leader early when the old one's process is gone.
+//!
+//! Followers normally wait out the leader's lease and an election timeout, because silence may be a
+//! pause or a slow network. A connection that ends and a redial that is refused say more: nothing
+//! listens there. A follower that sees both ends the lease, and the voters stand one after the other.
+//!
+//! Safety never depends on the lease. A follower that is misled, say by a firewall, only asks for
+//! pre-votes, which those who still hear the leader refuse.
+
+use std::sync::Arc;
+
+use openraft::async_runtime::WatchReceiver as _;
+use openraft::raft::TransferLeaderRequest;
+
+use crate::core::Core;
+use crate::membership::admin::NOBODY;
+
+/// Checks on the leader whenever an append connection ends.
+pub(crate) async fn run(core: Arc<Core>) {
+    loop {
+        core.leadership.disconnected.notified().await;
+        check(&core).await;
+    }
+}
+
+async fn check(core: &Core) -> Option<()> {
+    let heartbeat = core.options.heartbeat;
+    let current_vote = || core.leadership.metrics().borrow_watched().vote;
+    let vote = current_vote();
+    let leader = vote.committed.then_some(vote.leader_id.node_id)?;
+    let seen = core.membership();
+    let turn = seen.voter_ids().filter(|id| *id != leader).position(|id| id == core.id())?;
+    // A leader that lives is heard from again, and one that dies has closed its port by then.
+    tokio::time::sleep(heartbeat).await;
+    let is_silent = core.leadership.leader_within(heartbeat).is_none();
+    if !is_silent || !core.members.refuses(leader, seen.get_node(&leader)?).await {
+        return None;
+    }
+    tracing::info!(leader, "the leader's port is closed: not waiting for its lease");
+    core.leadership.give_up();
+    // A transfer to another node ends the lease of this vote, and does nothing else.
+    drop(core.raft.handle_transfer_leader(TransferLeaderRequest::new(vote, NOBODY, None)).await);
+    // The others need a moment to find out too. Taking turns avoids a split vote.
+    tokio::time::sleep(heartbeat / 2 + heartbeat * u32::try_from(turn).ok()?).await;
+    if current_vote() == vote && core.clock.is_fit() {
+        drop(core.raft.trigger().elect(true).await);
+    }
+    Some(())
+}

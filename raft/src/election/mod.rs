@@ -1,0 +1,8 @@
+//! Leader election: when an election starts, and which nodes are fit to lead.
+//!
+//! openraft runs the election itself. These tasks start one early, or transfer leadership away from a
+//! node with a skewed clock or a full disk.
+
+pub(crate) mod disk_space;
+pub(crate) mod failover;
+pub(crate) mod ticks;

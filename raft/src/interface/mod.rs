@@ -1,0 +1,7 @@
+//! The types that callers of a node see. None of them names openraft.
+
+pub(crate) mod application;
+pub(crate) mod fatal;
+pub(crate) mod plan;
+pub(crate) mod result;
+pub mod status;

@@ -1,0 +1,259 @@
+//! Whether the cluster can afford a change of a member. A dry run and the leader do the same
+//! arithmetic, each on the status that it has just asked for.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::interface::status::{ClusterStatus, Member, MemberRole};
+
+/// A member whose log is at most this many entries behind the leader's is in sync.
+pub(crate) const SYNC_ENTRIES_MAX: u64 = 1000;
+
+/// A change of the member with this id.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Change {
+    /// A learner in sync becomes a voter.
+    Promote(u64),
+    /// A voter becomes a learner.
+    Demote(u64),
+    /// It leaves for good; its id is never used again.
+    Remove(u64),
+    /// A learner in sync takes the place of a voter, in one joint change.
+    Replace {
+        /// The voter, which is removed.
+        old: u64,
+        /// The learner.
+        new: u64,
+    },
+    /// It fails its readiness check and does not lead, but still votes and serves.
+    Drain(u64),
+    /// It is ready again.
+    Undrain(u64),
+}
+
+impl Change {
+    /// The member that is changed or replaced.
+    pub const fn member(self) -> u64 {
+        let (Self::Promote(id)
+        | Self::Demote(id)
+        | Self::Remove(id)
+        | Self::Replace { old: id, .. }
+        | Self::Drain(id)
+        | Self::Undrain(id)) = self;
+        id
+    }
+}
+
+/// The voters of a cluster, counted.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Quorum {
+    /// All of them.
+    pub voters: usize,
+    /// Those that answer, keep up and are not drained: a drained one is about to be stopped.
+    pub available: usize,
+}
+
+impl Quorum {
+    /// How many voters make a majority.
+    pub const fn majority(self) -> usize {
+        self.voters / 2 + 1
+    }
+
+    /// How many more may fail; `None` if there are too few already.
+    pub const fn can_lose(self) -> Option<usize> {
+        self.available.checked_sub(self.majority())
+    }
+}
+
+impl fmt::Display for Quorum {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { voters, available } = self;
+        write!(f, "{available} of {voters} voters available, {} needed", self.majority())
+    }
+}
+
+impl ClusterStatus {
+    /// The voters as they are.
+    pub fn quorum(&self) -> Quorum {
+        self.count(None)
+    }
+
+    /// The voters after a change, or why it is refused.
+    pub fn plan(&self, change: Change) -> Result<Quorum, String> {
+        let member = self.member(change.member())?;
+        match change {
+            Change::Promote(_) if member.role == MemberRole::Learner => {
+                self.require_in_sync(member)?;
+            }
+            Change::Replace { new, .. } => {
+                let new = self.member(new)?;
+                if new.id == member.id {
+                    return Err(format!("{} cannot replace itself", new.name));
+                }
+                if [member.role, new.role] == [MemberRole::Learner; 2] {
+                    return Err(format!("{} is not a voter: remove it instead", member.name));
+                }
+                self.require_in_sync(new)?;
+            }
+            Change::Drain(_) | Change::Undrain(_) if !member.is_reachable() => {
+                return Err(format!("{} does not answer", member.name));
+            }
+            _ => {}
+        }
+        let (before, after) = (self.quorum(), self.count(Some(change)));
+        let is_harmless = match change {
+            Change::Undrain(_) => true,
+            // Even if it is drained already: success says that it may be stopped.
+            Change::Drain(_) => member.role == MemberRole::Learner,
+            _ => after == before,
+        };
+        if after.can_lose().is_none() && !is_harmless {
+            return Err(format!("this would leave no majority: {after}"));
+        }
+        // One that does not answer has no files to hand over.
+        let leaves =
+            matches!(change, Change::Demote(_) | Change::Remove(_) | Change::Replace { .. });
+        if leaves && member.is_reachable() {
+            self.require_order_archive(change, after.majority())?;
+        }
+        Ok(after)
+    }
+
+    /// Refuses to let a member go until enough of the remaining voters have the order archive.
+    fn require_order_archive(&self, change: Change, needed: usize) -> Result<(), String> {
+        let copies =
+            |member: &Member| member.report.as_ref().map(|it| it.order_archive).unwrap_or_default();
+        let files = self.members.iter().map(|member| copies(member).listed).max().unwrap_or(0);
+        let complete =
+            self.voters(Some(change)).filter(|voter| copies(voter).intact >= files).count();
+        if complete < needed {
+            return Err(format!(
+                "the {files} files of the order archive are on {complete} of the remaining voters, \
+                 {needed} needed: wait until they are copied"
+            ));
+        }
+        Ok(())
+    }
+
+    fn member(&self, id: u64) -> Result<&Member, String> {
+        let found = self.members.iter().find(|member| member.id == id);
+        found.ok_or_else(|| format!("there is no member {id}"))
+    }
+
+    pub(crate) fn require_in_sync(&self, member: &Member) -> Result<(), String> {
+        let name = &member.name;
+        let report = member.report.as_ref().ok_or_else(|| format!("{name} does not answer"))?;
+        let leader = self.leader_id.and_then(|id| self.member(id).ok()?.report.as_ref());
+        let behind = leader.ok_or("the leader does not answer")?.last.saturating_sub(report.last);
+        if behind > SYNC_ENTRIES_MAX {
+            return Err(format!(
+                "{name} is {behind} entries behind, and {SYNC_ENTRIES_MAX} are allowed: wait until it \
+                 has caught up"
+            ));
+        }
+        Ok(())
+    }
+
+    /// The voters after a change.
+    fn voters(&self, change: Option<Change>) -> impl Iterator<Item = &Member> + Clone {
+        use Change::{Demote, Promote, Remove, Replace};
+        self.members.iter().filter(move |member| match change {
+            Some(Promote(id) | Replace { new: id, .. }) if id == member.id => true,
+            Some(Demote(id) | Remove(id) | Replace { old: id, .. }) if id == member.id => false,
+            _ => member.role == MemberRole::Voter,
+        })
+    }
+
+    fn count(&self, change: Option<Change>) -> Quorum {
+        use Change::{Drain, Undrain};
+        let voters = self.voters(change);
+        let available = voters.clone().filter(|member| match change {
+            Some(Drain(id)) if id == member.id => false,
+            Some(Undrain(id)) if id == member.id => true,
+            _ => !member.is_behind() && member.report.as_ref().is_some_and(|it| !it.is_drained),
+        });
+        Quorum { voters: voters.count(), available: available.count() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Change::{Demote, Drain, Promote, Remove, Replace, Undrain};
+    use super::*;
+    use crate::interface::status::{Copies, Report};
+
+    /// Members from id 1 on, which leads: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
+    /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive, `E` such a voter.
+    #[track_caller]
+    fn check(members: &str, change: Change, expected: &str) {
+        let members = (1..).zip(members.chars()).map(|(id, kind)| Member {
+            id,
+            name: format!("n{id}"),
+            role: if "Lbe".contains(kind) { MemberRole::Learner } else { MemberRole::Voter },
+            report: (kind != 'x').then(|| Report {
+                last: if kind == 'b' { 0 } else { 1001 },
+                order_archive: Copies {
+                    listed: 7,
+                    intact: if "eE".contains(kind) { 0 } else { 7 },
+                    missing: 0,
+                },
+                is_drained: kind == 'D',
+                ..Report::default()
+            }),
+            lag: (kind == 's').then_some(10_001),
+            ..Member::default()
+        });
+        let status = ClusterStatus {
+            leader_id: Some(1),
+            members: members.collect(),
+            ..ClusterStatus::default()
+        };
+        let said = status.plan(change).map_or_else(|why| why, |after| after.to_string());
+        assert!(said.starts_with(expected), "{said}");
+    }
+
+    #[test]
+    fn no_change_takes_the_majority_away() {
+        let refused = "this would leave no majority";
+        check("VVV", Remove(3), "2 of 2 voters available, 2 needed");
+        check("VVx", Remove(3), "2 of 2");
+        check("VVx", Remove(2), refused);
+        check("VVx", Demote(2), refused);
+        check("V", Remove(1), refused);
+        check("VVV", Drain(1), "2 of 3");
+        check("VVD", Drain(2), refused);
+        check("VVD", Drain(3), "2 of 3");
+        check("VDx", Drain(2), refused);
+        check("VVs", Drain(2), refused);
+        check("VDxL", Remove(4), "1 of 3");
+        check("DDx", Undrain(1), "1 of 3");
+    }
+
+    #[test]
+    fn only_a_learner_in_sync_gets_a_vote() {
+        check("VVVL", Promote(4), "4 of 4 voters available, 3 needed");
+        check("VVVb", Promote(4), "n4 is 1001 entries behind");
+        check("VVxL", Replace { old: 3, new: 4 }, "3 of 3");
+        check("VVxb", Replace { old: 3, new: 4 }, "n4 is 1001 entries behind");
+        check("VVV", Replace { old: 3, new: 3 }, "n3 cannot replace itself");
+        check("VLL", Replace { old: 2, new: 3 }, "n2 is not a voter");
+        check("VVV", Promote(9), "there is no member 9");
+    }
+
+    #[test]
+    fn the_order_archive_stays_on_a_majority() {
+        let refused = "the 7 files of the order archive are on";
+        check("Ve", Replace { old: 1, new: 2 }, refused);
+        check("Ee", Replace { old: 1, new: 2 }, refused);
+        check("VEE", Demote(1), refused);
+        check("VVxe", Replace { old: 2, new: 4 }, refused);
+        check("VVVe", Replace { old: 2, new: 4 }, "3 of 3");
+        check("VVxe", Replace { old: 3, new: 4 }, "3 of 3");
+    }
+
+    #[test]
+    fn a_replacement_that_was_cut_short_can_be_repeated() {
+        check("VVLV", Replace { old: 3, new: 4 }, "3 of 3");
+    }
+}

@@ -1,0 +1,516 @@
+//! Membership and leadership verbs, carried out by the leader.
+//!
+//! Every change is conditional on the membership that the leader saw, so two operators cannot
+//! overwrite each other's changes. A node id is never reused.
+
+use openraft::async_runtime::WatchReceiver;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::command::AutomaticChange;
+use futures_util::future::join_all;
+use openraft::ChangeMembers;
+use openraft::raft::{Precondition, VoteRequest};
+
+use crate::core::Core;
+use crate::core::options::{Options, Peer};
+use crate::format::type_config::TypeConfig;
+use crate::format::types::{Address, LeaderId, LogId, StoredMembership, Vote};
+use crate::interface::plan::{Change, SYNC_ENTRIES_MAX};
+use crate::interface::result::{Executed, Failure, FailureReason, not_executed};
+use crate::membership::bootstrap;
+use crate::monitor::report::{self, STATUS_MAX};
+use crate::network::certificate::require_id;
+use crate::network::protocol::{Admin, Contact, ContactReply, Failed, Request, Response};
+use crate::network::rpc::CallError;
+use crate::write::propose;
+
+/// How long a verb is retried while leadership moves.
+const VERB_MAX: Duration = Duration::from_secs(10);
+
+/// The one refusal that passes by itself.
+pub(crate) const BUSY: &str = "another change of voters is under way; ask again";
+
+fn rejected(reason: impl Into<String>) -> Failed {
+    Failed::Rejected(reason.into())
+}
+
+/// Has the leader carry out a verb, wherever it is, even if the caller goes away: removing the
+/// leader takes one step on it and another one on its successor.
+pub(crate) async fn ask_leader(core: &Arc<Core>, verb: Admin) -> Result<u64, Failure> {
+    let task = Arc::clone(core);
+    let asked = core.members.spawn(async move { ask_until_done(&task, verb).await });
+    let unknown = Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe };
+    asked.await.unwrap_or(Err(unknown))
+}
+
+async fn ask_until_done(core: &Arc<Core>, verb: Admin) -> Result<u64, Failure> {
+    let deadline = tokio::time::Instant::now() + VERB_MAX;
+    loop {
+        let Some(leader) = core.leadership.wait_leader(core.options.election_max * 2).await else {
+            return Err(not_executed(FailureReason::NoQuorum));
+        };
+        let result = if leader == core.id() {
+            carry_out(core, verb.clone()).await
+        } else {
+            hand_on(core, leader, verb.clone()).await
+        };
+        let (reason, executed) = match result {
+            Ok(value) => return Ok(value),
+            Err(Failed::NotLeader) if tokio::time::Instant::now() < deadline => {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+                continue;
+            }
+            Err(Failed::Rejected(reason)) => (FailureReason::Rejected(reason), Executed::No),
+            Err(Failed::Overloaded) => (FailureReason::Overloaded, Executed::No),
+            Err(Failed::Unknown) => (FailureReason::OutcomeUnknown, Executed::Maybe),
+            Err(Failed::NotLeader | Failed::NoQuorum | Failed::Removed) => {
+                (FailureReason::NoQuorum, Executed::No)
+            }
+        };
+        return Err(Failure { reason, executed });
+    }
+}
+
+async fn hand_on(core: &Core, leader: u64, verb: Admin) -> Result<u64, Failed> {
+    // A new member hears its leader before it is told where that is.
+    let Some(address) = core.leadership.address(leader) else { return Err(Failed::NotLeader) };
+    let control = core.members.control(leader, &address);
+    match control.call(Request::Admin(verb), VERB_MAX).await {
+        Ok(Response::Admin(value)) => Ok(value),
+        Ok(Response::Failed(failed)) => Err(failed),
+        Ok(_) | Err(CallError::Lost) => Err(Failed::Unknown),
+        Err(CallError::NotSent) => Err(Failed::NotLeader),
+    }
+}
+
+/// Carries a verb out; only the leader can.
+pub(crate) async fn carry_out(core: &Arc<Core>, verb: Admin) -> Result<u64, Failed> {
+    if !core.leadership.is_leader() {
+        return Err(Failed::NotLeader);
+    }
+    if !core.leadership.has_quorum() {
+        return Err(Failed::NoQuorum);
+    }
+    // Most verbs have several steps, and stopping between two would leave a member without its
+    // identity, or a transfer that stops all writes. So a verb outlives the peer that sent it.
+    let task = Arc::clone(core);
+    let carried = core.members.spawn(async move {
+        match verb {
+            Admin::Add(address) => add(&task, address.into_raft(), By::Staff).await,
+            Admin::Join(address) => add(&task, address.into_raft(), By::Node).await,
+            Admin::Change(change) => apply(&task, change).await.map(|()| change.member()),
+            Admin::Transfer(to) => transfer(&task, to).await,
+            Admin::Move { id, api, peer } => relocate(&task, id, api, peer, By::Staff).await,
+            Admin::Announce { id, api, peer } => relocate(&task, id, api, peer, By::Node).await,
+        }
+    });
+    carried.await.unwrap_or(Err(Failed::Unknown))
+}
+
+/// Who asks for a change. What staff ask is in the audit log already.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum By {
+    Staff,
+    Node,
+}
+
+/// Enters a change into the audit log before it is made, so that none is missing there.
+pub(crate) async fn record(core: &Arc<Core>, change: AutomaticChange) -> Result<(), Failed> {
+    let Some(command) = core.application.audit(change) else { return Ok(()) };
+    propose::drive(core, &command).await.map(drop).map_err(|_| Failed::NoQuorum)
+}
+
+/// The members, unless a change is in progress: a second change would be computed from voters
+/// that are on their way out, perhaps including the leader.
+fn settled(seen: Arc<StoredMembership>) -> Result<Arc<StoredMembership>, Failed> {
+    if seen.membership().get_joint_config().len() > 1 {
+        return Err(rejected(BUSY));
+    }
+    Ok(seen)
+}
+
+fn is_voter(membership: &StoredMembership, id: u64) -> bool {
+    membership.voter_ids().any(|voter| voter == id)
+}
+
+async fn change(
+    core: &Core,
+    seen: &StoredMembership,
+    change: ChangeMembers<u64, Address>,
+    retain: bool,
+) -> Result<(), Failed> {
+    let unchanged: Precondition<TypeConfig> =
+        Precondition::LastMembershipLogId { last_membership_log_id: *seen.log_id() };
+    // A change of voters has two steps, and openraft takes the second only while somebody waits
+    // for the first. So the change runs in a task of its own, which outlives the caller.
+    let raft = core.raft.clone();
+    let changing = core
+        .members
+        .spawn(async move { raft.change_membership_if(change, retain, [unchanged]).await });
+    let Ok(Ok(changed)) = tokio::time::timeout(VERB_MAX, changing).await else {
+        return Err(Failed::Unknown);
+    };
+    match changed {
+        Ok(_) => Ok(()),
+        Err(openraft::errors::RaftError::APIError(error)) => match error {
+            // If the membership is another one by now, the second step failed and may still happen.
+            openraft::errors::ClientWriteError::ForwardToLeader(_) => {
+                let unchanged = core.membership().log_id() == seen.log_id();
+                Err(if unchanged { Failed::NotLeader } else { Failed::Unknown })
+            }
+            openraft::errors::ClientWriteError::LogEntryDiscarded(_) => Err(Failed::Unknown),
+            other => Err(rejected(other.to_string())),
+        },
+        Err(openraft::errors::RaftError::Fatal(_)) => Err(Failed::Unknown),
+    }
+}
+
+/// The log id of a change of voters whose first step is committed and whose second is not. Until
+/// then a majority of the old voters is needed as well.
+pub(crate) fn half_done(core: &Core) -> Option<LogId> {
+    let metrics = core.leadership.metrics().borrow_watched();
+    let seen = &metrics.membership_config;
+    let is_decided = seen.log_id() == metrics.committed_membership_config.log_id();
+    let is_half = seen.membership().get_joint_config().len() > 1;
+    seen.log_id().filter(|_| is_half && is_decided)
+}
+
+/// Takes the second step of a change of voters, if this node leads. Normally the caller of the
+/// first step does that, unless its leader went away or the step was refused.
+pub(crate) async fn finish_change(core: &Arc<Core>) {
+    if !core.leadership.is_leader() || !core.leadership.has_quorum() {
+        return;
+    }
+    let seen = core.membership();
+    let stays =
+        seen.membership().get_joint_config().last().is_some_and(|half| half.contains(&core.id()));
+    let finished = if stays {
+        // The log does not say whether a voter is being demoted or removed. It stays as a learner,
+        // because a removal can be repeated but not undone.
+        change(core, &seen, ChangeMembers::AddVoterIds(BTreeSet::new()), true).await
+    } else {
+        // A leader that is being removed steps down; the next leader finishes the change.
+        transfer(core, None).await.map(|_| ())
+    };
+    match finished {
+        Ok(()) => tracing::info!(stays, "finished a change of voters that was half done"),
+        Err(failed) => tracing::warn!(?failed, "a change of voters is half done"),
+    }
+}
+
+/// Adds an empty, waiting node as a learner.
+async fn add(core: &Arc<Core>, address: Address, by: By) -> Result<u64, Failed> {
+    if core.options.peer_listen.is_none() {
+        return Err(rejected(
+            "this node has no peer port, so no other node can join it; start it with a cluster.toml \
+             that lists it, and with a master key that all nodes share",
+        ));
+    }
+    let _turn = core.changing.try_lock().map_err(|_| rejected(BUSY))?;
+    let mut seen = settled(core.membership())?;
+    // A learner of this name and address whose directory is empty is left from an interrupted attempt.
+    let namesake = match seen.nodes().find(|(_, node)| node.name == address.name) {
+        Some((id, node)) if is_voter(&seen, *id) || node.peer != address.peer => {
+            return Err(rejected(format!(
+                "a member named {} exists: id {id}; remove it first, or use another name",
+                address.name
+            )));
+        }
+        found => found.map(|(id, _)| *id),
+    };
+    let peer =
+        Peer { name: address.name.clone(), api: address.api.clone(), peer: address.peer.clone() };
+    let probed = bootstrap::contact_certified(&core.options, &peer, &Contact::Probe).await;
+    let certified = match probed {
+        Ok((ContactReply::Vacant { name, .. }, certified)) if name == address.name => certified,
+        Ok((ContactReply::Vacant { name, .. }, _)) => {
+            return Err(rejected(format!("the node at {} is named {name}", peer.peer)));
+        }
+        Ok(_) => {
+            let why = "a node is added with an empty directory";
+            return Err(rejected(format!("the node at {} holds data; {why}", peer.peer)));
+        }
+        Err(error) => {
+            return Err(rejected(format!("no node answers at {}: {error}", peer.peer)));
+        }
+    };
+    // The ids of former members are known only once their entries are applied.
+    let seen_index = seen.log_id().as_ref().map_or(0, |id| id.index);
+    core.wait_index(seen_index, VERB_MAX).await.map_err(|_| Failed::NoQuorum)?;
+    let largest = seen.nodes().map(|(id, _)| *id).max().unwrap_or(0);
+    let known = core.meta().map_err(|_| Failed::Unknown)?;
+    let id = known.node_id_max.max(largest) + 1;
+    require_id(certified, id).map_err(rejected)?;
+    if by == By::Node {
+        record(core, AutomaticChange::Join { id, name: address.name.clone() }).await?;
+    }
+    if let Some(id) = namesake {
+        change(core, &seen, ChangeMembers::RemoveNodes([id].into()), false).await?;
+        seen = core.membership();
+    }
+    // First the member, then its identity: an id that was handed out is never free again.
+    change(core, &seen, ChangeMembers::AddNodes(BTreeMap::from([(id, address)])), true).await?;
+    let adopt = Contact::Adopt {
+        cluster_uuid: core.identity.cluster_uuid.clone(),
+        incarnation: core.identity.incarnation,
+        node_id: id,
+        name: peer.name.clone(),
+    };
+    let problem = match bootstrap::contact(&core.options, &peer, &adopt).await {
+        Ok(ContactReply::Adopted) => return Ok(id),
+        Ok(ContactReply::Refused(reason)) => reason,
+        Ok(_) => "it answered another question".to_owned(),
+        Err(error) => error.to_string(),
+    };
+    Err(rejected(format!(
+        "member {id} was added, but {} did not take its identity: {problem}; remove member {id} \
+         and add the node again",
+        peer.name
+    )))
+}
+
+/// Changes where a member is reached, if it answers there: an address of another node would give it two
+/// votes.
+async fn relocate(
+    core: &Arc<Core>,
+    id: u64,
+    api: String,
+    peer: String,
+    by: By,
+) -> Result<u64, Failed> {
+    let seen = settled(core.membership())?;
+    let Some(name) = seen.get_node(&id).map(|node| node.name.clone()) else {
+        return Err(rejected(format!("there is no member {id}")));
+    };
+    let at = Peer { name: name.clone(), api: api.clone(), peer: peer.clone() };
+    match bootstrap::contact_certified(&core.options, &at, &Contact::Probe).await {
+        Ok((ContactReply::Taken { cluster_uuid, node_id, .. }, certified))
+            if cluster_uuid == core.identity.cluster_uuid && node_id == id =>
+        {
+            require_id(certified, id).map_err(rejected)?;
+        }
+        Ok(_) => return Err(rejected(format!("the node at {peer} is not member {id}"))),
+        Err(error) => return Err(rejected(format!("no node answers at {peer}: {error}"))),
+    }
+    if by == By::Node {
+        record(core, AutomaticChange::Move(id)).await?;
+    }
+    let moved = BTreeMap::from([(id, Address { name, api, peer })]);
+    change(core, &seen, ChangeMembers::SetNodes(moved), true).await.map(|()| id)
+}
+
+/// How often a node that has moved says so.
+const ANNOUNCE_PERIOD: Duration = Duration::from_secs(2);
+
+/// Tells the cluster where this node is, if its settings have another address than the cluster knows.
+/// The leader may not reach it there, so it asks every member.
+pub(crate) async fn announce(core: Arc<Core>) {
+    let Options { api, peer, .. } = &core.options;
+    let mut refused = None;
+    while !peer.is_empty() {
+        let seen = core.membership();
+        if let Some(known) = seen.get_node(&core.id()) {
+            if (&known.api, &known.peer) == (api, peer) {
+                return;
+            }
+            let told = tell_all(
+                &core,
+                &seen,
+                Admin::Announce { id: core.id(), api: api.clone(), peer: peer.clone() },
+            );
+            let why = told.await.err();
+            if why != refused
+                && let Some(Failed::Rejected(why)) = &why
+            {
+                tracing::warn!(api, peer, why, "the cluster does not take this node's address");
+            }
+            refused = why;
+        }
+        tokio::time::sleep(ANNOUNCE_PERIOD).await;
+    }
+}
+
+/// Has the leader carry out a verb when this node does not know who leads.
+async fn tell_all(core: &Arc<Core>, seen: &StoredMembership, verb: Admin) -> Result<u64, Failed> {
+    for (id, _) in seen.nodes() {
+        let told = if *id == core.id() {
+            carry_out(core, verb.clone()).await
+        } else {
+            hand_on(core, *id, verb.clone()).await
+        };
+        if matches!(told, Ok(_) | Err(Failed::Rejected(_))) {
+            return told;
+        }
+    }
+    Err(Failed::NotLeader)
+}
+
+fn matched(core: &Core, id: u64) -> Option<u64> {
+    let metrics = core.leadership.metrics().borrow_watched();
+    let replication = metrics.replication.as_ref()?;
+    replication.get(&id)?.as_ref().map(|log_id| log_id.index)
+}
+
+/// Changes the part of a member, if the cluster can afford it as it is now.
+async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), Failed> {
+    let _turn = core.changing.try_lock().map_err(|_| rejected(BUSY))?;
+    let seen = settled(core.membership())?;
+    let status = report::status(core, false).await.map_err(|_| Failed::NoQuorum)?;
+    status.plan(wanted).map_err(Failed::Rejected)?;
+    let (gone, new) = match wanted {
+        Change::Drain(id) => return drain(core, id, true).await,
+        Change::Undrain(id) => return drain(core, id, false).await,
+        Change::Promote(id) => (None, Some(id)),
+        Change::Demote(id) | Change::Remove(id) => (Some(id), None),
+        Change::Replace { old, new } => (Some(old), Some(new)),
+    };
+    if gone == Some(core.id()) {
+        if let Some(new) = new.filter(|_| seen.voter_ids().count() == 1) {
+            // Its replacement has to vote before it can take over.
+            if let Some(why) = unfit(core, new).await {
+                return Err(rejected(why));
+            }
+            change(core, &seen, ChangeMembers::AddVoterIds([new].into()), true).await?;
+            transfer(core, None).await.map_err(|_| Failed::Unknown)?;
+        } else {
+            transfer(core, None).await?;
+        }
+        return Err(Failed::NotLeader);
+    }
+    let retain = matches!(wanted, Change::Promote(_) | Change::Demote(_));
+    let voters: BTreeSet<u64> =
+        seen.voter_ids().filter(|id| Some(*id) != gone).chain(new).collect();
+    let step = match gone {
+        _ if !seen.voter_ids().eq(voters.iter().copied()) => {
+            ChangeMembers::ReplaceAllVoters(voters)
+        }
+        Some(learner) if !retain => ChangeMembers::RemoveNodes([learner].into()),
+        _ => return Ok(()),
+    };
+    change(core, &seen, step, retain).await
+}
+
+/// Tells a member whether it is drained. The leader hands over first.
+async fn drain(core: &Arc<Core>, id: u64, is_drained: bool) -> Result<(), Failed> {
+    if id == core.id() {
+        if is_drained {
+            transfer(core, None).await?;
+        }
+        core.health.set_drained(is_drained);
+        return Ok(());
+    }
+    let answer = core.ask(id, Request::Drain(is_drained), core.options.rpc_timeout).await;
+    if answer == Some(Response::Admin(id)) { Ok(()) } else { Err(Failed::Unknown) }
+}
+
+/// Why a member cannot take over leadership, if it cannot.
+async fn unfit(core: &Core, id: u64) -> Option<String> {
+    let Some(report) = report::of(core, id).await else {
+        return Some(format!("member {id} does not answer within {} ms", STATUS_MAX.as_millis()));
+    };
+    if report.is_drained {
+        Some(format!("member {id} is drained"))
+    } else if report.is_disk_low {
+        let free_mib = report.disk_free_bytes >> 20;
+        Some(format!("member {id} has {free_mib} MiB free on its disk, less than disk.low"))
+    } else if !report.is_clock_fit {
+        Some(format!(
+            "the clock of member {id} differs from the others by {} ms, and {} ms are allowed",
+            report.clock_offset_ms.abs(),
+            core.options.clock_max.as_millis()
+        ))
+    } else {
+        None
+    }
+}
+
+/// Hands leadership over and waits until it has moved.
+pub(crate) async fn transfer(core: &Arc<Core>, to: Option<u64>) -> Result<u64, Failed> {
+    let seen = core.membership();
+    if to == Some(core.id()) {
+        return Ok(core.id());
+    }
+    if let Some(id) = to
+        && !is_voter(&seen, id)
+    {
+        return Err(rejected(format!("member {id} is not a voter")));
+    }
+    let others = seen.voter_ids().filter(|id| to.map_or(*id != core.id(), |to| to == *id));
+    let asked = join_all(others.map(|id| async move { (id, unfit(core, id).await) })).await;
+    let mut fit: Vec<u64> =
+        asked.iter().filter(|(_, why)| why.is_none()).map(|(id, _)| *id).collect();
+    if to.is_none() {
+        // One that is far behind cannot take over, and nothing is decided while it tries.
+        let last = core.leadership.metrics().borrow_watched().last_log_index.unwrap_or(0);
+        fit.retain(|id| last.saturating_sub(matched(core, *id).unwrap_or(0)) <= SYNC_ENTRIES_MAX);
+    }
+    let Some(target) = fit.into_iter().max_by_key(|id| matched(core, *id)) else {
+        let why: Vec<String> = asked.into_iter().filter_map(|(_, why)| why).collect();
+        let why =
+            if why.is_empty() { "no other voter is in sync".to_owned() } else { why.join("; ") };
+        return Err(rejected(why));
+    };
+    core.raft.trigger().transfer_leader(target).await.map_err(|_| Failed::Unknown)?;
+    let mut metrics = core.leadership.metrics().clone();
+    let moved = async {
+        loop {
+            if metrics.borrow_and_update().current_leader == Some(target) {
+                return true;
+            }
+            if metrics.changed().await.is_err() {
+                return false;
+            }
+        }
+    };
+    match tokio::time::timeout(core.options.election_max * 3, moved).await {
+        Ok(true) => Ok(target),
+        Ok(false) => Err(Failed::Unknown),
+        Err(_) if core.leadership.metrics().borrow_watched().current_leader == Some(core.id()) => {
+            give_up_transfer(core).await?;
+            Err(rejected(format!("member {target} did not take over in time")))
+        }
+        Err(_) => Err(rejected(format!("member {target} did not take over in time"))),
+    }
+}
+
+/// Not the id of a member: those start at 1.
+pub(crate) const NOBODY: u64 = 0;
+
+/// Ends a leadership transfer that its target accepted but did not carry out.
+///
+/// openraft takes no writes during a transfer, never gives up by itself, and refuses to start an
+/// election on a leader. So this node gives away its vote in the next term, which ends leadership
+/// here and lets any healthy node stand for election. The vote names no member, because other
+/// nodes hear of it, and openraft takes a vote that names its own node for its own.
+async fn give_up_transfer(core: &Core) -> Result<(), Failed> {
+    let seen =
+        core.raft.with_raft_state(|state| (*state.vote_ref(), state.log_ids.last().copied()));
+    let (vote, last) = seen.await.map_err(|_| Failed::Unknown)?;
+    let leader_id = LeaderId { term: vote.leader_id.term + 1, node_id: NOBODY };
+    let mut ask = VoteRequest::new(Vote { leader_id, committed: false }, last);
+    ask.leadership_transfer = true;
+    core.raft.vote(ask).await.map(drop).map_err(|_| Failed::Unknown)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Story: one of three voters was on its way out, and led; asked for another then, it made the
+    /// third the only voter and was itself no longer one (found by simulation, seed 1627).
+    #[test]
+    fn while_voters_change_no_other_change_is_worked_out() {
+        let members = |halves: &[&[u64]]| {
+            let halves = halves.iter().map(|half| half.iter().copied().collect()).collect();
+            let nodes = BTreeMap::from([1, 2, 3].map(|id| (id, Address::default())));
+            let membership =
+                crate::format::types::Membership::new::<BTreeMap<u64, Address>>(halves, nodes);
+            settled(Arc::new(StoredMembership::new(None, membership.unwrap())))
+        };
+        assert!(members(&[&[1, 2, 3]]).is_ok());
+        let refused = members(&[&[1, 2, 3], &[1, 3]]).unwrap_err();
+        assert_eq!(refused, rejected("another change of voters is under way; ask again"));
+    }
+}

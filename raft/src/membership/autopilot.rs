@@ -1,0 +1,124 @@
+//! What the cluster does without an operator: a leader that is drained or has a slow disk hands
+//! over, a node that joined becomes a voter, and dead learners are removed. Dead voters never are.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use firstcome_domain::command::AutomaticChange;
+
+use crate::core::Core;
+use crate::interface::plan::Change;
+use crate::interface::status::{Member, MemberRole};
+use crate::membership::admin;
+use crate::monitor::report;
+use crate::network::protocol::Admin;
+
+/// Time between two checks.
+const PERIOD: Duration = Duration::from_millis(500);
+
+/// The speed of a disk is the mean of at least this many syncs, over at least [`SYNC_WINDOW`], so that
+/// a short stall does not move leadership.
+const SYNCS_MIN: u32 = 20;
+const SYNC_WINDOW: Duration = Duration::from_secs(5);
+/// An idle node forgets the speed of its disk after this long, so that an alarm can end.
+const SYNC_MEMORY: Duration = Duration::from_mins(1);
+
+/// Makes this node a voter once it has been in sync for `promote_after` without a break.
+pub(crate) async fn become_voter(core: Arc<Core>) {
+    let promotion = Change::Promote(core.id());
+    let mut in_sync_since = None;
+    while !core.membership().voter_ids().any(|id| id == core.id()) {
+        tokio::time::sleep(PERIOD).await;
+        if !report::status(&core, false).await.is_ok_and(|status| status.plan(promotion).is_ok()) {
+            in_sync_since = None;
+        } else if in_sync_since.get_or_insert_with(Instant::now).elapsed()
+            >= core.options.promote_after
+        {
+            if admin::record(&core, AutomaticChange::Promote(core.id())).await.is_ok() {
+                match admin::ask_leader(&core, Admin::Change(promotion)).await {
+                    Ok(_) => break,
+                    Err(failure) => {
+                        tracing::warn!(%failure, "this node was not promoted; trying again");
+                    }
+                }
+            }
+            in_sync_since = None;
+        }
+    }
+    tracing::info!("this node is a voter");
+}
+
+/// The duties of a leader. A drained node still stands for election, because it may be the only one
+/// that can win.
+pub(crate) async fn lead(core: Arc<Core>) {
+    let mut silent_since = BTreeMap::new();
+    loop {
+        core.next_period(PERIOD).await;
+        if !core.leadership.is_leader() || core.admission.is_draining() {
+            silent_since.clear();
+            continue;
+        }
+        if core.health.is_drained() {
+            drop(admin::transfer(&core, None).await);
+        }
+        remove_dead_learners(&core, &mut silent_since).await;
+    }
+}
+
+/// Counts on this leader's monotonic clock, so a new leader begins again.
+async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64, Instant>) {
+    let learners: Vec<u64> = core.membership().membership().learner_ids().collect();
+    silent_since.retain(|id, _| learners.contains(id));
+    for id in learners {
+        if report::of(core, id).await.is_some() {
+            silent_since.remove(&id);
+        } else if silent_since.entry(id).or_insert_with(Instant::now).elapsed()
+            >= core.options.remove_dead_learner_after
+            && admin::record(core, AutomaticChange::RemoveDeadLearner(id)).await.is_ok()
+        {
+            // A refused removal waits its time again, or it would fill the audit log.
+            silent_since.remove(&id);
+            if admin::carry_out(core, Admin::Change(Change::Remove(id))).await.is_ok() {
+                tracing::warn!(id, "removed a learner that has not answered for too long");
+            }
+        }
+    }
+}
+
+/// Measures the syncs of the log. A leader with a slow disk hands over to a voter whose disk is at
+/// least twice as fast, so leadership stays where it is when all disks are slow.
+pub(crate) async fn watch_disk(core: Arc<Core>) {
+    let (mut count_before, mut sum_before) = core.log.syncs().total();
+    let mut measured_at = Instant::now();
+    loop {
+        tokio::time::sleep(SYNC_WINDOW).await;
+        let (count, sum) = core.log.syncs().total();
+        let syncs = u32::try_from(count - count_before).unwrap_or(u32::MAX);
+        if syncs < SYNCS_MIN {
+            if measured_at.elapsed() > SYNC_MEMORY {
+                core.health.set_sync_time(Duration::ZERO);
+            }
+            continue;
+        }
+        let mean = sum.saturating_sub(sum_before) / syncs;
+        (count_before, sum_before, measured_at) = (count, sum, Instant::now());
+        core.health.set_sync_time(mean);
+        if mean <= core.options.disk_slow || !core.leadership.is_leader() {
+            continue;
+        }
+        let status = report::survey(&core, false).await;
+        let is_faster = |member: &&Member| {
+            let time = member.report.as_ref().map(|report| report.sync_time).unwrap_or_default();
+            !time.is_zero() && time * 2 < mean && status.require_in_sync(member).is_ok()
+        };
+        let voters = status.members.iter().filter(|member| member.role == MemberRole::Voter);
+        let faster: Vec<u64> = voters.filter(is_faster).map(|member| member.id).collect();
+        for to in faster {
+            if admin::carry_out(&core, Admin::Transfer(Some(to))).await.is_ok() {
+                tracing::warn!(to, "handed leadership over because this disk is slow");
+                break;
+            }
+        }
+    }
+}

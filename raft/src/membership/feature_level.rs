@@ -1,0 +1,58 @@
+//! A new cluster begins at the highest feature level that all its founders know.
+//!
+//! The level is raised by ordinary log entries, so a node of an earlier release that is added later
+//! stops at them. `node.json` of each founder names the level to reach, so whichever of them leads
+//! after a crash finishes the job; until then it lets no other command into the log. Directories
+//! that an earlier release or a restore made name no level, and only an operator raises theirs.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use firstcome_domain::kernel::version::Level;
+use futures_util::future::join_all;
+
+use crate::core::Core;
+use crate::monitor::report;
+use crate::read_index;
+use crate::write::propose;
+
+/// Pause between two tries. The first requests wait for it.
+const PERIOD: Duration = Duration::from_millis(10);
+
+/// Raises the level of a new cluster, or sees that another leader has, and then admits commands.
+pub(crate) async fn run(core: Arc<Core>) {
+    let Some(wanted) = core.identity.first_level.map(Level) else { return };
+    while !is_settled(&core, wanted).await {
+        tokio::time::sleep(PERIOD).await;
+    }
+    core.awaits_first_level.store(false, Ordering::Release);
+}
+
+/// Takes the next step if this node leads. Returns whether none is left.
+async fn is_settled(core: &Arc<Core>, wanted: Level) -> bool {
+    // A new leader may not have applied everything yet.
+    let leads = core.leadership.is_leader() && read_index::linearize(core).await.is_ok();
+    let next = Level(core.state.level().0.saturating_add(1));
+    let Ok(raise) = core.read(|rows| core.application.raise_new_cluster(rows, next)) else {
+        return false;
+    };
+    let Some(raise) = raise.filter(|_| next <= wanted) else { return true };
+    if !leads {
+        return false;
+    }
+    let members = core.membership();
+    let reports = join_all(members.nodes().map(|(id, _)| report::of(core, *id))).await;
+    if reports.iter().flatten().any(|report| Level(report.level_max) < next) {
+        tracing::warn!(
+            feature_level = core.state.level().0,
+            "a member runs an earlier release, so the cluster starts at its feature level"
+        );
+        return true;
+    }
+    // One that does not answer may run an earlier release.
+    if reports.iter().all(Option::is_some) {
+        propose::propose_first(core, &raise).await;
+    }
+    core.state.level() >= wanted
+}

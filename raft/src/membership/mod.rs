@@ -1,0 +1,6 @@
+//! Cluster membership: bootstrap, membership changes and leadership transfer.
+
+pub(crate) mod admin;
+pub(crate) mod autopilot;
+pub(crate) mod bootstrap;
+pub(crate) mod feature_level;

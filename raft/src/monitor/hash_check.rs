@@ -1,0 +1,103 @@
+//! Compares the state hashes of members, on request and every few seconds.
+//!
+//! Hashes differ only after a bug or undetected damage. A node that differs from a majority of the
+//! voters stops, so that no client reads its rows. Without such a majority nobody knows who is right,
+//! and each node refuses writes until there is one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::Revision;
+use firstcome_storage::dir::IdentityState;
+use futures_util::future::join_all;
+
+use crate::core::Core;
+use crate::interface::fatal::exit;
+use crate::interface::status::NodeHash;
+use crate::monitor::report::STATUS_MAX;
+use crate::network::protocol::{Request, Response};
+
+/// How long a hash request waits until its revision is applied.
+const WAIT_MAX: Duration = Duration::from_secs(2);
+
+/// How often a node compares its hash with those of the voters.
+const PERIOD: Duration = Duration::from_secs(5);
+
+/// This node's hash right after `revision`.
+pub(crate) async fn own(core: &Core, revision: u64) -> Option<u128> {
+    core.wait_named(revision, WAIT_MAX).await.ok()?;
+    core.state.hash_at(Revision::new(revision)).map(|hash| hash.0)
+}
+
+async fn of(core: &Core, id: u64, revision: u64) -> Option<u128> {
+    if id == core.id() {
+        return own(core, revision).await;
+    }
+    match core.ask(id, Request::Hash { revision }, WAIT_MAX + STATUS_MAX).await? {
+        Response::Hash(hash) => hash,
+        _ => None,
+    }
+}
+
+/// Every member's hash right after `revision`.
+pub(crate) async fn all(core: &Core, revision: u64) -> Vec<NodeHash> {
+    let seen = core.membership();
+    join_all(seen.nodes().map(|(id, node)| async move {
+        let hash = of(core, *id, revision).await;
+        NodeHash { name: node.name.clone(), hash: hash.map(|hash| format!("{hash:032x}")) }
+    }))
+    .await
+}
+
+/// Compares for as long as the node runs.
+pub(crate) async fn run(core: Arc<Core>) {
+    loop {
+        tokio::time::sleep(PERIOD).await;
+        compare(&core).await;
+    }
+}
+
+/// Compares this node's hash with those of the voters, and acts on it.
+pub(crate) async fn compare(core: &Core) {
+    let revision = core.applied.get();
+    let Some(own) = own(core, revision).await else { return };
+    let seen = core.membership();
+    let voters = join_all(seen.voter_ids().map(|id| of(core, id, revision))).await;
+    let differs = voters.iter().flatten().any(|hash| *hash != own);
+    match majority(&voters) {
+        Some(hash) if hash != own => {
+            let why = format!(
+                "the state hash of this node differs from that of the majority at revision {revision}"
+            );
+            // Not every supervisor knows that it must not start the node again.
+            core.keep_out(IdentityState::Diverged);
+            return core.failure.set(exit::CORRUPT, why);
+        }
+        Some(_) => core.health.set_disputed(false),
+        None if differs => core.health.set_disputed(true),
+        // Silence neither begins a dispute nor ends one.
+        None => {}
+    }
+    if differs || voters.iter().all(Option::is_some) {
+        core.health.set_differs_at(differs.then_some(revision));
+    }
+}
+
+/// The hash that a majority of the voters has. `None` in `voters` is one that did not answer.
+fn majority(voters: &[Option<u128>]) -> Option<u128> {
+    let count = |hash: &u128| voters.iter().flatten().filter(|other| *other == hash).count();
+    voters.iter().flatten().copied().find(|hash| count(hash) * 2 > voters.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_majority_is_more_than_half_of_all_voters() {
+        assert_eq!(majority(&[Some(1), Some(2), Some(2)]), Some(2));
+        assert_eq!(majority(&[Some(1), Some(2), Some(3)]), None);
+        assert_eq!(majority(&[Some(1), Some(2)]), None);
+        assert_eq!(majority(&[Some(1), Some(2), Some(2), None, None]), None);
+    }
+}

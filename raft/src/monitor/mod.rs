@@ -1,0 +1,5 @@
+//! Monitoring: cluster status, metrics and the comparison of state hashes.
+
+pub(crate) mod hash_check;
+pub(crate) mod metrics;
+pub(crate) mod report;

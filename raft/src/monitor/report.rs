@@ -1,0 +1,208 @@
+//! Asks the members how they are, and puts the status of the cluster together.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use firstcome_domain::kernel::version::{Level, RELEASE};
+use futures_util::future::join_all;
+use openraft::Instant as _;
+use openraft::async_runtime::WatchReceiver as _;
+
+use crate::core::Core;
+use crate::core::files;
+use crate::interface::result::{Failure, FailureReason, not_executed};
+use crate::interface::status::{ClusterStatus, Member, MemberRole, Report};
+use crate::network::protocol::{Request, Response};
+
+/// Timeout of one status request to a member.
+pub(crate) const STATUS_MAX: Duration = Duration::from_millis(500);
+
+/// How long a member may take to read its certificates.
+const RELOAD_MAX: Duration = Duration::from_secs(3);
+
+/// How this node is. Does not wait for its disk.
+pub(crate) fn own(core: &Core) -> Report {
+    let (term, last, heard) = {
+        let metrics = core.leadership.metrics().borrow_watched();
+        let heard = metrics.heartbeat.iter().flatten();
+        let heard = heard.filter_map(|(id, at)| Some((*id, at.as_ref()?.elapsed())));
+        (metrics.current_term, metrics.last_log_index.unwrap_or(0), heard.collect())
+    };
+    let seen = core.membership();
+    let stuck = seen.nodes().filter(|(id, _)| core.transfers.is_stuck(term, **id));
+    let sync_time = core.health.sync_time();
+    Report {
+        release: RELEASE.to_owned(),
+        level_max: Level::KNOWN.0,
+        applied: core.applied.get(),
+        last,
+        heard,
+        is_drained: core.health.is_drained(),
+        is_clock_fit: core.clock.is_fit(),
+        clock_offset_ms: core.clock.offset_ms(),
+        log_time_ahead_ms: core.clock.log_time_ahead_ms(),
+        is_disk_low: core.space.is_low(),
+        disk_free_bytes: core.space.free_bytes(),
+        is_disk_slow: sync_time > core.options.disk_slow,
+        sync_time,
+        log_bytes: core.log.file_bytes(),
+        state_bytes: core.space.state_bytes(),
+        differs_at: core.health.differs_at(),
+        is_disputed: core.health.is_disputed(),
+        stuck_snapshots: stuck.map(|(_, node)| node.name.clone()).collect(),
+        tls: core.options.certificates.as_ref().map(|store| store.report()).unwrap_or_default(),
+        archive_trouble: core.archiver.trouble(),
+        order_archive: crate::recovery::order_archive::copies(core),
+        notes: core.health.notes.lock().clone(),
+    }
+}
+
+/// How a member is; `None` if it does not answer in time.
+pub(crate) async fn of(core: &Core, id: u64) -> Option<Report> {
+    if id == core.id() {
+        return Some(own(core));
+    }
+    match core.ask(id, Request::Status, STATUS_MAX).await? {
+        Response::Status(report) => Some(*report),
+        _ => None,
+    }
+}
+
+/// How this node is once it has read its certificates again.
+pub(crate) async fn reloaded(core: &Core) -> Report {
+    if let Some(store) = core.options.certificates.clone() {
+        drop(files::apart(move || store.reload()).await);
+    }
+    own(core)
+}
+
+/// Has every member read its certificates again. One that does not confirm it has no report.
+pub(crate) async fn reload_all(core: &Core) -> ClusterStatus {
+    // This node first: it may need its new files to reach the others.
+    reloaded(core).await;
+    let mut status = survey(core, true).await;
+    let others = status.members.iter_mut().filter(|member| member.id != core.id());
+    join_all(others.map(|member| async move {
+        let answer = core.ask(member.id, Request::ReloadCertificates, RELOAD_MAX).await;
+        if let Some(Response::Status(report)) = answer {
+            member.report = Some(*report);
+        }
+    }))
+    .await;
+    ClusterStatus { is_local: false, ..status }
+}
+
+/// The cluster as this node sees it. Unless `local`, asks every member and needs a leader.
+pub(crate) async fn status(core: &Core, local: bool) -> Result<ClusterStatus, Failure> {
+    if core.leadership.leader().is_none() && !local {
+        return Err(not_executed(FailureReason::NoQuorum));
+    }
+    Ok(survey(core, local).await)
+}
+
+/// The same, with or without a leader.
+pub(crate) async fn survey(core: &Core, local: bool) -> ClusterStatus {
+    let seen = core.membership();
+    let (leader_id, revision) = (core.leadership.leader(), core.applied.get());
+    let term = core.leadership.metrics().borrow_watched().current_term;
+    let reports = join_all(seen.nodes().map(|(id, _)| async move {
+        if local && *id != core.id() { None } else { of(core, *id).await }
+    }))
+    .await;
+    let head = reports.iter().flatten().map(|report| report.last).max().unwrap_or(0);
+    let voters: BTreeSet<u64> = seen.voter_ids().collect();
+    let members: Vec<Member> = seen
+        .nodes()
+        .zip(&reports)
+        .map(|((id, node), report)| Member {
+            id: *id,
+            name: node.name.clone(),
+            api: node.api.clone(),
+            peer: node.peer.clone(),
+            role: if voters.contains(id) { MemberRole::Voter } else { MemberRole::Learner },
+            lag: report.as_ref().map(|report| head.saturating_sub(report.applied)),
+            last_contact: reports.iter().flatten().filter_map(|by| by.heard.get(id)).min().copied(),
+            report: report.clone(),
+            refusal: core.members.strangers().why(*id),
+        })
+        .collect();
+    let reachable = members.iter().filter(|m| m.is_reachable()).map(|m| m.id).collect();
+    let halves = seen.membership().get_joint_config();
+    ClusterStatus {
+        cluster_uuid: core.identity.cluster_uuid.clone(),
+        cluster_name: core.options.cluster_name.clone(),
+        node_id: core.id(),
+        node_name: core.identity.name.clone(),
+        leader: leader_id.and_then(|id| Some(seen.get_node(&id)?.name.clone())),
+        leader_id,
+        term,
+        revision,
+        level: core.state.level().0,
+        is_local: local,
+        restored_to: core.read(|rows| core.application.restored_to(rows)).ok().flatten(),
+        warnings: warnings(core),
+        can_lose: if leader_id.is_some() { can_lose(halves, &reachable) } else { 0 },
+        members,
+    }
+}
+
+/// What an operator should see to, although this node works; empty if there is nothing.
+pub(crate) fn warnings(core: &Core) -> Vec<String> {
+    let mut warnings: Vec<String> = core.options.starting.checking().into_iter().collect();
+    let ahead_ms = core.clock.log_time_ahead_ms();
+    if ahead_ms > 0 {
+        warnings.push(format!(
+            "log time is {} s ahead of the clocks, and stands still until they have caught up: \
+             sales open and end that much early",
+            (ahead_ms + 999) / 1000
+        ));
+    }
+    if core.space.is_low() {
+        let free_mib = core.space.free_bytes() >> 20;
+        warnings.push(format!("the disk of this node is almost full: {free_mib} MiB are free"));
+    }
+    if core.space.is_low_for_majority() {
+        let why = "the disks of a majority are almost full, so nothing new is taken";
+        warnings.push(why.to_owned());
+    }
+    warnings
+}
+
+/// How many voters may fail without losing the majority; of both halves while members change.
+fn can_lose(halves: &[BTreeSet<u64>], reachable: &BTreeSet<u64>) -> u64 {
+    let spare = |half: &BTreeSet<u64>| {
+        half.intersection(reachable).count().saturating_sub(half.len() / 2 + 1) as u64
+    };
+    halves.iter().map(spare).min().unwrap_or(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[track_caller]
+    fn check(halves: &[&[u64]], reachable: &[u64], expected: u64) {
+        let halves: Vec<BTreeSet<u64>> =
+            halves.iter().map(|half| half.iter().copied().collect()).collect();
+        assert_eq!(can_lose(&halves, &reachable.iter().copied().collect()), expected);
+    }
+
+    #[test]
+    fn a_majority_must_be_left() {
+        check(&[&[1, 2, 3]], &[1, 2, 3], 1);
+        check(&[&[1, 2, 3]], &[1, 2], 0);
+        check(&[&[1, 2, 3, 4, 5]], &[1, 2, 3, 4, 5, 6], 2);
+        check(&[&[1, 2]], &[1, 2], 0);
+        check(&[&[1]], &[1], 0);
+        check(&[&[1, 2, 3]], &[1], 0);
+        check(&[], &[1], 0);
+    }
+
+    /// Story: while a third voter joined, the two before it could not do without each other, and
+    /// the status said that one may be lost (found by simulation, seed 1425).
+    #[test]
+    fn while_members_change_both_halves_count() {
+        check(&[&[1, 4], &[1, 4, 5]], &[1, 4, 5], 0);
+        check(&[&[1, 2, 3], &[1, 2, 3, 4, 5]], &[1, 2, 3, 4, 5], 1);
+    }
+}

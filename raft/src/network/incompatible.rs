@@ -1,0 +1,113 @@
+//! Peers with which this node can never take part, as both are.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use parking_lot::Mutex;
+
+use crate::interface::result::StartError;
+
+/// Why two nodes cannot talk to each other. Trying again does not help.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub(crate) enum Stranger {
+    /// Their releases have no protocol in common.
+    #[error("{0}")]
+    Release(String),
+    /// They have different master keys.
+    #[error("{0}")]
+    Key(String),
+    /// One does not accept the certificate of the other.
+    #[error("{0}")]
+    Certificate(String),
+}
+
+impl From<Stranger> for io::Error {
+    fn from(stranger: Stranger) -> Self {
+        Self::other(stranger)
+    }
+}
+
+impl Stranger {
+    /// What is wrong with the peer, if that is why a connection failed.
+    pub(crate) fn of(error: &io::Error) -> Option<&Self> {
+        error.get_ref()?.downcast_ref()
+    }
+
+    /// Why a first start ends that met this peer.
+    pub(crate) fn start_error(&self, peer: &str) -> StartError {
+        let why = format!("{peer}: {self}");
+        match self {
+            Self::Release(_) => StartError::Bootstrap(why),
+            Self::Key(_) => StartError::Key(why),
+            Self::Certificate(_) => StartError::Certificate(why),
+        }
+    }
+}
+
+/// The members that are strangers, by id.
+#[derive(Clone, Default)]
+pub(crate) struct Strangers(Arc<Known>);
+
+#[derive(Default)]
+struct Known {
+    members: Mutex<BTreeMap<u64, Stranger>>,
+    has_other_key: AtomicBool,
+}
+
+impl Strangers {
+    pub(crate) fn add(&self, id: u64, stranger: Stranger) {
+        self.0.members.lock().insert(id, stranger);
+    }
+
+    pub(crate) fn why(&self, id: u64) -> Option<String> {
+        self.0.members.lock().get(&id).map(Stranger::to_string)
+    }
+
+    /// It was understood after all: it was started again with another binary or key.
+    pub(crate) fn remove(&self, id: u64) {
+        self.0.members.lock().remove(&id);
+    }
+
+    /// Why this node cannot take part: if it is a stranger to a majority of the voters.
+    pub(crate) fn majority(&self, voters: &[u64]) -> Option<(Stranger, String)> {
+        let strangers = self.0.members.lock();
+        let among: Vec<&Stranger> = voters.iter().filter_map(|id| strangers.get(id)).collect();
+        let first = among.first().filter(|_| among.len() * 2 > voters.len()).copied().cloned();
+        let has_other_key = matches!(first, Some(Stranger::Key(_)));
+        self.0.has_other_key.store(has_other_key, Ordering::Relaxed);
+        let (count, voters) = (among.len(), voters.len());
+        first.map(|first| {
+            let why = format!("{count} of {voters} voters cannot talk to it, because {first}");
+            (first, why)
+        })
+    }
+
+    /// Whether a majority has another master key, as they or somebody in between say: nobody has proved
+    /// who they are then.
+    pub(crate) fn have_other_key(&self) -> bool {
+        self.0.has_other_key.load(Ordering::Relaxed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_ends_only_when_a_majority_of_voters_cannot_talk_to_it() {
+        let strangers = Strangers::default();
+        strangers.add(2, Stranger::Release("two".to_owned()));
+        strangers.add(9, Stranger::Release("no voter".to_owned()));
+        assert_eq!(strangers.majority(&[1, 2, 3]), None);
+        assert_eq!(strangers.majority(&[1, 2]), None, "half is no majority");
+        strangers.add(3, Stranger::Key("three".to_owned()));
+        let (_, why) = strangers.majority(&[1, 2, 3]).unwrap();
+        assert!(why.ends_with("2 of 3 voters cannot talk to it, because two"), "{why}");
+        strangers.remove(2);
+        assert_eq!(strangers.majority(&[1, 2, 3]), None);
+        assert!(!strangers.have_other_key());
+        assert!(strangers.majority(&[3]).is_some() && strangers.have_other_key());
+    }
+}

@@ -1,0 +1,601 @@
+//! One node: proposes, forwards, reads, and tells what it knows.
+
+#[cfg(simulation)]
+pub mod observe;
+mod server;
+#[cfg(test)]
+pub(crate) mod stub;
+#[cfg(test)]
+mod tests;
+mod timers;
+
+use openraft::async_runtime::WatchReceiver;
+use std::borrow::Borrow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use firstcome_domain::order_archive::{ArchiveFile, Contents, FileId};
+use firstcome_domain::{Command, Millis, Revision, Stamp, View as _};
+use firstcome_fault::Trigger;
+use firstcome_storage::backup::BackupWriter;
+use firstcome_storage::dir::IdentityState;
+use firstcome_storage::order_archive::OrderFiles;
+use firstcome_storage::query::ReadView;
+use firstcome_storage::quorum::QuorumNote;
+use firstcome_storage::{DataDir, Identity};
+use parking_lot::Mutex;
+use prometheus_client::registry::Registry;
+use tokio::runtime::Handle;
+use tokio::task::JoinHandle;
+
+use crate::core::Core;
+use crate::core::admission::Admission;
+use crate::core::clock::Clock;
+use crate::core::disk_space::Space;
+use crate::core::health::Health;
+use crate::core::in_flight::InFlight;
+use crate::core::leadership::Leadership;
+use crate::core::log_archive::Archiver;
+use crate::core::options::Options;
+use crate::core::order_archive::OrderArchive;
+use crate::core::outage::Outage;
+use crate::core::read_queue::Readers;
+use crate::core::{batcher, files};
+use crate::election::{disk_space, failover, ticks};
+use crate::format::stored;
+use crate::interface::application::Application;
+use crate::interface::fatal::{FailureSlot, exit};
+use crate::interface::plan::Change;
+use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
+use crate::interface::status::{ClusterStatus, NodeHash, Notes};
+use crate::membership::{admin, autopilot, bootstrap, feature_level};
+use crate::monitor::{hash_check, report};
+use crate::network::Dialer;
+use crate::network::addresses::Addresses;
+use crate::network::client::Factory;
+use crate::network::incompatible::Strangers;
+use crate::network::listener::Listener;
+use crate::network::pool::Members;
+use crate::network::protocol::Admin;
+use crate::network::snapshot_transfer::Transfers;
+use crate::read_index;
+use crate::recovery::{log_archive, order_archive};
+use crate::store::applied::AppliedIndex;
+use crate::store::counters::Counters;
+use crate::store::log_store::LogStore;
+use crate::store::state_machine::Raft;
+use crate::store::state_machine::StateMachine;
+use crate::write::{outage, propose};
+
+/// A running node; cheap to clone.
+#[derive(Clone)]
+pub struct Node {
+    pub(crate) core: Arc<Core>,
+    tasks: Arc<Mutex<Vec<JoinHandle<()>>>>,
+}
+
+impl Node {
+    /// Opens the directory, joins or forms the cluster, and starts. Returns as soon as requests
+    /// can be taken (there may be no leader yet).
+    ///
+    /// The runtime that polls this call runs every task of the node; its methods may be called
+    /// from any other.
+    pub async fn start(
+        options: Options,
+        application: impl Application,
+    ) -> Result<Self, StartError> {
+        let config = raft_config(&options)?;
+        let mut listener = listen(&options).await?;
+        options.starting.waits_for("it is reading its files");
+        let dir = if DataDir::is_vacant_on(&*options.disk, &options.data_dir)? {
+            bootstrap::first_start(&options, listener.as_mut()).await?
+        } else {
+            let (disk, pages) = (Arc::clone(&options.disk), &options.starting.pages);
+            DataDir::open_soon(disk, &options.data_dir, pages, options.verify)?
+        };
+        let identity = check_identity(&dir, &options)?;
+        let (log, state) = files::open(&dir, &options)?;
+
+        let failure = FailureSlot::default();
+        let hook = failure.clone();
+        state.on_failure(Box::new(move |error| hook.set_storage(error)));
+        let hook = failure.clone();
+        log.on_failure(Box::new(move |error| hook.set_storage(error)));
+        let dialer = Dialer {
+            cluster_uuid: identity.cluster_uuid.clone(),
+            incarnation: identity.incarnation,
+            node_id: identity.node_id,
+            dial: options.dial.clone(),
+            addresses: Addresses::new(&options.peers),
+            connect_timeout: options.connect_timeout,
+            keys: options.peer_keys.clone(),
+            failure: failure.clone(),
+            strangers: Strangers::default(),
+            runtime: Handle::current(),
+        };
+        let members = Arc::new(Members::new(dialer.clone()));
+        let transfers = Arc::<Transfers>::default();
+        let factory = Factory {
+            dialer,
+            members: Arc::clone(&members),
+            transfers: Arc::clone(&transfers),
+            rpc_timeout: options.rpc_timeout,
+            chunk_timeout: options.chunk_timeout,
+        };
+        let counters = Arc::<Counters>::default();
+        let applied = Arc::<AppliedIndex>::default();
+        let application: Arc<dyn Application> = Arc::new(application);
+        let machine = StateMachine::open(
+            state.clone(),
+            Arc::clone(&applied),
+            failure.clone(),
+            Arc::clone(&counters),
+            Arc::clone(&application),
+        )?;
+        let store = LogStore::new(log.clone(), failure.clone(), Arc::clone(&counters));
+        let raft = Raft::new(identity.node_id, config, factory, store, machine).await.map_err(
+            |error| match failure.first() {
+                Some((code, reason)) => StartError::Failed { code, reason },
+                None => StartError::Raft(error.to_string()),
+            },
+        )?;
+        let (readers, queue) = Readers::new();
+        let (proposals, proposed) = tokio::sync::mpsc::channel(batcher::QUEUE_MAX);
+        let clock_max = i64::try_from(options.clock_max.as_millis()).unwrap_or(i64::MAX);
+        let clock = Clock::new(options.clock_offset_ms, clock_max);
+        let outage = Outage::new(QuorumNote::of(&dir), state.applied().now, clock.wall());
+        let core = Arc::new(Core {
+            leadership: Leadership::new(identity.node_id, &raft, options.election_max),
+            clock,
+            started: tokio::time::Instant::now(),
+            outage,
+            awaits_first_level: AtomicBool::new(identity.first_level > Some(state.level().0)),
+            space: Space::new(options.disk_low_bytes),
+            health: Health::default(),
+            changing: tokio::sync::Mutex::default(),
+            archiver: Archiver::default(),
+            order_archive: OrderArchive::new(OrderFiles::of(&dir)),
+            dir: Mutex::new(Some(dir)),
+            members,
+            transfers,
+            applied,
+            failure,
+            admission: Arc::new(Admission::new(options.admission_queue)),
+            in_flight: InFlight::default(),
+            readers,
+            proposals,
+            counters,
+            identity,
+            raft,
+            log,
+            state,
+            options,
+            application,
+        });
+        let mut tasks = vec![
+            tokio::spawn(batcher::run(core.raft.clone(), proposed)),
+            tokio::spawn(read_index::run(Arc::clone(&core), queue)),
+            tokio::spawn(feature_level::run(Arc::clone(&core))),
+            tokio::spawn(outage::run(Arc::clone(&core))),
+            tokio::spawn(disk_space::run(Arc::clone(&core))),
+            tokio::spawn(ticks::run(Arc::clone(&core))),
+            tokio::spawn(timers::run_due(Arc::clone(&core))),
+            tokio::spawn(timers::run_snapshots(Arc::clone(&core))),
+            tokio::spawn(timers::run_changes(Arc::clone(&core))),
+            tokio::spawn(timers::run_clock(Arc::clone(&core))),
+            tokio::spawn(timers::run_watch(Arc::clone(&core))),
+            tokio::spawn(admin::announce(Arc::clone(&core))),
+            tokio::spawn(autopilot::lead(Arc::clone(&core))),
+            tokio::spawn(autopilot::watch_disk(Arc::clone(&core))),
+            tokio::spawn(failover::run(Arc::clone(&core))),
+            tokio::spawn(order_archive::run(Arc::clone(&core))),
+            tokio::spawn(hash_check::run(Arc::clone(&core))),
+        ];
+        if core.options.join.as_ref().is_some_and(|join| !join.as_learner) {
+            tasks.push(tokio::spawn(autopilot::become_voter(Arc::clone(&core))));
+        }
+        if !core.options.archive.dir.is_empty() {
+            tasks.push(tokio::spawn(log_archive::run(Arc::clone(&core))));
+        }
+        if let Some(listener) = listener {
+            tasks.push(tokio::spawn(server::run(Arc::clone(&core), listener)));
+        }
+        let node = Self { core, tasks: Arc::new(Mutex::new(tasks)) };
+        // A simulation has many nodes in one process, and asks them itself.
+        if firstcome_fault::IS_FAULT_BUILD && !cfg!(simulation) {
+            node.obey();
+        }
+        let core = &node.core;
+        bootstrap::initialize(&core.options, core.id(), &core.log, &core.raft).await?;
+        tracing::info!(
+            cluster = core.identity.cluster_uuid,
+            id = core.id(),
+            name = core.identity.name,
+            "node started"
+        );
+        Ok(node)
+    }
+
+    /// Does what the control socket of a fault build asks for, for as long as the node lives.
+    fn obey(&self) {
+        let (runtime, core) = (Handle::current(), Arc::downgrade(&self.core));
+        let node = move || {
+            let core = core.upgrade().ok_or("the node has ended")?;
+            Ok::<_, String>(Self { core, tasks: Arc::default() })
+        };
+        let (handle, found) = (runtime.clone(), node.clone());
+        firstcome_fault::on_trigger(Trigger::Elect, move || {
+            let elected = handle.block_on(found()?.core.raft.trigger().elect(false));
+            elected.map_err(|error| error.to_string())
+        });
+        firstcome_fault::on_trigger(Trigger::Snapshot, move || {
+            runtime.block_on(node()?.snapshot()).map(drop).map_err(|error| error.to_string())
+        });
+    }
+
+    /// Proposes a command through the leader; answers after a majority made it durable and
+    /// the leader applied it.
+    pub async fn propose(&self, command: impl Borrow<Command>) -> Result<Reply, Failure> {
+        propose::propose(&self.core, command.borrow()).await
+    }
+
+    /// Makes sure that reads from now on see everything decided before the call; answers the
+    /// revision that is applied here.
+    pub async fn linearize(&self) -> Result<Revision, Failure> {
+        read_index::linearize(&self.core).await
+    }
+
+    /// Waits until this node has applied `revision`, or fails with `RevisionNotReached`: at once if
+    /// it is far ahead of the log.
+    pub async fn wait_applied(&self, revision: Revision, limit: Duration) -> Result<(), Failure> {
+        self.core.wait_named(revision.get(), limit).await
+    }
+
+    /// The pause of a loop that looks for work in the rows: `period`. If they have none, it goes on until
+    /// they change, for a second at most.
+    pub async fn pause(&self, period: Duration, has_work: impl FnOnce(&ReadView) -> bool) {
+        self.core.pause(period, has_work).await;
+    }
+
+    /// Reads rows as applied here; short closures only. A storage error stops the node.
+    pub fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Failure> {
+        self.core.read(f)
+    }
+
+    /// Last applied revision and log time here.
+    pub fn applied(&self) -> Stamp {
+        let applied = self.core.state.applied();
+        Stamp { revision: applied.revision.unwrap_or_default(), now: applied.now }
+    }
+
+    /// Log time as a leader would stamp now: never behind the last stamp. For countdowns. A node
+    /// whose clock is off tells the voters' median, because it is their time that decides.
+    pub fn log_time(&self) -> Millis {
+        let core = &self.core;
+        let now = if core.clock.is_fit() {
+            core.clock.now()
+        } else {
+            let offset = core.clock.offset_ms();
+            Millis::new((core.clock.wall() - offset).max(0))
+        };
+        now.max(core.state.applied().now)
+    }
+
+    /// The cluster as this node sees it; unless `local`, every member is asked how far it is.
+    pub async fn cluster(&self, local: bool) -> Result<ClusterStatus, Failure> {
+        report::status(&self.core, local).await
+    }
+
+    /// Asks every member how it is, also when there is no leader.
+    pub async fn survey(&self) -> ClusterStatus {
+        report::survey(&self.core, false).await
+    }
+
+    /// The same, after each member has read its certificates again.
+    pub async fn reload_certificates(&self) -> ClusterStatus {
+        report::reload_all(&self.core).await
+    }
+
+    /// The leader's name as known here, cheaply.
+    pub fn leader_name(&self) -> Option<String> {
+        let leader = self.core.leadership.leader()?;
+        let metrics = self.core.leadership.metrics().borrow_watched();
+        metrics.membership_config.get_node(&leader).map(|node| node.name.clone())
+    }
+
+    /// Whether this node leads, as far as it can tell, and a majority heard from it lately.
+    pub fn leads(&self) -> bool {
+        self.core.leadership.leader() == Some(self.core.id())
+    }
+
+    /// Whether this node has heard of a leader within a span of time: otherwise its rows may be
+    /// older than that.
+    pub fn heard_leader_within(&self, span: Duration) -> bool {
+        self.core.leadership.leader_within(span).is_some()
+    }
+
+    /// This node's id in the cluster.
+    pub fn id(&self) -> u64 {
+        self.core.id()
+    }
+
+    /// The UUID of the cluster.
+    pub fn cluster_uuid(&self) -> &str {
+        &self.core.identity.cluster_uuid
+    }
+
+    /// This node's name.
+    pub fn name(&self) -> &str {
+        &self.core.identity.name
+    }
+
+    /// State hashes of all members at one revision (default: the newest decided one).
+    pub async fn hashes(
+        &self,
+        revision: Option<Revision>,
+    ) -> Result<(Revision, Vec<NodeHash>), Failure> {
+        let revision = match revision {
+            Some(revision) => revision,
+            None => self.linearize().await?,
+        };
+        Ok((revision, hash_check::all(&self.core, revision.get()).await))
+    }
+
+    /// What keeps this node from being ready; empty when it is.
+    pub fn not_ready(&self) -> Vec<String> {
+        let core = &self.core;
+        let leader = core.leadership.leader();
+        let applied = core.applied.get();
+        let committed =
+            core.leadership.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
+        let mut reasons = Vec::new();
+        if core.admission.is_draining() || core.health.is_drained() {
+            reasons.push("draining".to_owned());
+        }
+        if leader.is_none() {
+            reasons.push("no leader is known".to_owned());
+        }
+        if leader.is_some() && core.awaits_first_level.load(Ordering::Acquire) {
+            reasons.push("a new cluster starts once all its nodes answer".to_owned());
+        }
+        if committed > applied + READY_LAG_MAX {
+            reasons.push(format!("{} decided entries are not applied yet", committed - applied));
+        }
+        reasons
+    }
+
+    /// Whether most of the others seem to have another master key. Only a hint: the keyring of the
+    /// cluster tells whose key is wrong.
+    pub fn peers_have_other_key(&self) -> bool {
+        self.core.members.strangers().have_other_key()
+    }
+
+    /// What an operator should see to, although this node works; empty if there is nothing.
+    pub fn warnings(&self) -> Vec<String> {
+        report::warnings(&self.core)
+    }
+
+    /// Adds the node that listens at `peer` (started with an empty directory and without
+    /// `--bootstrap`, waiting to be added) as a learner; answers its new id.
+    pub async fn add_member(
+        &self,
+        name: String,
+        api: String,
+        peer: String,
+    ) -> Result<u64, Failure> {
+        admin::ask_leader(&self.core, Admin::Add(stored::Address { name, api, peer })).await
+    }
+
+    /// Changes where a member is reached. It has to answer at its new peer address already.
+    pub async fn move_member(&self, id: u64, api: String, peer: String) -> Result<(), Failure> {
+        admin::ask_leader(&self.core, Admin::Move { id, api, peer }).await.map(drop)
+    }
+
+    /// Has the leader change a member, unless [`ClusterStatus::plan`] refuses it there.
+    pub async fn change(&self, change: Change) -> Result<(), Failure> {
+        admin::ask_leader(&self.core, Admin::Change(change)).await.map(drop)
+    }
+
+    /// Drains this node before it stops, whether or not the cluster can spare it.
+    pub fn drain(&self) {
+        self.core.health.set_drained(true);
+    }
+
+    /// Whether clients should go to other nodes.
+    pub fn is_drained(&self) -> bool {
+        self.core.health.is_drained()
+    }
+
+    /// Changes what this node reports on behalf of the program around it.
+    pub fn note(&self, change: impl FnOnce(&mut Notes)) {
+        change(&mut self.core.health.notes.lock());
+    }
+
+    /// Hands leadership to `to` (default: the most advanced voter) and waits for it.
+    pub async fn transfer_leader(&self, to: Option<u64>) -> Result<u64, Failure> {
+        admin::ask_leader(&self.core, Admin::Transfer(to)).await
+    }
+
+    /// Makes everything applied here durable, and answers up to where that is. Also asks Raft to
+    /// move the snapshot mark there, and to purge what retention allows; it does both soon after.
+    pub async fn snapshot(&self) -> Result<Revision, Failure> {
+        let state = self.core.state.clone();
+        let saved = files::apart(move || state.checkpoint()).await;
+        let stopped = || not_executed(FailureReason::Draining);
+        let saved = saved.map_err(|_| stopped())?.map_err(|error| {
+            self.core.failure.set_storage(&error);
+            stopped()
+        })?;
+        timers::mark_and_purge(&self.core).await.map_err(|()| stopped())?;
+        Ok(saved.revision.unwrap_or_default())
+    }
+
+    /// Everything that is applied here, as the parts of a backup file. The rows stay as they are while
+    /// it is read.
+    pub async fn backup(&self) -> Result<BackupWriter, Failure> {
+        let core = Arc::clone(&self.core);
+        // The bulk of it first: an open snapshot keeps pages from being reused.
+        order_archive::catch_up(&core).await;
+        let next_node_id = core.meta()?.node_id_max + 1;
+        let opened = files::apart(move || {
+            // Soon after a start, a snapshot alone is as old as the last checkpoint.
+            let rows = core.state.checkpoint().and_then(|_| core.state.snapshot())?;
+            let listed = core.state.read(|rows| rows.rows::<ArchiveFile>(0, usize::MAX))?;
+            let ids = listed.iter().map(|file| file.id).collect();
+            let files = core.order_archive.files.clone();
+            Ok(BackupWriter::new(rows, files, ids, &core.identity, next_node_id))
+        });
+        let stopped = || not_executed(FailureReason::Draining);
+        let backup = opened.await.map_err(|_| stopped())?.map_err(|error| {
+            self.core.failure.set_storage(&error);
+            stopped()
+        })?;
+        order_archive::catch_up(&self.core).await;
+        Ok(backup)
+    }
+
+    /// Makes a file of the order archive; `None` unless this node and a majority have stored it.
+    pub async fn store_archive_file(&self, number: u64, contents: Contents) -> Option<FileId> {
+        order_archive::distribute(&self.core, number, contents).await
+    }
+
+    /// Whether this node has every file of the order archive that it has looked for.
+    pub fn has_order_archive(&self) -> bool {
+        self.core.order_archive.is_complete()
+    }
+
+    /// Reads a file of the order archive; `None` if this node has to fetch it first.
+    pub async fn read_archive_file(&self, id: FileId) -> Option<Contents> {
+        self.core.order_archive.read(id, OrderFiles::contents).await
+    }
+
+    /// The name of each member and, if it answers, whether each of these files is intact there.
+    pub async fn check_archive_files(&self, ids: &[FileId]) -> Vec<(String, Option<Vec<bool>>)> {
+        order_archive::check_all(&self.core, ids).await
+    }
+
+    /// Adds what monitoring should know of this node, as it is now.
+    pub fn register_metrics(&self, registry: &mut Registry) {
+        crate::monitor::metrics::register(&self.core, registry);
+    }
+
+    /// Stops taking requests, hands leadership away, saves a checkpoint, closes the files.
+    pub async fn shutdown(&self) {
+        let core = &self.core;
+        core.admission.drain();
+        if core.leadership.is_leader() {
+            drop(admin::transfer(core, None).await);
+        }
+        let quiet = core.admission.quiet();
+        drop(tokio::time::timeout(core.options.admission_deadline, quiet).await);
+        if let Err(error) = core.raft.shutdown().await {
+            tracing::warn!(%error, "raft did not stop cleanly");
+        }
+        core.members.stop();
+        for task in self.tasks.lock().drain(..) {
+            task.abort();
+        }
+        let (state, log) = (core.state.clone(), core.log.clone());
+        let closed = files::apart(move || {
+            let closed = state.close();
+            log.close();
+            closed
+        })
+        .await;
+        if let Ok(Err(error)) = closed {
+            tracing::error!(%error, "the last checkpoint failed; the log still has everything");
+        }
+        // Last, so that the next owner of the lock finds both files closed.
+        drop(core.dir.lock().take());
+    }
+
+    /// Resolves when the node cannot go on (fatal Raft or storage error), with the exit code.
+    /// A node that was removed from its cluster says so in `node.json` first, and stays out.
+    pub async fn failed(&self) -> (i32, String) {
+        let (code, reason) = self.core.failure.wait().await;
+        if code == exit::REMOVED {
+            self.core.keep_out(IdentityState::Removed);
+        }
+        (code, reason)
+    }
+}
+
+/// A node that is this many committed entries behind is not ready.
+const READY_LAG_MAX: u64 = 10_000;
+
+/// Binds the peer port, if the node has one.
+async fn listen(options: &Options) -> Result<Option<Listener>, StartError> {
+    let Some(address) = options.peer_listen else { return Ok(None) };
+    if options.peer_keys.is_empty() {
+        let why = "a node with a peer port needs the master key of its cluster";
+        return Err(StartError::Settings(why.to_owned()));
+    }
+    let bound = Listener::bind(address, options.peer_keys.clone()).await;
+    let failed = |source| StartError::Listen { address: address.to_string(), source };
+    bound.map(Some).map_err(failed)
+}
+
+fn check_identity(dir: &DataDir, options: &Options) -> Result<Identity, StartError> {
+    let identity = dir.identity().clone();
+    if identity.state == IdentityState::Removed {
+        return Err(StartError::Removed);
+    }
+    if identity.state == IdentityState::Diverged {
+        let reason = "the state of this node was found to differ from the majority's".to_owned();
+        return Err(StartError::Failed { code: exit::CORRUPT, reason });
+    }
+    if identity.state == IdentityState::Restoring {
+        return Err(StartError::Storage(firstcome_storage::Error::Foreign {
+            path: options.data_dir.clone(),
+            detail: "restoring a backup was cut short here: empty it, and restore again".to_owned(),
+        }));
+    }
+    if identity.state == IdentityState::Recovering {
+        return Err(StartError::Storage(firstcome_storage::Error::Foreign {
+            path: options.data_dir.clone(),
+            detail: "`firstcome recover apply` was interrupted: run it again".to_owned(),
+        }));
+    }
+    if identity.name != options.name {
+        return Err(StartError::Storage(firstcome_storage::Error::Foreign {
+            path: options.data_dir.clone(),
+            detail: format!("it belongs to node {}, not {}", identity.name, options.name),
+        }));
+    }
+    bootstrap::require_own_certificate(options, identity.node_id)?;
+    Ok(identity)
+}
+
+/// openraft's settings.
+fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
+    let ms = |d: Duration| u64::try_from(d.as_millis()).unwrap_or(u64::MAX);
+    let config = openraft::Config {
+        cluster_name: options.cluster_name.clone(),
+        heartbeat_interval: ms(options.heartbeat),
+        heartbeat_min_interval: Some(ms(options.heartbeat)),
+        election_timeout_min: ms(options.election_min),
+        election_timeout_max: ms(options.election_max),
+        enable_pre_vote: Some(true),
+        quorum_loss_probe_interval: Some(ms(options.election_max) * 2),
+        enable_leader_restore: Some(false),
+        allow_log_reversion: Some(false),
+        // Switched on by the clock check: a node whose clock is off must not lead.
+        enable_elect: false,
+        max_payload_entries: 2048,
+        max_append_entries: Some(4096),
+        api_batch_capacity: 4096,
+        api_batch_linger_ms: 0,
+        api_channel_size: Some(16_384),
+        state_machine_channel_size: Some(1024),
+        snapshot_policy: openraft::SnapshotPolicy::Never,
+        max_in_snapshot_log_to_keep: u64::MAX,
+        purge_batch_size: 1,
+        replication_lag_threshold: 10_000_000,
+        removed_leader_step_down: openraft::StepDownPolicy::After(500),
+        install_snapshot_timeout: ms(options.chunk_timeout),
+        backoff: "100ms 200ms 400ms 800ms 1600ms 3200ms 5s".to_owned(),
+        ..openraft::Config::default()
+    };
+    config.validate().map(Arc::new).map_err(|error| StartError::Settings(error.to_string()))
+}

@@ -1,0 +1,496 @@
+//! The peer port: accepts connections, checks who calls, and serves each kind of connection.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+
+use firstcome_storage::codec;
+use firstcome_storage::order_archive::OrderFiles;
+use futures_util::StreamExt;
+use futures_util::stream::BoxStream;
+use openraft::errors::Fatal;
+use openraft::raft::{TransferLeaderRequest, VoteRequest};
+use tokio::sync::{mpsc, oneshot};
+
+use crate::core::Core;
+use crate::format::stored::{Vote, log_id, raft_log_id};
+use crate::format::type_config::{AppendRequest, AppendResult, TypeConfig};
+use crate::format::types::LogId;
+use crate::interface::result::{Failure, FailureReason};
+use crate::membership::{admin, bootstrap};
+use crate::monitor::{hash_check, report};
+use crate::network::certificate::require_id;
+use crate::network::handshake::Greeting;
+use crate::network::listener::Listener;
+use crate::network::protocol::{
+    Admin, Appended, Channel, Contact, ContactReply, Failed, Hello, Request, Response,
+    SnapshotHead, VoteReply, Welcome,
+};
+use crate::network::stream::{Connection, FrameReader, FrameWriter};
+use crate::network::{HELLO_MAX, take_introduction};
+use crate::read_index;
+use crate::recovery::order_archive;
+use crate::store::state_machine::Snapshot;
+use crate::store::state_machine::{SnapshotData, aside};
+use crate::write::propose;
+
+/// Appends read from one connection ahead of the log.
+const APPENDS_MAX: usize = 64;
+
+/// The most responses in one frame. One that holds a product with the longest description takes 22
+/// KiB, and a frame of those stays below 16 MiB, which is the limit.
+const ANSWERS_MAX: usize = 512;
+
+/// How often a node says that it is at work on a snapshot, after each part of it: for 50 minutes by
+/// default. After that its disk hangs, and the leader may purge the log that it would need.
+const BUSY_MAX: u32 = 100;
+
+/// If writing a response takes longer, the caller is taken for gone.
+const WRITE_MAX: Duration = Duration::from_secs(5);
+
+/// How long a removed node has to learn of it, before its connections are closed.
+const REMOVED_GRACE: Duration = Duration::from_secs(2);
+
+/// Takes peer connections until the task is aborted.
+pub(crate) async fn run(core: Arc<Core>, mut listener: Listener) {
+    // Owned here, so that ending this task ends every connection.
+    let mut connections = tokio::task::JoinSet::new();
+    loop {
+        while connections.try_join_next().is_some() {}
+        let connection = listener.accept().await;
+        let core = Arc::clone(&core);
+        connections.spawn(async move {
+            if let Err(error) = serve(core, connection).await {
+                tracing::debug!(%error, "a peer connection ended");
+            }
+        });
+    }
+}
+
+async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
+    let (mut reader, mut writer) = connection;
+    let hello = take_introduction(&mut reader, &mut writer, HELLO_MAX).await?;
+    let certified = reader.certified;
+    if hello.channel == Channel::Contact {
+        writer.write_within(&Greeting::own(Welcome::Yes), WRITE_MAX).await?;
+        let contact: Contact = reader.expect(HELLO_MAX).await?;
+        let reply = contact_reply(&core, &contact, certified).await;
+        return writer.write_within(&reply, WRITE_MAX).await;
+    }
+    let welcome =
+        require_id(certified, hello.from).map_or_else(Welcome::No, |()| check(&core, &hello));
+    writer.write_within(&Greeting::own(welcome.clone()), WRITE_MAX).await?;
+    if welcome != Welcome::Yes {
+        tracing::warn!(from = hello.from, answer = ?welcome, "turned a peer away");
+        return Ok(());
+    }
+    let serving = serve_channel(&core, &hello, (reader, writer));
+    let Some(id) = certified else { return serving.await };
+    tokio::select! {
+        ended = serving => ended,
+        () = revoked(&core, id) => Ok(()),
+    }
+}
+
+/// Resolves a while after a node was removed: one that was stolen does not leave by itself.
+async fn revoked(core: &Core, id: u64) {
+    while !is_removed(core, id) {
+        tokio::time::sleep(REMOVED_GRACE).await;
+    }
+    tokio::time::sleep(REMOVED_GRACE).await;
+}
+
+async fn serve_channel(
+    core: &Arc<Core>,
+    hello: &Hello,
+    (reader, writer): Connection,
+) -> io::Result<()> {
+    match hello.channel {
+        Channel::Append => {
+            let ended = serve_append(core, reader, writer).await;
+            core.leadership.disconnected.notify_one();
+            ended
+        }
+        Channel::Control | Channel::Forward => {
+            serve_questions(core, hello.from, reader, writer).await
+        }
+        Channel::Snapshot => serve_snapshot(core, reader, writer).await,
+        Channel::Contact => Ok(()),
+    }
+}
+
+fn check(core: &Core, hello: &Hello) -> Welcome {
+    let own = &core.identity;
+    // Nodes that were given up must stop: together they could elect a leader and sell again.
+    let is_for_this_node = hello.cluster_uuid == own.cluster_uuid && hello.to == own.node_id;
+    if is_for_this_node && hello.incarnation < own.incarnation {
+        return Welcome::Superseded;
+    }
+    if hello.cluster_uuid != own.cluster_uuid || hello.incarnation != own.incarnation {
+        return Welcome::No(format!("this is cluster {}", own.cluster_uuid));
+    }
+    if hello.to != own.node_id {
+        return Welcome::No(format!("this is node {}", own.node_id));
+    }
+    if is_removed(core, hello.from) { Welcome::Removed } else { Welcome::Yes }
+}
+
+/// Whether an id belonged to a former member: ids are never reused.
+pub(crate) fn is_removed(core: &Core, id: u64) -> bool {
+    core.meta().is_ok_and(|meta| {
+        id <= meta.node_id_max && meta.stored_membership().get_node(&id).is_none()
+    })
+}
+
+async fn contact_reply(
+    core: &Arc<Core>,
+    contact: &Contact,
+    certified: Option<u64>,
+) -> ContactReply {
+    let own = &core.identity;
+    match contact {
+        Contact::Adopt { cluster_uuid, node_id, .. }
+            if *cluster_uuid == own.cluster_uuid && *node_id == own.node_id =>
+        {
+            ContactReply::Adopted
+        }
+        Contact::Adopt { .. } => {
+            ContactReply::Refused(format!("it already is node {} of a cluster", own.node_id))
+        }
+        Contact::Join { cluster_name, .. } if *cluster_name != core.options.cluster_name => {
+            let own = &core.options.cluster_name;
+            ContactReply::Refused(format!("its cluster.name is {own}, not {cluster_name}"))
+        }
+        Contact::Join { address, .. } => {
+            if let Some(id) = certified.filter(|id| is_removed(core, *id)) {
+                let Ok(meta) = core.meta() else { return ContactReply::Later };
+                return ContactReply::Refused(format!(
+                    "the certificate is for node {id}, which was removed; `firstcome certs issue \
+                     --node {}` makes one for the next member",
+                    meta.node_id_max + 1
+                ));
+            }
+            tracing::info!(name = address.name, peer = address.peer, "a node asks to join");
+            match admin::ask_leader(core, Admin::Join(address.clone())).await {
+                Ok(_) => ContactReply::Adopted,
+                Err(Failure { reason: FailureReason::Rejected(why), .. }) if why != admin::BUSY => {
+                    ContactReply::Refused(why)
+                }
+                Err(_) => ContactReply::Later,
+            }
+        }
+        Contact::Probe => ContactReply::Taken {
+            name: own.name.clone(),
+            cluster_uuid: own.cluster_uuid.clone(),
+            node_id: own.node_id,
+            initialized: bootstrap::is_initialized(&core.log),
+        },
+    }
+}
+
+/// Appends flow through openraft's own pipeline; answers keep their order.
+async fn serve_append(
+    core: &Core,
+    mut reader: FrameReader,
+    mut writer: FrameWriter,
+) -> io::Result<()> {
+    let (tx, rx) = mpsc::channel::<AppendRequest>(APPENDS_MAX);
+    // What each append is, in the same order.
+    let (due, mut next_due) = mpsc::unbounded_channel();
+    let reading = async move {
+        while let Some(append) = reader.read::<AppendRequest>().await? {
+            let heartbeat = append.entries.is_empty().then(|| Heartbeat::of(&append));
+            if due.send(heartbeat).is_err() || tx.send(append).await.is_err() {
+                break;
+            }
+        }
+        Ok::<(), io::Error>(())
+    };
+    let requests = futures_util::stream::unfold(rx, |mut rx| async move {
+        let request = rx.recv().await?;
+        Some((request, rx))
+    });
+    let all = Box::pin(core.raft.stream_append(requests));
+    let mut results = Results { core, all, late: 0 };
+    let answering = async {
+        while let Some(heartbeat) = next_due.recv().await {
+            let result = match heartbeat {
+                Some(heartbeat) => results.of_heartbeat(heartbeat).await,
+                None => results.next().await,
+            };
+            let (answer, goes_on) = match result {
+                Some(Ok(result)) => {
+                    let goes_on = result.is_ok();
+                    if goes_on {
+                        core.leadership.heard();
+                    }
+                    (Appended::from(result), goes_on)
+                }
+                Some(Err(_)) | None => (Appended::Stopped, false),
+            };
+            writer.write_within(&answer, WRITE_MAX).await?;
+            if !goes_on {
+                break;
+            }
+        }
+        Ok::<(), io::Error>(())
+    };
+    tokio::pin!(reading, answering);
+    tokio::select! {
+        ended = &mut answering => ended,
+        ended = &mut reading => {
+            ended?;
+            // The leader closed the connection: it does not wait for the remaining responses.
+            Ok(())
+        }
+    }
+}
+
+/// An append without entries.
+struct Heartbeat {
+    /// The vote of its leader, encoded.
+    vote: Vec<u8>,
+    prev: Option<LogId>,
+}
+
+impl Heartbeat {
+    fn of(append: &AppendRequest) -> Self {
+        Self { vote: codec::encode(&Vote::from(&append.vote)), prev: append.prev_log_id }
+    }
+}
+
+type AppendOutcome = Result<AppendResult, Fatal<TypeConfig>>;
+
+/// openraft's responses to the appends of one connection.
+struct Results<'r> {
+    core: &'r Core,
+    all: BoxStream<'r, AppendOutcome>,
+    /// Heartbeats that were answered before openraft had responded.
+    late: u32,
+}
+
+impl Results<'_> {
+    /// The next response that nobody has been told in advance. Safe to cancel.
+    async fn next(&mut self) -> Option<AppendOutcome> {
+        loop {
+            let result = self.all.next().await?;
+            self.core.leadership.log_works();
+            if self.late == 0 || !matches!(result, Ok(Ok(_))) {
+                return Some(result);
+            }
+            self.late -= 1;
+        }
+    }
+
+    /// The response to a heartbeat. openraft responds once everything before it is durable. A leader
+    /// whose followers have slow disks would lose its majority that way, so it is told sooner that
+    /// this node follows it. The vote that says so is durable, and nothing else is promised.
+    async fn of_heartbeat(&mut self, sent: Heartbeat) -> Option<AppendOutcome> {
+        let (core, wait) = (self.core, self.core.options.heartbeat / 4);
+        if let Ok(result) = tokio::time::timeout(wait, self.next()).await {
+            return result;
+        }
+        let follows = core.log.vote().is_some_and(|vote| vote == sent.vote);
+        if !follows || !core.leadership.may_answer_early() {
+            return self.next().await;
+        }
+        self.late += 1;
+        Some(Ok(Ok(sent.prev)))
+    }
+}
+
+/// Control and forward connections: many requests at once, answered as they are ready.
+async fn serve_questions(
+    core: &Arc<Core>,
+    from: u64,
+    mut reader: FrameReader,
+    mut writer: FrameWriter,
+) -> io::Result<()> {
+    let (answers, mut ready) = mpsc::unbounded_channel::<(u64, Response)>();
+    // Reads and writes concurrently: two ends that only wrote would wait for each other.
+    let writing = async move {
+        while let Some(first) = ready.recv().await {
+            let mut batch = vec![first];
+            while batch.len() < ANSWERS_MAX
+                && let Ok(answer) = ready.try_recv()
+            {
+                batch.push(answer);
+            }
+            writer.write_within(&batch, WRITE_MAX).await?;
+        }
+        Ok::<(), io::Error>(())
+    };
+    let reading = async move {
+        while let Some(questions) = reader.read::<Vec<(u64, Request)>>().await? {
+            // The periodic request tells a member that it was removed while connected.
+            if questions.iter().any(|(_, q)| *q == Request::Clock) && is_removed(core, from) {
+                for (id, _) in questions {
+                    drop(answers.send((id, Response::Failed(Failed::Removed))));
+                }
+                continue;
+            }
+            take_questions(core, questions, &answers);
+        }
+        Ok::<(), io::Error>(())
+    };
+    tokio::select! {
+        ended = writing => ended,
+        ended = reading => ended,
+    }
+}
+
+/// Answers in the background: one task for all commands of a frame, in their order, and one task
+/// for each other request.
+fn take_questions(
+    core: &Arc<Core>,
+    questions: Vec<(u64, Request)>,
+    answers: &mpsc::UnboundedSender<(u64, Response)>,
+) {
+    let mut commands = Vec::new();
+    for (id, request) in questions {
+        if let Request::Propose(command) = request {
+            commands.push((id, command));
+            continue;
+        }
+        let (core, answers) = (Arc::clone(core), answers.clone());
+        tokio::spawn(async move {
+            let response = answer(&core, request).await;
+            drop(answers.send((id, response)));
+        });
+    }
+    if commands.is_empty() {
+        return;
+    }
+    let (core, answers) = (Arc::clone(core), answers.clone());
+    tokio::spawn(async move {
+        for (id, command) in commands {
+            let answers = answers.clone();
+            let take = propose::take_forwarded(&core, command, move |result| {
+                let response = match result {
+                    Ok(decided) => Response::Decided(decided),
+                    Err(failed) => Response::Failed(failed),
+                };
+                drop(answers.send((id, response)));
+            });
+            take.await;
+        }
+    });
+}
+
+async fn answer(core: &Arc<Core>, request: Request) -> Response {
+    match request {
+        Request::Vote(r) if r.pre && core.leadership.is_back() => Response::Failed(Failed::Unknown),
+        Request::Vote(r) => {
+            let mut rpc = VoteRequest::new(r.vote.into_raft(), raft_log_id(r.last));
+            rpc.leadership_transfer = r.transfer;
+            let reply =
+                if r.pre { core.raft.pre_vote(rpc).await } else { core.raft.vote(rpc).await };
+            match reply {
+                Ok(reply) => Response::Vote(VoteReply {
+                    vote: Vote::from(&reply.vote),
+                    granted: reply.vote_granted,
+                    last: log_id(reply.last_log_id.as_ref()),
+                }),
+                Err(_) => Response::Failed(Failed::Unknown),
+            }
+        }
+        Request::Transfer(r) => {
+            let last = raft_log_id(r.last);
+            let request = TransferLeaderRequest::new(r.from.into_raft(), r.to, last);
+            match core.raft.handle_transfer_leader(request).await {
+                Ok(Ok(())) => Response::Transfer(None),
+                Ok(Err(refused)) => Response::Transfer(Some(refused.to_string())),
+                Err(fatal) => Response::Transfer(Some(fatal.to_string())),
+            }
+        }
+        Request::ReadIndex => match read_index::local_index(core).await {
+            Ok(index) => Response::ReadIndex(index),
+            Err(failed) => Response::Failed(failed),
+        },
+        Request::Clock => {
+            Response::Clock { now: core.clock.answer(), is_disk_low: core.space.is_low() }
+        }
+        Request::Status => Response::Status(Box::new(report::own(core))),
+        Request::ReloadCertificates => Response::Status(Box::new(report::reloaded(core).await)),
+        Request::Drain(is_drained) => {
+            core.health.set_drained(is_drained);
+            Response::Admin(core.id())
+        }
+        Request::Hash { revision } => Response::Hash(hash_check::own(core, revision).await),
+        Request::StoreFile(id, packed) => {
+            Response::FileStored(order_archive::store(core, id, packed).await)
+        }
+        Request::FetchFile(id) => {
+            Response::File(core.order_archive.read(id, OrderFiles::read).await)
+        }
+        Request::CheckFiles(ids) => Response::FilesIntact(core.order_archive.check(&ids).await),
+        Request::Admin(verb) => match admin::carry_out(core, verb).await {
+            Ok(value) => Response::Admin(value),
+            Err(failed) => Response::Failed(failed),
+        },
+        Request::Propose(_) => unreachable!("commands are taken together, by `take_questions`"),
+    }
+}
+
+async fn serve_snapshot(
+    core: &Core,
+    mut reader: FrameReader,
+    writer: FrameWriter,
+) -> io::Result<()> {
+    let limit = core.options.chunk_timeout;
+    let head: SnapshotHead = reader.expect(limit).await?;
+    let (done, reply) = oneshot::channel();
+    // A task of its own: this one waits for the disk.
+    let silence = Arc::<AtomicU32>::default();
+    let replying = reply_to_snapshot(writer, limit / 4, reply, Arc::clone(&silence));
+    let replying = tokio::spawn(replying);
+    // A bad stream closes the connection. A bad disk ends the node, and so does a leader whose rows
+    // this release cannot hold.
+    let refused = |error: firstcome_storage::Error| {
+        use firstcome_storage::Error;
+        if matches!(error, Error::Io { .. } | Error::Foreign { .. }) {
+            core.failure.set_storage(&error);
+        }
+        io::Error::other(error)
+    };
+    let mut rows = aside(|| core.state.receive()).map_err(refused)?;
+    loop {
+        let chunk = tokio::time::timeout(limit, reader.read_bytes())
+            .await??
+            .ok_or(io::ErrorKind::UnexpectedEof)?;
+        if chunk.is_empty() {
+            break;
+        }
+        aside(|| rows.write_chunk(&chunk)).map_err(refused)?;
+        silence.store(0, Ordering::Relaxed);
+    }
+    let snapshot = Snapshot {
+        meta: head.meta.snapshot_meta(),
+        snapshot: SnapshotData::Incoming(Box::new(rows)),
+    };
+    let vote = head.vote.into_raft();
+    let reply = core.raft.install_full_snapshot(vote, snapshot).await.map_err(io::Error::other)?;
+    // An error means that the leader is gone.
+    done.send(Vote::from(&reply.vote)).ok();
+    replying.await?
+}
+
+/// Sends the response when it is there. Until then, an empty frame now and then says that this node is
+/// still at work on the snapshot, so that the leader does not send it again.
+async fn reply_to_snapshot(
+    mut writer: FrameWriter,
+    pause: Duration,
+    mut reply: oneshot::Receiver<Vote>,
+    silence: Arc<AtomicU32>,
+) -> io::Result<()> {
+    while silence.fetch_add(1, Ordering::Relaxed) < BUSY_MAX {
+        match tokio::time::timeout(pause, &mut reply).await {
+            Ok(Ok(reply)) => return writer.write_within(&reply, WRITE_MAX).await,
+            // The snapshot was refused; the closed connection says so.
+            Ok(Err(_)) => return Ok(()),
+            Err(_) => tokio::time::timeout(WRITE_MAX, writer.write_bytes(&[])).await??,
+        }
+    }
+    Err(io::Error::new(io::ErrorKind::TimedOut, "the snapshot is still not installed"))
+}

@@ -1,0 +1,171 @@
+//! A peer for tests: it agrees to everything it is asked, and does nothing.
+//!
+//! It takes part in a first start, gives every candidate its vote, acknowledges every append, says
+//! that it is well, and accepts leadership without taking it.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU8, Ordering};
+use std::time::Duration;
+
+use firstcome_storage::Identity;
+use firstcome_storage::dir::IdentityState;
+use tempfile::TempDir;
+use tokio::sync::Notify;
+
+use crate::core::clock::Clock;
+use crate::core::options::Options;
+use crate::format::stored;
+use crate::format::type_config::AppendRequest;
+use crate::interface::status::Report;
+use crate::network::handshake::Greeting;
+use crate::network::listener::Listener;
+use crate::network::protocol::{
+    self, Appended, Channel, Contact, ContactReply, Hello, Request, Response, VoteReply, Welcome,
+};
+use crate::network::stream::{Connection, FrameReader, FrameWriter};
+use crate::network::tls::PeerKeys;
+
+/// Longest wait for anything in tests of this crate; a healthy run needs a fraction of it.
+pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
+
+/// Where a node of this test alone listens: 127.pid.pid.n, which no outgoing connection takes.
+pub(crate) fn own_address() -> String {
+    static NEXT: AtomicU8 = AtomicU8::new(1);
+    let (pid, n) = (std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
+    format!("127.{}.{}.{n}:7000", 1 + (pid >> 8) % 250, pid & 0xff)
+}
+
+/// The keys of all nodes in tests of this crate.
+pub(crate) fn keys() -> PeerKeys {
+    PeerKeys::new(&[(1, [7; 32])].into())
+}
+
+/// The identity of a node that was made a member of some cluster.
+pub(crate) fn identity() -> Identity {
+    Identity {
+        format: firstcome_storage::dir::FORMAT,
+        cluster_uuid: "u".to_owned(),
+        incarnation: 0,
+        node_id: 1,
+        name: "n1".to_owned(),
+        state: IdentityState::Active,
+        first_level: None,
+    }
+}
+
+/// A peer port of a test.
+pub(crate) async fn listener() -> Listener {
+    Listener::bind("127.0.0.1:0".parse().unwrap(), keys()).await.unwrap()
+}
+
+/// The options of the first node of a new cluster, `n1`, whose peer port is at this address.
+pub(crate) fn options(folder: &TempDir, address: &str) -> Options {
+    let mut options = Options::new("n1", folder.path().join("n1"));
+    options.peer_listen = Some(address.parse().unwrap());
+    options.peer_keys = keys();
+    options.bootstrap = true;
+    options
+}
+
+/// Takes connections until its task is aborted.
+pub(crate) async fn run(name: &'static str, listener: Listener) {
+    run_and_tell(name, listener, Arc::default()).await;
+}
+
+/// Does the same, and notifies `told` when it is asked to take over leadership.
+pub(crate) async fn run_and_tell(name: &'static str, mut listener: Listener, told: Arc<Notify>) {
+    loop {
+        let connection = listener.accept().await;
+        let told = Arc::clone(&told);
+        // A connection that ends is the other side's wish.
+        tokio::spawn(async move { drop(agree(name, connection, &told).await) });
+    }
+}
+
+async fn agree(name: &str, connection: Connection, told: &Notify) -> io::Result<()> {
+    let (mut reader, writer) = connection;
+    let hello = greeted(&mut reader).await?;
+    agree_and_tell(name, &hello, reader, writer, told).await
+}
+
+/// What the dialler said first.
+pub(crate) async fn greeted(reader: &mut FrameReader) -> io::Result<Hello> {
+    let greeting: Greeting<Hello> = reader.expect(DEADLINE).await?;
+    greeting.understood().map_err(io::Error::other)
+}
+
+/// Agrees on one connection, whose [`Hello`] was read.
+pub(crate) async fn agree_on(
+    name: &str,
+    hello: &Hello,
+    reader: FrameReader,
+    writer: FrameWriter,
+) -> io::Result<()> {
+    agree_and_tell(name, hello, reader, writer, &Notify::new()).await
+}
+
+async fn agree_and_tell(
+    name: &str,
+    hello: &Hello,
+    mut reader: FrameReader,
+    mut writer: FrameWriter,
+    told: &Notify,
+) -> io::Result<()> {
+    writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await?;
+    if hello.channel == Channel::Contact {
+        let reply = match reader.expect(DEADLINE).await? {
+            Contact::Probe => ContactReply::Vacant { name: name.to_owned(), bootstrap: true },
+            Contact::Adopt { .. } | Contact::Join { .. } => ContactReply::Adopted,
+        };
+        return writer.write_within(&reply, DEADLINE).await;
+    }
+    if hello.channel == Channel::Append {
+        while let Some(append) = reader.read::<AppendRequest>().await? {
+            acknowledge(&mut writer, &append).await?;
+        }
+    }
+    while let Some(questions) = reader.read::<Vec<(u64, Request)>>().await? {
+        if questions.iter().any(|(_, question)| matches!(question, Request::Transfer(_))) {
+            told.notify_one();
+        }
+        let answers: Vec<(u64, Response)> =
+            questions.into_iter().map(|(id, question)| (id, answer(name, question))).collect();
+        writer.write_within(&answers, DEADLINE).await?;
+    }
+    Ok(())
+}
+
+/// Says that an append is stored.
+pub(crate) async fn acknowledge(
+    writer: &mut FrameWriter,
+    append: &AppendRequest,
+) -> io::Result<()> {
+    let last = append.entries.last().map(|entry| entry.log_id).or(append.prev_log_id);
+    writer.write_within(&Appended::Matches(stored::log_id(last.as_ref())), DEADLINE).await
+}
+
+/// Only a peer whose name begins with `odd` tells a state hash, and a wrong one.
+fn answer(name: &str, question: Request) -> Response {
+    match question {
+        Request::Vote(ask) => {
+            Response::Vote(VoteReply { vote: ask.vote, granted: true, last: ask.last })
+        }
+        Request::Transfer(_) => Response::Transfer(None),
+        Request::Clock => {
+            Response::Clock { now: Clock::new(0, 500).now().get(), is_disk_low: false }
+        }
+        Request::Status => {
+            Response::Status(Box::new(Report { is_clock_fit: true, ..Report::default() }))
+        }
+        Request::Hash { .. } => Response::Hash(name.starts_with("odd").then_some(1)),
+        Request::ReadIndex
+        | Request::Propose(_)
+        | Request::Admin(_)
+        | Request::Drain(_)
+        | Request::ReloadCertificates
+        | Request::StoreFile(..)
+        | Request::FetchFile(_)
+        | Request::CheckFiles(_) => Response::Failed(protocol::Failed::NotLeader),
+    }
+}

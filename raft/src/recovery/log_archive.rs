@@ -1,0 +1,95 @@
+//! Copies the committed log to `backup.archive_dir`, and holds back the purge until it is there.
+//!
+//! The shop matters more than its archive. An archive that fails never stops the node, and the purge
+//! waits only while there is room for the log. After that, the archive has a gap.
+
+use std::error::Error as _;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use firstcome_domain::{Millis, Revision};
+use firstcome_storage::archive::{ArchiveWriter, Batch};
+use firstcome_storage::{Error, Log};
+
+use crate::core::Core;
+use crate::core::files;
+use crate::format::stored::LogId;
+use crate::recovery::offline;
+use crate::store::state_machine::meta_of;
+
+/// Entries in one file, before compression: 8 MiB.
+const BATCH_BYTES_MAX: usize = 8 << 20;
+
+/// How much of the log up to `wanted` may be purged.
+pub(crate) fn purgeable(core: &Core, wanted: u64) -> u64 {
+    let options = &core.options.archive;
+    let waits = !options.dir.is_empty()
+        && core.log.file_bytes() <= options.backlog_bytes
+        && !core.space.is_low();
+    if waits { wanted.min(core.archiver.archived()) } else { wanted }
+}
+
+/// Archives for as long as the node runs.
+pub(crate) async fn run(core: Arc<Core>) {
+    let options = &core.options.archive;
+    let writer =
+        ArchiveWriter::new(Path::new(&options.dir), &core.identity, core.options.disk_low_bytes);
+    let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
+    let (started, started_at) = (Instant::now(), Millis::new(core.clock.wall()));
+    loop {
+        // The earlier of two clocks, so that one jump does not empty the archive.
+        let now = started_at.plus(ms(started.elapsed())).min(core.state.applied().now);
+        let expired = Millis::new(now.get().saturating_sub(ms(options.keep)));
+        core.archiver.begin_round();
+        let (node, writer) = (Arc::clone(&core), writer.clone());
+        // Pruning comes first, because it makes room. Neither step depends on the other.
+        let round = move || writer.prune(expired).and(catch_up(&node, &writer));
+        let Ok(ended) = files::apart(round).await else { return };
+        let error = ended.err().map(|error| match error.source() {
+            Some(cause) => format!("{error}: {cause}"),
+            None => error.to_string(),
+        });
+        core.archiver.end_round(error);
+        tokio::time::sleep(options.every).await;
+    }
+}
+
+/// Archives everything that is applied.
+fn catch_up(core: &Core, writer: &ArchiveWriter) -> Result<(), Error> {
+    let mut archived = writer.resume()?;
+    if archived.is_none() && core.archiver.archived() > 0 {
+        tracing::error!(
+            "the archive of this node has vanished: check its disk, and take a backup now"
+        );
+    }
+    core.archiver.reach(archived.unwrap_or(0));
+    let applied = core.state.applied();
+    let Some(end) = meta_of(&applied)?.last else { return Ok(()) };
+    // Right after a snapshot install, the log may still hold entries that were never committed.
+    if !holds(&core.log, end)? {
+        return Ok(());
+    }
+    loop {
+        let next = archived.map_or(0, |last| last + 1);
+        let entries = core.log.read(next..end.index() + 1, BATCH_BYTES_MAX)?;
+        let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return Ok(()) };
+        let (first, last) = (first.index, last.index);
+        let is_end = last == end.index();
+        let hash =
+            if is_end { Some(applied.hash) } else { core.state.hash_at(Revision::new(last)) };
+        writer.write(&Batch { entries, hash }, applied.now)?;
+        if archived.is_some() && first > next {
+            let (from, to) = (next, first - 1);
+            tracing::warn!(from, to, "the archive of this node has a gap: take a backup now");
+        }
+        archived = Some(last);
+        core.archiver.reach(last);
+    }
+}
+
+/// Whether the log has this very entry, and therefore the same entries before it as its leader.
+fn holds(log: &Log, id: LogId) -> Result<bool, Error> {
+    let found = offline::decode(log.read(id.index()..id.index() + 1, BATCH_BYTES_MAX)?)?;
+    Ok(found.iter().any(|entry| entry.log_id == id.into_raft()))
+}

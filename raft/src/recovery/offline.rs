@@ -1,0 +1,160 @@
+//! A stopped node's log and state, changed without Raft: what restore and recover have in common.
+//!
+//! Both end in a new incarnation of the cluster, with this node as its only member. Nodes of earlier
+//! ones are turned away. Incarnations and revisions follow the clock, so that no two restores have
+//! them in common, and what clients know of lost entries lies in the past.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use firstcome_domain::command::ArchiveCommit;
+use firstcome_domain::order_archive::Contents;
+use firstcome_domain::{Action, Command, Millis, Revision, Stamp};
+use firstcome_storage::dir::IdentityState;
+use firstcome_storage::log::{self, Mark};
+use firstcome_storage::order_archive::{OrderFiles, repack};
+use firstcome_storage::query::ReadView;
+use firstcome_storage::state::Committed;
+use firstcome_storage::{DataDir, Error, Identity, Log, LogOptions, State, StateOptions, codec};
+
+use crate::core::clock;
+use crate::core::options::Peer;
+use crate::format::entry::Entry;
+use crate::format::stored::{self, LogId, Meta};
+use crate::format::types::{self, Payload};
+use crate::store::command;
+use crate::store::counters::Counters;
+use crate::store::state_machine::meta_of;
+
+/// Revisions begin at this many for each second since 1970: no cluster decides as many.
+const REVISIONS_PER_SECOND: u64 = 1_000_000;
+/// They rise by at least this much, in case the clock is behind.
+const REVISION_JUMP_MIN: u64 = 1_000_000_000;
+
+/// An open directory whose `node.json` keeps `serve` out until [`Offline::relaunch`] is done.
+pub(crate) struct Offline {
+    pub(crate) state: State,
+    pub(crate) log: Log,
+    pub(crate) files: OrderFiles,
+    dir: DataDir,
+}
+
+impl Offline {
+    pub(crate) fn open(dir: DataDir) -> Result<Self, Error> {
+        let log = Log::open_inline(&dir, LogOptions::default())?;
+        let state = State::open_inline(&dir, StateOptions::default(), log.clone())?;
+        Ok(Self { state, log, files: OrderFiles::of(&dir), dir })
+    }
+
+    /// The revision that the state needs next.
+    pub(crate) fn next_revision(&self) -> u64 {
+        self.state.applied().revision.map_or(0, |revision| revision.get() + 1)
+    }
+
+    /// Applies the next entries. Of a change of members, only the ids that it used up matter.
+    pub(crate) fn replay(&self, entries: &[Entry]) -> Result<(), Error> {
+        let mut meta = meta_of(&self.state.applied())?;
+        let (mut committed, counters) = (Vec::new(), Counters::default());
+        for (entry, index) in entries.iter().zip(self.next_revision()..) {
+            if entry.log_id.index != index {
+                let detail = format!("entry {index} is missing");
+                return Err(Error::Corrupt { path: "log".into(), detail });
+            }
+            let mut next = unstamped(index, None);
+            match &entry.payload {
+                Payload::Normal(proposal) => {
+                    let command = command::decode(&proposal.command, &counters);
+                    next.command = Some(command.map_err(undecodable)?);
+                    next.stamp.now = Millis::new(proposal.now);
+                }
+                Payload::Membership(members) => {
+                    let ids = members.nodes().map(|(id, _)| *id);
+                    meta.node_id_max = ids.fold(meta.node_id_max, u64::max);
+                }
+                Payload::Blank => {}
+            }
+            if let Some(Command { action: Action::ArchiveCommit(commit), .. }) = &next.command {
+                if !committed.is_empty() {
+                    self.state.apply(&std::mem::take(&mut committed), encoded(&meta))?;
+                }
+                self.rebuild_file(commit)?;
+            }
+            meta.last = Some(LogId::from(&entry.log_id));
+            committed.push(next);
+        }
+        self.state.apply(&committed, encoded(&meta)).map(drop)
+    }
+
+    /// The log does not carry files of the order archive, so replay makes them again from the rows
+    /// that are about to be removed.
+    fn rebuild_file(&self, commit: &ArchiveCommit) -> Result<(), Error> {
+        let Some(contents) = self.state.read(|rows| Contents::named(rows, commit))? else {
+            return Ok(());
+        };
+        let packed = repack(commit.file, &contents, self.state.level())?;
+        packed.map_or(Ok(()), |packed| self.files.write(commit.file, &packed))
+    }
+
+    /// Makes `own` the only member of a new incarnation. `follow_up` gives the commands that have to
+    /// be decided before anybody is served, some at a time, and none at the end.
+    pub(crate) fn relaunch(
+        mut self,
+        own: &Peer,
+        mut follow_up: impl FnMut(&ReadView) -> Vec<Command>,
+    ) -> Result<(), Error> {
+        let (identity, meta) = (self.dir.identity().clone(), meta_of(&self.state.applied())?);
+        let node_id = identity.node_id;
+        let seconds = u64::try_from(clock::wall_ms()).unwrap_or_default() / 1000;
+        let leader_id = types::LeaderId { term: meta.last.map_or(0, LogId::term) + 1, node_id };
+        let index = (self.next_revision() + REVISION_JUMP_MIN).max(seconds * REVISIONS_PER_SECOND);
+        let mut last = types::LogId { leader_id, index };
+
+        let Peer { name, api, peer } = own.clone();
+        let members = BTreeMap::from([(node_id, types::Address { name, api, peer })]);
+        let members = types::Membership::new(vec![[node_id].into()], members)
+            .map_err(|error| Error::Invariant(error.to_string()))?;
+        let members = types::StoredMembership::new(Some(last), members);
+        // First what Raft would have written itself: who the members are.
+        let mut entries = vec![unstamped(index, None)];
+        while let Some(end) = entries.last() {
+            last.index = end.stamp.revision.get();
+            let meta = Meta::new(Some(&last), &members, meta.node_id_max);
+            self.state.apply(&entries, encoded(&meta))?;
+            let commands = (last.index + 1..).zip(self.state.read(&mut follow_up)?);
+            entries = commands.map(|(index, command)| unstamped(index, Some(command))).collect();
+        }
+
+        // The state first: until it is durable, only the log has the entries that were replayed.
+        self.state.close()?;
+        let vote = stored::Vote::from(&types::Vote { leader_id, committed: false });
+        let mark = Mark { index: last.index, bytes: encoded(&LogId::from(&last)) };
+        self.log.save_committed(mark.bytes.clone());
+        self.log.save_vote(encoded(&vote), Box::new(|_| ()));
+        self.log.purge(mark, Box::new(|_| ()));
+        self.log.wait_durable()?;
+        self.log.close();
+        let by_clock = u32::try_from(seconds).unwrap_or(u32::MAX);
+        let incarnation = by_clock.max(identity.incarnation.saturating_add(1));
+        let state = IdentityState::Active;
+        // It is no new cluster: the level stays that of the data.
+        self.dir.set_identity(Identity { incarnation, state, first_level: None, ..identity })
+    }
+}
+
+/// Decodes stored entries.
+pub(crate) fn decode(entries: Vec<log::Entry>) -> Result<Vec<Entry>, Error> {
+    entries.into_iter().map(|entry| Entry::decode(entry.bytes).map_err(undecodable)).collect()
+}
+
+pub(crate) fn undecodable(error: codec::DecodeError) -> Error {
+    Error::undecodable("log".as_ref(), error)
+}
+
+/// An entry that leaves log time where it is.
+fn unstamped(index: u64, command: Option<Command>) -> Committed {
+    Committed { stamp: Stamp { revision: Revision::new(index), now: Millis::default() }, command }
+}
+
+fn encoded(value: &impl serde::Serialize) -> Bytes {
+    codec::encode(value).into()
+}

@@ -1,0 +1,163 @@
+//! Keeps a copy of every file of the order archive on every member.
+//!
+//! The rows say which files there are, but neither the log nor a snapshot carries them. The leader
+//! sends a new file to all members. Each node compares its files with the rows, and fetches what is
+//! missing or damaged from any other. What goes into a file is up to the application.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use firstcome_domain::View as _;
+use firstcome_domain::order_archive::{ArchiveFile, Contents, FileId};
+use firstcome_storage::order_archive::pack;
+use futures_util::StreamExt as _;
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+
+use crate::core::Core;
+use crate::core::files;
+use crate::interface::status::Copies;
+use crate::network::protocol::{Request, Response};
+
+/// How often a node looks for new files, and checks an old one again.
+const PERIOD: Duration = Duration::from_secs(1);
+/// The pause after a file could not be fetched.
+const RETRY_PAUSE: Duration = Duration::from_secs(5);
+/// Timeout of a request to a member, which may have to sync its disk.
+const ASK_MAX: Duration = Duration::from_secs(4);
+/// Files that are checked in one go.
+const CHECKED_AT_ONCE: usize = 100;
+
+/// What this node has of the files that its rows name.
+pub(crate) fn copies(core: &Core) -> Copies {
+    let listed = core.read(|rows| rows.last_archive_file().map_or(0, |file| file.id.number));
+    let inventory = core.order_archive.inventory.lock();
+    let missing = inventory.missing.len() as u64;
+    Copies {
+        listed: listed.unwrap_or(0),
+        intact: inventory.checked.saturating_sub(missing),
+        missing,
+    }
+}
+
+/// Makes a file and sends it to all members. Returns its id once this node and a majority have it.
+pub(crate) async fn distribute(core: &Core, number: u64, contents: Contents) -> Option<FileId> {
+    let level = core.state.level();
+    let (id, packed) = files::apart(move || pack(number, &contents, level)).await.ok()?.ok()?;
+    if !store(core, id, packed.clone()).await {
+        return None;
+    }
+    let send = |member| {
+        let request = Request::StoreFile(id, packed.clone());
+        async move { (member, core.ask(member, request, ASK_MAX).await) }
+    };
+    let mut replies: FuturesUnordered<_> = others(core).into_iter().map(send).collect();
+    let mut holders = BTreeSet::from([core.id()]);
+    while !is_majority(core, &holders) {
+        if let (member, Some(Response::FileStored(true))) = replies.next().await? {
+            holders.insert(member);
+        }
+    }
+    Some(id)
+}
+
+/// While members change, of both the old and the new voters.
+fn is_majority(core: &Core, members: &BTreeSet<u64>) -> bool {
+    let seen = core.membership();
+    let halves = seen.membership().get_joint_config();
+    halves.iter().all(|voters| voters.intersection(members).count() * 2 > voters.len())
+}
+
+fn others(core: &Core) -> Vec<u64> {
+    core.membership().nodes().map(|(id, _)| *id).filter(|id| *id != core.id()).collect()
+}
+
+/// Stores a file here, and says whether it is durable. The last room on the disk is for the log.
+pub(crate) async fn store(core: &Core, id: FileId, packed: Bytes) -> bool {
+    if core.space.is_low() {
+        return false;
+    }
+    let files = core.order_archive.files.clone();
+    let Ok(written) = files::apart(move || files.write(id, &packed)).await else { return false };
+    if let Err(error) = &written {
+        let error: &dyn std::error::Error = error;
+        tracing::error!(error, "cannot store a file of the order archive");
+    }
+    written.is_ok()
+}
+
+/// Has every member check these files.
+pub(crate) async fn check_all(core: &Core, ids: &[FileId]) -> Vec<(String, Option<Vec<bool>>)> {
+    let check = async |member| {
+        if member == core.id() {
+            return Some(core.order_archive.check(ids).await);
+        }
+        match core.ask(member, Request::CheckFiles(ids.to_vec()), ASK_MAX).await? {
+            Response::FilesIntact(intact) => Some(intact),
+            _ => None,
+        }
+    };
+    let seen = core.membership();
+    let found = join_all(seen.nodes().map(|(member, _)| check(*member))).await;
+    seen.nodes().map(|(_, node)| node.name.clone()).zip(found).collect()
+}
+
+/// Keeps the files of this node complete for as long as it runs.
+pub(crate) async fn run(core: Arc<Core>) {
+    let mut scrubbed = 0;
+    loop {
+        catch_up(&core).await;
+        let is_complete = core.order_archive.is_complete();
+        if is_complete {
+            core.next_period(PERIOD).await;
+        } else {
+            tokio::time::sleep(RETRY_PAUSE).await;
+        }
+        let next = listed(&core, scrubbed, 1);
+        core.order_archive.check(&next).await;
+        scrubbed = next.first().map_or(0, |id| id.number);
+    }
+}
+
+/// Checks the files that are new to this node, and fetches all that it lacks.
+pub(crate) async fn catch_up(core: &Core) {
+    let archive = &core.order_archive;
+    loop {
+        let checked = archive.inventory.lock().checked;
+        let new = listed(core, checked, CHECKED_AT_ONCE);
+        let Some(last) = new.last() else { break };
+        archive.check(&new).await;
+        let mut inventory = archive.inventory.lock();
+        inventory.checked = inventory.checked.max(last.number);
+    }
+    let (missing, mut sources) = (archive.inventory.lock().missing.clone(), others(core));
+    for id in missing {
+        if let Some(packed) = fetch(core, id, &mut sources).await
+            && !store(core, id, packed).await
+        {
+            return;
+        }
+        // Also finds a file that an operator has put there.
+        archive.check(&[id]).await;
+    }
+}
+
+/// Asks one member after the other. Those that do not answer are taken off the list.
+async fn fetch(core: &Core, id: FileId, sources: &mut Vec<u64>) -> Option<Bytes> {
+    for member in sources.clone() {
+        match core.ask(member, Request::FetchFile(id), ASK_MAX).await {
+            Some(Response::File(Some(packed))) => return Some(packed),
+            Some(_) => {}
+            None => sources.retain(|source| *source != member),
+        }
+    }
+    None
+}
+
+/// The files that the rows name, after a number.
+fn listed(core: &Core, after: u64, limit: usize) -> Vec<FileId> {
+    let files = core.read(|rows| rows.rows::<ArchiveFile>(after + 1, limit));
+    files.unwrap_or_default().iter().map(|file| file.id).collect()
+}

@@ -1,0 +1,156 @@
+//! The last resort when a majority is lost for good: one survivor goes on alone.
+//!
+//! It keeps every entry of its log, committed or not, because the lost nodes may have confirmed any
+//! of them. The directory is changed in place. After a crash it refuses to serve, and [`recover`]
+//! can be run again.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use firstcome_domain::Command;
+use firstcome_storage::dir::IdentityState;
+use firstcome_storage::inspect::Inspection;
+use firstcome_storage::query::ReadView;
+use firstcome_storage::{DataDir, Error, Identity, codec};
+use serde::{Deserialize, Serialize};
+
+use crate::core::options::Peer;
+use crate::format::entry::Entry;
+use crate::format::stored::LogId;
+use crate::format::types::Payload;
+use crate::recovery::offline::{self, Offline, undecodable};
+use crate::store::state_machine::meta_of;
+
+/// Of the log at a time: 4 MiB.
+const READ_BYTES_MAX: usize = 4 << 20;
+
+/// What a stopped node knows.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Survivor {
+    /// Who it is.
+    pub identity: Identity,
+    /// The term of its last entry.
+    pub term: u64,
+    /// The leader that wrote that entry.
+    pub leader: u64,
+    /// The revision of that entry.
+    pub last: u64,
+    /// The last revision that it knows a majority had.
+    pub committed: u64,
+    /// The revision of its last checkpoint.
+    pub applied: u64,
+    /// Log time of its last entry, in ms since 1970.
+    pub log_time_ms: i64,
+    /// The members that it knew last, by id.
+    pub members: BTreeMap<u64, Peer>,
+    /// The voters among them; two sets while they change.
+    pub voters: Vec<BTreeSet<u64>>,
+}
+
+impl Survivor {
+    /// Reads a directory without changing it.
+    pub fn read(dir: &Inspection) -> Result<Self, Error> {
+        let applied = dir.applied();
+        let meta = meta_of(&applied)?;
+        let mut members = meta.stored_membership().membership().clone();
+        let (mut last, mut log_time_ms) = (meta.last.map(LogId::into_raft), applied.now.get());
+        let mut decoded = Ok(());
+        dir.entries(last.map_or(0, |id| id.index + 1)..u64::MAX, &mut |entry| {
+            decoded = Entry::decode(entry.bytes).map(|entry| {
+                last = Some(entry.log_id);
+                match entry.payload {
+                    Payload::Normal(proposal) => log_time_ms = log_time_ms.max(proposal.now),
+                    Payload::Membership(changed) => members = changed,
+                    Payload::Blank => {}
+                }
+            });
+            decoded.is_ok()
+        })?;
+        decoded.map_err(undecodable)?;
+        let committed = dir.log()?.committed.map(|mark| codec::decode(&mark));
+        let committed = committed.transpose().map_err(undecodable)?.map_or(0, LogId::index);
+        let applied = meta.last.map_or(0, LogId::index);
+        let peers = members.nodes().map(|(id, it)| {
+            (*id, Peer { name: it.name.clone(), api: it.api.clone(), peer: it.peer.clone() })
+        });
+        Ok(Self {
+            identity: dir.identity().clone(),
+            term: last.map_or(0, |id| id.leader_id.term),
+            leader: last.map_or(0, |id| id.leader_id.node_id),
+            last: last.map_or(0, |id| id.index),
+            committed: committed.max(applied),
+            applied,
+            log_time_ms,
+            members: peers.collect(),
+            voters: members.get_joint_config().clone(),
+        })
+    }
+
+    /// The one with the most advanced log, as an election would choose. The order of `survivors`
+    /// does not matter, so that every machine chooses the same.
+    pub fn choose(survivors: &[Self]) -> Result<&Self, Unrecoverable> {
+        let best = survivors.iter().filter(|it| !it.voters.is_empty());
+        let best = best.max_by_key(|it| (it.term, it.leader, it.last, it.identity.node_id));
+        let best = best.ok_or(Unrecoverable::NoData)?;
+        for Self { identity, .. } in survivors {
+            let name = identity.name.clone();
+            if !best.shares_history(identity) {
+                return Err(Unrecoverable::OtherHistory(name, best.identity.name.clone()));
+            }
+            if identity.state != IdentityState::Active {
+                return Err(Unrecoverable::Inactive(name));
+            }
+        }
+        let ids = survivors.iter().map(|it| it.identity.node_id).collect();
+        if best.voters.iter().all(|set| set.intersection(&ids).count() > set.len() / 2) {
+            return Err(Unrecoverable::HasMajority);
+        }
+        Ok(best)
+    }
+
+    fn shares_history(&self, other: &Identity) -> bool {
+        let own = &self.identity;
+        own.cluster_uuid == other.cluster_uuid && own.incarnation == other.incarnation
+    }
+}
+
+/// Why no survivor should go on alone.
+#[derive(PartialEq, Eq, Debug, thiserror::Error)]
+pub enum Unrecoverable {
+    /// Nothing was replicated to them.
+    #[error("no survivor has any data: restore a backup")]
+    NoData,
+    /// The logs of these two cannot be compared.
+    #[error("{0} and {1} are of different clusters, or one was recovered already: leave one out")]
+    OtherHistory(String, String),
+    /// This one may not run.
+    #[error(
+        "{0} was removed, has diverged, or its restore or recovery was interrupted: leave it out, or \
+         repeat the interrupted command"
+    )]
+    Inactive(String),
+    /// They can elect a leader.
+    #[error("a majority of the voters has survived: start them, and nothing is lost")]
+    HasMajority,
+}
+
+/// Makes the node of `dir` the only member of a new incarnation, at the addresses of `own`.
+/// `follow_up` is that of [`crate::restore()`].
+pub fn recover(
+    mut dir: DataDir,
+    own: &Peer,
+    follow_up: impl FnMut(&ReadView) -> Vec<Command>,
+) -> Result<(), Error> {
+    // From here on it applies what may never have been committed: it must not rejoin the others.
+    dir.set_identity(Identity { state: IdentityState::Recovering, ..dir.identity().clone() })?;
+    let node = Offline::open(dir)?;
+    loop {
+        let entries = node.log.read(node.next_revision()..u64::MAX, READ_BYTES_MAX)?;
+        if entries.is_empty() {
+            return node.relaunch(own, follow_up);
+        }
+        node.replay(&offline::decode(entries)?)?;
+    }
+}

@@ -1,0 +1,132 @@
+//! A backup, and the archived log after it, become the directory of a node that goes on alone.
+
+use std::path::Path;
+
+use firstcome_domain::{Command, Millis};
+use firstcome_storage::archive::Archive;
+use firstcome_storage::backup::Backup;
+use firstcome_storage::dir::{self, IdentityState};
+use firstcome_storage::query::ReadView;
+use firstcome_storage::state::Applied;
+use firstcome_storage::{DataDir, Error, Identity};
+
+use crate::core::options::Peer;
+use crate::format::entry::Entry;
+use crate::format::types::Payload;
+use crate::recovery::offline::{self, Offline};
+
+/// How far the archive is replayed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Target {
+    /// All of it.
+    End,
+    /// Up to and including this revision.
+    Revision(u64),
+    /// Up to and including this log time.
+    Time(Millis),
+}
+
+/// Why there is no restored node. A restore never settles for less than it was asked for.
+#[derive(Debug, thiserror::Error)]
+pub enum RestoreError {
+    /// A file cannot be read or written.
+    #[error(transparent)]
+    Storage(#[from] Error),
+    /// The target lies before the backup.
+    #[error("the backup was taken after that point: use an older backup")]
+    BackupTooNew,
+    /// The archive ends at this revision, and nothing in it shows that the target is reached.
+    #[error(
+        "the archive ends at revision {0}, before that point: wait until the nodes have archived \
+         more, or pass --to-revision {0}"
+    )]
+    ArchiveEnds(u64),
+    /// No node has archived the revisions between these two.
+    #[error(
+        "the archive has a gap between revisions {0} and {1}: add the folders of the other nodes, \
+         use a later backup, or pass --to-revision {0}"
+    )]
+    Gap(u64, u64),
+    /// Replay up to this revision gave other rows than the cluster had.
+    #[error(
+        "the state hash at revision {0} is not the archived one: try the release that the cluster \
+         ran, and leave out the backups and the archive folder of any node that was damaged"
+    )]
+    HashDiffers(u64),
+}
+
+/// Makes a directory at `dir` for the node `own`, and returns the point that its data is from.
+/// `follow_up` gives the commands that have to be decided before anybody is served, some at a time,
+/// and none at the end.
+pub fn restore(
+    backup: Backup,
+    archive: Option<(Archive, Target)>,
+    dir: &Path,
+    own: &Peer,
+    follow_up: impl FnMut(&ReadView) -> Vec<Command>,
+) -> Result<Applied, RestoreError> {
+    let head = backup.head();
+    let time = Some(Millis::new(head.log_time_ms));
+    if archive.as_ref().is_some_and(|(_, target)| target.is_before(head.revision, time)) {
+        return Err(RestoreError::BackupTooNew);
+    }
+    let identity = Identity {
+        format: dir::FORMAT,
+        cluster_uuid: head.cluster_uuid.clone(),
+        incarnation: head.incarnation,
+        node_id: head.next_node_id,
+        name: own.name.clone(),
+        state: IdentityState::Restoring,
+        first_level: None,
+    };
+    let node = Offline::open(DataDir::create(dir, &identity)?)?;
+    backup.install(&node.state, &node.files)?;
+    if let Some((archive, target)) = archive {
+        replay(&node, &archive, target)?;
+    }
+    let reached = node.state.applied();
+    node.relaunch(own, follow_up)?;
+    Ok(reached)
+}
+
+fn replay(node: &Offline, archive: &Archive, target: Target) -> Result<(), RestoreError> {
+    loop {
+        let next = node.next_revision();
+        if target.is_before(next, None) {
+            return Ok(());
+        }
+        let Some(batch) = archive.read(next)? else {
+            let reached = next.saturating_sub(1);
+            return match archive.resumes_after(next) {
+                Some(resumes) => Err(RestoreError::Gap(reached, resumes)),
+                None if target == Target::End => Ok(()),
+                None => Err(RestoreError::ArchiveEnds(reached)),
+            };
+        };
+        let mut entries = offline::decode(batch.entries)?;
+        let is_late = |entry: &Entry| target.is_before(entry.log_id.index, time_of(entry));
+        if let Some(late) = entries.iter().position(is_late) {
+            entries.truncate(late);
+            return Ok(node.replay(&entries)?);
+        }
+        node.replay(&entries)?;
+        if batch.hash.is_some_and(|hash| hash != node.state.applied().hash) {
+            return Err(RestoreError::HashDiffers(node.next_revision() - 1));
+        }
+    }
+}
+
+impl Target {
+    fn is_before(self, revision: u64, time: Option<Millis>) -> bool {
+        match self {
+            Self::End => false,
+            Self::Revision(last) => last < revision,
+            Self::Time(last) => time.is_some_and(|time| last < time),
+        }
+    }
+}
+
+fn time_of(entry: &Entry) -> Option<Millis> {
+    let Payload::Normal(proposal) = &entry.payload else { return None };
+    Some(Millis::new(proposal.now))
+}

@@ -1,0 +1,24 @@
+//! What a node has counted since it started, for monitoring.
+
+use prometheus_client::metrics::counter::Counter;
+
+use crate::store::stages::Stages;
+use firstcome_storage::metrics::Durations;
+
+/// One number per event; nothing reads them but [`crate::monitor::metrics`].
+#[derive(Default)]
+pub(crate) struct Counters {
+    pub(crate) proposed: Counter,
+    pub(crate) forwarded: Counter,
+    pub(crate) early: Counter,
+    pub(crate) unknown: Counter,
+    pub(crate) overloaded: Counter,
+    pub(crate) no_quorum: Counter,
+    pub(crate) read_index_rounds: Counter,
+    pub(crate) commands_encoded: Counter,
+    pub(crate) commands_decoded: Counter,
+    pub(crate) leader_changes: Counter,
+    /// From a proposal to its decision, on the node that took the request.
+    pub(crate) decisions: Durations,
+    pub(crate) stages: Stages,
+}

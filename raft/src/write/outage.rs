@@ -1,0 +1,69 @@
+//! Time without a majority. Nobody can do anything then, so what has a deadline should get that time
+//! back: the application is told how long it was before anything else is decided.
+//!
+//! Every node remembers when it last knew of a majority, also on disk while that may matter, because
+//! all nodes may have been down. When a majority is back, the leader lets no other command into the
+//! log until the application's own is decided. While a node runs, its monotonic clock measures the
+//! time, so that a machine whose clock is set has no outage.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::Millis;
+
+use crate::core::Core;
+use crate::core::files;
+use crate::core::outage::GAP;
+use crate::write::propose;
+
+/// How often a node looks whether there is a majority.
+const PERIOD: Duration = Duration::from_millis(50);
+
+/// The same while there is one.
+const CALM_PERIOD: Duration = Duration::from_millis(200);
+
+/// Follows whether there is a majority, for as long as the node runs.
+pub(crate) async fn run(core: Arc<Core>) {
+    loop {
+        let outage = &core.outage;
+        core.next_period(if outage.silence() < CALM_PERIOD { CALM_PERIOD } else { PERIOD }).await;
+        let Some(ago) = core.leadership.majority_ago().filter(|ago| *ago < GAP) else { continue };
+        if outage.silence().saturating_sub(ago) <= GAP {
+            outage.know(ago);
+            if outage.is_save_due() && save(&core).await.is_err() {
+                return;
+            }
+        } else if !core.leadership.is_leader() {
+            if outage.is_over_for_follower() {
+                outage.know(ago);
+            }
+        } else if core.leadership.has_quorum() && core.clock.is_fit() {
+            let now = core.clock.now();
+            let silence_ms = i64::try_from(outage.silence().as_millis()).unwrap_or(i64::MAX);
+            let since = Millis::new(now.get().saturating_sub(silence_ms));
+            let since = since.max(core.state.applied().now);
+            let Ok(command) = core.read(|rows| core.application.after_outage(rows, since, now))
+            else {
+                return;
+            };
+            let is_told = match command {
+                Some(command) => propose::propose_first(&core, &command).await,
+                None => true,
+            };
+            if is_told {
+                outage.know(Duration::ZERO);
+            }
+        }
+    }
+}
+
+/// Writes down that there is a majority, if the end of an outage would matter.
+async fn save(core: &Arc<Core>) -> Result<(), ()> {
+    let (ever, now) = (Millis::new(0), core.clock.now());
+    let matters = core.read(|rows| core.application.after_outage(rows, ever, now).is_some());
+    if matters.map_err(drop)? {
+        let (core, at) = (Arc::clone(core), Millis::new(core.clock.wall()));
+        files::apart(move || core.outage.note.write(at)).await.map_err(drop)?;
+    }
+    Ok(())
+}

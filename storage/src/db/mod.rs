@@ -1,0 +1,10 @@
+//! The database file `state.redb`: opening it, its tables, bulk writes and page checksums.
+
+pub(crate) mod backend;
+pub(crate) mod file;
+mod overlay;
+pub(crate) mod packed;
+pub(crate) mod page_check;
+pub(crate) mod panics;
+pub(crate) mod stored;
+pub(crate) mod table;

@@ -1,0 +1,223 @@
+//! The log archive: committed entries in files that never change, for point-in-time restore.
+//!
+//! ```text
+//! DIR/CLUSTER.INCARNATION.NODE/FIRST-LAST-TIME.log
+//!
+//! file    "firstcome log\n" | format u8 | parts, compressed with zstd | xxh3 of all that u64
+//! part    length u32 | bytes: first the head, as JSON, then one part per entry
+//! ```
+//!
+//! Each node writes a folder of its own, so nodes can share a directory without a lock. A reader
+//! uses all folders of an incarnation: one node's copy makes up for a gap or damage in another's.
+
+#[cfg(test)]
+mod tests;
+
+use std::io;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+
+use bytes::{Buf as _, Bytes};
+use firstcome_domain::Millis;
+use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::dir::Identity;
+use crate::disk::{Disk as _, RealDisk};
+use crate::error::Error;
+use crate::log::Entry;
+use crate::recovery::backup::{ZSTD_LEVEL, with_length};
+use crate::state::StateHash;
+
+const MAGIC: &[u8] = b"firstcome log\n";
+const FORMAT: u8 = 1;
+/// The file being written. Always the same name, so that what a crash left is overwritten.
+const PART: &str = "part";
+
+/// Consecutive committed entries.
+#[derive(Clone, Debug)]
+pub struct Batch {
+    /// At least one.
+    pub entries: Vec<Entry>,
+    /// The state hash after the last of them, if the node still knew it.
+    pub hash: Option<StateHash>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct BatchHeader {
+    /// `CLUSTER.INCARNATION`
+    history: String,
+    first: u64,
+    hash: Option<u128>,
+}
+
+/// One node's folder.
+#[derive(Clone, Debug)]
+pub struct ArchiveWriter {
+    folder: PathBuf,
+    history: String,
+    reserve_bytes: u64,
+}
+
+impl ArchiveWriter {
+    /// The folder of a node in `dir`. It leaves `reserve_bytes` free: the disk may be the node's own.
+    pub fn new(dir: &Path, node: &Identity, reserve_bytes: u64) -> Self {
+        let history = history(&node.cluster_uuid, node.incarnation);
+        Self { folder: dir.join(format!("{history}.{}", node.name)), history, reserve_bytes }
+    }
+
+    /// Makes the folder if necessary, and returns the last revision that is durable in it.
+    pub fn resume(&self) -> Result<Option<u64>, Error> {
+        // The last attempt may have ended between its rename and its sync.
+        let made = RealDisk.make_dir(&self.folder).and_then(|()| RealDisk.sync_dir(&self.folder));
+        made.map_err(|error| Error::io(&self.folder, error))?;
+        Ok(files(&self.folder)?.last().map(|file| *file.revisions.end()))
+    }
+
+    /// Adds a file, whole or not at all. None of its entries is later than `time`.
+    pub fn write(&self, batch: &Batch, time: Millis) -> Result<(), Error> {
+        let (Some(first), Some(last)) = (batch.entries.first(), batch.entries.last()) else {
+            return Ok(());
+        };
+        let hash = batch.hash.map(|hash| hash.0);
+        let head = BatchHeader { history: self.history.clone(), first: first.index, hash };
+        let name = format!("{:020}-{:020}-{}.log", first.index, last.index, time.get());
+        let part = self.folder.join(PART);
+        let write = || {
+            if RealDisk.free_bytes(&self.folder)?.is_some_and(|free| free < self.reserve_bytes) {
+                return Err(io::Error::other("less than disk.low is free there"));
+            }
+            let file = RealDisk.create(&part)?;
+            file.write_at(0, &encode(&head, &batch.entries)?)?;
+            file.sync()?;
+            RealDisk.rename(&part, &self.folder.join(name))?;
+            RealDisk.sync_dir(&self.folder)
+        };
+        write().map_err(|error| Error::io(&self.folder, error))
+    }
+
+    /// Removes the files from before `time`. The newest stays: it says where to resume.
+    pub fn prune(&self, time: Millis) -> Result<(), Error> {
+        let mut files = files(&self.folder)?;
+        files.pop();
+        let mut old = files.iter().take_while(|file| file.time < time);
+        old.try_for_each(|it| RealDisk.remove(&it.path).map_err(|error| Error::io(&it.path, error)))
+    }
+}
+
+/// What all nodes have archived of one incarnation of a cluster.
+pub struct Archive {
+    history: String,
+    /// For each node, in order.
+    folders: Vec<Vec<ArchiveFile>>,
+}
+
+impl Archive {
+    /// Lists the files; `None` if `dir` has no folder of this incarnation.
+    pub fn open(dir: &Path, cluster_uuid: &str, incarnation: u32) -> Result<Option<Self>, Error> {
+        let history = history(cluster_uuid, incarnation);
+        let prefix = format!("{history}.");
+        let names = names(dir)?.into_iter().filter(|name| name.starts_with(&prefix));
+        let folders: Vec<_> = names.map(|name| files(&dir.join(name))).collect::<Result<_, _>>()?;
+        Ok((!folders.is_empty()).then_some(Self { history, folders }))
+    }
+
+    /// Entries from `revision` on; `None` if no file has it. Fails if every copy is damaged.
+    pub fn read(&self, revision: u64) -> Result<Option<Batch>, Error> {
+        let mut damage = None;
+        for file in self.at_or_after(revision).filter(|file| file.revisions.contains(&revision)) {
+            match file.read(&self.history) {
+                Ok(mut batch) => {
+                    batch.entries.retain(|entry| entry.index >= revision);
+                    return Ok(Some(batch));
+                }
+                Err(error) => damage = Some(error),
+            }
+        }
+        damage.map_or(Ok(None), Err)
+    }
+
+    /// Where the archive continues after a revision that it lacks; `None` if it ends there.
+    pub fn resumes_after(&self, missing: u64) -> Option<u64> {
+        self.at_or_after(missing).map(|file| *file.revisions.start()).min()
+    }
+
+    /// Each node's first file that does not end before `revision`.
+    fn at_or_after(&self, revision: u64) -> impl Iterator<Item = &ArchiveFile> {
+        self.folders.iter().filter_map(move |files| {
+            files.get(files.partition_point(|file| *file.revisions.end() < revision))
+        })
+    }
+}
+
+/// A file, and what its name says.
+struct ArchiveFile {
+    path: PathBuf,
+    revisions: RangeInclusive<u64>,
+    time: Millis,
+}
+
+impl ArchiveFile {
+    fn named(folder: &Path, name: &str) -> Option<Self> {
+        let (first, rest) = name.strip_suffix(".log")?.split_once('-')?;
+        let (last, time) = rest.split_once('-')?;
+        let revisions = first.parse().ok()?..=last.parse().ok()?;
+        Some(Self { path: folder.join(name), revisions, time: Millis::new(time.parse().ok()?) })
+    }
+
+    fn read(&self, history: &str) -> Result<Batch, Error> {
+        let damaged = |detail| Error::corrupt(&self.path, detail);
+        let bytes = RealDisk.read(&self.path).map_err(|error| Error::io(&self.path, error))?;
+        let (body, _) = bytes
+            .split_last_chunk()
+            .filter(|(body, sum)| xxh3_64(body) == u64::from_le_bytes(**sum))
+            .ok_or_else(|| damaged("its checksum does not match: it was cut short or changed"))?;
+        let Some([FORMAT, packed @ ..]) = body.strip_prefix(MAGIC) else {
+            let detail = "a later release wrote it: restore with that release".to_owned();
+            return Err(Error::Foreign { path: self.path.clone(), detail });
+        };
+        let (head, entries) = decode(packed).ok_or_else(|| damaged("it cannot be decoded"))?;
+        let revisions = entries.iter().map(|entry| entry.index);
+        if head.history != history || !revisions.eq(self.revisions.clone()) {
+            return Err(damaged("its content does not match its name and folder"));
+        }
+        Ok(Batch { entries, hash: head.hash.map(StateHash) })
+    }
+}
+
+fn encode(head: &BatchHeader, entries: &[Entry]) -> io::Result<Vec<u8>> {
+    let mut parts = with_length(&serde_json::to_vec(head)?);
+    for entry in entries {
+        parts.append(&mut with_length(&entry.bytes));
+    }
+    let mut bytes = [MAGIC, &[FORMAT], &zstd::bulk::compress(&parts, ZSTD_LEVEL)?].concat();
+    bytes.extend(xxh3_64(&bytes).to_le_bytes());
+    Ok(bytes)
+}
+
+fn decode(packed: &[u8]) -> Option<(BatchHeader, Vec<Entry>)> {
+    let mut rest = Bytes::from(zstd::decode_all(packed).ok()?);
+    let mut parts = std::iter::from_fn(|| {
+        let length = rest.try_get_u32_le().ok()? as usize;
+        (length <= rest.len()).then(|| rest.split_to(length))
+    });
+    let head: BatchHeader = serde_json::from_slice(&parts.next()?).ok()?;
+    let entries = parts.zip(head.first..).map(|(bytes, index)| Entry { index, bytes }).collect();
+    Some((head, entries))
+}
+
+fn history(cluster_uuid: &str, incarnation: u32) -> String {
+    format!("{cluster_uuid}.{incarnation}")
+}
+
+/// The files of a folder, oldest first.
+fn files(folder: &Path) -> Result<Vec<ArchiveFile>, Error> {
+    Ok(names(folder)?.iter().filter_map(|name| ArchiveFile::named(folder, name)).collect())
+}
+
+fn names(dir: &Path) -> Result<Vec<String>, Error> {
+    let names = RealDisk.list(dir).map_err(|error| Error::io(dir, error))?.unwrap_or_default();
+    let mut names: Vec<_> = names.into_iter().filter_map(|name| name.into_string().ok()).collect();
+    names.sort();
+    Ok(names)
+}

@@ -1,0 +1,6 @@
+//! Backups, archives and offline inspection.
+
+pub mod backup;
+pub mod inspect;
+pub mod log_archive;
+pub mod order_archive;

@@ -1,0 +1,124 @@
+//! The files of the order archive, in a node's data directory. Not the [log archive](crate::recovery::log_archive).
+//!
+//! ```text
+//! order-archive/NUMBER-CHECKSUM.zst
+//! content   format 1 (u8) | orders | journal rows | number (u64, little endian)
+//! row       as the state stores it
+//! ```
+//!
+//! The checksum is that of the content, so it does not depend on the version of zstd. A file is
+//! checked whenever it is written or read. An error here does not stop the node: others have copies.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use firstcome_domain::kernel::row::Row;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::order_archive::{Contents, FileId};
+use parking_lot::Mutex;
+
+use crate::codec::{self, DECODE_BYTES_MAX, DecodeError};
+use crate::dir::{DataDir, LockedDir};
+use crate::disk::Disk;
+use crate::error::Error;
+
+const FOLDER: &str = "order-archive";
+/// The file that is being written. The next write replaces what a crash left.
+const PART: &str = "part";
+
+/// The archive files of one node; cheap to clone.
+#[derive(Clone, Debug)]
+pub struct OrderFiles {
+    disk: Arc<dyn Disk>,
+    dir: PathBuf,
+    writing: Arc<Mutex<()>>,
+}
+
+/// Makes the file with this number.
+pub fn pack(number: u64, contents: &Contents, level: Level) -> Result<(FileId, Bytes), Error> {
+    let mut content =
+        codec::encode(&(encode(&contents.orders, level), encode(&contents.journal, level)));
+    content.extend(number.to_le_bytes());
+    let packed = zstd::bulk::compress(&content, zstd::DEFAULT_COMPRESSION_LEVEL);
+    let packed = packed.map_err(|error| Error::Invariant(format!("zstd: {error}")))?;
+    Ok((FileId::of(number, &content), packed.into()))
+}
+
+/// Makes a file again from its rows, in a cluster at `level`; `None` if they are not its rows.
+pub fn repack(id: FileId, contents: &Contents, level: Level) -> Result<Option<Bytes>, Error> {
+    // The level may have been raised after the file was made. The highest comes first, because rows
+    // with its fields cannot be encoded below it.
+    for level in (Level::FIRST.0..=level.0).rev().map(Level) {
+        let (made, packed) = pack(id.number, contents, level)?;
+        if made == id {
+            return Ok(Some(packed));
+        }
+    }
+    Ok(None)
+}
+
+impl OrderFiles {
+    /// The files of a data directory.
+    pub fn of(dir: &DataDir) -> Self {
+        Self::within(dir.locked())
+    }
+
+    pub(crate) fn within(dir: &LockedDir) -> Self {
+        Self { disk: Arc::clone(&dir.disk), dir: dir.file(FOLDER), writing: Arc::default() }
+    }
+
+    /// Stores a file, whole or not at all. It is durable when this returns.
+    pub fn write(&self, id: FileId, packed: &[u8]) -> Result<(), Error> {
+        let (path, part) = (self.path(id), self.dir.join(PART));
+        unpack(&path, id, packed)?;
+        let _writing = self.writing.lock();
+        let write = || {
+            self.disk.make_dir(&self.dir)?;
+            let file = self.disk.create(&part)?;
+            file.write_at(0, packed)?;
+            file.sync()?;
+            self.disk.rename(&part, &path)?;
+            self.disk.sync_dir(&self.dir)
+        };
+        write().map_err(|error| Error::io(&path, error))
+    }
+
+    /// A file as it is stored, if its checksum matches.
+    pub fn read(&self, id: FileId) -> Result<Bytes, Error> {
+        let path = self.path(id);
+        let packed = self.disk.read(&path).map_err(|error| Error::io(&path, error))?;
+        unpack(&path, id, &packed).map(|_| packed.into())
+    }
+
+    /// The rows of a file.
+    pub fn contents(&self, id: FileId) -> Result<Contents, Error> {
+        let path = self.path(id);
+        let packed = self.disk.read(&path).map_err(|error| Error::io(&path, error))?;
+        let lists = codec::decode::<(Vec<Bytes>, Vec<Bytes>)>(&unpack(&path, id, &packed)?);
+        let contents = lists.and_then(|(orders, journal)| {
+            Ok(Contents { orders: decode(&orders)?, journal: decode(&journal)? })
+        });
+        contents.map_err(|error| Error::undecodable(&path, error))
+    }
+
+    fn path(&self, id: FileId) -> PathBuf {
+        self.dir.join(format!("{id}.zst"))
+    }
+}
+
+/// The encoded rows, if these bytes are that file.
+fn unpack(path: &Path, id: FileId, packed: &[u8]) -> Result<Vec<u8>, Error> {
+    let content = zstd::bulk::decompress(packed, DECODE_BYTES_MAX).ok();
+    let content = content.filter(|content| FileId::of(id.number, content) == id);
+    let rows = content.as_ref().and_then(|content| content.strip_suffix(&id.number.to_le_bytes()));
+    rows.map(<[u8]>::to_vec).ok_or_else(|| Error::corrupt(path, "its checksum does not match"))
+}
+
+fn encode<R: Row>(rows: &[Arc<R>], level: Level) -> Vec<Bytes> {
+    rows.iter().map(|row| codec::encode_at(&**row, level).into()).collect()
+}
+
+fn decode<R: Row>(rows: &[Bytes]) -> Result<Vec<Arc<R>>, DecodeError> {
+    rows.iter().map(|row| codec::decode_versioned(row, R::NAME).map(Arc::new)).collect()
+}
