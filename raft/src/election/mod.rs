@@ -3,6 +3,7 @@
 //! openraft runs the election itself. These tasks start one early, or transfer leadership away from a
 //! node with a skewed clock or a full disk.
 
+pub(crate) mod clock_skew;
 pub(crate) mod disk_space;
 pub(crate) mod failover;
 pub(crate) mod ticks;

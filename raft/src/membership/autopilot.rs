@@ -122,3 +122,20 @@ pub(crate) async fn watch_disk(core: Arc<Core>) {
         }
     }
 }
+
+/// How often a leader looks for a change of voters that is half done.
+const CHANGE_PERIOD: Duration = Duration::from_secs(1);
+
+/// Finishes changes of voters that have stopped between their two steps.
+pub(crate) async fn finish_joint_changes(core: Arc<Core>) {
+    let mut before = None;
+    loop {
+        tokio::time::sleep(CHANGE_PERIOD).await;
+        let half_done = admin::half_done(&core);
+        let stands_still = half_done.is_some() && half_done == before;
+        if stands_still && !core.admission.is_draining() {
+            admin::finish_change(&core).await;
+        }
+        before = half_done;
+    }
+}

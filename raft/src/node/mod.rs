@@ -1,5 +1,6 @@
 //! One node: proposes, forwards, reads, and tells what it knows.
 
+mod compaction;
 #[cfg(simulation)]
 pub mod observe;
 mod server;
@@ -7,7 +8,7 @@ mod server;
 pub(crate) mod stub;
 #[cfg(test)]
 mod tests;
-mod timers;
+mod watchdog;
 
 use openraft::async_runtime::WatchReceiver;
 use std::borrow::Borrow;
@@ -42,7 +43,7 @@ use crate::core::order_archive::OrderArchive;
 use crate::core::outage::Outage;
 use crate::core::read_queue::Readers;
 use crate::core::{batcher, files};
-use crate::election::{disk_space, failover, ticks};
+use crate::election::{clock_skew, disk_space, failover, ticks};
 use crate::format::stored;
 use crate::interface::application::Application;
 use crate::interface::fatal::{FailureSlot, exit};
@@ -66,7 +67,7 @@ use crate::store::counters::Counters;
 use crate::store::log_store::LogStore;
 use crate::store::state_machine::Raft;
 use crate::store::state_machine::StateMachine;
-use crate::write::{outage, propose};
+use crate::write::{outage, propose, scheduler};
 
 /// A running node; cheap to clone.
 #[derive(Clone)]
@@ -180,11 +181,11 @@ impl Node {
             tokio::spawn(outage::run(Arc::clone(&core))),
             tokio::spawn(disk_space::run(Arc::clone(&core))),
             tokio::spawn(ticks::run(Arc::clone(&core))),
-            tokio::spawn(timers::run_due(Arc::clone(&core))),
-            tokio::spawn(timers::run_snapshots(Arc::clone(&core))),
-            tokio::spawn(timers::run_changes(Arc::clone(&core))),
-            tokio::spawn(timers::run_clock(Arc::clone(&core))),
-            tokio::spawn(timers::run_watch(Arc::clone(&core))),
+            tokio::spawn(scheduler::run(Arc::clone(&core))),
+            tokio::spawn(compaction::run(Arc::clone(&core))),
+            tokio::spawn(autopilot::finish_joint_changes(Arc::clone(&core))),
+            tokio::spawn(clock_skew::run(Arc::clone(&core))),
+            tokio::spawn(watchdog::run(Arc::clone(&core))),
             tokio::spawn(admin::announce(Arc::clone(&core))),
             tokio::spawn(autopilot::lead(Arc::clone(&core))),
             tokio::spawn(autopilot::watch_disk(Arc::clone(&core))),
@@ -427,7 +428,7 @@ impl Node {
             self.core.failure.set_storage(&error);
             stopped()
         })?;
-        timers::mark_and_purge(&self.core).await.map_err(|()| stopped())?;
+        compaction::mark_and_purge(&self.core).await.map_err(|()| stopped())?;
         Ok(saved.revision.unwrap_or_default())
     }
 

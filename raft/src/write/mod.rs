@@ -2,3 +2,4 @@
 
 pub(crate) mod outage;
 pub(crate) mod propose;
+pub(crate) mod scheduler;

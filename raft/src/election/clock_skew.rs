@@ -1,0 +1,109 @@
+//! Clock skew detection: compares this node's clock with those of the other voters.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use futures_util::future::join_all;
+use openraft::async_runtime::WatchReceiver;
+
+use crate::core::Core;
+use crate::core::clock;
+use crate::interface::fatal::exit;
+use crate::membership::admin;
+use crate::network::protocol::{Failed, Request, Response};
+
+/// How often clocks are compared.
+const CLOCK_PERIOD: Duration = Duration::from_secs(1);
+
+/// How often until the first verdict, before which no node stands for election.
+const CLOCK_PERIOD_FIRST: Duration = Duration::from_millis(50);
+
+/// Compares this clock with those of the other voters. A node whose clock is off does not stand
+/// for election, and gives up leadership if it has it.
+pub(crate) async fn run(core: Arc<Core>) {
+    let max_ms = i64::try_from(core.options.clock_max.as_millis()).unwrap_or(i64::MAX);
+    let mut last: Option<bool> = None;
+    loop {
+        let (offsets, voters) = offsets(&core).await;
+        // Before the first log entry there are no voters to compare with.
+        let verdict = if voters == 0 { None } else { clock::verdict(&offsets, voters, max_ms) };
+        if let Some(fit) = verdict {
+            // Only with a verdict: without one the median means nothing.
+            let mut sorted = offsets.clone();
+            sorted.push(0);
+            sorted.sort_unstable();
+            let median = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
+            core.clock.judge(fit, -median);
+            core.raft.runtime_config().elect(fit);
+            if fit {
+                note_log_time(&core, max_ms);
+            }
+            if last != Some(fit) && !fit {
+                tracing::error!(
+                    ?offsets,
+                    "this node's clock is more than {max_ms} ms off the voters' median: it does \
+                     not lead until the clock is repaired"
+                );
+            }
+            if !fit && core.leadership.is_leader() {
+                drop(admin::transfer(&core, None).await);
+            }
+            last = Some(fit);
+        }
+        core.next_period(if last.is_some() { CLOCK_PERIOD } else { CLOCK_PERIOD_FIRST }).await;
+    }
+}
+
+/// Compares log time with the clocks. It is ahead if a leader's clock was wrong once: it never goes
+/// back, so nothing but time mends that.
+fn note_log_time(core: &Core, max_ms: i64) {
+    let log_time = core.state.applied().now.get();
+    let ahead_ms = log_time - core.clock.now().get();
+    let was_ahead = core.clock.log_time_ahead_ms() > 0;
+    let ahead_ms = if ahead_ms > max_ms { ahead_ms } else { 0 };
+    core.clock.set_log_time_ahead(ahead_ms);
+    if ahead_ms > 0 && !was_ahead {
+        tracing::error!(
+            ahead_seconds = ahead_ms / 1000,
+            "log time is ahead of the clocks: sales open and end early until they have caught up; \
+             see \"A clock that was wrong\" in docs/operations.md"
+        );
+    } else if ahead_ms == 0 && was_ahead {
+        tracing::info!("the clocks have caught up with log time");
+    }
+}
+
+/// The offsets of the other voters' clocks from this one in ms, corrected for network delay. Also
+/// takes note of how full their disks are.
+async fn offsets(core: &Arc<Core>) -> (Vec<i64>, usize) {
+    let membership = core.leadership.metrics().borrow_watched().membership_config.clone();
+    let voters: Vec<u64> = membership.voter_ids().collect();
+    let others = voters.iter().filter(|id| **id != core.id());
+    let full = &AtomicUsize::new(0);
+    let asked = join_all(others.filter_map(|id| Some((id, membership.get_node(id)?))).map(
+        |(id, node)| async move {
+            let control = core.members.control(*id, node);
+            let sent = Instant::now();
+            let answer = control.call(Request::Clock, core.options.rpc_timeout).await;
+            match answer {
+                Ok(Response::Clock { now, is_disk_low }) => {
+                    full.fetch_add(usize::from(is_disk_low), Ordering::Relaxed);
+                    // The error is half the round trip, so a slow answer is ignored.
+                    let trip = sent.elapsed();
+                    let way = i64::try_from(trip.as_millis() / 2).unwrap_or(0);
+                    (trip < core.options.clock_max).then(|| now + way - core.clock.wall())
+                }
+                Ok(Response::Failed(Failed::Removed)) => {
+                    let reason = format!("{} says this node was removed", node.name);
+                    core.failure.set(exit::REMOVED, reason);
+                    None
+                }
+                Ok(_) | Err(_) => None,
+            }
+        },
+    ))
+    .await;
+    core.space.hear(full.load(Ordering::Relaxed), voters.len());
+    (asked.into_iter().flatten().collect(), voters.len())
+}

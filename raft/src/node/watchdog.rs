@@ -1,0 +1,78 @@
+//! Watchdog: follows membership changes, and stops the node when it cannot take part any more.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use openraft::async_runtime::WatchReceiver;
+
+use crate::core::Core;
+use crate::format::stored;
+use crate::interface::fatal::exit;
+use crate::network::incompatible::Stranger;
+use crate::node::server::is_removed;
+
+/// How often Raft's own state is checked when nothing else changes.
+const WATCH_PERIOD: Duration = Duration::from_secs(1);
+
+/// Counts voters, closes links to former members, and ends the node when Raft has stopped, the
+/// node was removed, or its release cannot talk to a majority.
+pub(crate) async fn run(core: Arc<Core>) {
+    let mut server = core.leadership.changes();
+    let mut seen_membership = None;
+    let mut has_other_key = false;
+    let mut leader = None;
+    loop {
+        let (membership, voters) = {
+            let now = server.borrow_and_update();
+            if now.current_leader.is_some() && now.current_leader != leader {
+                leader = now.current_leader;
+                core.counters.leader_changes.inc();
+            }
+            let voters: Vec<u64> = now.membership_config.voter_ids().collect();
+            core.leadership.set_voters(voters.len());
+            // Every time: a request that was in flight may have opened a link again.
+            core.members.keep(|id| now.membership_config.get_node(&id).is_some());
+            core.members.locate(now.membership_config.nodes());
+            let committed = now.committed_membership_config.log_id().as_ref();
+            (committed.map(stored::LogId::from), voters)
+        };
+        if membership != seen_membership {
+            seen_membership = membership;
+            // A committed membership counts once it is applied.
+            let index = seen_membership.map_or(0, stored::LogId::index);
+            drop(core.wait_index(index, core.options.chunk_timeout).await);
+            if is_removed(&core, core.id()) {
+                core.failure.set(exit::REMOVED, "this node was removed from the cluster");
+                return;
+            }
+        }
+        match core.members.strangers().majority(&voters) {
+            Some((Stranger::Release(_), why)) => {
+                core.failure
+                    .set(exit::IDENTITY, format!("this node runs an incompatible release: {why}"));
+                return;
+            }
+            // No reason to end: somebody between the nodes could pretend it. The application knows whose
+            // key is wrong.
+            Some((Stranger::Key(_), why)) if !has_other_key => {
+                has_other_key = true;
+                tracing::error!(%why, "the master key of this node is not that of the others");
+            }
+            Some(_) => {}
+            None => has_other_key = false,
+        }
+        let is_gone = tokio::select! {
+            biased;
+            changed = server.changed() => changed.is_err(),
+            () = core.next_period(WATCH_PERIOD) => false,
+        };
+        let running = core.leadership.metrics().borrow_watched().running_state.clone();
+        if running.is_err() || is_gone {
+            if !core.admission.is_draining() {
+                let reason = running.err().map_or("it is gone".to_owned(), |f| f.to_string());
+                core.fatal(format!("raft stopped: {reason}"));
+            }
+            return;
+        }
+    }
+}

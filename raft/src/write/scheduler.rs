@@ -1,0 +1,69 @@
+//! Scheduled commands: the leader proposes what the application says is due, such as expiries.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use firstcome_domain::{Command, Millis};
+use firstcome_storage::query::ReadView;
+
+use crate::core::{Core, IDLE_PAUSE};
+use crate::write::propose;
+
+/// How often the leader asks whether something is due, which is how late due work may be.
+const DUE_PERIOD: Duration = Duration::from_millis(20);
+
+/// How often the leader asks whether there is something to clean up.
+const HOUSEKEEPING_PERIOD: Duration = Duration::from_mins(1);
+
+/// Proposes what the application says is due. Two leaders may do so at once.
+pub(crate) async fn run(core: Arc<Core>) {
+    let mut housekept = Instant::now();
+    let mut ahead_ms = 0;
+    loop {
+        let has_work = |rows: &ReadView| {
+            let idle_ms = i64::try_from(IDLE_PAUSE.as_millis()).unwrap_or(i64::MAX);
+            let soon = Millis::new(core.clock.now().get().saturating_add(idle_ms));
+            core.application.ahead_ms(rows) != ahead_ms
+                || core.application.due(rows, soon).is_some()
+        };
+        core.pause(DUE_PERIOD, has_work).await;
+        let Ok(ahead) = core.read(|rows| core.application.ahead_ms(rows)) else { return };
+        ahead_ms = ahead;
+        core.clock.set_ahead(ahead_ms);
+        if !core.leadership.is_leader() || core.admission.is_draining() {
+            continue;
+        }
+        let now = core.clock.now();
+        let cleans_up = housekept.elapsed() >= HOUSEKEEPING_PERIOD;
+        let Ok(command) = core.read(|rows| {
+            let application = &core.application;
+            let due = application.due(rows, now);
+            if due.is_none() && cleans_up { application.housekeeping(rows, now) } else { due }
+        }) else {
+            return;
+        };
+        if cleans_up {
+            housekept = Instant::now();
+        }
+        if let Some(command) = command {
+            propose_until_finished(&core, &command).await;
+        }
+    }
+}
+
+async fn propose_until_finished(core: &Arc<Core>, command: &Command) {
+    loop {
+        match propose::drive(core, command).await {
+            Ok(decided) => {
+                let unfinished = |outcome| core.application.is_unfinished(&outcome);
+                if !decided.outcome().is_ok_and(unfinished) {
+                    return;
+                }
+            }
+            Err(failure) => {
+                tracing::debug!(%failure, "due work was not decided");
+                return;
+            }
+        }
+    }
+}
