@@ -1,0 +1,38 @@
+//! The audit log.
+
+use std::sync::Arc;
+
+use firstcome_domain::View;
+use firstcome_domain::audit::{AuditEntry, AuditHead};
+
+use super::page::{Filling, Page};
+use crate::read::scan::Direction;
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// The audit log.
+    pub fn audit(
+        &self,
+        direction: Direction,
+        after: Option<u64>,
+        limit: usize,
+    ) -> Page<Arc<AuditEntry>, u64> {
+        let mut filling = Filling::new(limit);
+        let newest = self.get::<AuditHead>(()).map_or(0, |head| head.seq);
+        let mut next = match (direction, after) {
+            (Direction::Up, after) => after.unwrap_or_default().checked_add(1),
+            (Direction::Down, None) => Some(newest),
+            (Direction::Down, Some(after)) => after.min(newest.saturating_add(1)).checked_sub(1),
+        };
+        while let Some(seq) = next.filter(|seq| (1..=newest).contains(seq)) {
+            if !filling.take(seq, self.get::<AuditEntry>(seq)) {
+                break;
+            }
+            next = match direction {
+                Direction::Up => seq.checked_add(1),
+                Direction::Down => seq.checked_sub(1),
+            };
+        }
+        filling.page()
+    }
+}

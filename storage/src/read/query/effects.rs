@@ -1,0 +1,61 @@
+//! The outbox: effects that are pending, due or failed.
+
+use std::sync::Arc;
+
+use firstcome_domain::View;
+use firstcome_domain::effect::queue::{MailByPriority, Priority};
+use firstcome_domain::effect::row::{EffectsByNext, EffectsByTicket};
+use firstcome_domain::effect::{Effect, Lane};
+use firstcome_domain::id::EffectId;
+use firstcome_domain::value::Millis;
+
+use super::merge::{Source, Tickets};
+use super::page::{Filling, Page, Place};
+use crate::read::scan::Direction;
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// Effects that are not done, by the entry that asked for them; failed ones or others, or all.
+    pub fn effects(
+        &self,
+        failed: Option<bool>,
+        direction: Direction,
+        after: Option<Place<EffectId>>,
+        limit: usize,
+    ) -> Page<Arc<Effect>, Place<EffectId>> {
+        let mut filling = Filling::new(limit);
+        let source = Source::of::<EffectsByTicket, _>(&());
+        let visit = |place: Place<EffectId>| {
+            let effect = self.get::<Effect>(place.id);
+            filling.take(place, effect.filter(|it| failed.is_none_or(|failed| it.failed == failed)))
+        };
+        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
+        filling.page()
+    }
+
+    /// Effects of one lane whose next attempt is due, longest due first.
+    pub fn due_effects(&self, lane: Lane, now: Millis, limit: usize) -> Vec<Arc<Effect>> {
+        let first = (lane.number(), Millis::new(i64::MIN), EffectId::new(0));
+        let last = (lane.number(), now, EffectId::new(u128::MAX));
+        let keys = self.scan::<EffectsByNext>(first, last, limit);
+        keys.into_iter().filter_map(|(.., id)| self.get::<Effect>(id)).collect()
+    }
+
+    /// Mails of one priority, held ones or the others, that are due by `until`; longest due first.
+    pub fn due_mails(
+        &self,
+        priority: Priority,
+        is_held: bool,
+        until: Millis,
+        limit: usize,
+    ) -> Vec<EffectId> {
+        let first = (priority.number(), is_held, Millis::new(i64::MIN), EffectId::new(0));
+        let last = (priority.number(), is_held, until, EffectId::new(u128::MAX));
+        self.scan::<MailByPriority>(first, last, limit).into_iter().map(|(.., id)| id).collect()
+    }
+
+    /// Whether a lane has effects that are due, or will be.
+    pub fn has_effects(&self, lane: Lane) -> bool {
+        !self.due_effects(lane, Millis::new(i64::MAX), 1).is_empty()
+    }
+}

@@ -1,0 +1,42 @@
+//! The event feed.
+
+use std::sync::Arc;
+
+use firstcome_domain::View;
+use firstcome_domain::journal::Journal;
+use firstcome_domain::value::Revision;
+
+use super::page::{LOOKED_AT_MAX, Page};
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// Entries with events from revision `from` on, oldest first. `next` is where to go on if the
+    /// call ended because it had looked at enough.
+    pub fn events(&self, from: Revision, limit: usize) -> Page<Arc<Journal>, Revision> {
+        let mut page = Page { items: Vec::new(), next: None };
+        if limit == 0 {
+            return page;
+        }
+        let gone = self.retention().facts;
+        let from = from.max(Revision::new(gone.get().saturating_add(1)));
+        let mut looked_at = 0;
+        let walked = self.walk_journal(from, |row| {
+            if looked_at == LOOKED_AT_MAX {
+                page.next = Some(row.stamp.revision);
+                return false;
+            }
+            looked_at += 1;
+            if !row.facts.is_empty() {
+                page.items.push(row);
+            }
+            page.items.len() < limit
+        });
+        self.ok(walked);
+        page
+    }
+
+    /// The newest revision whose events were removed by retention (0 if none was).
+    pub fn events_removed_until(&self) -> Revision {
+        self.retention().facts
+    }
+}

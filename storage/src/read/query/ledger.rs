@@ -1,0 +1,76 @@
+//! The stock ledger.
+
+use std::ops::Bound;
+
+use firstcome_domain::View;
+use firstcome_domain::id::ProductId;
+use firstcome_domain::journal::row::LedgerByPool;
+use firstcome_domain::journal::{Journal, LedgerKey, LedgerRow};
+use firstcome_domain::kernel::key::Key;
+use firstcome_domain::kernel::row::Index;
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::value::Revision;
+
+use super::page::{Filling, Page};
+use crate::db::table;
+use crate::error::Error;
+use crate::read::scan::{Direction, prefix_end};
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// Ledger rows in the order of the log, oldest first; of one pool, or of all.
+    pub fn ledger(
+        &self,
+        pool: Option<PoolId>,
+        after: Option<LedgerKey>,
+        limit: usize,
+    ) -> Page<LedgerRow, LedgerKey> {
+        let mut filling = Filling::new(limit);
+        let mut visit = |journal: &Journal| {
+            let mut wanted = journal
+                .ledger()
+                .filter(|row| {
+                    let place = |key: LedgerKey| (key.revision, key.offset);
+                    pool.is_none_or(|pool| row.key.pool == pool)
+                        && after.is_none_or(|after| place(row.key) > place(after))
+                })
+                .peekable();
+            if wanted.peek().is_none() {
+                // An entry without movements was looked at too: the list goes on behind it.
+                let pool = pool.unwrap_or(PoolId::Product(ProductId::new(0)));
+                let (revision, offset) = (journal.stamp.revision, u32::MAX);
+                return filling.take(LedgerKey { pool, revision, offset }, None);
+            }
+            wanted.all(|row| filling.take(row.key, Some(row)))
+        };
+        let first = after.map_or(Revision::new(0), |after| after.revision);
+        let walked = match pool {
+            Some(pool) => self.walk_pool(pool, first, &mut visit),
+            None => self.walk_journal(first, |row| visit(&row)),
+        };
+        self.ok(walked);
+        filling.page()
+    }
+
+    fn walk_pool(
+        &self,
+        pool: PoolId,
+        first: Revision,
+        visit: &mut impl FnMut(&Journal) -> bool,
+    ) -> Result<(), Error> {
+        let table =
+            table::find(LedgerByPool::TABLE).ok_or_else(|| self.rows().damaged("ledger"))?;
+        let (low, high) = (Bound::Included(Key::of(&(pool, first))), prefix_end(Key::of(&pool)));
+        let mut scan = self.rows().scan(table, low, high, Direction::Up)?;
+        while let Some((key, _)) = scan.next_row()? {
+            let damaged = || self.rows().damaged(LedgerByPool::NAME);
+            let (_, revision): (PoolId, Revision) = key.decode().ok_or_else(damaged)?;
+            if let Some(row) = self.get::<Journal>(revision)
+                && !visit(&row)
+            {
+                break;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,122 @@
+//! K-way merge of index scans in ticket order.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::ops::Bound;
+
+use firstcome_domain::id::OrderId;
+use firstcome_domain::kernel::key::{Key, KeyPart};
+use firstcome_domain::kernel::row::{Index, TableId};
+use firstcome_domain::value::Revision;
+
+use super::page::Place;
+use crate::db::table;
+use crate::error::Error;
+use crate::read::scan::{Direction, Scan, prefix_end};
+use crate::read::view::ReadView;
+
+/// One beginning of keys that end with (revision, id), in one index.
+#[derive(Clone, Copy)]
+pub(super) struct Source {
+    table: TableId,
+    prefix: Key,
+}
+
+impl Source {
+    pub(super) fn of<I: Index, P: KeyPart>(prefix: &P) -> Self {
+        // Every id is as wide as this one.
+        const { assert!(P::WIDTH + <(Revision, OrderId)>::WIDTH == I::Key::WIDTH) };
+        Self { table: I::TABLE, prefix: Key::of(prefix) }
+    }
+
+    /// The prefix with a revision, or a revision and an id, behind it.
+    fn key(&self, parts: &impl KeyPart) -> Key {
+        let bytes = [self.prefix.as_slice(), Key::of(parts).as_slice()].concat();
+        Key::from_slice(&bytes).expect("Source::of compared the widths")
+    }
+}
+
+/// Tickets from the first on, up to but not including the second.
+#[derive(Clone, Copy)]
+pub(super) struct Tickets {
+    pub(super) first: Revision,
+    pub(super) end: Option<Revision>,
+}
+
+impl Tickets {
+    pub(super) const ALL: Self = Self { first: Revision::new(0), end: None };
+}
+
+impl ReadView {
+    /// Visits the rows behind several beginnings by ticket, each once, until told to stop.
+    pub(super) fn merge<I: KeyPart + Copy + Ord>(
+        &self,
+        sources: &[Source],
+        tickets: Tickets,
+        direction: Direction,
+        after: Option<Place<I>>,
+        mut visit: impl FnMut(Place<I>) -> bool,
+    ) -> Result<(), Error> {
+        let mut scans: Vec<(Scan, usize, &'static str)> = Vec::with_capacity(sources.len());
+        let mut heads: BinaryHeap<(Ranked<I>, usize)> = BinaryHeap::new();
+        let next = |(scan, start, name): &mut (Scan, usize, &'static str)| {
+            let Some((key, _)) = scan.next_row()? else { return Ok(None) };
+            let mut place = key.as_slice().get(*start..).unwrap_or_default();
+            let place = Revision::take(&mut place).zip(I::take(&mut place));
+            let (ticket, id) = place.ok_or_else(|| self.rows().damaged(name))?;
+            Ok::<_, Error>(Some(Ranked::new(Place { ticket, id }, direction)))
+        };
+        for source in sources {
+            let table = table::find(source.table).ok_or_else(|| self.rows().damaged("an index"))?;
+            let first = source.key(&tickets.first);
+            let end = tickets.end.map(|ticket| source.key(&ticket));
+            let (mut low, mut high) =
+                (Bound::Included(first), end.map_or(prefix_end(source.prefix), Bound::Excluded));
+            match (direction, after.map(|place| source.key(&(place.ticket, place.id)))) {
+                (Direction::Up, Some(key)) if first <= key => low = Bound::Excluded(key),
+                (Direction::Down, Some(key)) if end.is_none_or(|end| key < end) => {
+                    high = Bound::Excluded(key);
+                }
+                _ => {}
+            }
+            let scan = self.rows().scan(table, low, high, direction)?;
+            let mut scan = (scan, source.prefix.as_slice().len(), table.name);
+            heads.extend(next(&mut scan)?.map(|head| (head, scans.len())));
+            scans.push(scan);
+        }
+        let mut last = None;
+        while let Some((head, place)) = heads.pop() {
+            let row = head.place();
+            if last != Some(row) && !visit(row) {
+                break;
+            }
+            last = Some(row);
+            if let Some(scan) = scans.get_mut(place) {
+                heads.extend(next(scan)?.map(|head| (head, place)));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A place as a heap sorts it: what a list shows first is the greatest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Ranked<I> {
+    Up(Reverse<Place<I>>),
+    Down(Place<I>),
+}
+
+impl<I: Copy> Ranked<I> {
+    const fn new(place: Place<I>, direction: Direction) -> Self {
+        match direction {
+            Direction::Up => Self::Up(Reverse(place)),
+            Direction::Down => Self::Down(place),
+        }
+    }
+
+    const fn place(self) -> Place<I> {
+        match self {
+            Self::Up(Reverse(place)) | Self::Down(place) => place,
+        }
+    }
+}

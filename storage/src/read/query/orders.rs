@@ -1,0 +1,151 @@
+//! The list of orders, read from the narrowest index that its filter allows.
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use firstcome_domain::View;
+use firstcome_domain::id::{OrderId, ProductId, UserId};
+use firstcome_domain::kernel::key::Key;
+use firstcome_domain::order::row::{
+    EndedOrders, EndedOrdersByPool, LiveOrders, LiveOrdersByPool, OrdersByCustomer, OrdersByPool,
+    OrdersByTicket,
+};
+use firstcome_domain::order::{Order, Status};
+use firstcome_domain::sale::row::SalesByProduct;
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::value::{Millis, Revision};
+
+use super::merge::{Source, Tickets};
+use super::page::{Filling, Page, Place};
+use crate::read::scan::{Direction, prefix_end};
+use crate::read::view::ReadView;
+
+/// Pools of one product whose orders are merged: each costs a scan, even if it is empty. For a
+/// product with more, all orders are searched.
+const POOLS_MAX: usize = 64;
+
+/// Where an order stands in lists.
+pub type OrderPlace = Place<OrderId>;
+
+impl OrderPlace {
+    /// The place of an order.
+    pub fn of(order: &Order) -> Self {
+        Self { ticket: order.ticket.revision, id: order.id }
+    }
+}
+
+/// Which orders a list wants; every given field must match.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct OrderFilter {
+    /// Whose.
+    pub customer: Option<UserId>,
+    /// In which status.
+    pub status: Option<Status>,
+    /// With a line on this pool.
+    pub pool: Option<PoolId>,
+    /// With a line of this product, in any pool.
+    pub product: Option<ProductId>,
+    /// Placed later than this ticket.
+    pub ticket_after: Option<Revision>,
+    /// Placed later than this instant of log time.
+    pub placed_after: Option<Millis>,
+    /// Placed earlier than this instant of log time.
+    pub placed_before: Option<Millis>,
+}
+
+impl OrderFilter {
+    fn matches(&self, order: &Order) -> bool {
+        self.customer.is_none_or(|customer| order.customer == customer)
+            && self.status.is_none_or(|status| order.status == status)
+            && self.pool.is_none_or(|pool| order.lines.iter().any(|line| line.pool == pool))
+            && self.product.is_none_or(|id| order.lines.iter().any(|line| line.product == id))
+            && self.ticket_after.is_none_or(|ticket| order.ticket.revision > ticket)
+            && self.placed_after.is_none_or(|at| order.ticket.now > at)
+            && self.placed_before.is_none_or(|at| order.ticket.now < at)
+    }
+}
+
+impl ReadView {
+    /// Orders by ticket, from the narrowest index the filter allows: customer, pool, product
+    /// (through its pools, unless they are many), status, or all.
+    pub fn orders(
+        &self,
+        filter: OrderFilter,
+        direction: Direction,
+        after: Option<OrderPlace>,
+        limit: usize,
+    ) -> Page<Arc<Order>, OrderPlace> {
+        let mut filling = Filling::new(limit);
+        let visit = |place: OrderPlace| {
+            let order = self.get::<Order>(place.id);
+            filling.take(place, order.filter(|order| filter.matches(order)))
+        };
+        let sources = self.order_sources(&filter);
+        self.ok(self.merge(&sources, self.tickets(&filter), direction, after, visit));
+        filling.page()
+    }
+
+    /// The tickets of all orders that the filter can match.
+    fn tickets(&self, filter: &OrderFilter) -> Tickets {
+        let first = filter.ticket_after.map_or(0, |ticket| ticket.get().saturating_add(1));
+        let placed_after = filter.placed_after.map(|at| self.first_ticket(|now| now > at));
+        let first = placed_after.map_or(first, |ticket| ticket.get().max(first));
+        let end = filter.placed_before.map(|at| self.first_ticket(|now| now >= at));
+        Tickets { first: Revision::new(first), end }
+    }
+
+    /// The lowest ticket from which on all orders were placed at a time that fits. Log time never
+    /// goes back along tickets, so a binary search finds it.
+    fn first_ticket(&self, fits: impl Fn(Millis) -> bool) -> Revision {
+        let newest = self.applied().revision.map_or(0, Revision::get);
+        let (mut low, mut high) = (0, newest.saturating_add(1));
+        while low < high {
+            let middle = low + (high - low) / 2;
+            let from = Bound::Included(Key::of(&Revision::new(middle)));
+            let keys = self.rows().keys::<OrdersByTicket>(from, Bound::Unbounded, Direction::Up, 1);
+            let next = self.ok(keys).and_then(|keys| keys.first().copied());
+            match next.and_then(|(_, id)| self.get::<Order>(id)) {
+                Some(order) if !fits(order.ticket.now) => {
+                    low = order.ticket.revision.get().saturating_add(1);
+                }
+                _ => high = middle,
+            }
+        }
+        Revision::new(low)
+    }
+
+    /// The beginnings of index keys that hold every order the filter can match.
+    fn order_sources(&self, filter: &OrderFilter) -> Vec<Source> {
+        let of_pool = |pool: PoolId| match filter.status {
+            None => Source::of::<OrdersByPool, _>(&pool),
+            Some(status) if status.is_terminal() => {
+                Source::of::<EndedOrdersByPool, _>(&(pool, status))
+            }
+            Some(status) => Source::of::<LiveOrdersByPool, _>(&(pool, status)),
+        };
+        if let Some(customer) = filter.customer {
+            vec![Source::of::<OrdersByCustomer, _>(&customer)]
+        } else if let Some(pool) = filter.pool {
+            vec![of_pool(pool)]
+        } else if let Some(pools) = filter.product.and_then(|product| self.pools_of(product)) {
+            pools.into_iter().map(of_pool).collect()
+        } else {
+            vec![match filter.status {
+                None => Source::of::<OrdersByTicket, _>(&()),
+                Some(status) if status.is_terminal() => Source::of::<EndedOrders, _>(&status),
+                Some(status) => Source::of::<LiveOrders, _>(&status),
+            }]
+        }
+    }
+
+    /// A product's own pool and those of all its sales; `None` if there are many.
+    fn pools_of(&self, product: ProductId) -> Option<Vec<PoolId>> {
+        let prefix = Key::of(&product);
+        let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
+        let sales = self.rows().keys::<SalesByProduct>(low, high, Direction::Up, POOLS_MAX);
+        let sales = self.ok(sales)?;
+        let own = std::iter::once(PoolId::Product(product));
+        (sales.len() < POOLS_MAX)
+            .then(|| own.chain(sales.into_iter().map(|(.., id)| PoolId::Sale(id))).collect())
+    }
+}

@@ -1,0 +1,56 @@
+//! Keyset pagination: cursors, pages, and the limit on the rows that one call examines.
+
+use firstcome_domain::value::Revision;
+
+/// Rows that one call of a filtered list looks at: about a millisecond.
+pub(super) const LOOKED_AT_MAX: usize = 1000;
+
+/// Where a row stands in lists: by the log entry that created it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Place<I> {
+    /// The log entry; an order's ticket.
+    pub ticket: Revision,
+    /// The row.
+    pub id: I,
+}
+
+/// A page of a list: what was found, and where to go on if there may be more.
+#[derive(Clone, Debug)]
+pub struct Page<T, K> {
+    /// Found, in list order.
+    pub items: Vec<T>,
+    /// Pass as `after` for the next page; `None` at the end.
+    pub next: Option<K>,
+}
+
+/// Fills a page until it is full or enough rows were looked at.
+pub(super) struct Filling<T, K> {
+    items: Vec<T>,
+    limit: usize,
+    looked_at: usize,
+    last: Option<K>,
+    full: bool,
+}
+
+impl<T, K: Copy> Filling<T, K> {
+    pub(super) fn new(limit: usize) -> Self {
+        let limit = limit.max(1);
+        Self { items: Vec::new(), limit, looked_at: 0, last: None, full: false }
+    }
+
+    /// Takes the next row into account; `false` when the page is over before it.
+    pub(super) fn take(&mut self, key: K, item: Option<T>) -> bool {
+        if self.items.len() == self.limit || self.looked_at == LOOKED_AT_MAX {
+            self.full = true;
+            return false;
+        }
+        self.looked_at += 1;
+        self.last = Some(key);
+        self.items.extend(item);
+        true
+    }
+
+    pub(super) fn page(self) -> Page<T, K> {
+        Page { items: self.items, next: self.last.filter(|_| self.full) }
+    }
+}

@@ -1,0 +1,42 @@
+//! The list of payments that need attention from staff.
+
+use std::sync::Arc;
+
+use firstcome_domain::View;
+use firstcome_domain::id::OrderId;
+use firstcome_domain::order::Order;
+use firstcome_domain::order::row::{OrdersOwed, OrdersToReview};
+
+use super::merge::{Source, Tickets};
+use super::page::{Filling, Page, Place};
+use crate::read::scan::Direction;
+use crate::read::view::ReadView;
+
+/// Why staff have to look after a payment.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Attention {
+    /// Money has to go back, and is not confirmed back.
+    Owed,
+    /// They have to decide before its order is shipped.
+    Review,
+}
+
+impl ReadView {
+    /// Orders whose payment needs attention, by ticket.
+    pub fn payments(
+        &self,
+        attention: Attention,
+        direction: Direction,
+        after: Option<Place<OrderId>>,
+        limit: usize,
+    ) -> Page<Arc<Order>, Place<OrderId>> {
+        let mut filling = Filling::new(limit);
+        let source = match attention {
+            Attention::Owed => Source::of::<OrdersOwed, _>(&()),
+            Attention::Review => Source::of::<OrdersToReview, _>(&()),
+        };
+        let visit = |place: Place<OrderId>| filling.take(place, self.get::<Order>(place.id));
+        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
+        filling.page()
+    }
+}

@@ -1,0 +1,37 @@
+//! The list of reconciliations.
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use firstcome_domain::kernel::key::Key;
+use firstcome_domain::kernel::row::Row as _;
+use firstcome_domain::reconciliation::Reconciliation;
+
+use super::page::{Filling, Page};
+use crate::read::scan::Direction;
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// Reconciliations by day and provider; those of one day, or all.
+    pub fn reconciliations(
+        &self,
+        day: Option<u32>,
+        direction: Direction,
+        after: Option<(u32, u8)>,
+        limit: usize,
+    ) -> Page<Arc<Reconciliation>, (u32, u8)> {
+        let mut filling = Filling::new(limit);
+        let (first, last) = (day.unwrap_or(0), day.unwrap_or(u32::MAX));
+        let mut low = Bound::Included(Key::of(&(first, 0u8)));
+        let mut high = Bound::Included(Key::of(&(last, u8::MAX)));
+        match (direction, after.map(|after| Bound::Excluded(Key::of(&after)))) {
+            (Direction::Up, Some(after)) => low = after,
+            (Direction::Down, Some(after)) => high = after,
+            (_, None) => {}
+        }
+        self.ok(self.visit::<Reconciliation>(low, high, direction, |row| {
+            filling.take(row.key(), Some(row))
+        }));
+        filling.page()
+    }
+}

@@ -1,0 +1,49 @@
+//! The list of sales.
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use firstcome_domain::View;
+use firstcome_domain::id::{ProductId, SaleId};
+use firstcome_domain::kernel::key::Key;
+use firstcome_domain::sale::Sale;
+use firstcome_domain::sale::row::{SalesByClosed, SalesByProduct, SalesByTicket};
+
+use super::merge::{Source, Tickets};
+use super::page::{Filling, Page, Place};
+use crate::read::scan::{Direction, prefix_end};
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// Sales that `keep` accepts, by the entry that created them; only closed ones or only others if
+    /// `closed` says so.
+    pub fn sales(
+        &self,
+        closed: Option<bool>,
+        direction: Direction,
+        after: Option<Place<SaleId>>,
+        limit: usize,
+        keep: impl Fn(&Sale) -> bool,
+    ) -> Page<Arc<Sale>, Place<SaleId>> {
+        let mut filling = Filling::new(limit);
+        let source = match closed {
+            None => Source::of::<SalesByTicket, _>(&()),
+            Some(closed) => Source::of::<SalesByClosed, _>(&closed),
+        };
+        let visit = |place: Place<SaleId>| {
+            let row = self.get::<Sale>(place.id).filter(|row| keep(row));
+            filling.take(place, row)
+        };
+        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
+        filling.page()
+    }
+
+    /// Sales of one product that are not closed, newest first.
+    pub fn open_sales_of(&self, product: ProductId, limit: usize) -> Vec<Arc<Sale>> {
+        let prefix = Key::of(&(product, false));
+        let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
+        let keys = self.rows().keys::<SalesByProduct>(low, high, Direction::Down, limit);
+        let keys = self.ok(keys).unwrap_or_default();
+        keys.into_iter().filter_map(|(.., id)| self.get::<Sale>(id)).collect()
+    }
+}

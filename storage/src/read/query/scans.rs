@@ -1,0 +1,94 @@
+//! Scans that several lists share.
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use firstcome_domain::View;
+use firstcome_domain::id::UserId;
+use firstcome_domain::journal::Journal;
+use firstcome_domain::kernel::key::{Key, KeyPart};
+use firstcome_domain::kernel::row::{Index, Row as _};
+use firstcome_domain::registry::Declared;
+use firstcome_domain::value::Revision;
+
+use super::page::{Filling, Page, Place};
+use crate::db::table;
+use crate::error::Error;
+use crate::read::scan::{Direction, prefix_end};
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// Every row of a kind, in key order, until told to stop: for checks, not for requests.
+    pub fn each<R: Declared>(&self, mut visit: impl FnMut(&R) -> bool) {
+        let all = (Bound::Unbounded, Bound::Unbounded);
+        self.ok(self.visit::<R>(all.0, all.1, Direction::Up, |row| visit(&row)));
+    }
+
+    /// Visits rows between two keys until told to stop.
+    pub(super) fn visit<R: Declared>(
+        &self,
+        low: Bound<Key>,
+        high: Bound<Key>,
+        direction: Direction,
+        mut visit: impl FnMut(Arc<R>) -> bool,
+    ) -> Result<(), Error> {
+        let table = table::find(R::TABLE).ok_or_else(|| self.rows().damaged(R::NAME))?;
+        let mut scan = self.rows().scan(table, low, high, direction)?;
+        while let Some((_, found)) = scan.next_row()? {
+            if !visit(self.rows().decode::<R>(found.bytes())?) {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Rows of which a customer has at most `most`, by the entry that created them.
+    pub(super) fn own_rows<I, R, T>(
+        &self,
+        customer: UserId,
+        direction: Direction,
+        after: Option<Place<T>>,
+        limit: usize,
+        most: usize,
+    ) -> Page<Arc<R>, Place<T>>
+    where
+        I: Index<Key = (UserId, Revision, T)>,
+        R: Declared<Key = (UserId, T)>,
+        T: KeyPart + Copy,
+    {
+        let mut filling = Filling::new(limit);
+        let prefix = Key::of(&customer);
+        let (mut low, mut high) = (Bound::Included(prefix), prefix_end(prefix));
+        if let Some(place) = after {
+            let key = Bound::Excluded(Key::of(&(customer, place.ticket, place.id)));
+            match direction {
+                Direction::Up => low = key,
+                Direction::Down => high = key,
+            }
+        }
+        let keys = self.rows().keys::<I>(low, high, direction, most);
+        for (_, ticket, id) in self.ok(keys).unwrap_or_default() {
+            if !filling.take(Place { ticket, id }, self.get::<R>((customer, id))) {
+                break;
+            }
+        }
+        filling.page()
+    }
+
+    /// Hands the journal's rows from `first` on to `visit` until it says stop.
+    pub(super) fn walk_journal(
+        &self,
+        first: Revision,
+        mut visit: impl FnMut(Arc<Journal>) -> bool,
+    ) -> Result<(), Error> {
+        let table = table::find(Journal::TABLE).ok_or_else(|| self.rows().damaged("journal"))?;
+        let low = Bound::Included(Key::of(&first));
+        let mut scan = self.rows().scan(table, low, Bound::Unbounded, Direction::Up)?;
+        while let Some((_, found)) = scan.next_row()? {
+            if !visit(self.rows().decode(found.bytes())?) {
+                break;
+            }
+        }
+        Ok(())
+    }
+}

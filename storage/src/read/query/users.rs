@@ -1,0 +1,36 @@
+//! The list of users.
+
+use std::sync::Arc;
+
+use firstcome_domain::id::UserId;
+use firstcome_domain::user::User;
+use firstcome_domain::user::row::{StaffByRole, UsersByTicket};
+use firstcome_domain::{Role, View};
+
+use super::merge::{Source, Tickets};
+use super::page::{Filling, Page, Place};
+use crate::read::scan::Direction;
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// Users by the entry that created their row; of one role, or all.
+    pub fn users(
+        &self,
+        role: Option<Role>,
+        direction: Direction,
+        after: Option<Place<UserId>>,
+        limit: usize,
+    ) -> Page<Arc<User>, Place<UserId>> {
+        let mut filling = Filling::new(limit);
+        let source = match role {
+            None | Some(Role::Customer) => Source::of::<UsersByTicket, _>(&()),
+            Some(role) => Source::of::<StaffByRole, _>(&role.place()),
+        };
+        let visit = |place: Place<UserId>| {
+            let user = self.get::<User>(place.id);
+            filling.take(place, user.filter(|user| role.is_none_or(|role| user.role == role)))
+        };
+        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
+        filling.page()
+    }
+}

@@ -1,0 +1,40 @@
+//! The list of webhooks.
+
+use std::sync::Arc;
+
+use firstcome_domain::View;
+use firstcome_domain::id::WebhookId;
+use firstcome_domain::value::WEBHOOKS_MAX;
+use firstcome_domain::webhook::Webhook;
+
+use super::page::{Filling, Page, Place};
+use crate::read::scan::Direction;
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// Webhooks, by the entry that created them. There are few, so they need no index.
+    pub fn webhooks(
+        &self,
+        direction: Direction,
+        after: Option<Place<WebhookId>>,
+        limit: usize,
+    ) -> Page<Arc<Webhook>, Place<WebhookId>> {
+        let mut filling = Filling::new(limit);
+        let place = |row: &Webhook| Place { ticket: row.row.created.revision, id: row.id };
+        let mut rows = View::rows::<Webhook>(self, WebhookId::new(0), WEBHOOKS_MAX);
+        rows.sort_by_key(|row| place(row));
+        if direction == Direction::Down {
+            rows.reverse();
+        }
+        for row in rows {
+            let is_next = after.is_none_or(|after| match direction {
+                Direction::Up => place(&row) > after,
+                Direction::Down => place(&row) < after,
+            });
+            if is_next && !filling.take(place(&row), Some(row)) {
+                break;
+            }
+        }
+        filling.page()
+    }
+}

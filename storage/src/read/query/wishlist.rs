@@ -1,0 +1,27 @@
+//! A customer's wishlist.
+
+use std::sync::Arc;
+
+use firstcome_domain::id::UserId;
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::value::WISHLIST_ITEMS_MAX;
+use firstcome_domain::wishlist::WishlistItem;
+use firstcome_domain::wishlist::row::WishlistByCustomer;
+
+use super::page::{Page, Place};
+use crate::read::scan::Direction;
+use crate::read::view::ReadView;
+
+impl ReadView {
+    /// A customer's wishlist, by the entry that put the item on it.
+    pub fn wishlist(
+        &self,
+        customer: UserId,
+        direction: Direction,
+        after: Option<Place<PoolId>>,
+        limit: usize,
+    ) -> Page<Arc<WishlistItem>, Place<PoolId>> {
+        let most = WISHLIST_ITEMS_MAX;
+        self.own_rows::<WishlistByCustomer, _, _>(customer, direction, after, limit, most)
+    }
+}
