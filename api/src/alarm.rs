@@ -26,7 +26,7 @@ const LOG_PERIOD: Duration = Duration::from_secs(5);
 /// Something that needs an operator.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub(crate) struct Alarm {
-    /// Stable; docs/operations.md lists all.
+    /// Stable; docs/operations/monitoring.md lists all.
     #[schema(example = "disk_low")]
     name: &'static str,
     /// The member that it is about; `null` for the whole cluster.
@@ -375,7 +375,7 @@ mod tests {
     #[test]
     fn every_alarm_is_documented_and_its_page_exists() {
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        let page = std::fs::read_to_string(root.join("docs/operations.md")).unwrap();
+        let page = std::fs::read_to_string(root.join("docs/operations/monitoring.md")).unwrap();
         for Check { name, remedy, .. } in CHECKS {
             assert!(page.contains(&format!("\n| `{name}` |")), "{name}");
             let mut pages = remedy.split(' ').filter(|word| word.starts_with("docs/"));

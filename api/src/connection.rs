@@ -559,7 +559,7 @@ mod tests {
         }
     }
 
-    /// The table in docs/operations.md.
+    /// The table in docs/operations/traffic.md.
     #[tokio::test(start_paused = true)]
     async fn strange_requests_are_answered_as_documented() {
         let ask = "GET /livez HTTP/1.1\r\nhost: x\r\n";
@@ -598,8 +598,8 @@ mod tests {
             let after = if after < 1 { "at once".to_owned() } else { format!("after {after} s") };
             table.extend(["| ", what, " | ", &answers, " | ", &after, " |\n"]);
         }
-        let documented = include_str!("../../docs/operations.md");
-        assert!(documented.contains(&table), "docs/operations.md has another table than\n{table}");
+        let documented = include_str!("../../docs/operations/traffic.md");
+        assert!(documented.contains(&table), "traffic.md has another table than\n{table}");
     }
 
     /// A proxy that goes by the other length would take the second request for a part of the first.

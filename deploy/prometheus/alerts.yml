@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: Nobody can buy, because the cluster has no leader.
           description: Start the nodes that are down, and restore the links between them. Orders that were confirmed are safe, and unpaid ones get the lost time back.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#what-to-do-when
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/failures.md#troubleshooting
 
       - alert: FirstcomeNodeDown
         expr: up{job="firstcome"} == 0
@@ -18,7 +18,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer."
           description: The others go on selling, but of three nodes no other may fail now. Start it again. If it ends at once, its last log line says why.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#exit-codes
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/failures.md#exit-codes
 
       - alert: FirstcomePurchasesFail
         expr: |
@@ -38,7 +38,7 @@ groups:
         annotations:
           summary: "One purchase in a hundred takes longer than {{ $value | humanizeDuration }}."
           description: firstcome_command_stage_duration_seconds says where the time goes. If it is the disk or a member that lags, give leadership to another node (firstcome cluster transfer-leader).
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#monitoring
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/monitoring.md#metrics
 
       - alert: FirstcomeDeadlinesLate
         expr: min(firstcome_deadline_lateness_seconds) > 10
@@ -47,7 +47,7 @@ groups:
         annotations:
           summary: "Orders expire and sales open {{ $value | humanizeDuration }} late."
           description: Units of orders that nobody paid are not sold again meanwhile. The leader does this beside its other work; see whether it is overloaded.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#monitoring
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/monitoring.md#metrics
 
       - alert: FirstcomeDiskFull
         expr: firstcome_disk_low == 1 or predict_linear(firstcome_disk_free_bytes[15m], 3600) < 0
@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is almost full, or will be within an hour."
           description: Make room, or use a larger disk. Once a majority of the nodes is low on space, new orders get 503.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#full-disks
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/failures.md#full-disks
 
       - alert: FirstcomeClockWrong
         expr: firstcome_clock_fit == 0 or firstcome_log_time_ahead_seconds > 1
@@ -65,7 +65,7 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} is wrong, or was when it led."
           description: Repair its time synchronisation. While log time is ahead, sales open and orders expire too early. Pause the sales that must not open yet.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#a-clock-that-was-wrong
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/failures.md#wrong-clocks
 
       - alert: FirstcomeLeaderChanges
         expr: max(increase(firstcome_raft_leader_changes_total[10m])) > 3
@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: The leader changes often, and purchases wait a second or two each time.
           description: Look for a slow disk, a lossy link, or a machine that has other work to do.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#monitoring
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/monitoring.md#metrics
 
       - alert: FirstcomeMemberBehind
         expr: firstcome_raft_peer_lag_entries > 10000
@@ -82,7 +82,7 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} is {{ $value }} log entries behind."
           description: It catches up by itself if its disk and its link are fast enough. Until then, do not stop another node.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#members
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/members.md
 
       - alert: FirstcomeDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(firstcome_log_sync_duration_seconds_bucket[5m]))) > 0.1
@@ -91,7 +91,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to write to the log."
           description: Every purchase waits for the disks of a majority. Use a local SSD that nothing else is busy with.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#monitoring
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/monitoring.md#metrics
 
       - alert: FirstcomeMailFails
         expr: firstcome_mail_held_back == 1
@@ -126,7 +126,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.name }}."
           description: firstcome doctor says what to do.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#alarms
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/monitoring.md#alarms
 
       - alert: FirstcomeBackupOld
         expr: min(firstcome_backup_overdue_seconds) > 3600
@@ -135,7 +135,7 @@ groups:
         annotations:
           summary: No node has made a backup lately.
           description: The logs of the nodes say why, most likely that backup.dir is full or gone.
-          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#backup-and-restore
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/backup.md
 
       - alert: FirstcomeWebhookBehind
         expr: min by (webhook) (firstcome_webhook_lag_seconds and firstcome_webhook_enabled == 1) > 600

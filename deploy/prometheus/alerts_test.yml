@@ -17,7 +17,7 @@ tests:
             exp_annotations:
               summary: Nobody can buy, because the cluster has no leader.
               description: Start the nodes that are down, and restore the links between them. Orders that were confirmed are safe, and unpaid ones get the lost time back.
-              runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#what-to-do-when
+              runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/failures.md#troubleshooting
 
   - name: held mail pages once, however many nodes see it
     interval: 5s
@@ -69,4 +69,4 @@ tests:
             exp_annotations:
               summary: The disk of n1 is almost full, or will be within an hour.
               description: Make room, or use a larger disk. Once a majority of the nodes is low on space, new orders get 503.
-              runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations.md#full-disks
+              runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/operations/failures.md#full-disks

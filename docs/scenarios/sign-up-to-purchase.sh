@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # From an e-mail address to a purchase and out again, over REST only, each call to another node.
 #
-# Needs bash, curl and three running nodes, started as in docs/operations.md ("A cluster"). Run it in
+# Needs bash, curl and three running nodes, started as in docs/operations/setup.md. Run it in
 # the directory of cluster.toml: development mail is in data/NODE/mail, and the token that puts
 # something on sale comes from `firstcome token`. With one development node (`firstcome serve`):
 # NODES=http://127.0.0.1:7400 MAIL_DIRS=data/mail.

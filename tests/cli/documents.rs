@@ -32,7 +32,9 @@ fn files(folder: &str, endings: &[&str]) -> Vec<PathBuf> {
 fn pages() -> Vec<PathBuf> {
     let at_root = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "jepsen/README.md"];
     let mut pages: Vec<_> = at_root.iter().map(|name| root().join(name)).collect();
-    for folder in ["docs", "docs/adr", "docs/runbook", "docs/scenarios", "deploy"] {
+    let folders =
+        ["docs", "docs/adr", "docs/operations", "docs/runbook", "docs/scenarios", "deploy"];
+    for folder in folders {
         pages.extend(files(folder, &[".md"]));
     }
     pages
@@ -268,7 +270,7 @@ fn documents_and_deploy_files_use_existing_commands_and_flags() {
         "deploy/compose.yaml",
         "deploy/firstcome@.service",
         "deploy/kubernetes/firstcome.yaml",
-        "docs/operations.md",
+        "docs/operations/setup.md",
         "docs/performance.md",
     ] {
         assert!(sources.contains(source), "no command was found in {source}: {sources:?}");

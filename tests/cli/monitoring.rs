@@ -16,7 +16,11 @@ use crate::tools::{not_run, succeeds};
 
 const DASHBOARD: &str = include_str!("../../deploy/grafana/firstcome.json");
 const ALERTS: &str = include_str!("../../deploy/prometheus/alerts.yml");
-const OPERATIONS: &str = include_str!("../../docs/operations.md");
+const OPERATIONS: &str = concat!(
+    include_str!("../../docs/operations/backup.md"),
+    include_str!("../../docs/operations/failures.md"),
+    include_str!("../../docs/operations/monitoring.md"),
+);
 
 /// Runs promtool in `deploy/prometheus`; `None` without promtool.
 fn promtool(arguments: &[&str], input: &str) -> Option<String> {
@@ -120,17 +124,17 @@ fn alerts_fire_when_they_should_and_lead_to_a_page() {
     std::fs::write(&file, rules).expect("the file");
     promtool(&["check", "rules", "--lint=none", file.to_str().expect("a path")], "");
 
-    let headings = OPERATIONS.lines().filter_map(|line| line.strip_prefix("## "));
-    let anchors: BTreeSet<_> =
-        headings.map(|text| text.to_lowercase().replace(',', "").replace(' ', "-")).collect();
     let links = ALERTS.lines().filter_map(|line| line.trim().strip_prefix("runbook_url: "));
     let links: Vec<_> = links.collect();
     assert_eq!(links.len(), ALERTS.matches("- alert: ").count(), "each alert has a page");
     for link in links {
         let page = link.split_once("/blob/main/").expect("a page of this repository").1;
-        if let Some(anchor) = page.strip_prefix("docs/operations.md#") {
-            assert!(anchors.contains(anchor), "{anchor} is none of {anchors:?}");
-        }
+        let (file, anchor) = page.split_once('#').unwrap_or((page, ""));
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
+        let text = std::fs::read_to_string(path).expect("the page exists");
+        let mut headings = text.lines().filter_map(|line| line.strip_prefix("## "));
+        let found = headings.any(|heading| heading.to_lowercase().replace(' ', "-") == anchor);
+        assert!(anchor.is_empty() || found, "{file} has no heading for #{anchor}");
     }
 }
 

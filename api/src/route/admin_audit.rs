@@ -132,7 +132,7 @@ struct AuditEntryBody {
     reason_sealed: Option<String>,
     /// SHA-256 of the entry before, in hex.
     previous: String,
-    /// SHA-256 over `previous` and this entry, in hex; docs/operations.md says how.
+    /// SHA-256 over `previous` and this entry, in hex; docs/operations/accounts.md says how.
     hash: String,
 }
 

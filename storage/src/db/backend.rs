@@ -1,7 +1,7 @@
 //! A [`DiskFile`] as redb wants it, with write coalescing.
 //!
 //! redb writes the pages of a commit one by one, in no order. Most of them are neighbours, and the
-//! kernel takes and syncs a few long writes much faster; see `docs/performance.md`. So writes wait here
+//! kernel takes and syncs a few long writes much faster; see decision record 18. So writes wait here
 //! until the next sync. Before that, a disk promises neither their order nor that they last.
 //!
 //! A call may fail for an earlier write. redb gives up after any error, except in writes for commits
