@@ -13,10 +13,10 @@ use openraft::raft::ReadPolicy;
 use tokio::sync::mpsc;
 
 use crate::core::Core;
-use crate::core::read_queue::Reader;
+use crate::core::read_queue::PendingRead;
 use crate::injection::seeded;
 use crate::interface::result::{Failure, FailureReason, not_executed};
-use crate::network::protocol::{Failed, Request, Response};
+use crate::network::protocol::{PeerError, Request, Response};
 
 /// How long a reader waits for a leader and its majority.
 const ROUND_MAX: Duration = Duration::from_millis(1500);
@@ -26,15 +26,15 @@ pub(crate) async fn linearize(core: &Arc<Core>) -> Result<Revision, Failure> {
     if let Some(stale) = seeded::stale_read(core.leadership.is_leader(), &core.state) {
         return Ok(stale);
     }
-    let confirmed = core.readers.wait().await;
+    let confirmed = core.read_queue.wait().await;
     let (index, asked_at) = confirmed.ok_or_else(|| not_executed(FailureReason::Draining))??;
     core.wait_index(index, core.options.forward_timeout).await?;
-    core.readers.note_applied(asked_at);
+    core.read_queue.note_applied(asked_at);
     Ok(core.state.applied().revision.unwrap_or_default())
 }
 
 /// Serves readers, one round at a time, until the node ends.
-pub(crate) async fn run(core: Arc<Core>, mut queue: mpsc::UnboundedReceiver<Reader>) {
+pub(crate) async fn run(core: Arc<Core>, mut queue: mpsc::UnboundedReceiver<PendingRead>) {
     while let Some(first) = queue.recv().await {
         let mut waiting = vec![first];
         while let Ok(reader) = queue.try_recv() {
@@ -62,29 +62,29 @@ async fn confirmed_index(core: &Arc<Core>) -> Result<u64, Failure> {
         };
         match answer {
             Ok(index) => return Ok(index),
-            Err(Failed::NotLeader) => tokio::time::sleep(Duration::from_millis(20)).await,
+            Err(PeerError::NotLeader) => tokio::time::sleep(Duration::from_millis(20)).await,
             Err(_) => return Err(not_executed(FailureReason::NoQuorum)),
         }
     }
 }
 
 /// The read index of this node as the leader, confirmed by a majority.
-pub(crate) async fn local_index(core: &Core) -> Result<u64, Failed> {
+pub(crate) async fn local_index(core: &Core) -> Result<u64, PeerError> {
     match core.raft.get_read_linearizer(ReadPolicy::ReadIndex).await {
         Ok(linearizer) => Ok(linearizer.read_log_id().index()),
         Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(_))) => {
-            Err(Failed::NotLeader)
+            Err(PeerError::NotLeader)
         }
-        Err(_) => Err(Failed::NoQuorum),
+        Err(_) => Err(PeerError::NoQuorum),
     }
 }
 
-async fn ask_leader(core: &Core, leader: u64) -> Result<u64, Failed> {
-    let Some(address) = core.leadership.address(leader) else { return Err(Failed::NotLeader) };
-    let control = core.members.control(leader, &address);
+async fn ask_leader(core: &Core, leader: u64) -> Result<u64, PeerError> {
+    let Some(address) = core.leadership.address(leader) else { return Err(PeerError::NotLeader) };
+    let control = core.pool.control(leader, &address);
     match control.call(Request::ReadIndex, core.options.rpc_timeout).await {
         Ok(Response::ReadIndex(index)) => Ok(index),
         Ok(Response::Failed(failed)) => Err(failed),
-        Ok(_) | Err(_) => Err(Failed::NotLeader),
+        Ok(_) | Err(_) => Err(PeerError::NotLeader),
     }
 }

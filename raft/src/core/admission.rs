@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 /// How often a node that stops looks whether it has answered everything.
-const QUIET_POLL: Duration = Duration::from_millis(5);
+const IDLE_POLL: Duration = Duration::from_millis(5);
 
 /// Counts commands in and out.
 pub(crate) struct Admission {
@@ -15,7 +15,7 @@ pub(crate) struct Admission {
 }
 
 /// A command in flight; counted out when dropped.
-pub(crate) struct Admitted(Arc<Admission>);
+pub(crate) struct Permit(Arc<Admission>);
 
 impl Admission {
     /// At most `limit` commands in flight.
@@ -24,10 +24,10 @@ impl Admission {
     }
 
     /// Counts a command in; `None`: too many are in flight.
-    pub(crate) fn enter(self: &Arc<Self>) -> Option<Admitted> {
+    pub(crate) fn enter(self: &Arc<Self>) -> Option<Permit> {
         let before = self.in_flight.fetch_add(1, Ordering::Relaxed);
-        let admitted = Admitted(Arc::clone(self));
-        (before < self.limit).then_some(admitted)
+        let permit = Permit(Arc::clone(self));
+        (before < self.limit).then_some(permit)
     }
 
     /// Commands taken here and not answered yet.
@@ -46,14 +46,14 @@ impl Admission {
     }
 
     /// Waits until everything that was taken is answered.
-    pub(crate) async fn quiet(&self) {
+    pub(crate) async fn wait_idle(&self) {
         while self.in_flight() > 0 {
-            tokio::time::sleep(QUIET_POLL).await;
+            tokio::time::sleep(IDLE_POLL).await;
         }
     }
 }
 
-impl Drop for Admitted {
+impl Drop for Permit {
     fn drop(&mut self) {
         self.0.in_flight.fetch_sub(1, Ordering::Relaxed);
     }

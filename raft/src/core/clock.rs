@@ -71,7 +71,7 @@ impl Clock {
     /// What another voter is told that compares clocks. The machine's clock and not the carried
     /// time: the asker compares with its machine's clock, and when all clocks are set at once, all
     /// must be seen to agree.
-    pub(crate) fn answer(&self) -> i64 {
+    pub(crate) fn time_for_peers(&self) -> i64 {
         self.wall()
     }
 
@@ -94,7 +94,7 @@ impl Clock {
 
     /// Takes a verdict of the voters: whether this clock is fit to lead by, and how far it is from
     /// their median. A fit one is believed from now on.
-    pub(crate) fn judge(&self, is_fit: bool, offset_ms: i64) {
+    pub(crate) fn record_skew(&self, is_fit: bool, offset_ms: i64) {
         if is_fit {
             self.confirm();
         }
@@ -162,7 +162,8 @@ mod tests {
         });
         let [asker, others @ ..] = &clocks;
         assert!(asker.now().get() < asker.wall() - 30_000, "the step is not used yet");
-        let offsets: Vec<i64> = others.iter().map(|other| other.answer() - asker.wall()).collect();
+        let offsets: Vec<i64> =
+            others.iter().map(|other| other.time_for_peers() - asker.wall()).collect();
         assert_eq!(verdict(&offsets, 3, 500), Some(true), "{offsets:?}");
         asker.confirm();
         assert!((asker.wall() - asker.now().get()).abs() < 500);

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 /// What this node knows about the disks.
-pub(crate) struct Space {
+pub(crate) struct DiskSpace {
     /// Bytes below which a disk is almost full.
     pub(crate) low_bytes: u64,
     free_bytes: AtomicU64,
@@ -12,7 +12,7 @@ pub(crate) struct Space {
     is_low_for_majority: AtomicBool,
 }
 
-impl Space {
+impl DiskSpace {
     pub(crate) const fn new(low_bytes: u64) -> Self {
         Self {
             low_bytes,
@@ -46,7 +46,7 @@ impl Space {
     }
 
     /// Takes how many of the other voters have a disk that is almost full.
-    pub(crate) fn hear(&self, others: usize, voters: usize) {
+    pub(crate) fn record_peers(&self, others: usize, voters: usize) {
         let all = others + usize::from(self.is_low());
         self.is_low_for_majority.store(all * 2 > voters, Ordering::Relaxed);
     }
@@ -73,23 +73,23 @@ mod tests {
 
     #[test]
     fn a_disk_is_low_until_there_is_some_more_room() {
-        let space = Space::new(800);
-        assert!(!space.measure(800) && !space.is_low());
-        assert!(space.measure(799) && space.is_low());
-        assert!(!space.measure(850) && space.is_low(), "it does not flicker");
-        assert!(space.measure(900) && !space.is_low());
+        let disk_space = DiskSpace::new(800);
+        assert!(!disk_space.measure(800) && !disk_space.is_low());
+        assert!(disk_space.measure(799) && disk_space.is_low());
+        assert!(!disk_space.measure(850) && disk_space.is_low(), "it does not flicker");
+        assert!(disk_space.measure(900) && !disk_space.is_low());
     }
 
     #[test]
     fn only_a_majority_of_full_disks_stops_new_orders() {
-        let space = Space::new(800);
+        let disk_space = DiskSpace::new(800);
         let is_low = |others, voters| {
-            space.hear(others, voters);
-            space.is_low_for_majority()
+            disk_space.record_peers(others, voters);
+            disk_space.is_low_for_majority()
         };
         assert!(!is_low(1, 3));
         assert!(is_low(2, 3));
-        space.measure(1);
+        disk_space.measure(1);
         assert!(!is_low(0, 3));
         assert!(is_low(1, 3) && is_low(0, 1));
     }

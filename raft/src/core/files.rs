@@ -35,7 +35,7 @@ pub(crate) fn open(dir: &DataDir, options: &Options) -> Result<(Log, State), Err
 }
 
 /// Runs work that may block for long, beside the tasks of the runtime.
-pub(crate) async fn apart<T: Send + 'static>(
+pub(crate) async fn spawn_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
     #[cfg(not(simulation))]

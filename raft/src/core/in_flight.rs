@@ -10,11 +10,11 @@ use parking_lot::Mutex;
 
 /// Ended copies that one new copy lets go of: more than one, so that the queues get shorter, and
 /// few, because all keyed commands wait for this lock.
-const LET_GO_MAX: usize = 8;
+const EVICT_MAX: usize = 8;
 
 /// The copies of keyed commands that are under way.
 #[derive(Default)]
-pub(crate) struct InFlight {
+pub(crate) struct InFlightKeys {
     scopes: Mutex<Scopes>,
 }
 
@@ -28,37 +28,37 @@ struct Scopes {
 }
 
 /// A copy of a keyed command on its way; it ends when dropped, also if its caller has gone.
-pub(crate) struct Copy<'f> {
-    in_flight: &'f InFlight,
+pub(crate) struct InFlightGuard<'f> {
+    in_flight: &'f InFlightKeys,
     scope: Scope,
     is_repeat: bool,
-    end: End,
+    completion: Completion,
 }
 
 /// How a copy ends, and how long it counts after that.
 #[derive(Clone, Copy)]
-enum End {
+enum Completion {
     NotProposed,
     Decided(Duration),
     Abandoned(Duration),
 }
 
-impl InFlight {
+impl InFlightKeys {
     /// Registers a copy.
-    pub(crate) fn enter(&self, scope: Scope) -> Copy<'_> {
+    pub(crate) fn enter(&self, scope: Scope) -> InFlightGuard<'_> {
         let mut scopes = self.scopes.lock();
-        scopes.let_go(Instant::now());
+        scopes.evict(Instant::now());
         let copies = scopes.copies.entry(scope).or_default();
         let is_repeat = *copies > 0;
         *copies += 1;
         drop(scopes);
-        Copy { in_flight: self, scope, is_repeat, end: End::NotProposed }
+        InFlightGuard { in_flight: self, scope, is_repeat, completion: Completion::NotProposed }
     }
 }
 
 impl Scopes {
-    fn let_go(&mut self, now: Instant) {
-        for _ in 0..LET_GO_MAX {
+    fn evict(&mut self, now: Instant) {
+        for _ in 0..EVICT_MAX {
             // All copies in one queue count for the same time.
             let queues = [&mut self.decided, &mut self.abandoned];
             let over = |queue: &&mut VecDeque<(Instant, Scope)>| {
@@ -82,33 +82,33 @@ impl Scopes {
     }
 }
 
-impl Copy<'_> {
+impl InFlightGuard<'_> {
     /// Whether another copy came before, and may not be decided.
     pub(crate) const fn is_repeat(&self) -> bool {
         self.is_repeat
     }
 
     /// It is proposed now. If it ends without a decision, it counts for this long.
-    pub(crate) const fn proposed(&mut self, counts: Duration) {
-        self.end = End::Abandoned(counts);
+    pub(crate) const fn proposed(&mut self, linger: Duration) {
+        self.completion = Completion::Abandoned(linger);
     }
 
     /// It is decided. It counts for this long.
-    pub(crate) const fn decided(&mut self, counts: Duration) {
-        self.end = End::Decided(counts);
+    pub(crate) const fn decided(&mut self, linger: Duration) {
+        self.completion = Completion::Decided(linger);
     }
 }
 
-impl Drop for Copy<'_> {
+impl Drop for InFlightGuard<'_> {
     fn drop(&mut self) {
         let mut scopes = self.in_flight.scopes.lock();
-        match self.end {
-            End::NotProposed => scopes.leave(self.scope),
-            End::Decided(counts) => {
-                scopes.decided.push_back((Instant::now() + counts, self.scope));
+        match self.completion {
+            Completion::NotProposed => scopes.leave(self.scope),
+            Completion::Decided(linger) => {
+                scopes.decided.push_back((Instant::now() + linger, self.scope));
             }
-            End::Abandoned(counts) => {
-                scopes.abandoned.push_back((Instant::now() + counts, self.scope));
+            Completion::Abandoned(linger) => {
+                scopes.abandoned.push_back((Instant::now() + linger, self.scope));
             }
         }
     }
@@ -120,7 +120,7 @@ mod tests {
 
     #[test]
     fn a_copy_counts_while_it_is_under_way_and_as_long_as_asked_after_that() {
-        let (in_flight, scope, other) = (InFlight::default(), Scope([1; 32]), Scope([2; 32]));
+        let (in_flight, scope, other) = (InFlightKeys::default(), Scope([1; 32]), Scope([2; 32]));
         let mut first = in_flight.enter(scope);
         assert!(!first.is_repeat());
         assert!(in_flight.enter(scope).is_repeat());
@@ -128,13 +128,13 @@ mod tests {
         first.proposed(Duration::from_mins(1));
         drop(first);
         assert!(in_flight.enter(scope).is_repeat());
-        in_flight.scopes.lock().let_go(Instant::now() + Duration::from_mins(2));
+        in_flight.scopes.lock().evict(Instant::now() + Duration::from_mins(2));
         assert!(!in_flight.enter(scope).is_repeat());
         let mut second = in_flight.enter(other);
         second.proposed(Duration::from_mins(1));
         second.decided(Duration::from_millis(1));
         drop(second);
-        in_flight.scopes.lock().let_go(Instant::now() + Duration::from_secs(1));
+        in_flight.scopes.lock().evict(Instant::now() + Duration::from_secs(1));
         assert!(!in_flight.enter(other).is_repeat(), "an abandoned copy does not keep others");
         assert!(in_flight.scopes.lock().copies.is_empty(), "nothing is kept");
     }

@@ -31,7 +31,7 @@ pub(crate) struct Leadership {
     /// Since when openraft has not answered a heartbeat, because the log writes nothing.
     log_stuck: Mutex<Option<Instant>>,
     /// When this node last took its leader for dead.
-    gave_up: Mutex<Option<Instant>>,
+    lease_ended: Mutex<Option<Instant>>,
     /// Notified when an append connection of a leader ends.
     pub(crate) disconnected: Notify,
 }
@@ -51,7 +51,7 @@ impl Leadership {
             voters: AtomicUsize::new(usize::MAX),
             heard_leader: Mutex::new(None),
             log_stuck: Mutex::new(None),
-            gave_up: Mutex::new(None),
+            lease_ended: Mutex::new(None),
             disconnected: Notify::new(),
         }
     }
@@ -67,26 +67,26 @@ impl Leadership {
     }
 
     /// Notes that an append or heartbeat of the leader was accepted.
-    pub(crate) fn heard(&self) {
+    pub(crate) fn record_leader_contact(&self) {
         *self.heard_leader.lock() = Some(Instant::now());
     }
 
     /// Notes that this node has ended the lease of its leader.
-    pub(crate) fn give_up(&self) {
-        *self.gave_up.lock() = Some(Instant::now());
+    pub(crate) fn end_lease(&self) {
+        *self.lease_ended.lock() = Some(Instant::now());
     }
 
     /// Whether a leader was heard since then, and lately. openraft does not renew a lease that was
     /// ended, so this stands in for it.
-    pub(crate) fn is_back(&self) -> bool {
-        let (gave_up, heard) = (*self.gave_up.lock(), *self.heard_leader.lock());
-        gave_up.zip(heard).is_some_and(|(gave_up, heard)| {
-            heard > gave_up && heard.elapsed() < self.silence_max / 2
+    pub(crate) fn has_leader_returned(&self) -> bool {
+        let (lease_ended, heard) = (*self.lease_ended.lock(), *self.heard_leader.lock());
+        lease_ended.zip(heard).is_some_and(|(lease_ended, heard)| {
+            heard > lease_ended && heard.elapsed() < self.silence_max / 2
         })
     }
 
     /// Notes that the log has written something.
-    pub(crate) fn log_works(&self) {
+    pub(crate) fn record_log_progress(&self) {
         *self.log_stuck.lock() = None;
     }
 
@@ -132,7 +132,7 @@ impl Leadership {
 
     /// How long ago this node knew of a majority: as the leader from the voters, otherwise from the
     /// leader, which needs one. `None`: not since it started.
-    pub(crate) fn majority_ago(&self) -> Option<Duration> {
+    pub(crate) fn since_quorum_contact(&self) -> Option<Duration> {
         if !self.is_leader() {
             return self.heard_leader.lock().map(|at| at.elapsed());
         }

@@ -9,7 +9,7 @@ const STUCK_AFTER: Duration = Duration::from_mins(1);
 
 /// How far the archive of this node is.
 #[derive(Default)]
-pub(crate) struct Archiver(Mutex<Progress>);
+pub(crate) struct LogArchive(Mutex<Progress>);
 
 #[derive(Default)]
 struct Progress {
@@ -18,9 +18,9 @@ struct Progress {
     error: Option<String>,
 }
 
-impl Archiver {
+impl LogArchive {
     /// Why the archive is falling behind, if it is.
-    pub(crate) fn trouble(&self) -> Option<String> {
+    pub(crate) fn problem(&self) -> Option<String> {
         let progress = self.0.lock();
         let is_stuck = progress.busy_since.is_some_and(|since| since.elapsed() > STUCK_AFTER);
         if is_stuck {
@@ -43,7 +43,7 @@ impl Archiver {
         (progress.error, progress.busy_since) = (error, None);
     }
 
-    pub(crate) fn reach(&self, archived: u64) {
+    pub(crate) fn advance(&self, archived: u64) {
         let mut progress = self.0.lock();
         (progress.archived, progress.busy_since) = (archived, Some(Instant::now()));
     }

@@ -29,30 +29,30 @@ use tokio::time::Instant;
 use self::admission::Admission;
 use self::batcher::Queued;
 use self::clock::Clock;
-use self::disk_space::Space;
+use self::disk_space::DiskSpace;
 use self::health::Health;
-use self::in_flight::InFlight;
+use self::in_flight::InFlightKeys;
 use self::leadership::Leadership;
-use self::log_archive::Archiver;
+use self::log_archive::LogArchive;
 use self::options::Options;
 use self::order_archive::OrderArchive;
 use self::outage::Outage;
-use self::read_queue::Readers;
+use self::read_queue::ReadQueue;
 use crate::format::stored;
 use crate::format::types::StoredMembership;
 use crate::interface::application::Application;
-use crate::interface::fatal::{FailureSlot, exit};
+use crate::interface::fatal::{FatalErrorSlot, exit};
 use crate::interface::result::{Failure, FailureReason, not_executed};
-use crate::network::pool::Members;
+use crate::network::pool::ConnectionPool;
 use crate::network::protocol::{Request, Response};
-use crate::network::snapshot_transfer::Transfers;
+use crate::network::snapshot_transfer::SnapshotTransfers;
 use crate::store::applied::AppliedIndex;
 use crate::store::counters::Counters;
 use crate::store::state_machine::{Raft, meta_of};
 
 /// How far an index may be beyond the log of this node and still be waited for: more entries than a
 /// cluster decides while anybody waits.
-const NAMED_AHEAD_MAX: u64 = 100_000;
+const REQUESTED_AHEAD_MAX: u64 = 100_000;
 
 /// How often a node without work looks for some: its clock may have been set.
 pub(crate) const IDLE_PAUSE: Duration = Duration::from_secs(1);
@@ -69,24 +69,24 @@ pub(crate) struct Core {
     pub(crate) applied: Arc<AppliedIndex>,
     pub(crate) application: Arc<dyn Application>,
     pub(crate) admission: Arc<Admission>,
-    pub(crate) in_flight: InFlight,
+    pub(crate) in_flight: InFlightKeys,
     pub(crate) leadership: Leadership,
-    pub(crate) readers: Readers,
+    pub(crate) read_queue: ReadQueue,
     pub(crate) clock: Clock,
     pub(crate) started: Instant,
     pub(crate) outage: Outage,
     /// See [`crate::membership::feature_level`].
     pub(crate) awaits_first_level: AtomicBool,
-    pub(crate) space: Space,
-    pub(crate) archiver: Archiver,
+    pub(crate) disk_space: DiskSpace,
+    pub(crate) log_archive: LogArchive,
     pub(crate) order_archive: OrderArchive,
     pub(crate) health: Health,
     /// Held by the leader from counting the members until it has changed them.
-    pub(crate) changing: tokio::sync::Mutex<()>,
-    pub(crate) members: Arc<Members>,
-    pub(crate) transfers: Arc<Transfers>,
+    pub(crate) membership_lock: tokio::sync::Mutex<()>,
+    pub(crate) pool: Arc<ConnectionPool>,
+    pub(crate) transfers: Arc<SnapshotTransfers>,
     pub(crate) counters: Arc<Counters>,
-    pub(crate) failure: FailureSlot,
+    pub(crate) fatal: FatalErrorSlot,
 }
 
 impl Core {
@@ -100,31 +100,36 @@ impl Core {
     }
 
     /// Asks another member on its control connection; `None` without a response in time.
-    pub(crate) async fn ask(&self, id: u64, request: Request, limit: Duration) -> Option<Response> {
+    pub(crate) async fn call(
+        &self,
+        id: u64,
+        request: Request,
+        limit: Duration,
+    ) -> Option<Response> {
         let address = self.leadership.address(id)?;
-        self.members.control(id, &address).call(request, limit).await.ok()
+        self.pool.control(id, &address).call(request, limit).await.ok()
     }
 
     /// Reads rows; if they cannot be read, the process ends.
     pub(crate) fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Failure> {
-        self.trusted(self.state.read(f))
+        self.or_fatal(self.state.read(f))
     }
 
     /// Raft's own row of the state; if it cannot be read, the process ends.
     pub(crate) fn meta(&self) -> Result<stored::Meta, Failure> {
-        self.trusted(meta_of(&self.state.applied()))
+        self.or_fatal(meta_of(&self.state.applied()))
     }
 
     /// A storage error ends the process, because nothing true can be answered.
-    fn trusted<T>(&self, read: Result<T, firstcome_storage::Error>) -> Result<T, Failure> {
+    fn or_fatal<T>(&self, read: Result<T, firstcome_storage::Error>) -> Result<T, Failure> {
         read.map_err(|error| {
-            self.failure.set_storage(&error);
+            self.fatal.set_storage(&error);
             not_executed(FailureReason::Draining)
         })
     }
 
     /// Notes in `node.json` why this node must not start again.
-    pub(crate) fn keep_out(&self, state: IdentityState) {
+    pub(crate) fn forbid_restart(&self, state: IdentityState) {
         if let Some(dir) = self.dir.lock().as_mut()
             && let Err(error) = dir.set_identity(Identity { state, ..self.identity.clone() })
         {
@@ -132,8 +137,8 @@ impl Core {
         }
     }
 
-    pub(crate) fn fatal(&self, reason: impl Into<String>) {
-        self.failure.set(exit::BUG, reason);
+    pub(crate) fn fail_with_bug(&self, reason: impl Into<String>) {
+        self.fatal.set(exit::BUG, reason);
     }
 
     /// Waits until this node has applied `index`.
@@ -144,9 +149,13 @@ impl Core {
 
     /// The same for an index that somebody else names. One that is far beyond the log here is not
     /// waited for: no peer can have got there meanwhile.
-    pub(crate) async fn wait_named(&self, index: u64, limit: Duration) -> Result<(), Failure> {
+    pub(crate) async fn wait_requested_index(
+        &self,
+        index: u64,
+        limit: Duration,
+    ) -> Result<(), Failure> {
         let last = self.leadership.metrics().borrow_watched().last_log_index.unwrap_or(0);
-        if index > last.max(self.applied.get()).saturating_add(NAMED_AHEAD_MAX) {
+        if index > last.max(self.applied.get()).saturating_add(REQUESTED_AHEAD_MAX) {
             return Err(not_executed(FailureReason::RevisionNotReached));
         }
         self.wait_index(index, limit).await

@@ -40,7 +40,7 @@ impl OrderArchive {
         read: fn(&OrderFiles, FileId) -> Result<T, Error>,
     ) -> Option<T> {
         let files = self.files.clone();
-        let found = files::apart(move || read(&files, id)).await.ok()?;
+        let found = files::spawn_blocking(move || read(&files, id)).await.ok()?;
         let missing = &mut self.inventory.lock().missing;
         if found.is_ok() {
             missing.remove(&id);

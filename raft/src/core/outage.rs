@@ -7,22 +7,22 @@ use firstcome_storage::quorum::QuorumNote;
 use parking_lot::Mutex;
 
 /// Shorter interruptions are none: an election takes about as long.
-pub(crate) const GAP: Duration = Duration::from_secs(2);
+pub(crate) const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
 /// How often a node writes down that there is a majority.
 const SAVE_PERIOD: Duration = Duration::from_secs(2);
 
 /// How long a follower waits before it takes an outage for over: by then the leader has told the
 /// application, or another node will.
-const FOLLOWER_PATIENCE: Duration = Duration::from_secs(2);
+const FOLLOWER_GRACE: Duration = Duration::from_secs(2);
 
 /// What a node knows about the last majority.
 pub(crate) struct Outage {
-    pub(crate) note: QuorumNote,
-    known: Mutex<Known>,
+    pub(crate) file: QuorumNote,
+    known: Mutex<LastQuorum>,
 }
 
-struct Known {
+struct LastQuorum {
     /// The last instant at which this node knew of a majority.
     at: Instant,
     /// How much earlier than that it was, as a node knows that has just started.
@@ -35,26 +35,26 @@ struct Known {
 
 impl Outage {
     /// As a node knows that starts: from its note, or from the last entry that it applied.
-    pub(crate) fn new(note: QuorumNote, applied: Millis, wall_ms: i64) -> Self {
-        let known = note.read().into_iter().chain([applied]).map(Millis::get).max().unwrap_or(0);
+    pub(crate) fn new(file: QuorumNote, applied: Millis, wall_ms: i64) -> Self {
+        let known = file.read().into_iter().chain([applied]).map(Millis::get).max().unwrap_or(0);
         let ago_ms = if known > 0 { wall_ms.saturating_sub(known) } else { 0 };
         let before = Duration::from_millis(u64::try_from(ago_ms).unwrap_or(0));
-        let known = Known { at: Instant::now(), before, saved: None, back: None };
-        Self { note, known: Mutex::new(known) }
+        let known = LastQuorum { at: Instant::now(), before, saved: None, back: None };
+        Self { file, known: Mutex::new(known) }
     }
 
     /// How long ago this node last knew of a majority.
-    pub(crate) fn silence(&self) -> Duration {
+    pub(crate) fn time_without_quorum(&self) -> Duration {
         let known = self.known.lock();
         known.at.elapsed().saturating_add(known.before)
     }
 
     /// Whether there was no majority for a while, and nobody has told the application yet.
-    pub(crate) fn is_untold(&self) -> bool {
-        self.silence() > GAP
+    pub(crate) fn is_unreported(&self) -> bool {
+        self.time_without_quorum() > OUTAGE_MIN
     }
 
-    pub(crate) fn know(&self, ago: Duration) {
+    pub(crate) fn record_quorum(&self, ago: Duration) {
         let mut known = self.known.lock();
         (known.at, known.before, known.back) = (Instant::now(), ago, None);
     }
@@ -62,7 +62,7 @@ impl Outage {
     /// Whether a follower has heard a leader for long enough.
     pub(crate) fn is_over_for_follower(&self) -> bool {
         let mut known = self.known.lock();
-        known.back.get_or_insert_with(Instant::now).elapsed() >= FOLLOWER_PATIENCE
+        known.back.get_or_insert_with(Instant::now).elapsed() >= FOLLOWER_GRACE
     }
 
     /// Whether to write down again that there is a majority.

@@ -11,9 +11,9 @@ use crate::interface::result::Failure;
 pub(crate) type Confirmed = Result<(u64, Instant), Failure>;
 
 /// One waiting reader.
-pub(crate) struct Reader(oneshot::Sender<Confirmed>);
+pub(crate) struct PendingRead(oneshot::Sender<Confirmed>);
 
-impl Reader {
+impl PendingRead {
     /// Answers it, if it still waits.
     pub(crate) fn answer(self, confirmed: Confirmed) {
         drop(self.0.send(confirmed));
@@ -21,14 +21,14 @@ impl Reader {
 }
 
 /// The queue of readers.
-pub(crate) struct Readers {
-    queue: mpsc::UnboundedSender<Reader>,
+pub(crate) struct ReadQueue {
+    queue: mpsc::UnboundedSender<PendingRead>,
     fresh_since: Mutex<Option<Instant>>,
 }
 
-impl Readers {
+impl ReadQueue {
     /// With the end that [`crate::read_index::run`] serves.
-    pub(crate) fn new() -> (Self, mpsc::UnboundedReceiver<Reader>) {
+    pub(crate) fn new() -> (Self, mpsc::UnboundedReceiver<PendingRead>) {
         let (queue, waiting) = mpsc::unbounded_channel();
         (Self { queue, fresh_since: Mutex::new(None) }, waiting)
     }
@@ -36,7 +36,7 @@ impl Readers {
     /// Waits for a read index. `None`: the node is ending.
     pub(crate) async fn wait(&self) -> Option<Confirmed> {
         let (answer, confirmed) = oneshot::channel();
-        self.queue.send(Reader(answer)).ok()?;
+        self.queue.send(PendingRead(answer)).ok()?;
         confirmed.await.ok()
     }
 

@@ -11,7 +11,7 @@ use crate::core::Core;
 use crate::core::clock;
 use crate::interface::fatal::exit;
 use crate::membership::admin;
-use crate::network::protocol::{Failed, Request, Response};
+use crate::network::protocol::{PeerError, Request, Response};
 
 /// How often clocks are compared.
 const CLOCK_PERIOD: Duration = Duration::from_secs(1);
@@ -34,7 +34,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             sorted.push(0);
             sorted.sort_unstable();
             let median = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
-            core.clock.judge(fit, -median);
+            core.clock.record_skew(fit, -median);
             core.raft.runtime_config().elect(fit);
             if fit {
                 note_log_time(&core, max_ms);
@@ -47,7 +47,7 @@ pub(crate) async fn run(core: Arc<Core>) {
                 );
             }
             if !fit && core.leadership.is_leader() {
-                drop(admin::transfer(&core, None).await);
+                drop(admin::transfer_leadership(&core, None).await);
             }
             last = Some(fit);
         }
@@ -83,7 +83,7 @@ async fn offsets(core: &Arc<Core>) -> (Vec<i64>, usize) {
     let full = &AtomicUsize::new(0);
     let asked = join_all(others.filter_map(|id| Some((id, membership.get_node(id)?))).map(
         |(id, node)| async move {
-            let control = core.members.control(*id, node);
+            let control = core.pool.control(*id, node);
             let sent = Instant::now();
             let answer = control.call(Request::Clock, core.options.rpc_timeout).await;
             match answer {
@@ -94,9 +94,9 @@ async fn offsets(core: &Arc<Core>) -> (Vec<i64>, usize) {
                     let way = i64::try_from(trip.as_millis() / 2).unwrap_or(0);
                     (trip < core.options.clock_max).then(|| now + way - core.clock.wall())
                 }
-                Ok(Response::Failed(Failed::Removed)) => {
+                Ok(Response::Failed(PeerError::Removed)) => {
                     let reason = format!("{} says this node was removed", node.name);
-                    core.failure.set(exit::REMOVED, reason);
+                    core.fatal.set(exit::REMOVED, reason);
                     None
                 }
                 Ok(_) | Err(_) => None,
@@ -104,6 +104,6 @@ async fn offsets(core: &Arc<Core>) -> (Vec<i64>, usize) {
         },
     ))
     .await;
-    core.space.hear(full.load(Ordering::Relaxed), voters.len());
+    core.disk_space.record_peers(full.load(Ordering::Relaxed), voters.len());
     (asked.into_iter().flatten().collect(), voters.len())
 }

@@ -22,8 +22,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut has_started = false;
     loop {
         let (disk, dir) = (Arc::clone(&core.options.disk), core.options.data_dir.clone());
-        let (enough, state) = (core.space.low_bytes, core.state.clone());
-        let measured = files::apart(move || {
+        let (enough, state) = (core.disk_space.low_bytes, core.state.clone());
+        let measured = files::spawn_blocking(move || {
             let Some(free) = disk.free_bytes(&dir)? else { return Ok(None) };
             // There is room for the reserve only beyond what is low.
             if has_started && free > enough.saturating_add(reserve::BYTES) {
@@ -33,27 +33,27 @@ pub(crate) async fn run(core: Arc<Core>) {
         });
         match measured.await {
             Ok(Ok(Some((free, state_bytes)))) => {
-                core.space.set_state_bytes(state_bytes);
-                take(&core, free);
+                core.disk_space.set_state_bytes(state_bytes);
+                record_free_bytes(&core, free);
             }
             Ok(Err(error)) => tracing::warn!(%error, "cannot see how full the disk is"),
             Ok(Ok(None)) | Err(_) => return,
         }
-        if core.space.is_low() && core.leadership.is_leader() {
+        if core.disk_space.is_low() && core.leadership.is_leader() {
             // Refused if no other voter has more room.
-            drop(admin::transfer(&core, None).await);
+            drop(admin::transfer_leadership(&core, None).await);
         }
         core.next_period(PERIOD).await;
         has_started = true;
     }
 }
 
-fn take(core: &Core, free_bytes: u64) {
-    if !core.space.measure(free_bytes) {
+fn record_free_bytes(core: &Core, free_bytes: u64) {
+    if !core.disk_space.measure(free_bytes) {
         return;
     }
-    let (free_mib, low_mib) = (free_bytes >> 20, core.space.low_bytes >> 20);
-    if core.space.is_low() {
+    let (free_mib, low_mib) = (free_bytes >> 20, core.disk_space.low_bytes >> 20);
+    if core.disk_space.is_low() {
         tracing::warn!(
             free_mib,
             low_mib,

@@ -33,11 +33,11 @@ async fn check(core: &Core) -> Option<()> {
     // A leader that lives is heard from again, and one that dies has closed its port by then.
     tokio::time::sleep(heartbeat).await;
     let is_silent = core.leadership.leader_within(heartbeat).is_none();
-    if !is_silent || !core.members.refuses(leader, seen.get_node(&leader)?).await {
+    if !is_silent || !core.pool.refuses(leader, seen.get_node(&leader)?).await {
         return None;
     }
     tracing::info!(leader, "the leader's port is closed: not waiting for its lease");
-    core.leadership.give_up();
+    core.leadership.end_lease();
     // A transfer to another node ends the lease of this vote, and does nothing else.
     drop(core.raft.handle_transfer_leader(TransferLeaderRequest::new(vote, NOBODY, None)).await);
     // The others need a moment to find out too. Taking turns avoids a split vote.

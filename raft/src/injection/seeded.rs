@@ -66,7 +66,7 @@ pub(crate) fn former_id(founders: &BTreeMap<u64, Address>, name: &str) -> Option
 }
 
 /// [`Bug::CommitWithoutQuorum`]: as if a peer that cannot be reached had taken everything.
-pub(crate) fn as_if_heard<'s>(
+pub(crate) fn as_if_acknowledged<'s>(
     input: impl Stream<Item = AppendRequest> + OptionalSend + 'static,
 ) -> BoxStream<'s, Result<AppendResult, RpcError>> {
     let heard = input.take(1).map(|request| {

@@ -30,7 +30,7 @@ pub fn storage_exit_code(error: &Error) -> i32 {
 
 /// Shared slot; the first failure stays.
 #[derive(Clone, Default)]
-pub(crate) struct FailureSlot(Arc<Slot>);
+pub(crate) struct FatalErrorSlot(Arc<Slot>);
 
 #[derive(Default)]
 struct Slot {
@@ -38,7 +38,7 @@ struct Slot {
     filled: Notify,
 }
 
-impl FailureSlot {
+impl FatalErrorSlot {
     pub(crate) fn set(&self, code: i32, reason: impl Into<String>) {
         let mut slot = self.0.first.lock();
         if slot.is_none() {

@@ -22,50 +22,55 @@ use crate::interface::result::{Executed, Failure, FailureReason, not_executed};
 use crate::membership::bootstrap;
 use crate::monitor::report::{self, STATUS_MAX};
 use crate::network::certificate::require_id;
-use crate::network::protocol::{Admin, Contact, ContactReply, Failed, Request, Response};
+use crate::network::protocol::{
+    AdminRequest, BootstrapReply, BootstrapRequest, PeerError, Request, Response,
+};
 use crate::network::rpc::CallError;
 use crate::write::propose;
 
 /// How long a verb is retried while leadership moves.
-const VERB_MAX: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The one refusal that passes by itself.
 pub(crate) const BUSY: &str = "another change of voters is under way; ask again";
 
-fn rejected(reason: impl Into<String>) -> Failed {
-    Failed::Rejected(reason.into())
+fn rejected(reason: impl Into<String>) -> PeerError {
+    PeerError::Rejected(reason.into())
 }
 
 /// Has the leader carry out a verb, wherever it is, even if the caller goes away: removing the
 /// leader takes one step on it and another one on its successor.
-pub(crate) async fn ask_leader(core: &Arc<Core>, verb: Admin) -> Result<u64, Failure> {
+pub(crate) async fn send_to_leader(
+    core: &Arc<Core>,
+    request: AdminRequest,
+) -> Result<u64, Failure> {
     let task = Arc::clone(core);
-    let asked = core.members.spawn(async move { ask_until_done(&task, verb).await });
+    let asked = core.pool.spawn(async move { retry_until_done(&task, request).await });
     let unknown = Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe };
     asked.await.unwrap_or(Err(unknown))
 }
 
-async fn ask_until_done(core: &Arc<Core>, verb: Admin) -> Result<u64, Failure> {
-    let deadline = tokio::time::Instant::now() + VERB_MAX;
+async fn retry_until_done(core: &Arc<Core>, request: AdminRequest) -> Result<u64, Failure> {
+    let deadline = tokio::time::Instant::now() + REQUEST_TIMEOUT;
     loop {
         let Some(leader) = core.leadership.wait_leader(core.options.election_max * 2).await else {
             return Err(not_executed(FailureReason::NoQuorum));
         };
         let result = if leader == core.id() {
-            carry_out(core, verb.clone()).await
+            execute(core, request.clone()).await
         } else {
-            hand_on(core, leader, verb.clone()).await
+            forward(core, leader, request.clone()).await
         };
         let (reason, executed) = match result {
             Ok(value) => return Ok(value),
-            Err(Failed::NotLeader) if tokio::time::Instant::now() < deadline => {
+            Err(PeerError::NotLeader) if tokio::time::Instant::now() < deadline => {
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 continue;
             }
-            Err(Failed::Rejected(reason)) => (FailureReason::Rejected(reason), Executed::No),
-            Err(Failed::Overloaded) => (FailureReason::Overloaded, Executed::No),
-            Err(Failed::Unknown) => (FailureReason::OutcomeUnknown, Executed::Maybe),
-            Err(Failed::NotLeader | Failed::NoQuorum | Failed::Removed) => {
+            Err(PeerError::Rejected(reason)) => (FailureReason::Rejected(reason), Executed::No),
+            Err(PeerError::Overloaded) => (FailureReason::Overloaded, Executed::No),
+            Err(PeerError::Unknown) => (FailureReason::OutcomeUnknown, Executed::Maybe),
+            Err(PeerError::NotLeader | PeerError::NoQuorum | PeerError::Removed) => {
                 (FailureReason::NoQuorum, Executed::No)
             }
         };
@@ -73,58 +78,62 @@ async fn ask_until_done(core: &Arc<Core>, verb: Admin) -> Result<u64, Failure> {
     }
 }
 
-async fn hand_on(core: &Core, leader: u64, verb: Admin) -> Result<u64, Failed> {
+async fn forward(core: &Core, leader: u64, request: AdminRequest) -> Result<u64, PeerError> {
     // A new member hears its leader before it is told where that is.
-    let Some(address) = core.leadership.address(leader) else { return Err(Failed::NotLeader) };
-    let control = core.members.control(leader, &address);
-    match control.call(Request::Admin(verb), VERB_MAX).await {
+    let Some(address) = core.leadership.address(leader) else { return Err(PeerError::NotLeader) };
+    let control = core.pool.control(leader, &address);
+    match control.call(Request::Admin(request), REQUEST_TIMEOUT).await {
         Ok(Response::Admin(value)) => Ok(value),
         Ok(Response::Failed(failed)) => Err(failed),
-        Ok(_) | Err(CallError::Lost) => Err(Failed::Unknown),
-        Err(CallError::NotSent) => Err(Failed::NotLeader),
+        Ok(_) | Err(CallError::Lost) => Err(PeerError::Unknown),
+        Err(CallError::NotSent) => Err(PeerError::NotLeader),
     }
 }
 
 /// Carries a verb out; only the leader can.
-pub(crate) async fn carry_out(core: &Arc<Core>, verb: Admin) -> Result<u64, Failed> {
+pub(crate) async fn execute(core: &Arc<Core>, request: AdminRequest) -> Result<u64, PeerError> {
     if !core.leadership.is_leader() {
-        return Err(Failed::NotLeader);
+        return Err(PeerError::NotLeader);
     }
     if !core.leadership.has_quorum() {
-        return Err(Failed::NoQuorum);
+        return Err(PeerError::NoQuorum);
     }
     // Most verbs have several steps, and stopping between two would leave a member without its
     // identity, or a transfer that stops all writes. So a verb outlives the peer that sent it.
     let task = Arc::clone(core);
-    let carried = core.members.spawn(async move {
-        match verb {
-            Admin::Add(address) => add(&task, address.into_raft(), By::Staff).await,
-            Admin::Join(address) => add(&task, address.into_raft(), By::Node).await,
-            Admin::Change(change) => apply(&task, change).await.map(|()| change.member()),
-            Admin::Transfer(to) => transfer(&task, to).await,
-            Admin::Move { id, api, peer } => relocate(&task, id, api, peer, By::Staff).await,
-            Admin::Announce { id, api, peer } => relocate(&task, id, api, peer, By::Node).await,
+    let executed = core.pool.spawn(async move {
+        match request {
+            AdminRequest::Add(address) => add(&task, address.into_raft(), Initiator::Staff).await,
+            AdminRequest::Join(address) => add(&task, address.into_raft(), Initiator::Node).await,
+            AdminRequest::Change(change) => apply(&task, change).await.map(|()| change.member()),
+            AdminRequest::Transfer(to) => transfer_leadership(&task, to).await,
+            AdminRequest::Move { id, api, peer } => {
+                move_member(&task, id, api, peer, Initiator::Staff).await
+            }
+            AdminRequest::Announce { id, api, peer } => {
+                move_member(&task, id, api, peer, Initiator::Node).await
+            }
         }
     });
-    carried.await.unwrap_or(Err(Failed::Unknown))
+    executed.await.unwrap_or(Err(PeerError::Unknown))
 }
 
 /// Who asks for a change. What staff ask is in the audit log already.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum By {
+enum Initiator {
     Staff,
     Node,
 }
 
 /// Enters a change into the audit log before it is made, so that none is missing there.
-pub(crate) async fn record(core: &Arc<Core>, change: AutomaticChange) -> Result<(), Failed> {
+pub(crate) async fn audit(core: &Arc<Core>, change: AutomaticChange) -> Result<(), PeerError> {
     let Some(command) = core.application.audit(change) else { return Ok(()) };
-    propose::drive(core, &command).await.map(drop).map_err(|_| Failed::NoQuorum)
+    propose::propose_with_retries(core, &command).await.map(drop).map_err(|_| PeerError::NoQuorum)
 }
 
 /// The members, unless a change is in progress: a second change would be computed from voters
 /// that are on their way out, perhaps including the leader.
-fn settled(seen: Arc<StoredMembership>) -> Result<Arc<StoredMembership>, Failed> {
+fn require_uniform_config(seen: Arc<StoredMembership>) -> Result<Arc<StoredMembership>, PeerError> {
     if seen.membership().get_joint_config().len() > 1 {
         return Err(rejected(BUSY));
     }
@@ -140,17 +149,17 @@ async fn change(
     seen: &StoredMembership,
     change: ChangeMembers<u64, Address>,
     retain: bool,
-) -> Result<(), Failed> {
+) -> Result<(), PeerError> {
     let unchanged: Precondition<TypeConfig> =
         Precondition::LastMembershipLogId { last_membership_log_id: *seen.log_id() };
     // A change of voters has two steps, and openraft takes the second only while somebody waits
     // for the first. So the change runs in a task of its own, which outlives the caller.
     let raft = core.raft.clone();
     let changing = core
-        .members
+        .pool
         .spawn(async move { raft.change_membership_if(change, retain, [unchanged]).await });
-    let Ok(Ok(changed)) = tokio::time::timeout(VERB_MAX, changing).await else {
-        return Err(Failed::Unknown);
+    let Ok(Ok(changed)) = tokio::time::timeout(REQUEST_TIMEOUT, changing).await else {
+        return Err(PeerError::Unknown);
     };
     match changed {
         Ok(_) => Ok(()),
@@ -158,18 +167,18 @@ async fn change(
             // If the membership is another one by now, the second step failed and may still happen.
             openraft::errors::ClientWriteError::ForwardToLeader(_) => {
                 let unchanged = core.membership().log_id() == seen.log_id();
-                Err(if unchanged { Failed::NotLeader } else { Failed::Unknown })
+                Err(if unchanged { PeerError::NotLeader } else { PeerError::Unknown })
             }
-            openraft::errors::ClientWriteError::LogEntryDiscarded(_) => Err(Failed::Unknown),
+            openraft::errors::ClientWriteError::LogEntryDiscarded(_) => Err(PeerError::Unknown),
             other => Err(rejected(other.to_string())),
         },
-        Err(openraft::errors::RaftError::Fatal(_)) => Err(Failed::Unknown),
+        Err(openraft::errors::RaftError::Fatal(_)) => Err(PeerError::Unknown),
     }
 }
 
 /// The log id of a change of voters whose first step is committed and whose second is not. Until
 /// then a majority of the old voters is needed as well.
-pub(crate) fn half_done(core: &Core) -> Option<LogId> {
+pub(crate) fn committed_joint_config(core: &Core) -> Option<LogId> {
     let metrics = core.leadership.metrics().borrow_watched();
     let seen = &metrics.membership_config;
     let is_decided = seen.log_id() == metrics.committed_membership_config.log_id();
@@ -179,7 +188,7 @@ pub(crate) fn half_done(core: &Core) -> Option<LogId> {
 
 /// Takes the second step of a change of voters, if this node leads. Normally the caller of the
 /// first step does that, unless its leader went away or the step was refused.
-pub(crate) async fn finish_change(core: &Arc<Core>) {
+pub(crate) async fn leave_joint_config(core: &Arc<Core>) {
     if !core.leadership.is_leader() || !core.leadership.has_quorum() {
         return;
     }
@@ -192,7 +201,7 @@ pub(crate) async fn finish_change(core: &Arc<Core>) {
         change(core, &seen, ChangeMembers::AddVoterIds(BTreeSet::new()), true).await
     } else {
         // A leader that is being removed steps down; the next leader finishes the change.
-        transfer(core, None).await.map(|_| ())
+        transfer_leadership(core, None).await.map(|_| ())
     };
     match finished {
         Ok(()) => tracing::info!(stays, "finished a change of voters that was half done"),
@@ -201,17 +210,17 @@ pub(crate) async fn finish_change(core: &Arc<Core>) {
 }
 
 /// Adds an empty, waiting node as a learner.
-async fn add(core: &Arc<Core>, address: Address, by: By) -> Result<u64, Failed> {
+async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result<u64, PeerError> {
     if core.options.peer_listen.is_none() {
         return Err(rejected(
             "this node has no peer port, so no other node can join it; start it with a cluster.toml \
              that lists it, and with a master key that all nodes share",
         ));
     }
-    let _turn = core.changing.try_lock().map_err(|_| rejected(BUSY))?;
-    let mut seen = settled(core.membership())?;
+    let _turn = core.membership_lock.try_lock().map_err(|_| rejected(BUSY))?;
+    let mut seen = require_uniform_config(core.membership())?;
     // A learner of this name and address whose directory is empty is left from an interrupted attempt.
-    let namesake = match seen.nodes().find(|(_, node)| node.name == address.name) {
+    let leftover = match seen.nodes().find(|(_, node)| node.name == address.name) {
         Some((id, node)) if is_voter(&seen, *id) || node.peer != address.peer => {
             return Err(rejected(format!(
                 "a member named {} exists: id {id}; remove it first, or use another name",
@@ -222,10 +231,10 @@ async fn add(core: &Arc<Core>, address: Address, by: By) -> Result<u64, Failed> 
     };
     let peer =
         Peer { name: address.name.clone(), api: address.api.clone(), peer: address.peer.clone() };
-    let probed = bootstrap::contact_certified(&core.options, &peer, &Contact::Probe).await;
+    let probed = bootstrap::contact_certified(&core.options, &peer, &BootstrapRequest::Probe).await;
     let certified = match probed {
-        Ok((ContactReply::Vacant { name, .. }, certified)) if name == address.name => certified,
-        Ok((ContactReply::Vacant { name, .. }, _)) => {
+        Ok((BootstrapReply::Vacant { name, .. }, certified)) if name == address.name => certified,
+        Ok((BootstrapReply::Vacant { name, .. }, _)) => {
             return Err(rejected(format!("the node at {} is named {name}", peer.peer)));
         }
         Ok(_) => {
@@ -238,29 +247,29 @@ async fn add(core: &Arc<Core>, address: Address, by: By) -> Result<u64, Failed> 
     };
     // The ids of former members are known only once their entries are applied.
     let seen_index = seen.log_id().as_ref().map_or(0, |id| id.index);
-    core.wait_index(seen_index, VERB_MAX).await.map_err(|_| Failed::NoQuorum)?;
+    core.wait_index(seen_index, REQUEST_TIMEOUT).await.map_err(|_| PeerError::NoQuorum)?;
     let largest = seen.nodes().map(|(id, _)| *id).max().unwrap_or(0);
-    let known = core.meta().map_err(|_| Failed::Unknown)?;
+    let known = core.meta().map_err(|_| PeerError::Unknown)?;
     let id = known.node_id_max.max(largest) + 1;
     require_id(certified, id).map_err(rejected)?;
-    if by == By::Node {
-        record(core, AutomaticChange::Join { id, name: address.name.clone() }).await?;
+    if initiator == Initiator::Node {
+        audit(core, AutomaticChange::Join { id, name: address.name.clone() }).await?;
     }
-    if let Some(id) = namesake {
+    if let Some(id) = leftover {
         change(core, &seen, ChangeMembers::RemoveNodes([id].into()), false).await?;
         seen = core.membership();
     }
     // First the member, then its identity: an id that was handed out is never free again.
     change(core, &seen, ChangeMembers::AddNodes(BTreeMap::from([(id, address)])), true).await?;
-    let adopt = Contact::Adopt {
+    let adopt = BootstrapRequest::Adopt {
         cluster_uuid: core.identity.cluster_uuid.clone(),
         incarnation: core.identity.incarnation,
         node_id: id,
         name: peer.name.clone(),
     };
     let problem = match bootstrap::contact(&core.options, &peer, &adopt).await {
-        Ok(ContactReply::Adopted) => return Ok(id),
-        Ok(ContactReply::Refused(reason)) => reason,
+        Ok(BootstrapReply::Adopted) => return Ok(id),
+        Ok(BootstrapReply::Refused(reason)) => reason,
         Ok(_) => "it answered another question".to_owned(),
         Err(error) => error.to_string(),
     };
@@ -273,20 +282,20 @@ async fn add(core: &Arc<Core>, address: Address, by: By) -> Result<u64, Failed> 
 
 /// Changes where a member is reached, if it answers there: an address of another node would give it two
 /// votes.
-async fn relocate(
+async fn move_member(
     core: &Arc<Core>,
     id: u64,
     api: String,
     peer: String,
-    by: By,
-) -> Result<u64, Failed> {
-    let seen = settled(core.membership())?;
+    initiator: Initiator,
+) -> Result<u64, PeerError> {
+    let seen = require_uniform_config(core.membership())?;
     let Some(name) = seen.get_node(&id).map(|node| node.name.clone()) else {
         return Err(rejected(format!("there is no member {id}")));
     };
     let at = Peer { name: name.clone(), api: api.clone(), peer: peer.clone() };
-    match bootstrap::contact_certified(&core.options, &at, &Contact::Probe).await {
-        Ok((ContactReply::Taken { cluster_uuid, node_id, .. }, certified))
+    match bootstrap::contact_certified(&core.options, &at, &BootstrapRequest::Probe).await {
+        Ok((BootstrapReply::Taken { cluster_uuid, node_id, .. }, certified))
             if cluster_uuid == core.identity.cluster_uuid && node_id == id =>
         {
             require_id(certified, id).map_err(rejected)?;
@@ -294,8 +303,8 @@ async fn relocate(
         Ok(_) => return Err(rejected(format!("the node at {peer} is not member {id}"))),
         Err(error) => return Err(rejected(format!("no node answers at {peer}: {error}"))),
     }
-    if by == By::Node {
-        record(core, AutomaticChange::Move(id)).await?;
+    if initiator == Initiator::Node {
+        audit(core, AutomaticChange::Move(id)).await?;
     }
     let moved = BTreeMap::from([(id, Address { name, api, peer })]);
     change(core, &seen, ChangeMembers::SetNodes(moved), true).await.map(|()| id)
@@ -315,14 +324,14 @@ pub(crate) async fn announce(core: Arc<Core>) {
             if (&known.api, &known.peer) == (api, peer) {
                 return;
             }
-            let told = tell_all(
+            let result = try_each_member(
                 &core,
                 &seen,
-                Admin::Announce { id: core.id(), api: api.clone(), peer: peer.clone() },
+                AdminRequest::Announce { id: core.id(), api: api.clone(), peer: peer.clone() },
             );
-            let why = told.await.err();
+            let why = result.await.err();
             if why != refused
-                && let Some(Failed::Rejected(why)) = &why
+                && let Some(PeerError::Rejected(why)) = &why
             {
                 tracing::warn!(api, peer, why, "the cluster does not take this node's address");
             }
@@ -333,18 +342,22 @@ pub(crate) async fn announce(core: Arc<Core>) {
 }
 
 /// Has the leader carry out a verb when this node does not know who leads.
-async fn tell_all(core: &Arc<Core>, seen: &StoredMembership, verb: Admin) -> Result<u64, Failed> {
+async fn try_each_member(
+    core: &Arc<Core>,
+    seen: &StoredMembership,
+    request: AdminRequest,
+) -> Result<u64, PeerError> {
     for (id, _) in seen.nodes() {
-        let told = if *id == core.id() {
-            carry_out(core, verb.clone()).await
+        let result = if *id == core.id() {
+            execute(core, request.clone()).await
         } else {
-            hand_on(core, *id, verb.clone()).await
+            forward(core, *id, request.clone()).await
         };
-        if matches!(told, Ok(_) | Err(Failed::Rejected(_))) {
-            return told;
+        if matches!(result, Ok(_) | Err(PeerError::Rejected(_))) {
+            return result;
         }
     }
-    Err(Failed::NotLeader)
+    Err(PeerError::NotLeader)
 }
 
 fn matched(core: &Core, id: u64) -> Option<u64> {
@@ -354,11 +367,11 @@ fn matched(core: &Core, id: u64) -> Option<u64> {
 }
 
 /// Changes the part of a member, if the cluster can afford it as it is now.
-async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), Failed> {
-    let _turn = core.changing.try_lock().map_err(|_| rejected(BUSY))?;
-    let seen = settled(core.membership())?;
-    let status = report::status(core, false).await.map_err(|_| Failed::NoQuorum)?;
-    status.plan(wanted).map_err(Failed::Rejected)?;
+async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), PeerError> {
+    let _turn = core.membership_lock.try_lock().map_err(|_| rejected(BUSY))?;
+    let seen = require_uniform_config(core.membership())?;
+    let status = report::status(core, false).await.map_err(|_| PeerError::NoQuorum)?;
+    status.plan(wanted).map_err(PeerError::Rejected)?;
     let (gone, new) = match wanted {
         Change::Drain(id) => return drain(core, id, true).await,
         Change::Undrain(id) => return drain(core, id, false).await,
@@ -369,15 +382,15 @@ async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), Failed> {
     if gone == Some(core.id()) {
         if let Some(new) = new.filter(|_| seen.voter_ids().count() == 1) {
             // Its replacement has to vote before it can take over.
-            if let Some(why) = unfit(core, new).await {
+            if let Some(why) = why_ineligible(core, new).await {
                 return Err(rejected(why));
             }
             change(core, &seen, ChangeMembers::AddVoterIds([new].into()), true).await?;
-            transfer(core, None).await.map_err(|_| Failed::Unknown)?;
+            transfer_leadership(core, None).await.map_err(|_| PeerError::Unknown)?;
         } else {
-            transfer(core, None).await?;
+            transfer_leadership(core, None).await?;
         }
-        return Err(Failed::NotLeader);
+        return Err(PeerError::NotLeader);
     }
     let retain = matches!(wanted, Change::Promote(_) | Change::Demote(_));
     let voters: BTreeSet<u64> =
@@ -393,21 +406,21 @@ async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), Failed> {
 }
 
 /// Tells a member whether it is drained. The leader hands over first.
-async fn drain(core: &Arc<Core>, id: u64, is_drained: bool) -> Result<(), Failed> {
+async fn drain(core: &Arc<Core>, id: u64, is_drained: bool) -> Result<(), PeerError> {
     if id == core.id() {
         if is_drained {
-            transfer(core, None).await?;
+            transfer_leadership(core, None).await?;
         }
         core.health.set_drained(is_drained);
         return Ok(());
     }
-    let answer = core.ask(id, Request::Drain(is_drained), core.options.rpc_timeout).await;
-    if answer == Some(Response::Admin(id)) { Ok(()) } else { Err(Failed::Unknown) }
+    let answer = core.call(id, Request::Drain(is_drained), core.options.rpc_timeout).await;
+    if answer == Some(Response::Admin(id)) { Ok(()) } else { Err(PeerError::Unknown) }
 }
 
 /// Why a member cannot take over leadership, if it cannot.
-async fn unfit(core: &Core, id: u64) -> Option<String> {
-    let Some(report) = report::of(core, id).await else {
+async fn why_ineligible(core: &Core, id: u64) -> Option<String> {
+    let Some(report) = report::of_member(core, id).await else {
         return Some(format!("member {id} does not answer within {} ms", STATUS_MAX.as_millis()));
     };
     if report.is_drained {
@@ -427,7 +440,10 @@ async fn unfit(core: &Core, id: u64) -> Option<String> {
 }
 
 /// Hands leadership over and waits until it has moved.
-pub(crate) async fn transfer(core: &Arc<Core>, to: Option<u64>) -> Result<u64, Failed> {
+pub(crate) async fn transfer_leadership(
+    core: &Arc<Core>,
+    to: Option<u64>,
+) -> Result<u64, PeerError> {
     let seen = core.membership();
     if to == Some(core.id()) {
         return Ok(core.id());
@@ -438,7 +454,8 @@ pub(crate) async fn transfer(core: &Arc<Core>, to: Option<u64>) -> Result<u64, F
         return Err(rejected(format!("member {id} is not a voter")));
     }
     let others = seen.voter_ids().filter(|id| to.map_or(*id != core.id(), |to| to == *id));
-    let asked = join_all(others.map(|id| async move { (id, unfit(core, id).await) })).await;
+    let asked =
+        join_all(others.map(|id| async move { (id, why_ineligible(core, id).await) })).await;
     let mut fit: Vec<u64> =
         asked.iter().filter(|(_, why)| why.is_none()).map(|(id, _)| *id).collect();
     if to.is_none() {
@@ -452,7 +469,7 @@ pub(crate) async fn transfer(core: &Arc<Core>, to: Option<u64>) -> Result<u64, F
             if why.is_empty() { "no other voter is in sync".to_owned() } else { why.join("; ") };
         return Err(rejected(why));
     };
-    core.raft.trigger().transfer_leader(target).await.map_err(|_| Failed::Unknown)?;
+    core.raft.trigger().transfer_leader(target).await.map_err(|_| PeerError::Unknown)?;
     let mut metrics = core.leadership.metrics().clone();
     let moved = async {
         loop {
@@ -466,9 +483,9 @@ pub(crate) async fn transfer(core: &Arc<Core>, to: Option<u64>) -> Result<u64, F
     };
     match tokio::time::timeout(core.options.election_max * 3, moved).await {
         Ok(true) => Ok(target),
-        Ok(false) => Err(Failed::Unknown),
+        Ok(false) => Err(PeerError::Unknown),
         Err(_) if core.leadership.metrics().borrow_watched().current_leader == Some(core.id()) => {
-            give_up_transfer(core).await?;
+            abort_transfer(core).await?;
             Err(rejected(format!("member {target} did not take over in time")))
         }
         Err(_) => Err(rejected(format!("member {target} did not take over in time"))),
@@ -484,14 +501,14 @@ pub(crate) const NOBODY: u64 = 0;
 /// election on a leader. So this node gives away its vote in the next term, which ends leadership
 /// here and lets any healthy node stand for election. The vote names no member, because other
 /// nodes hear of it, and openraft takes a vote that names its own node for its own.
-async fn give_up_transfer(core: &Core) -> Result<(), Failed> {
+async fn abort_transfer(core: &Core) -> Result<(), PeerError> {
     let seen =
         core.raft.with_raft_state(|state| (*state.vote_ref(), state.log_ids.last().copied()));
-    let (vote, last) = seen.await.map_err(|_| Failed::Unknown)?;
+    let (vote, last) = seen.await.map_err(|_| PeerError::Unknown)?;
     let leader_id = LeaderId { term: vote.leader_id.term + 1, node_id: NOBODY };
     let mut ask = VoteRequest::new(Vote { leader_id, committed: false }, last);
     ask.leadership_transfer = true;
-    core.raft.vote(ask).await.map(drop).map_err(|_| Failed::Unknown)
+    core.raft.vote(ask).await.map(drop).map_err(|_| PeerError::Unknown)
 }
 
 #[cfg(test)]
@@ -507,7 +524,7 @@ mod tests {
             let nodes = BTreeMap::from([1, 2, 3].map(|id| (id, Address::default())));
             let membership =
                 crate::format::types::Membership::new::<BTreeMap<u64, Address>>(halves, nodes);
-            settled(Arc::new(StoredMembership::new(None, membership.unwrap())))
+            require_uniform_config(Arc::new(StoredMembership::new(None, membership.unwrap())))
         };
         assert!(members(&[&[1, 2, 3]]).is_ok());
         let refused = members(&[&[1, 2, 3], &[1, 3]]).unwrap_err();

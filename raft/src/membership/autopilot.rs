@@ -12,7 +12,7 @@ use crate::interface::plan::Change;
 use crate::interface::status::{Member, MemberRole};
 use crate::membership::admin;
 use crate::monitor::report;
-use crate::network::protocol::Admin;
+use crate::network::protocol::AdminRequest;
 
 /// Time between two checks.
 const PERIOD: Duration = Duration::from_millis(500);
@@ -35,8 +35,8 @@ pub(crate) async fn become_voter(core: Arc<Core>) {
         } else if in_sync_since.get_or_insert_with(Instant::now).elapsed()
             >= core.options.promote_after
         {
-            if admin::record(&core, AutomaticChange::Promote(core.id())).await.is_ok() {
-                match admin::ask_leader(&core, Admin::Change(promotion)).await {
+            if admin::audit(&core, AutomaticChange::Promote(core.id())).await.is_ok() {
+                match admin::send_to_leader(&core, AdminRequest::Change(promotion)).await {
                     Ok(_) => break,
                     Err(failure) => {
                         tracing::warn!(%failure, "this node was not promoted; trying again");
@@ -60,7 +60,7 @@ pub(crate) async fn lead(core: Arc<Core>) {
             continue;
         }
         if core.health.is_drained() {
-            drop(admin::transfer(&core, None).await);
+            drop(admin::transfer_leadership(&core, None).await);
         }
         remove_dead_learners(&core, &mut silent_since).await;
     }
@@ -71,15 +71,15 @@ async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64,
     let learners: Vec<u64> = core.membership().membership().learner_ids().collect();
     silent_since.retain(|id, _| learners.contains(id));
     for id in learners {
-        if report::of(core, id).await.is_some() {
+        if report::of_member(core, id).await.is_some() {
             silent_since.remove(&id);
         } else if silent_since.entry(id).or_insert_with(Instant::now).elapsed()
             >= core.options.remove_dead_learner_after
-            && admin::record(core, AutomaticChange::RemoveDeadLearner(id)).await.is_ok()
+            && admin::audit(core, AutomaticChange::RemoveDeadLearner(id)).await.is_ok()
         {
             // A refused removal waits its time again, or it would fill the audit log.
             silent_since.remove(&id);
-            if admin::carry_out(core, Admin::Change(Change::Remove(id))).await.is_ok() {
+            if admin::execute(core, AdminRequest::Change(Change::Remove(id))).await.is_ok() {
                 tracing::warn!(id, "removed a learner that has not answered for too long");
             }
         }
@@ -115,7 +115,7 @@ pub(crate) async fn watch_disk(core: Arc<Core>) {
         let voters = status.members.iter().filter(|member| member.role == MemberRole::Voter);
         let faster: Vec<u64> = voters.filter(is_faster).map(|member| member.id).collect();
         for to in faster {
-            if admin::carry_out(&core, Admin::Transfer(Some(to))).await.is_ok() {
+            if admin::execute(&core, AdminRequest::Transfer(Some(to))).await.is_ok() {
                 tracing::warn!(to, "handed leadership over because this disk is slow");
                 break;
             }
@@ -131,10 +131,10 @@ pub(crate) async fn finish_joint_changes(core: Arc<Core>) {
     let mut before = None;
     loop {
         tokio::time::sleep(CHANGE_PERIOD).await;
-        let half_done = admin::half_done(&core);
+        let half_done = admin::committed_joint_config(&core);
         let stands_still = half_done.is_some() && half_done == before;
         if stands_still && !core.admission.is_draining() {
-            admin::finish_change(&core).await;
+            admin::leave_joint_config(&core).await;
         }
         before = half_done;
     }

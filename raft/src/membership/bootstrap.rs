@@ -19,12 +19,12 @@ use crate::format::types::Address;
 use crate::injection::seeded;
 use crate::interface::result::StartError;
 use crate::network::HELLO_MAX;
-use crate::network::handshake::Greeting;
-use crate::network::incompatible::Stranger;
+use crate::network::handshake::Handshake;
+use crate::network::incompatible::Incompatibility;
 use crate::network::listener::Listener;
-use crate::network::protocol::{Channel, Contact, ContactReply, Hello, Welcome};
+use crate::network::protocol::{BootstrapReply, BootstrapRequest, Channel, Hello, Welcome};
 use crate::network::stream;
-use crate::network::{introduce, take_introduction};
+use crate::network::{accept_hello, send_hello};
 use crate::store::state_machine::Raft;
 
 /// Pause between two rounds of asking all nodes.
@@ -63,7 +63,8 @@ pub(crate) async fn first_start(
     listener: Option<&mut Listener>,
 ) -> Result<DataDir, StartError> {
     if options.bootstrap
-        && let Some((id, _)) = founders(options).iter().find(|(_, it)| it.name == options.name)
+        && let Some((id, _)) =
+            initial_members(options).iter().find(|(_, it)| it.name == options.name)
     {
         require_own_certificate(options, *id)?;
     }
@@ -81,8 +82,8 @@ pub(crate) async fn first_start(
     };
     if options.bootstrap && options.peers.first().is_some_and(|p| p.name == options.name) {
         tokio::select! {
-            founded = found(options) => founded,
-            never = answer_only(options, listener) => never,
+            formed = form_cluster(options) => formed,
+            never = serve_probes(options, listener) => never,
         }
     } else {
         wait_for_adoption(options, listener).await
@@ -96,7 +97,7 @@ pub(crate) fn require_own_certificate(options: &Options, id: u64) -> Result<(), 
 }
 
 /// The members of a first start: ids 1..n in list order.
-pub(crate) fn founders(options: &Options) -> BTreeMap<u64, Address> {
+pub(crate) fn initial_members(options: &Options) -> BTreeMap<u64, Address> {
     let address =
         |p: &Peer| Address { name: p.name.clone(), api: p.api.clone(), peer: p.peer.clone() };
     let own =
@@ -115,38 +116,40 @@ pub(crate) async fn initialize(
     if is_initialized(log) || node_id != 1 || !(options.bootstrap || options.peers.is_empty()) {
         return Ok(());
     }
-    let members = founders(options);
+    let members = initial_members(options);
     tracing::info!(members = members.len(), "forming a new cluster");
     raft.initialize(members).await.map_err(|e| StartError::Raft(e.to_string()))
 }
 
 /// The first node of the list: asks all nodes, then hands out identities.
-async fn found(options: &Options) -> Result<DataDir, StartError> {
+async fn form_cluster(options: &Options) -> Result<DataDir, StartError> {
     let others: Vec<(u64, &Peer)> =
         (1..).zip(&options.peers).filter(|(_, p)| p.name != options.name).collect();
     let mut round: u32 = 0;
     let uuid = loop {
         let (mut missing, mut known) = (Vec::new(), None);
         for (_, peer) in &others {
-            match contact(options, peer, &Contact::Probe).await {
-                Ok(ContactReply::Vacant { bootstrap: true, .. }) => {}
-                Ok(ContactReply::Taken { cluster_uuid, initialized: false, .. })
+            match contact(options, peer, &BootstrapRequest::Probe).await {
+                Ok(BootstrapReply::Vacant { bootstrap: true, .. }) => {}
+                Ok(BootstrapReply::Taken { cluster_uuid, initialized: false, .. })
                     if known.as_ref().is_none_or(|uuid| *uuid == cluster_uuid) =>
                 {
                     known = Some(cluster_uuid);
                 }
-                Ok(ContactReply::Taken { name, cluster_uuid, .. }) => {
+                Ok(BootstrapReply::Taken { name, cluster_uuid, .. }) => {
                     return Err(StartError::Bootstrap(format!(
                         "{name} already holds data of cluster {cluster_uuid}; start every node \
                          with an empty directory, or add this one with `firstcome cluster add`"
                     )));
                 }
-                Ok(ContactReply::Vacant { bootstrap: false, .. }) => {
+                Ok(BootstrapReply::Vacant { bootstrap: false, .. }) => {
                     missing.push(format!("{} (started without --bootstrap)", peer.name));
                 }
                 reply => {
-                    if let Some(stranger) = reply.as_ref().err().and_then(Stranger::of) {
-                        return Err(stranger.start_error(&peer.name));
+                    if let Some(incompatibility) =
+                        reply.as_ref().err().and_then(Incompatibility::of)
+                    {
+                        return Err(incompatibility.start_error(&peer.name));
                     }
                     missing.push(format!("{} at {}", peer.name, peer.peer));
                 }
@@ -166,15 +169,15 @@ async fn found(options: &Options) -> Result<DataDir, StartError> {
         tokio::time::sleep(ROUND_PAUSE).await;
     };
     for (id, peer) in &others {
-        let adopt = Contact::Adopt {
+        let adopt = BootstrapRequest::Adopt {
             cluster_uuid: uuid.clone(),
             incarnation: 0,
             node_id: *id,
             name: peer.name.clone(),
         };
         match contact(options, peer, &adopt).await {
-            Ok(ContactReply::Adopted) => {}
-            Ok(ContactReply::Refused(reason)) => {
+            Ok(BootstrapReply::Adopted) => {}
+            Ok(BootstrapReply::Refused(reason)) => {
                 return Err(StartError::Bootstrap(format!("{}: {reason}", peer.name)));
             }
             Ok(_) | Err(_) => {
@@ -192,17 +195,17 @@ async fn found(options: &Options) -> Result<DataDir, StartError> {
 pub(crate) async fn contact(
     options: &Options,
     peer: &Peer,
-    question: &Contact,
-) -> io::Result<ContactReply> {
-    contact_certified(options, peer, question).await.map(|(reply, _)| reply)
+    request: &BootstrapRequest,
+) -> io::Result<BootstrapReply> {
+    contact_certified(options, peer, request).await.map(|(reply, _)| reply)
 }
 
 /// The same, with the node id in its certificate.
 pub(crate) async fn contact_certified(
     options: &Options,
     peer: &Peer,
-    question: &Contact,
-) -> io::Result<(ContactReply, Option<u64>)> {
+    request: &BootstrapRequest,
+) -> io::Result<(BootstrapReply, Option<u64>)> {
     let address = options.dial.get(&peer.name).unwrap_or(&peer.peer);
     let limit = options.connect_timeout;
     let (mut reader, mut writer) = stream::connect(address, &options.peer_keys, limit).await?;
@@ -211,41 +214,43 @@ pub(crate) async fn contact_certified(
         incarnation: 0,
         from: 0,
         to: 0,
-        channel: Channel::Contact,
+        channel: Channel::Bootstrap,
     };
-    if let Welcome::No(why) = introduce(hello, &mut reader, &mut writer, limit).await? {
+    if let Welcome::No(why) = send_hello(hello, &mut reader, &mut writer, limit).await? {
         return Err(io::Error::new(io::ErrorKind::ConnectionRefused, why));
     }
-    writer.write_within(question, limit).await?;
+    writer.write_within(request, limit).await?;
     Ok((reader.expect(HELLO_MAX).await?, reader.certified))
 }
 
 /// Takes one question of first contact and answers with what `reply` says.
-async fn take_contact(
+async fn serve_one_request(
     listener: &mut Listener,
-    reply: impl FnOnce(Contact) -> ContactReply,
+    reply: impl FnOnce(BootstrapRequest) -> BootstrapReply,
 ) -> io::Result<()> {
     let (mut reader, mut writer) = listener.accept().await;
-    let hello = take_introduction(&mut reader, &mut writer, HELLO_MAX).await?;
-    if hello.channel != Channel::Contact {
+    let hello = accept_hello(&mut reader, &mut writer, HELLO_MAX).await?;
+    if hello.channel != Channel::Bootstrap {
         return Ok(());
     }
-    writer.write_within(&Greeting::own(Welcome::Yes), HELLO_MAX).await?;
+    writer.write_within(&Handshake::own(Welcome::Yes), HELLO_MAX).await?;
     let contact = reader.expect(HELLO_MAX).await?;
     writer.write_within(&reply(contact), HELLO_MAX).await
 }
 
 /// The founder answers probes of others while it waits for them.
-async fn answer_only(options: &Options, listener: &mut Listener) -> Result<DataDir, StartError> {
+async fn serve_probes(options: &Options, listener: &mut Listener) -> Result<DataDir, StartError> {
     loop {
         let vacant =
-            ContactReply::Vacant { name: options.name.clone(), bootstrap: options.bootstrap };
-        let reply = |contact: Contact| match contact {
-            Contact::Probe => vacant,
-            Contact::Join { .. } => ContactReply::Later,
-            Contact::Adopt { .. } => ContactReply::Refused("it forms the cluster itself".into()),
+            BootstrapReply::Vacant { name: options.name.clone(), bootstrap: options.bootstrap };
+        let reply = |contact: BootstrapRequest| match contact {
+            BootstrapRequest::Probe => vacant,
+            BootstrapRequest::Join { .. } => BootstrapReply::Later,
+            BootstrapRequest::Adopt { .. } => {
+                BootstrapReply::Refused("it forms the cluster itself".into())
+            }
         };
-        if let Err(error) = take_contact(listener, reply).await {
+        if let Err(error) = serve_one_request(listener, reply).await {
             tracing::debug!(%error, "a contact ended");
         }
     }
@@ -268,23 +273,23 @@ async fn wait_for_adoption(
     let adopted = async {
         loop {
             let mut made = None;
-            let took = take_contact(listener, |contact| match contact {
-                Contact::Probe => ContactReply::Vacant {
+            let took = serve_one_request(listener, |contact| match contact {
+                BootstrapRequest::Probe => BootstrapReply::Vacant {
                     name: options.name.clone(),
                     bootstrap: options.bootstrap,
                 },
-                Contact::Join { .. } => ContactReply::Later,
-                Contact::Adopt { cluster_uuid, incarnation, node_id, name } => {
+                BootstrapRequest::Join { .. } => BootstrapReply::Later,
+                BootstrapRequest::Adopt { cluster_uuid, incarnation, node_id, name } => {
                     if name != options.name {
-                        return ContactReply::Refused(format!("its name is {}", options.name));
+                        return BootstrapReply::Refused(format!("its name is {}", options.name));
                     }
                     if let Err(why) = options.peer_keys.require_id(node_id) {
-                        return ContactReply::Refused(why);
+                        return BootstrapReply::Refused(why);
                     }
                     let identity = identity(&cluster_uuid, incarnation, node_id, &name);
                     let (reply, dir) = match create(options, &identity) {
-                        Ok(dir) => (ContactReply::Adopted, Ok(dir)),
-                        Err(error) => (ContactReply::Refused(error.to_string()), Err(error)),
+                        Ok(dir) => (BootstrapReply::Adopted, Ok(dir)),
+                        Err(error) => (BootstrapReply::Refused(error.to_string()), Err(error)),
                     };
                     made = Some(dir);
                     reply
@@ -302,24 +307,27 @@ async fn wait_for_adoption(
     tokio::select! {
         dir = adopted => dir,
         wiped = refuse_if_running(options), if options.bootstrap => wiped,
-        refused = ask_to_join(options) => Err(refused),
+        refused = request_join(options) => Err(refused),
     }
 }
 
 /// Asks the peers of `options.join` in turn until their leader adopts this node. Returns only if it is
 /// refused.
-async fn ask_to_join(options: &Options) -> StartError {
+async fn request_join(options: &Options) -> StartError {
     let Options { name, api, peer, cluster_name, join, .. } = options.clone();
-    let question = Contact::Join { cluster_name, address: stored::Address { name, api, peer } };
+    let request =
+        BootstrapRequest::Join { cluster_name, address: stored::Address { name, api, peer } };
     let peers = join.map(|join| join.peers).unwrap_or_default();
     for (round, address) in peers.iter().cycle().enumerate() {
         let peer = Peer { name: String::new(), api: String::new(), peer: address.clone() };
-        let why = match contact(options, &peer, &question).await {
-            Ok(ContactReply::Adopted) => break,
-            Ok(ContactReply::Refused(why)) => return StartError::Join(format!("{address}: {why}")),
+        let why = match contact(options, &peer, &request).await {
+            Ok(BootstrapReply::Adopted) => break,
+            Ok(BootstrapReply::Refused(why)) => {
+                return StartError::Join(format!("{address}: {why}"));
+            }
             Ok(_) => "it has no leader, or is busy with another change".to_owned(),
-            Err(error) => match Stranger::of(&error) {
-                Some(stranger) => return stranger.start_error(address),
+            Err(error) => match Incompatibility::of(&error) {
+                Some(incompatibility) => return incompatibility.start_error(address),
                 None => error.to_string(),
             },
         };
@@ -335,12 +343,12 @@ async fn ask_to_join(options: &Options) -> StartError {
 async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
     loop {
         for peer in options.peers.iter().filter(|p| p.name != options.name) {
-            let reply = contact(options, peer, &Contact::Probe).await;
-            if let Some(stranger) = reply.as_ref().err().and_then(Stranger::of) {
-                return Err(stranger.start_error(&peer.name));
+            let reply = contact(options, peer, &BootstrapRequest::Probe).await;
+            if let Some(incompatibility) = reply.as_ref().err().and_then(Incompatibility::of) {
+                return Err(incompatibility.start_error(&peer.name));
             }
-            if let Ok(ContactReply::Taken { name, cluster_uuid, initialized: true, .. }) = reply {
-                if let Some(id) = seeded::former_id(&founders(options), &options.name) {
+            if let Ok(BootstrapReply::Taken { name, cluster_uuid, initialized: true, .. }) = reply {
+                if let Some(id) = seeded::former_id(&initial_members(options), &options.name) {
                     return create(options, &identity(&cluster_uuid, 0, id, &options.name));
                 }
                 return Err(StartError::Bootstrap(format!(

@@ -42,7 +42,7 @@ async fn is_settled(core: &Arc<Core>, wanted: Level) -> bool {
         return false;
     }
     let members = core.membership();
-    let reports = join_all(members.nodes().map(|(id, _)| report::of(core, *id))).await;
+    let reports = join_all(members.nodes().map(|(id, _)| report::of_member(core, *id))).await;
     if reports.iter().flatten().any(|report| Level(report.level_max) < next) {
         tracing::warn!(
             feature_level = core.state.level().0,

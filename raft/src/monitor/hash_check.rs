@@ -24,26 +24,26 @@ const WAIT_MAX: Duration = Duration::from_secs(2);
 const PERIOD: Duration = Duration::from_secs(5);
 
 /// This node's hash right after `revision`.
-pub(crate) async fn own(core: &Core, revision: u64) -> Option<u128> {
-    core.wait_named(revision, WAIT_MAX).await.ok()?;
+pub(crate) async fn local(core: &Core, revision: u64) -> Option<u128> {
+    core.wait_requested_index(revision, WAIT_MAX).await.ok()?;
     core.state.hash_at(Revision::new(revision)).map(|hash| hash.0)
 }
 
-async fn of(core: &Core, id: u64, revision: u64) -> Option<u128> {
+async fn of_member(core: &Core, id: u64, revision: u64) -> Option<u128> {
     if id == core.id() {
-        return own(core, revision).await;
+        return local(core, revision).await;
     }
-    match core.ask(id, Request::Hash { revision }, WAIT_MAX + STATUS_MAX).await? {
+    match core.call(id, Request::Hash { revision }, WAIT_MAX + STATUS_MAX).await? {
         Response::Hash(hash) => hash,
         _ => None,
     }
 }
 
 /// Every member's hash right after `revision`.
-pub(crate) async fn all(core: &Core, revision: u64) -> Vec<NodeHash> {
+pub(crate) async fn of_all_members(core: &Core, revision: u64) -> Vec<NodeHash> {
     let seen = core.membership();
     join_all(seen.nodes().map(|(id, node)| async move {
-        let hash = of(core, *id, revision).await;
+        let hash = of_member(core, *id, revision).await;
         NodeHash { name: node.name.clone(), hash: hash.map(|hash| format!("{hash:032x}")) }
     }))
     .await
@@ -60,9 +60,9 @@ pub(crate) async fn run(core: Arc<Core>) {
 /// Compares this node's hash with those of the voters, and acts on it.
 pub(crate) async fn compare(core: &Core) {
     let revision = core.applied.get();
-    let Some(own) = own(core, revision).await else { return };
+    let Some(own) = local(core, revision).await else { return };
     let seen = core.membership();
-    let voters = join_all(seen.voter_ids().map(|id| of(core, id, revision))).await;
+    let voters = join_all(seen.voter_ids().map(|id| of_member(core, id, revision))).await;
     let differs = voters.iter().flatten().any(|hash| *hash != own);
     match majority(&voters) {
         Some(hash) if hash != own => {
@@ -70,8 +70,8 @@ pub(crate) async fn compare(core: &Core) {
                 "the state hash of this node differs from that of the majority at revision {revision}"
             );
             // Not every supervisor knows that it must not start the node again.
-            core.keep_out(IdentityState::Diverged);
-            return core.failure.set(exit::CORRUPT, why);
+            core.forbid_restart(IdentityState::Diverged);
+            return core.fatal.set(exit::CORRUPT, why);
         }
         Some(_) => core.health.set_disputed(false),
         None if differs => core.health.set_disputed(true),

@@ -97,8 +97,8 @@ fn machine(core: &Core, registry: &mut Registry) {
     let ahead = seconds(core.clock.log_time_ahead_ms());
     gauge(registry, "log_time_ahead_seconds", "Log time ahead of the clocks", ahead);
     let help = "Room on the disk of the data directory";
-    gauge(registry, "disk_free_bytes", help, core.space.free_bytes());
-    let low = u32::from(core.space.is_low());
+    gauge(registry, "disk_free_bytes", help, core.disk_space.free_bytes());
+    let low = u32::from(core.disk_space.is_low());
     gauge(registry, "disk_low", "1 if less than disk.low is left", low);
 }
 

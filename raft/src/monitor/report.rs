@@ -21,7 +21,7 @@ pub(crate) const STATUS_MAX: Duration = Duration::from_millis(500);
 const RELOAD_MAX: Duration = Duration::from_secs(3);
 
 /// How this node is. Does not wait for its disk.
-pub(crate) fn own(core: &Core) -> Report {
+pub(crate) fn local(core: &Core) -> Report {
     let (term, last, heard) = {
         let metrics = core.leadership.metrics().borrow_watched();
         let heard = metrics.heartbeat.iter().flatten();
@@ -41,28 +41,28 @@ pub(crate) fn own(core: &Core) -> Report {
         is_clock_fit: core.clock.is_fit(),
         clock_offset_ms: core.clock.offset_ms(),
         log_time_ahead_ms: core.clock.log_time_ahead_ms(),
-        is_disk_low: core.space.is_low(),
-        disk_free_bytes: core.space.free_bytes(),
+        is_disk_low: core.disk_space.is_low(),
+        disk_free_bytes: core.disk_space.free_bytes(),
         is_disk_slow: sync_time > core.options.disk_slow,
         sync_time,
         log_bytes: core.log.file_bytes(),
-        state_bytes: core.space.state_bytes(),
+        state_bytes: core.disk_space.state_bytes(),
         differs_at: core.health.differs_at(),
         is_disputed: core.health.is_disputed(),
         stuck_snapshots: stuck.map(|(_, node)| node.name.clone()).collect(),
         tls: core.options.certificates.as_ref().map(|store| store.report()).unwrap_or_default(),
-        archive_trouble: core.archiver.trouble(),
+        archive_trouble: core.log_archive.problem(),
         order_archive: crate::recovery::order_archive::copies(core),
         notes: core.health.notes.lock().clone(),
     }
 }
 
 /// How a member is; `None` if it does not answer in time.
-pub(crate) async fn of(core: &Core, id: u64) -> Option<Report> {
+pub(crate) async fn of_member(core: &Core, id: u64) -> Option<Report> {
     if id == core.id() {
-        return Some(own(core));
+        return Some(local(core));
     }
-    match core.ask(id, Request::Status, STATUS_MAX).await? {
+    match core.call(id, Request::Status, STATUS_MAX).await? {
         Response::Status(report) => Some(*report),
         _ => None,
     }
@@ -71,9 +71,9 @@ pub(crate) async fn of(core: &Core, id: u64) -> Option<Report> {
 /// How this node is once it has read its certificates again.
 pub(crate) async fn reloaded(core: &Core) -> Report {
     if let Some(store) = core.options.certificates.clone() {
-        drop(files::apart(move || store.reload()).await);
+        drop(files::spawn_blocking(move || store.reload()).await);
     }
-    own(core)
+    local(core)
 }
 
 /// Has every member read its certificates again. One that does not confirm it has no report.
@@ -83,7 +83,7 @@ pub(crate) async fn reload_all(core: &Core) -> ClusterStatus {
     let mut status = survey(core, true).await;
     let others = status.members.iter_mut().filter(|member| member.id != core.id());
     join_all(others.map(|member| async move {
-        let answer = core.ask(member.id, Request::ReloadCertificates, RELOAD_MAX).await;
+        let answer = core.call(member.id, Request::ReloadCertificates, RELOAD_MAX).await;
         if let Some(Response::Status(report)) = answer {
             member.report = Some(*report);
         }
@@ -92,21 +92,21 @@ pub(crate) async fn reload_all(core: &Core) -> ClusterStatus {
     ClusterStatus { is_local: false, ..status }
 }
 
-/// The cluster as this node sees it. Unless `local`, asks every member and needs a leader.
-pub(crate) async fn status(core: &Core, local: bool) -> Result<ClusterStatus, Failure> {
-    if core.leadership.leader().is_none() && !local {
+/// The cluster as this node sees it. Unless `is_local`, asks every member and needs a leader.
+pub(crate) async fn status(core: &Core, is_local: bool) -> Result<ClusterStatus, Failure> {
+    if core.leadership.leader().is_none() && !is_local {
         return Err(not_executed(FailureReason::NoQuorum));
     }
-    Ok(survey(core, local).await)
+    Ok(survey(core, is_local).await)
 }
 
 /// The same, with or without a leader.
-pub(crate) async fn survey(core: &Core, local: bool) -> ClusterStatus {
+pub(crate) async fn survey(core: &Core, is_local: bool) -> ClusterStatus {
     let seen = core.membership();
     let (leader_id, revision) = (core.leadership.leader(), core.applied.get());
     let term = core.leadership.metrics().borrow_watched().current_term;
     let reports = join_all(seen.nodes().map(|(id, _)| async move {
-        if local && *id != core.id() { None } else { of(core, *id).await }
+        if is_local && *id != core.id() { None } else { of_member(core, *id).await }
     }))
     .await;
     let head = reports.iter().flatten().map(|report| report.last).max().unwrap_or(0);
@@ -123,7 +123,7 @@ pub(crate) async fn survey(core: &Core, local: bool) -> ClusterStatus {
             lag: report.as_ref().map(|report| head.saturating_sub(report.applied)),
             last_contact: reports.iter().flatten().filter_map(|by| by.heard.get(id)).min().copied(),
             report: report.clone(),
-            refusal: core.members.strangers().why(*id),
+            refusal: core.pool.incompatible_peers().why(*id),
         })
         .collect();
     let reachable = members.iter().filter(|m| m.is_reachable()).map(|m| m.id).collect();
@@ -138,7 +138,7 @@ pub(crate) async fn survey(core: &Core, local: bool) -> ClusterStatus {
         term,
         revision,
         level: core.state.level().0,
-        is_local: local,
+        is_local: is_local,
         restored_to: core.read(|rows| core.application.restored_to(rows)).ok().flatten(),
         warnings: warnings(core),
         can_lose: if leader_id.is_some() { can_lose(halves, &reachable) } else { 0 },
@@ -157,11 +157,11 @@ pub(crate) fn warnings(core: &Core) -> Vec<String> {
             (ahead_ms + 999) / 1000
         ));
     }
-    if core.space.is_low() {
-        let free_mib = core.space.free_bytes() >> 20;
+    if core.disk_space.is_low() {
+        let free_mib = core.disk_space.free_bytes() >> 20;
         warnings.push(format!("the disk of this node is almost full: {free_mib} MiB are free"));
     }
-    if core.space.is_low_for_majority() {
+    if core.disk_space.is_low_for_majority() {
         let why = "the disks of a majority are almost full, so nothing new is taken";
         warnings.push(why.to_owned());
     }

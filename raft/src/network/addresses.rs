@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::format::types::Address;
 
 /// How often a member that does not answer is named in the log.
-const COMPLAINT_PERIOD: Duration = Duration::from_mins(1);
+const LOG_PERIOD: Duration = Duration::from_mins(1);
 
 /// A configured node: first contact and bootstrap only; afterwards membership lives in the log.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -25,16 +25,16 @@ pub struct Peer {
     pub peer: String,
 }
 
-struct Place {
+struct KnownAddress {
     peer: String,
-    complained: Option<Instant>,
+    logged_at: Option<Instant>,
 }
 
 /// The peer address of each member.
 #[derive(Clone, Default)]
 pub(crate) struct Addresses {
     /// As the cluster knows it, by id.
-    places: Arc<Mutex<BTreeMap<u64, Place>>>,
+    known: Arc<Mutex<BTreeMap<u64, KnownAddress>>>,
     /// As this node's settings have it, by name.
     configured: Arc<BTreeMap<String, String>>,
 }
@@ -42,7 +42,7 @@ pub(crate) struct Addresses {
 impl Addresses {
     pub(crate) fn new(configured: &[Peer]) -> Self {
         let named = configured.iter().map(|peer| (peer.name.clone(), peer.peer.clone()));
-        Self { places: Arc::default(), configured: Arc::new(named.collect()) }
+        Self { known: Arc::default(), configured: Arc::new(named.collect()) }
     }
 
     /// Where else a member may be: the settings can be newer than what the cluster could decide.
@@ -53,25 +53,25 @@ impl Addresses {
 
     /// Takes the addresses of all members.
     pub(crate) fn update<'m>(&self, members: impl Iterator<Item = (&'m u64, &'m Address)>) {
-        let mut places = self.places.lock();
+        let mut known = self.known.lock();
         for (id, address) in members {
-            if places.get(id).is_none_or(|place| place.peer != address.peer) {
-                places.insert(*id, Place { peer: address.peer.clone(), complained: None });
+            if known.get(id).is_none_or(|entry| entry.peer != address.peer) {
+                known.insert(*id, KnownAddress { peer: address.peer.clone(), logged_at: None });
             }
         }
     }
 
     /// Where a member is reached; `None` if it is not known here yet.
     pub(crate) fn of(&self, id: u64) -> Option<String> {
-        self.places.lock().get(&id).map(|place| place.peer.clone())
+        self.known.lock().get(&id).map(|entry| entry.peer.clone())
     }
 
     /// Logs that a member could not be reached, unless that was logged lately.
-    pub(crate) fn complain(&self, id: u64, name: &str, address: &str, error: &io::Error) {
-        let mut places = self.places.lock();
-        let Some(place) = places.get_mut(&id) else { return };
-        if place.complained.is_none_or(|at| at.elapsed() >= COMPLAINT_PERIOD) {
-            place.complained = Some(Instant::now());
+    pub(crate) fn log_unreachable(&self, id: u64, name: &str, address: &str, error: &io::Error) {
+        let mut known = self.known.lock();
+        let Some(entry) = known.get_mut(&id) else { return };
+        if entry.logged_at.is_none_or(|at| at.elapsed() >= LOG_PERIOD) {
+            entry.logged_at = Some(Instant::now());
             tracing::warn!(peer = name, address, %error, "cannot reach a member");
         }
     }

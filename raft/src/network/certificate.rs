@@ -20,7 +20,7 @@ use rustls::{AlertDescription, CertificateError, ClientConfig, RootCertStore, Se
 use tokio_rustls::{TlsConnector, rustls};
 use webpki::EndEntityCert;
 
-use super::incompatible::Stranger;
+use super::incompatible::Incompatibility;
 
 /// What a node shows to its peers, and which authorities it trusts.
 #[derive(Debug)]
@@ -101,7 +101,7 @@ pub(crate) fn require_id(certified: Option<u64>, id: u64) -> Result<(), String> 
     }
 }
 
-/// Makes an error of TLS that is about a certificate a [`Stranger`], in an operator's words.
+/// Makes an error of TLS that is about a certificate a [`Incompatibility`], in an operator's words.
 pub(super) fn explain(error: io::Error) -> io::Error {
     use {AlertDescription as Alert, CertificateError as Wrong};
     let why = match error.get_ref().and_then(|inner| inner.downcast_ref()) {
@@ -130,5 +130,5 @@ pub(super) fn explain(error: io::Error) -> io::Error {
         }
         _ => return error,
     };
-    Stranger::Certificate(why.to_owned()).into()
+    Incompatibility::Certificate(why.to_owned()).into()
 }

@@ -25,17 +25,17 @@ use tokio::time::Instant;
 
 use super::Dialer;
 use super::frame::Frame as _;
-use super::pool::Members;
+use super::pool::ConnectionPool;
 use super::rpc::CallError;
 use super::stream::Connection;
 use crate::format::stored;
 use crate::format::type_config::{AppendRequest, AppendResult, RpcError, TypeConfig};
 use crate::format::types::{Address, Vote};
 use crate::injection::seeded;
-use crate::network::protocol::{self, Appended, Channel, Request, Response, SnapshotHead};
-use crate::network::snapshot_transfer::Transfers;
+use crate::network::protocol::{self, AppendReply, Channel, Request, Response, SnapshotHeader};
+use crate::network::snapshot_transfer::SnapshotTransfers;
 use crate::store::state_machine::Snapshot;
-use crate::store::state_machine::{SnapshotData, aside};
+use crate::store::state_machine::{SnapshotData, block_in_place};
 
 /// Appends in flight on one connection.
 const PIPELINE_MAX: usize = 64;
@@ -46,15 +46,15 @@ const APPEND_BYTES_MAX: usize = 1 << 20;
 const APPEND_BYTES_MIN: usize = 16 << 10;
 
 /// Makes a [`PeerNetwork`] for each purpose openraft has.
-pub(crate) struct Factory {
+pub(crate) struct NetworkFactory {
     pub(crate) dialer: Dialer,
-    pub(crate) members: Arc<Members>,
-    pub(crate) transfers: Arc<Transfers>,
+    pub(crate) pool: Arc<ConnectionPool>,
+    pub(crate) transfers: Arc<SnapshotTransfers>,
     pub(crate) rpc_timeout: Duration,
     pub(crate) chunk_timeout: Duration,
 }
 
-impl RaftNetworkFactory<TypeConfig> for Factory {
+impl RaftNetworkFactory<TypeConfig> for NetworkFactory {
     type Network = PeerNetwork;
 
     async fn new_client(&mut self, target: u64, node: &Address) -> PeerNetwork {
@@ -62,7 +62,7 @@ impl RaftNetworkFactory<TypeConfig> for Factory {
             target,
             node: node.clone(),
             dialer: self.dialer.clone(),
-            members: Arc::clone(&self.members),
+            pool: Arc::clone(&self.pool),
             transfers: Arc::clone(&self.transfers),
             rpc_timeout: self.rpc_timeout,
             chunk_timeout: self.chunk_timeout,
@@ -78,8 +78,8 @@ pub(crate) struct PeerNetwork {
     target: u64,
     node: Address,
     dialer: Dialer,
-    members: Arc<Members>,
-    transfers: Arc<Transfers>,
+    pool: Arc<ConnectionPool>,
+    transfers: Arc<SnapshotTransfers>,
     rpc_timeout: Duration,
     chunk_timeout: Duration,
     /// The idle append connection; taken while a stream runs, kept only if it ended cleanly.
@@ -123,19 +123,19 @@ impl PeerNetwork {
     }
 
     /// An append did not arrive in time: the network may be too slow for its size.
-    fn send_less(&mut self) {
+    fn shrink_appends(&mut self) {
         self.append_bytes = (self.append_bytes / 4).max(APPEND_BYTES_MIN);
     }
 
-    async fn ask(&self, request: Request, action: RPCTypes) -> Result<Response, RpcError> {
-        let control = self.members.control(self.target, &self.node);
+    async fn call(&self, request: Request, action: RPCTypes) -> Result<Response, RpcError> {
+        let control = self.pool.control(self.target, &self.node);
         control.call(request, self.rpc_timeout).await.map_err(|error| match error {
             CallError::NotSent => unreachable(&io::ErrorKind::NotConnected.into()),
             CallError::Lost => self.timeout(action),
         })
     }
 
-    async fn ask_vote(
+    async fn request_vote(
         &self,
         rpc: VoteRequest<TypeConfig>,
         pre: bool,
@@ -146,7 +146,7 @@ impl PeerNetwork {
             transfer: rpc.leadership_transfer,
             pre,
         });
-        match self.ask(request, RPCTypes::Vote).await? {
+        match self.call(request, RPCTypes::Vote).await? {
             Response::Vote(reply) => Ok(VoteResponse {
                 vote: reply.vote.into_raft(),
                 vote_granted: reply.granted,
@@ -168,10 +168,10 @@ impl PeerNetwork {
         let (name, address) = (&self.node.name, &self.node.peer);
         let opened = self.dialer.open(self.target, name, address, Channel::Snapshot).await;
         let (mut reader, mut writer) = opened?;
-        let head = SnapshotHead { vote: (&vote).into(), meta };
+        let head = SnapshotHeader { vote: (&vote).into(), meta };
         writer.write_within(&head, self.chunk_timeout).await?;
         self.transfers.count_attempt(vote.leader_id.term, self.target);
-        let mut next = || aside(|| rows.next_chunk());
+        let mut next = || block_in_place(|| rows.next_chunk());
         while let Some(chunk) = next().map_err(io::Error::other)? {
             tokio::time::timeout(self.chunk_timeout, writer.write_bytes(&chunk)).await??;
         }
@@ -225,10 +225,12 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
             let input = stream::iter([first]).chain(input);
             let connection = match self.append_connection().await {
                 Ok(connection) => connection,
-                Err(_) if armed(Bug::CommitWithoutQuorum) => return Ok(seeded::as_if_heard(input)),
+                Err(_) if armed(Bug::CommitWithoutQuorum) => {
+                    return Ok(seeded::as_if_acknowledged(input));
+                }
                 Err(error) => return Err(unreachable(&error)),
             };
-            let flow = Flow {
+            let appends = AppendStream {
                 connection: Some(connection),
                 input: Some(input),
                 rest: None,
@@ -236,9 +238,9 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
                 heard: Instant::now(),
                 peer: self,
             };
-            let output = stream::unfold(flow, |mut flow| async move {
-                let result = flow.next().await?;
-                Some((result, flow))
+            let output = stream::unfold(appends, |mut appends| async move {
+                let result = appends.next().await?;
+                Some((result, appends))
             });
             Ok(output.boxed())
         })
@@ -249,7 +251,7 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
         rpc: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RpcError> {
-        self.ask_vote(rpc, false).await
+        self.request_vote(rpc, false).await
     }
 
     async fn pre_vote(
@@ -257,7 +259,7 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
         rpc: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RpcError> {
-        self.ask_vote(rpc, true).await
+        self.request_vote(rpc, true).await
     }
 
     async fn full_snapshot(
@@ -298,7 +300,7 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
             to: *req.to_node_id(),
             last: stored::log_id(req.last_log_id()),
         });
-        match self.ask(request, RPCTypes::TransferLeader).await? {
+        match self.call(request, RPCTypes::TransferLeader).await? {
             Response::Transfer(None) => Ok(Ok(())),
             Response::Transfer(Some(reason)) => {
                 tracing::info!(peer = %self.node.name, %reason, "leader transfer was refused");
@@ -319,25 +321,25 @@ fn is_local(error: &io::Error) -> bool {
 }
 
 /// One running append stream: requests go out as they come, answers come back in order.
-struct Flow<'s, S> {
+struct AppendStream<'s, S> {
     connection: Option<Connection>,
     input: Option<S>,
     /// What is left of an append that was too large.
     rest: Option<AppendRequest>,
-    sent: VecDeque<Sent>,
+    sent: VecDeque<InFlightAppend>,
     /// The last response.
     heard: Instant,
     peer: &'s mut PeerNetwork,
 }
 
 /// An append that is not answered yet.
-struct Sent {
+struct InFlightAppend {
     at: Instant,
     /// It carries only a commit index.
     is_empty: bool,
 }
 
-impl<S> Flow<'_, S>
+impl<S> AppendStream<'_, S>
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
 {
@@ -366,7 +368,7 @@ where
             let limit = since + self.peer.rpc_timeout;
             tokio::select! {
                             biased;
-                            frame = reader.read::<Appended>(), if oldest.is_some() => {
+                            frame = reader.read::<AppendReply>(), if oldest.is_some() => {
                                 let appended = match frame {
                                     Ok(Some(appended)) => appended,
                                     Ok(None) => {
@@ -391,7 +393,7 @@ where
                                 return Some(Ok(result));
                             }
                             () = tokio::time::sleep_until(limit), if oldest.is_some() => {
-                                self.peer.send_less();
+                                self.peer.shrink_appends();
                                 return Some(Err(self.peer.timeout(RPCTypes::AppendEntries)));
                             }
                             request = next_of(&mut self.rest, &mut self.input), if may_send => {
@@ -399,14 +401,14 @@ where
                                     self.input = None;
                                     continue;
                                 };
-                                self.rest = cut(&mut request, self.peer.append_bytes);
+                                self.rest = split_append(&mut request, self.peer.append_bytes);
                                 let written = writer.write_within(&request, self.peer.rpc_timeout).await;
                                 if let Err(error) = written {
-                                    self.peer.send_less();
+                                    self.peer.shrink_appends();
                                     return Some(Err(unreachable(&error)));
                                 }
                                 let is_empty = request.entries.is_empty();
-            self.sent.push_back(Sent { at: Instant::now(), is_empty });
+            self.sent.push_back(InFlightAppend { at: Instant::now(), is_empty });
                             }
                         }
         }
@@ -429,7 +431,7 @@ where
 
 /// Cuts an append that has more than this many bytes of entries, and answers the rest of it. At least
 /// one entry stays.
-fn cut(append: &mut AppendRequest, bytes_max: usize) -> Option<AppendRequest> {
+fn split_append(append: &mut AppendRequest, bytes_max: usize) -> Option<AppendRequest> {
     let mut bytes = 0;
     let fits = append.entries.iter().position(|entry| {
         bytes += entry.bytes().len();

@@ -2,8 +2,8 @@
 //!
 //! ```text
 //! most        one encoded value
-//! first       see `greeting`
-//! append      length u32 | encoded `AppendHead` | per entry: length u32, the bytes of the entry
+//! first       see `handshake`
+//! append      length u32 | encoded `AppendHeader` | per entry: length u32, the bytes of the entry
 //! requests    per request:  id u64 | kind u8 | length u32 | body
 //! responses   per response: id u64 | kind u8 | length u32 | body
 //!             kind 0: body is one encoded value
@@ -26,7 +26,7 @@ use crate::format::entry::Entry;
 use crate::format::stored::{Vote, log_id, raft_log_id};
 use crate::format::type_config::AppendRequest;
 use crate::network::protocol::{
-    AppendHead, Appended, Contact, ContactReply, Request, Response, SnapshotHead,
+    AppendHeader, AppendReply, BootstrapReply, BootstrapRequest, Request, Response, SnapshotHeader,
 };
 
 /// Something that fills one frame.
@@ -51,7 +51,7 @@ macro_rules! one_encoded_value {
     )*};
 }
 
-one_encoded_value!(Contact, ContactReply, Appended, SnapshotHead, Vote);
+one_encoded_value!(BootstrapRequest, BootstrapReply, AppendReply, SnapshotHeader, Vote);
 
 const LENGTH_BYTES: usize = 4;
 
@@ -91,7 +91,7 @@ fn take_with_length(body: &mut Bytes) -> Result<Bytes, DecodeError> {
 
 impl Frame for AppendRequest {
     fn put(&self, body: &mut Vec<u8>) {
-        let head = AppendHead {
+        let head = AppendHeader {
             vote: (&self.vote).into(),
             prev: log_id(self.prev_log_id.as_ref()),
             commit: log_id(self.leader_commit.as_ref()),
@@ -103,7 +103,7 @@ impl Frame for AppendRequest {
     }
 
     fn take(mut body: Bytes) -> Result<Self, DecodeError> {
-        let head: AppendHead = codec::decode(&take_with_length(&mut body)?)?;
+        let head: AppendHeader = codec::decode(&take_with_length(&mut body)?)?;
         if body.len() < SLICED_BYTES_MIN {
             body = Bytes::copy_from_slice(&body);
         }
@@ -213,7 +213,7 @@ mod tests {
 
     use super::*;
     use crate::format::types::{LeaderId, LogId, Payload, Proposal, Vote};
-    use crate::network::protocol::Failed;
+    use crate::network::protocol::PeerError;
 
     fn put(value: &impl Frame) -> Vec<u8> {
         let mut body = Vec::new();
@@ -284,7 +284,7 @@ mod tests {
         let decided = Stamp { revision: Revision::new(70_000), now: Millis::new(-5) };
         let answered = vec![
             (9, Response::Decided(Decided { outcome, decided, replayed: true })),
-            (1, Response::Failed(Failed::NotLeader)),
+            (1, Response::Failed(PeerError::NotLeader)),
         ];
         assert_eq!(Vec::<(u64, Response)>::take(put(&answered).into()).unwrap(), answered);
     }

@@ -9,7 +9,7 @@ use openraft::entry::RaftEntry;
 use crate::format::entry::Entry;
 use crate::format::{stored, type_config};
 use crate::network::frame::Frame;
-use crate::network::handshake::Greeting;
+use crate::network::handshake::Handshake;
 use crate::network::{protocol, stream};
 
 /// What a frame's body may be; the connection says which.
@@ -33,19 +33,19 @@ pub const KINDS: [&str; 12] = [
 pub fn reencode(kind: &str, body: &[u8]) -> Result<Vec<u8>, DecodeError> {
     let bytes = Bytes::copy_from_slice(body);
     match kind {
-        "hello" => again::<Greeting<protocol::Hello>>(bytes),
-        "welcome" => again::<Greeting<protocol::Welcome>>(bytes),
-        "contact" => again::<protocol::Contact>(bytes),
-        "contact_reply" => again::<protocol::ContactReply>(bytes),
+        "hello" => again::<Handshake<protocol::Hello>>(bytes),
+        "welcome" => again::<Handshake<protocol::Welcome>>(bytes),
+        "contact" => again::<protocol::BootstrapRequest>(bytes),
+        "contact_reply" => again::<protocol::BootstrapReply>(bytes),
         "append" => again::<type_config::AppendRequest>(bytes),
         "appended" => {
-            let raft = protocol::Appended::take(bytes)?.into_raft();
-            Ok(put(&raft.map_or(protocol::Appended::Stopped, protocol::Appended::from)))
+            let raft = protocol::AppendReply::take(bytes)?.into_raft();
+            Ok(put(&raft.map_or(protocol::AppendReply::Stopped, protocol::AppendReply::from)))
         }
         "requests" => again::<Vec<(u64, protocol::Request)>>(bytes),
         "responses" => again::<Vec<(u64, protocol::Response)>>(bytes),
         "snapshot_head" => {
-            let head = protocol::SnapshotHead::take(bytes)?;
+            let head = protocol::SnapshotHeader::take(bytes)?;
             drop(head.meta.snapshot_meta());
             Ok(put(&head))
         }

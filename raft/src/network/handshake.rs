@@ -16,30 +16,30 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::frame::Frame;
-use super::incompatible::Stranger;
+use super::incompatible::Incompatibility;
 use crate::network::protocol::{PROTOCOL, PROTOCOL_OLDEST};
 
 /// A release, and the protocols it knows.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Speaker {
+pub(crate) struct PeerVersion {
     oldest: u16,
     newest: u16,
     release: String,
 }
 
-impl Speaker {
+impl PeerVersion {
     /// This release.
     fn own() -> Self {
         let release = codec::RELEASE.to_owned();
         Self { oldest: PROTOCOL_OLDEST, newest: PROTOCOL, release }
     }
 
-    const fn understands(&self, other: &Self) -> bool {
+    const fn is_compatible_with(&self, other: &Self) -> bool {
         self.oldest <= other.newest && other.oldest <= self.newest
     }
 }
 
-impl fmt::Display for Speaker {
+impl fmt::Display for PeerVersion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { oldest, newest, release } = self;
         if oldest == newest {
@@ -52,23 +52,23 @@ impl fmt::Display for Speaker {
 
 /// A release speaks, and says something that only those who share a protocol read.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Greeting<T> {
-    speaker: Speaker,
+pub(crate) struct Handshake<T> {
+    version: PeerVersion,
     value: Option<T>,
 }
 
-impl<T> Greeting<T> {
+impl<T> Handshake<T> {
     /// In the name of this release.
     pub(crate) fn own(value: T) -> Self {
-        Self { speaker: Speaker::own(), value: Some(value) }
+        Self { version: PeerVersion::own(), value: Some(value) }
     }
 
     /// What was said, if the two releases have a protocol in common; else why nothing was.
-    pub(crate) fn understood(self) -> Result<T, Stranger> {
-        let own = Speaker::own();
-        let speaker = self.speaker;
+    pub(crate) fn into_payload(self) -> Result<T, Incompatibility> {
+        let own = PeerVersion::own();
+        let version = self.version;
         self.value.ok_or_else(|| {
-            Stranger::Release(format!("the peer is {speaker}, but this node is {own}"))
+            Incompatibility::Release(format!("the peer is {version}, but this node is {own}"))
         })
     }
 
@@ -76,15 +76,15 @@ impl<T> Greeting<T> {
     #[cfg(test)]
     pub(crate) fn foreign(release: &str, protocol: u16) -> Self {
         let release = release.to_owned();
-        Self { speaker: Speaker { oldest: protocol, newest: protocol, release }, value: None }
+        Self { version: PeerVersion { oldest: protocol, newest: protocol, release }, value: None }
     }
 }
 
-impl<T: Serialize + DeserializeOwned> Frame for Greeting<T> {
+impl<T: Serialize + DeserializeOwned> Frame for Handshake<T> {
     fn put(&self, body: &mut Vec<u8>) {
-        body.put_u16_le(self.speaker.oldest);
-        body.put_u16_le(self.speaker.newest);
-        let release = self.speaker.release.as_bytes();
+        body.put_u16_le(self.version.oldest);
+        body.put_u16_le(self.version.newest);
+        let release = self.version.release.as_bytes();
         body.put_u8(u8::try_from(release.len()).expect("a release has a short name"));
         body.put_slice(release);
         if let Some(value) = &self.value {
@@ -104,9 +104,12 @@ impl<T: Serialize + DeserializeOwned> Frame for Greeting<T> {
         }
         let release = String::from_utf8(body.split_to(length).to_vec());
         let release = release.map_err(|_| error("not a release"))?;
-        let speaker = Speaker { oldest, newest, release };
-        let value = speaker.understands(&Speaker::own()).then(|| codec::decode(&body)).transpose();
-        Ok(Self { speaker, value: value? })
+        let version = PeerVersion { oldest, newest, release };
+        let value = version
+            .is_compatible_with(&PeerVersion::own())
+            .then(|| codec::decode(&body))
+            .transpose();
+        Ok(Self { version, value: value? })
     }
 }
 
@@ -115,23 +118,23 @@ mod tests {
     use super::*;
     use crate::network::protocol::Welcome;
 
-    fn sent(greeting: &Greeting<Welcome>) -> Greeting<Welcome> {
+    fn sent(handshake: &Handshake<Welcome>) -> Handshake<Welcome> {
         let mut body = Vec::new();
-        greeting.put(&mut body);
-        Greeting::take(body.into()).unwrap()
+        handshake.put(&mut body);
+        Handshake::take(body.into()).unwrap()
     }
 
     #[test]
     fn releases_with_a_common_protocol_understand_each_other() {
-        assert_eq!(sent(&Greeting::own(Welcome::Yes)).understood(), Ok(Welcome::Yes));
-        let mut newer = Greeting::own(Welcome::Removed);
-        newer.speaker.newest = 9;
-        assert_eq!(sent(&newer).understood(), Ok(Welcome::Removed));
+        assert_eq!(sent(&Handshake::own(Welcome::Yes)).into_payload(), Ok(Welcome::Yes));
+        let mut newer = Handshake::own(Welcome::Removed);
+        newer.version.newest = 9;
+        assert_eq!(sent(&newer).into_payload(), Ok(Welcome::Removed));
     }
 
     #[test]
     fn releases_without_a_common_protocol_name_each_other() {
-        let why = sent(&Greeting::foreign("7.8.9", 9)).understood().unwrap_err();
+        let why = sent(&Handshake::foreign("7.8.9", 9)).into_payload().unwrap_err();
         let own = codec::RELEASE;
         let expected = format!(
             "the peer is release 7.8.9 (peer protocol 9), but this node is release {own} (peer \
@@ -144,8 +147,8 @@ mod tests {
     #[test]
     fn what_another_protocol_says_is_not_read() {
         let mut body = Vec::new();
-        Greeting::<Welcome>::foreign("7.8.9", 9).put(&mut body);
+        Handshake::<Welcome>::foreign("7.8.9", 9).put(&mut body);
         body.extend_from_slice(b"\xff\xfe something new");
-        assert!(Greeting::<Welcome>::take(body.into()).unwrap().understood().is_err());
+        assert!(Handshake::<Welcome>::take(body.into()).unwrap().into_payload().is_err());
     }
 }

@@ -11,7 +11,7 @@ use crate::interface::result::StartError;
 
 /// Why two nodes cannot talk to each other. Trying again does not help.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(crate) enum Stranger {
+pub(crate) enum Incompatibility {
     /// Their releases have no protocol in common.
     #[error("{0}")]
     Release(String),
@@ -23,13 +23,13 @@ pub(crate) enum Stranger {
     Certificate(String),
 }
 
-impl From<Stranger> for io::Error {
-    fn from(stranger: Stranger) -> Self {
-        Self::other(stranger)
+impl From<Incompatibility> for io::Error {
+    fn from(incompatibility: Incompatibility) -> Self {
+        Self::other(incompatibility)
     }
 }
 
-impl Stranger {
+impl Incompatibility {
     /// What is wrong with the peer, if that is why a connection failed.
     pub(crate) fn of(error: &io::Error) -> Option<&Self> {
         error.get_ref()?.downcast_ref()
@@ -48,21 +48,21 @@ impl Stranger {
 
 /// The members that are strangers, by id.
 #[derive(Clone, Default)]
-pub(crate) struct Strangers(Arc<Known>);
+pub(crate) struct IncompatiblePeers(Arc<Inner>);
 
 #[derive(Default)]
-struct Known {
-    members: Mutex<BTreeMap<u64, Stranger>>,
+struct Inner {
+    members: Mutex<BTreeMap<u64, Incompatibility>>,
     has_other_key: AtomicBool,
 }
 
-impl Strangers {
-    pub(crate) fn add(&self, id: u64, stranger: Stranger) {
-        self.0.members.lock().insert(id, stranger);
+impl IncompatiblePeers {
+    pub(crate) fn add(&self, id: u64, incompatibility: Incompatibility) {
+        self.0.members.lock().insert(id, incompatibility);
     }
 
     pub(crate) fn why(&self, id: u64) -> Option<String> {
-        self.0.members.lock().get(&id).map(Stranger::to_string)
+        self.0.members.lock().get(&id).map(Incompatibility::to_string)
     }
 
     /// It was understood after all: it was started again with another binary or key.
@@ -71,11 +71,12 @@ impl Strangers {
     }
 
     /// Why this node cannot take part: if it is a stranger to a majority of the voters.
-    pub(crate) fn majority(&self, voters: &[u64]) -> Option<(Stranger, String)> {
-        let strangers = self.0.members.lock();
-        let among: Vec<&Stranger> = voters.iter().filter_map(|id| strangers.get(id)).collect();
+    pub(crate) fn majority(&self, voters: &[u64]) -> Option<(Incompatibility, String)> {
+        let incompatible_peers = self.0.members.lock();
+        let among: Vec<&Incompatibility> =
+            voters.iter().filter_map(|id| incompatible_peers.get(id)).collect();
         let first = among.first().filter(|_| among.len() * 2 > voters.len()).copied().cloned();
-        let has_other_key = matches!(first, Some(Stranger::Key(_)));
+        let has_other_key = matches!(first, Some(Incompatibility::Key(_)));
         self.0.has_other_key.store(has_other_key, Ordering::Relaxed);
         let (count, voters) = (among.len(), voters.len());
         first.map(|first| {
@@ -97,17 +98,17 @@ mod tests {
 
     #[test]
     fn a_node_ends_only_when_a_majority_of_voters_cannot_talk_to_it() {
-        let strangers = Strangers::default();
-        strangers.add(2, Stranger::Release("two".to_owned()));
-        strangers.add(9, Stranger::Release("no voter".to_owned()));
-        assert_eq!(strangers.majority(&[1, 2, 3]), None);
-        assert_eq!(strangers.majority(&[1, 2]), None, "half is no majority");
-        strangers.add(3, Stranger::Key("three".to_owned()));
-        let (_, why) = strangers.majority(&[1, 2, 3]).unwrap();
+        let incompatible_peers = IncompatiblePeers::default();
+        incompatible_peers.add(2, Incompatibility::Release("two".to_owned()));
+        incompatible_peers.add(9, Incompatibility::Release("no voter".to_owned()));
+        assert_eq!(incompatible_peers.majority(&[1, 2, 3]), None);
+        assert_eq!(incompatible_peers.majority(&[1, 2]), None, "half is no majority");
+        incompatible_peers.add(3, Incompatibility::Key("three".to_owned()));
+        let (_, why) = incompatible_peers.majority(&[1, 2, 3]).unwrap();
         assert!(why.ends_with("2 of 3 voters cannot talk to it, because two"), "{why}");
-        strangers.remove(2);
-        assert_eq!(strangers.majority(&[1, 2, 3]), None);
-        assert!(!strangers.have_other_key());
-        assert!(strangers.majority(&[3]).is_some() && strangers.have_other_key());
+        incompatible_peers.remove(2);
+        assert_eq!(incompatible_peers.majority(&[1, 2, 3]), None);
+        assert!(!incompatible_peers.have_other_key());
+        assert!(incompatible_peers.majority(&[3]).is_some() && incompatible_peers.have_other_key());
     }
 }

@@ -15,10 +15,10 @@ use super::tls::PeerKeys;
 
 /// How many callers from one network may be proving who they are. A cluster needs a few for each
 /// node; more are turned away, so that strangers take neither memory nor files from the node.
-const PROVING_MAX: usize = 64;
+const HANDSHAKES_PER_NETWORK_MAX: usize = 64;
 
 /// The same for all networks together.
-const PROVING_IN_ALL_MAX: usize = 1024;
+const HANDSHAKES_MAX: usize = 1024;
 
 /// A pause after the system refused a connection: it may be out of files.
 const REFUSED_PAUSE: Duration = Duration::from_millis(100);
@@ -35,7 +35,7 @@ fn network(address: IpAddr) -> IpAddr {
 pub(crate) struct Listener {
     socket: TcpListener,
     keys: PeerKeys,
-    proving: JoinSet<io::Result<Connection>>,
+    handshakes: JoinSet<io::Result<Connection>>,
     /// Each caller that is proving who it is holds a copy of its network's entry.
     callers: BTreeMap<IpAddr, Arc<()>>,
 }
@@ -43,7 +43,7 @@ pub(crate) struct Listener {
 impl Listener {
     pub(crate) async fn bind(address: SocketAddr, keys: PeerKeys) -> io::Result<Self> {
         let socket = TcpListener::bind(address).await?;
-        Ok(Self { socket, keys, proving: JoinSet::new(), callers: BTreeMap::new() })
+        Ok(Self { socket, keys, handshakes: JoinSet::new(), callers: BTreeMap::new() })
     }
 
     #[cfg(test)]
@@ -56,13 +56,13 @@ impl Listener {
         loop {
             tokio::select! {
                 accepted = self.socket.accept() => match accepted {
-                    Ok((socket, from)) => self.prove(socket, from.ip()),
+                    Ok((socket, from)) => self.start_handshake(socket, from.ip()),
                     Err(error) => {
                         tracing::warn!(%error, "cannot take a peer connection");
                         tokio::time::sleep(REFUSED_PAUSE).await;
                     }
                 },
-                Some(proved) = self.proving.join_next() => match proved {
+                Some(authenticated) = self.handshakes.join_next() => match authenticated {
                     Ok(Ok(connection)) => return connection,
                     Ok(Err(error)) => tracing::debug!(%error, "a caller was turned away"),
                     Err(error) => tracing::warn!(%error, "a caller was dropped"),
@@ -71,19 +71,19 @@ impl Listener {
         }
     }
 
-    fn prove(&mut self, socket: TcpStream, from: IpAddr) {
+    fn start_handshake(&mut self, socket: TcpStream, from: IpAddr) {
         self.callers.retain(|_, entry| Arc::strong_count(entry) > 1);
         let entry = Arc::clone(self.callers.entry(network(from)).or_default());
-        let is_full = self.proving.len() >= PROVING_IN_ALL_MAX;
-        if is_full || Arc::strong_count(&entry) - 1 > PROVING_MAX {
+        let is_full = self.handshakes.len() >= HANDSHAKES_MAX;
+        if is_full || Arc::strong_count(&entry) - 1 > HANDSHAKES_PER_NETWORK_MAX {
             tracing::debug!(%from, "a caller was turned away: there are too many");
             return;
         }
         let keys = self.keys.clone();
-        self.proving.spawn(async move {
-            let proved = stream::accept(socket, &keys, HELLO_MAX).await;
+        self.handshakes.spawn(async move {
+            let authenticated = stream::accept(socket, &keys, HELLO_MAX).await;
             drop(entry);
-            proved
+            authenticated
         });
     }
 }

@@ -28,11 +28,11 @@ use std::time::Duration;
 
 use tokio::runtime::Handle;
 
-use crate::interface::fatal::{FailureSlot, exit};
+use crate::interface::fatal::{FatalErrorSlot, exit};
 use crate::network::protocol::{Channel, Hello, Welcome};
 use addresses::Addresses;
-use handshake::Greeting;
-use incompatible::{Stranger, Strangers};
+use handshake::Handshake;
+use incompatible::{Incompatibility, IncompatiblePeers};
 use stream::{Connection, FrameReader, FrameWriter};
 use tls::PeerKeys;
 
@@ -51,9 +51,9 @@ pub(crate) struct Dialer {
     pub(crate) addresses: Addresses,
     pub(crate) connect_timeout: Duration,
     pub(crate) keys: PeerKeys,
-    pub(crate) failure: FailureSlot,
+    pub(crate) fatal: FatalErrorSlot,
     /// Members that this node cannot talk to.
-    pub(crate) strangers: Strangers,
+    pub(crate) incompatible_peers: IncompatiblePeers,
     /// Where connections live, whichever runtime their first caller is on.
     pub(crate) runtime: Handle,
 }
@@ -70,23 +70,23 @@ impl Dialer {
         let now_at = self.addresses.of(to);
         let address = now_at.as_deref().unwrap_or(address);
         let address = self.dial.get(name).map_or(address, String::as_str);
-        let mut opened = self.introduce(to, name, address, channel).await;
+        let mut opened = self.connect(to, name, address, channel).await;
         if opened.is_err()
             && !self.dial.contains_key(name)
             && let Some(other) = self.addresses.other(name, address)
         {
-            opened = self.introduce(to, name, other, channel).await.or(opened);
+            opened = self.connect(to, name, other, channel).await.or(opened);
         }
         if let Err(error) = &opened {
-            self.addresses.complain(to, name, address, error);
-            if let Some(stranger) = Stranger::of(error) {
-                self.strangers.add(to, stranger.clone());
+            self.addresses.log_unreachable(to, name, address, error);
+            if let Some(incompatibility) = Incompatibility::of(error) {
+                self.incompatible_peers.add(to, incompatibility.clone());
             }
         }
         opened
     }
 
-    async fn introduce(
+    async fn connect(
         &self,
         to: u64,
         name: &str,
@@ -97,7 +97,7 @@ impl Dialer {
         let (mut reader, mut writer) = opened?;
         if let Some(id) = reader.certified.filter(|id| *id != to) {
             let why = format!("the peer has the certificate of node {id}, not of node {to}");
-            return Err(Stranger::Certificate(why).into());
+            return Err(Incompatibility::Certificate(why).into());
         }
         let hello = Hello {
             cluster_uuid: self.cluster_uuid.clone(),
@@ -106,9 +106,9 @@ impl Dialer {
             to,
             channel,
         };
-        match introduce(hello, &mut reader, &mut writer, self.connect_timeout).await? {
+        match send_hello(hello, &mut reader, &mut writer, self.connect_timeout).await? {
             Welcome::Yes => {
-                self.strangers.remove(to);
+                self.incompatible_peers.remove(to);
                 Ok((reader, writer))
             }
             Welcome::No(reason) => Err(io::Error::new(io::ErrorKind::ConnectionRefused, reason)),
@@ -117,43 +117,43 @@ impl Dialer {
                     "the cluster was recovered on {name} without this node: move its data directory \
                      away, and run `firstcome cluster join`"
                 );
-                self.failure.set(exit::IDENTITY, why.clone());
+                self.fatal.set(exit::IDENTITY, why.clone());
                 Err(io::Error::new(io::ErrorKind::ConnectionRefused, why))
             }
             Welcome::Removed => {
-                self.failure.set(exit::REMOVED, format!("{name} says this node was removed"));
+                self.fatal.set(exit::REMOVED, format!("{name} says this node was removed"));
                 Err(io::Error::new(io::ErrorKind::ConnectionRefused, "removed from the cluster"))
             }
         }
     }
 }
 
-/// Says who calls, and takes the answer. Fails with a [`Stranger`] if the two releases have no
+/// Says who calls, and takes the answer. Fails with a [`Incompatibility`] if the two releases have no
 /// protocol in common.
-pub(crate) async fn introduce(
+pub(crate) async fn send_hello(
     hello: Hello,
     reader: &mut FrameReader,
     writer: &mut FrameWriter,
     limit: Duration,
 ) -> io::Result<Welcome> {
-    writer.write_within(&Greeting::own(hello), limit).await?;
+    writer.write_within(&Handshake::own(hello), limit).await?;
     // In TLS 1.3, a dialler learns only now that its certificate was refused.
-    let greeting: Greeting<Welcome> = reader.expect(limit).await.map_err(certificate::explain)?;
-    Ok(greeting.understood()?)
+    let handshake: Handshake<Welcome> = reader.expect(limit).await.map_err(certificate::explain)?;
+    Ok(handshake.into_payload()?)
 }
 
 /// Takes a caller's introduction; one of another protocol is told so, and is an error.
-pub(crate) async fn take_introduction(
+pub(crate) async fn accept_hello(
     reader: &mut FrameReader,
     writer: &mut FrameWriter,
     limit: Duration,
 ) -> io::Result<Hello> {
-    let greeting: Greeting<Hello> = reader.expect(limit).await?;
-    match greeting.understood() {
+    let handshake: Handshake<Hello> = reader.expect(limit).await?;
+    match handshake.into_payload() {
         Ok(hello) => Ok(hello),
         Err(why) => {
             tracing::warn!(%why, "turned a peer away");
-            writer.write_within(&Greeting::own(Welcome::No(why.to_string())), limit).await?;
+            writer.write_within(&Handshake::own(Welcome::No(why.to_string())), limit).await?;
             Err(why.into())
         }
     }

@@ -6,32 +6,32 @@ use parking_lot::Mutex;
 use tokio::task::{AbortHandle, JoinHandle};
 
 use super::Dialer;
-use super::incompatible::Strangers;
-use super::rpc::Rpc;
+use super::incompatible::IncompatiblePeers;
+use super::rpc::RpcClient;
 use crate::format::types::Address;
 use crate::network::protocol::Channel;
 
-struct Links {
-    control: Rpc,
-    forward: Rpc,
+struct Connections {
+    control: RpcClient,
+    forward: RpcClient,
 }
 
 /// Connections by member id; made on first use.
-pub(crate) struct Members {
+pub(crate) struct ConnectionPool {
     dialer: Dialer,
-    links: Mutex<BTreeMap<u64, Links>>,
+    connections: Mutex<BTreeMap<u64, Connections>>,
     tasks: Mutex<Vec<AbortHandle>>,
 }
 
-impl Members {
+impl ConnectionPool {
     pub(crate) const fn new(dialer: Dialer) -> Self {
-        Self { dialer, links: Mutex::new(BTreeMap::new()), tasks: Mutex::new(Vec::new()) }
+        Self { dialer, connections: Mutex::new(BTreeMap::new()), tasks: Mutex::new(Vec::new()) }
     }
 
     /// For votes, read indexes, clocks and status.
-    pub(crate) fn control(&self, id: u64, address: &Address) -> Rpc {
-        let mut links = self.links.lock();
-        links.entry(id).or_insert_with(|| self.open(id, address)).control.clone()
+    pub(crate) fn control(&self, id: u64, address: &Address) -> RpcClient {
+        let mut connections = self.connections.lock();
+        connections.entry(id).or_insert_with(|| self.open(id, address)).control.clone()
     }
 
     /// For forwarded commands; `None` if the address of `id` is unknown.
@@ -39,14 +39,14 @@ impl Members {
         &self,
         id: u64,
         address: impl FnOnce() -> Option<Address>,
-    ) -> Option<Rpc> {
-        let mut links = self.links.lock();
-        if let Some(known) = links.get(&id) {
+    ) -> Option<RpcClient> {
+        let mut connections = self.connections.lock();
+        if let Some(known) = connections.get(&id) {
             return Some(known.forward.clone());
         }
         let opened = self.open(id, &address()?);
         let forward = opened.forward.clone();
-        links.insert(id, opened);
+        connections.insert(id, opened);
         Some(forward)
     }
 
@@ -57,17 +57,20 @@ impl Members {
     }
 
     /// Takes where the members are now, for connections that are opened from now on.
-    pub(crate) fn locate<'m>(&self, members: impl Iterator<Item = (&'m u64, &'m Address)>) {
+    pub(crate) fn update_addresses<'m>(
+        &self,
+        members: impl Iterator<Item = (&'m u64, &'m Address)>,
+    ) {
         self.dialer.addresses.update(members);
     }
 
     /// Drops the connections to all but these; requests in flight still get their answers.
-    pub(crate) fn keep(&self, is_member: impl Fn(u64) -> bool) {
-        self.links.lock().retain(|id, _| is_member(*id));
+    pub(crate) fn retain(&self, is_member: impl Fn(u64) -> bool) {
+        self.connections.lock().retain(|id, _| is_member(*id));
     }
 
     /// Spawns a task on the runtime of the connections, whichever one the caller is on. It runs to
-    /// its end, but not beyond [`Members::stop`].
+    /// its end, but not beyond [`ConnectionPool::stop`].
     pub(crate) fn spawn<T: Send + 'static>(
         &self,
         task: impl Future<Output = T> + Send + 'static,
@@ -87,15 +90,15 @@ impl Members {
     }
 
     /// Members that this node cannot talk to.
-    pub(crate) const fn strangers(&self) -> &Strangers {
-        &self.dialer.strangers
+    pub(crate) const fn incompatible_peers(&self) -> &IncompatiblePeers {
+        &self.dialer.incompatible_peers
     }
 
-    fn open(&self, id: u64, address: &Address) -> Links {
+    fn open(&self, id: u64, address: &Address) -> Connections {
         let open = |channel| {
             let (name, peer) = (address.name.clone(), address.peer.clone());
-            Rpc::new(self.dialer.clone(), id, name, peer, channel)
+            RpcClient::new(self.dialer.clone(), id, name, peer, channel)
         };
-        Links { control: open(Channel::Control), forward: open(Channel::Forward) }
+        Connections { control: open(Channel::Control), forward: open(Channel::Forward) }
     }
 }

@@ -32,10 +32,10 @@ pub(crate) enum Channel {
     /// One snapshot.
     Snapshot,
     /// First contact: no identity is checked yet.
-    Contact,
+    Bootstrap,
 }
 
-/// First frame of every connection, in a [`crate::network::handshake::Greeting`].
+/// First frame of every connection, in a [`crate::network::handshake::Handshake`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Hello {
     pub(crate) cluster_uuid: String,
@@ -60,7 +60,7 @@ pub(crate) enum Welcome {
 
 /// The head of an append; its entries follow as they are stored. None: a heartbeat.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct AppendHead {
+pub(crate) struct AppendHeader {
     pub(crate) vote: Vote,
     pub(crate) prev: Option<LogId>,
     pub(crate) commit: Option<LogId>,
@@ -68,7 +68,7 @@ pub(crate) struct AppendHead {
 
 /// Answer to one append.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) enum Appended {
+pub(crate) enum AppendReply {
     /// Everything up to here matches and is durable.
     Matches(Option<LogId>),
     /// The entry before is another one here.
@@ -79,7 +79,7 @@ pub(crate) enum Appended {
     Stopped,
 }
 
-impl From<type_config::AppendResult> for Appended {
+impl From<type_config::AppendResult> for AppendReply {
     fn from(result: type_config::AppendResult) -> Self {
         match result {
             Ok(id) => Self::Matches(log_id(id.as_ref())),
@@ -89,7 +89,7 @@ impl From<type_config::AppendResult> for Appended {
     }
 }
 
-impl Appended {
+impl AppendReply {
     /// `None`: the peer has stopped.
     pub(crate) fn into_raft(self) -> Option<type_config::AppendResult> {
         match self {
@@ -125,7 +125,7 @@ pub(crate) struct TransferRequest {
 
 /// The head of a snapshot stream; chunks follow.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct SnapshotHead {
+pub(crate) struct SnapshotHeader {
     pub(crate) vote: Vote,
     pub(crate) meta: Meta,
 }
@@ -141,7 +141,7 @@ pub(crate) enum Request {
     Hash {
         revision: u64,
     },
-    Admin(Admin),
+    Admin(AdminRequest),
     /// Whether the node that is asked is drained from now on.
     Drain(bool),
     /// Has the node read its certificates again. It answers with its status.
@@ -158,7 +158,7 @@ pub(crate) enum Request {
 
 /// Membership and leadership verbs, carried to the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) enum Admin {
+pub(crate) enum AdminRequest {
     Add(Address),
     Change(Change),
     Transfer(Option<u64>),
@@ -190,7 +190,7 @@ pub(crate) enum Response {
     Status(Box<Report>),
     Hash(Option<u128>),
     Admin(u64),
-    Failed(Failed),
+    Failed(PeerError),
     FileStored(bool),
     File(Option<Bytes>),
     FilesIntact(Vec<bool>),
@@ -201,7 +201,7 @@ pub(crate) enum Response {
 
 /// Why a peer did not do it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) enum Failed {
+pub(crate) enum PeerError {
     /// Not executed: it does not lead.
     NotLeader,
     /// Not executed: no majority behind it.
@@ -218,7 +218,7 @@ pub(crate) enum Failed {
 
 /// Questions of first contact.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) enum Contact {
+pub(crate) enum BootstrapRequest {
     /// Who are you, and do you hold data?
     Probe,
     /// Become this node of this cluster.
@@ -228,7 +228,7 @@ pub(crate) enum Contact {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) enum ContactReply {
+pub(crate) enum BootstrapReply {
     /// Empty directory; `bootstrap` tells whether it waits for a first start.
     Vacant {
         name: String,

@@ -43,11 +43,11 @@ struct Call {
 
 /// Handle to the connection; cheap to clone. The connection ends with the last handle.
 #[derive(Clone)]
-pub(crate) struct Rpc {
+pub(crate) struct RpcClient {
     calls: mpsc::UnboundedSender<Call>,
 }
 
-impl Rpc {
+impl RpcClient {
     pub(crate) fn new(
         dialer: Dialer,
         to: u64,
@@ -57,8 +57,9 @@ impl Rpc {
     ) -> Self {
         let (calls, queue) = mpsc::unbounded_channel();
         let runtime = dialer.runtime.clone();
-        let link = Link { dialer, to, name, address, channel, queue, waiting: BTreeMap::new() };
-        runtime.spawn(link.run());
+        let task =
+            ConnectionTask { dialer, to, name, address, channel, queue, waiting: BTreeMap::new() };
+        runtime.spawn(task.run());
         Self { calls }
     }
 
@@ -79,19 +80,19 @@ impl Rpc {
     }
 }
 
-type Waiting = BTreeMap<u64, oneshot::Sender<Result<Response, CallError>>>;
+type PendingCalls = BTreeMap<u64, oneshot::Sender<Result<Response, CallError>>>;
 
-struct Link {
+struct ConnectionTask {
     dialer: Dialer,
     to: u64,
     name: String,
     address: String,
     channel: Channel,
     queue: mpsc::UnboundedReceiver<Call>,
-    waiting: Waiting,
+    waiting: PendingCalls,
 }
 
-impl Link {
+impl ConnectionTask {
     async fn run(mut self) {
         let mut next_id = 0;
         while let Some(first) = self.queue.recv().await {
@@ -107,7 +108,7 @@ impl Link {
                     continue;
                 }
             };
-            let ended = self.converse(reader, writer, first, &mut next_id).await;
+            let ended = self.exchange(reader, writer, first, &mut next_id).await;
             if let Err(error) = ended {
                 tracing::debug!(peer = %self.name, %error, "connection to peer ended");
             }
@@ -118,7 +119,7 @@ impl Link {
     }
 
     /// Reads and writes concurrently: two ends that only wrote would wait for each other.
-    async fn converse(
+    async fn exchange(
         &mut self,
         mut reader: FrameReader,
         mut writer: FrameWriter,
@@ -133,7 +134,7 @@ impl Link {
             Ok::<(), io::Error>(())
         };
         let (queue, waiting) = (&mut self.queue, &mut self.waiting);
-        let conversation = async move {
+        let exchanging = async move {
             let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
             frames.try_send(batch(first, queue, waiting, next_id)).map_err(|_| gone())?;
             let mut heard = Instant::now();
@@ -169,7 +170,7 @@ impl Link {
         };
         tokio::select! {
             ended = to_socket => ended,
-            ended = conversation => ended,
+            ended = exchanging => ended,
         }
     }
 }
@@ -179,7 +180,7 @@ impl Link {
 fn batch(
     first: Call,
     queue: &mut mpsc::UnboundedReceiver<Call>,
-    waiting: &mut Waiting,
+    waiting: &mut PendingCalls,
     next_id: &mut u64,
 ) -> Vec<(u64, Request)> {
     let mut batch = Vec::new();

@@ -21,7 +21,7 @@ const RESTARTS_MAX: u32 = 3;
 
 /// Transfers by number, each until its receiver has caught up.
 #[derive(Default)]
-pub(crate) struct Transfers {
+pub(crate) struct SnapshotTransfers {
     numbered: Mutex<BTreeMap<u64, Receiver>>,
     /// How often a snapshot was begun since the last one arrived, by term and member.
     attempts: Mutex<BTreeMap<(u64, u64), u32>>,
@@ -44,18 +44,18 @@ struct CatchingUp {
 }
 
 /// A snapshot on its way; dropped before it arrived, it holds nothing.
-pub(crate) struct Transfer<'t> {
-    transfers: &'t Transfers,
+pub(crate) struct TransferGuard<'t> {
+    transfers: &'t SnapshotTransfers,
     number: u64,
 }
 
-impl Transfers {
+impl SnapshotTransfers {
     /// A snapshot up to `index` goes to `member`.
-    pub(crate) fn begin(&self, member: u64, index: u64) -> Transfer<'_> {
+    pub(crate) fn begin(&self, member: u64, index: u64) -> TransferGuard<'_> {
         let mut numbered = self.numbered.lock();
         let number = numbered.last_key_value().map_or(0, |(last, _)| last + 1);
         numbered.insert(number, Receiver { member, has: index, catching_up: None });
-        Transfer { transfers: self, number }
+        TransferGuard { transfers: self, number }
     }
 
     /// A member has taken the connection for a snapshot. One that is down does not get this far.
@@ -74,12 +74,12 @@ impl Transfers {
     /// How far the log may be purged, of `upto`: less what receivers read next.
     ///
     /// `matched` tells up to where a member's log is known to equal this leader's, and `None` if it
-    /// is no member, or this no leader. A receiver that has not come closer for `patience` is let
+    /// is no member, or this no leader. A receiver that has not come closer for `stall_timeout` is let
     /// go.
     pub(crate) fn purgeable(
         &self,
         upto: u64,
-        patience: Duration,
+        stall_timeout: Duration,
         matched: impl Fn(u64) -> Option<u64>,
     ) -> u64 {
         let mut numbered = self.numbered.lock();
@@ -92,13 +92,13 @@ impl Transfers {
             if distance < catching_up.distance {
                 *catching_up = CatchingUp { distance, since: Instant::now() };
             }
-            distance > 0 && catching_up.since.elapsed() < patience
+            distance > 0 && catching_up.since.elapsed() < stall_timeout
         });
         numbered.values().map(|receiver| receiver.has).fold(upto, u64::min)
     }
 }
 
-impl Transfer<'_> {
+impl TransferGuard<'_> {
     /// The member has it.
     pub(crate) fn arrived(self) {
         if let Some(receiver) = self.transfers.numbered.lock().get_mut(&self.number) {
@@ -109,7 +109,7 @@ impl Transfer<'_> {
     }
 }
 
-impl Drop for Transfer<'_> {
+impl Drop for TransferGuard<'_> {
     fn drop(&mut self) {
         let mut numbered = self.transfers.numbered.lock();
         if numbered.get(&self.number).is_some_and(|receiver| receiver.catching_up.is_none()) {

@@ -11,7 +11,7 @@ use tokio_rustls::TlsStream;
 
 use super::frame::Frame;
 use super::socket::TcpStream;
-use super::tls::{PeerKeys, Proved};
+use super::tls::{Authenticated, PeerKeys};
 
 /// 16 MiB: an append of 4096 entries of 4 KiB.
 pub(crate) const FRAME_BYTES_MAX: usize = 16 << 20;
@@ -63,7 +63,7 @@ pub(crate) struct FrameWriter {
     buffer: Vec<u8>,
 }
 
-fn split((stream, certified): Proved) -> Connection {
+fn split((stream, certified): Authenticated) -> Connection {
     let (read, write) = tokio::io::split(stream);
     (
         FrameReader { half: read, buffer: BytesMut::with_capacity(64 << 10), certified },

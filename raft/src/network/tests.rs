@@ -12,8 +12,8 @@ use openraft::raft::AppendEntriesRequest;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::listener::Listener;
-use super::pool::Members;
-use super::rpc::Rpc;
+use super::pool::ConnectionPool;
+use super::rpc::RpcClient;
 use super::*;
 use crate::Node;
 use crate::format::entry::Entry;
@@ -21,7 +21,9 @@ use crate::format::stored;
 use crate::format::type_config::{AppendRequest, TypeConfig};
 use crate::format::types::{Address, LogId, Payload, Proposal, Vote};
 use crate::interface::application::Idle;
-use crate::network::protocol::{Admin, Appended, Failed, Request, Response, SnapshotHead};
+use crate::network::protocol::{
+    AdminRequest, AppendReply, PeerError, Request, Response, SnapshotHeader,
+};
 use crate::node::stub::{self, DEADLINE};
 
 /// 24 MiB: loopback takes about 10 each way before a writer waits.
@@ -36,9 +38,9 @@ fn dialer(cluster_uuid: String) -> Dialer {
         dial: BTreeMap::new(),
         addresses: Addresses::default(),
         connect_timeout: DEADLINE,
-        failure: FailureSlot::default(),
+        fatal: FatalErrorSlot::default(),
         keys: stub::keys(),
-        strangers: Strangers::default(),
+        incompatible_peers: IncompatiblePeers::default(),
         runtime: Handle::current(),
     }
 }
@@ -49,8 +51,8 @@ async fn network_to(peer: String) -> client::PeerNetwork {
 
 async fn network_within(rpc_timeout: Duration, peer: String) -> client::PeerNetwork {
     let dialer = dialer(String::new());
-    let mut factory = client::Factory {
-        members: Arc::new(Members::new(dialer.clone())),
+    let mut factory = client::NetworkFactory {
+        pool: Arc::new(ConnectionPool::new(dialer.clone())),
         dialer,
         transfers: Arc::default(),
         rpc_timeout,
@@ -67,10 +69,10 @@ fn heartbeat() -> AppendEntriesRequest<TypeConfig> {
 /// Takes one connection, and reads nothing of it before it has sent all it has to say.
 async fn talk_first(mut listener: Listener) -> io::Result<()> {
     let (mut reader, mut writer) = listener.accept().await;
-    stub::greeted(&mut reader).await?;
-    writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await?;
+    stub::read_hello(&mut reader).await?;
+    writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
     // To a question that nobody asked: the other end drops it.
-    let long = Response::Failed(Failed::Rejected("x".repeat(MESSAGE_BYTES)));
+    let long = Response::Failed(PeerError::Rejected("x".repeat(MESSAGE_BYTES)));
     for _ in 0..MESSAGES {
         writer.write_within(&vec![(0_u64, long.clone())], DEADLINE).await?;
     }
@@ -89,7 +91,7 @@ async fn the_asking_end_reads_answers_while_its_questions_wait_for_the_socket() 
     let listener = stub::listener().await;
     let address = listener.address();
     let peer = tokio::spawn(talk_first(listener));
-    let rpc = Rpc::new(dialer(String::new()), 9, "n9".to_owned(), address, Channel::Forward);
+    let rpc = RpcClient::new(dialer(String::new()), 9, "n9".to_owned(), address, Channel::Forward);
     let question = Request::Propose(Bytes::from(vec![7; MESSAGE_BYTES]));
     let answers = join_all((0..MESSAGES).map(|_| rpc.call(question.clone(), DEADLINE))).await;
     for answer in answers {
@@ -106,7 +108,7 @@ async fn a_link_outlives_the_runtime_of_its_first_caller() {
     let listener = stub::listener().await;
     let address = listener.address();
     let peer = tokio::spawn(stub::run("n9", listener));
-    let members = Members::new(dialer(String::new()));
+    let members = ConnectionPool::new(dialer(String::new()));
     let address = Address { name: "n9".to_owned(), api: String::new(), peer: address };
     let handlers = tokio::runtime::Builder::new_multi_thread().enable_all().build().unwrap();
     let (link, answer) = handlers
@@ -120,7 +122,7 @@ async fn a_link_outlives_the_runtime_of_its_first_caller() {
     // Waits until nothing of it runs any more.
     tokio::task::spawn_blocking(move || drop(handlers)).await.unwrap();
     for answer in [answer, link.call(Request::ReadIndex, DEADLINE).await] {
-        assert_eq!(answer, Ok(Response::Failed(Failed::NotLeader)));
+        assert_eq!(answer, Ok(Response::Failed(PeerError::NotLeader)));
     }
     peer.abort();
 }
@@ -165,7 +167,7 @@ async fn a_given_up_append_leaves_its_dial_to_the_next() {
     let first = network.append_entries(heartbeat(), option());
     let arrived = async {
         let (mut reader, writer) = listener.accept().await;
-        stub::greeted(&mut reader).await.unwrap();
+        stub::read_hello(&mut reader).await.unwrap();
         (reader, writer)
     };
     let (mut reader, mut writer) = tokio::select! {
@@ -173,7 +175,7 @@ async fn a_given_up_append_leaves_its_dial_to_the_next() {
         halves = arrived => halves,
     };
     drop(listener);
-    writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await.unwrap();
+    writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await.unwrap();
     let second = network.append_entries(heartbeat(), option());
     let sent = reader.expect::<AppendRequest>(DEADLINE);
     tokio::select! {
@@ -186,13 +188,13 @@ async fn a_given_up_append_leaves_its_dial_to_the_next() {
 async fn far_away(mut listener: Listener) -> io::Result<()> {
     loop {
         let (mut reader, mut writer) = listener.accept().await;
-        stub::greeted(&mut reader).await?;
-        writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await?;
+        stub::read_hello(&mut reader).await?;
+        writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
         while let Ok(Some(append)) = reader.read::<AppendRequest>().await {
             let bytes: usize = append.entries.iter().map(|entry| entry.bytes().len()).sum();
             tokio::time::sleep(Duration::from_millis(bytes as u64 >> 10)).await;
             let last = append.entries.last().map(|entry| entry.log_id);
-            let answer = Appended::Matches(stored::log_id(last.as_ref()));
+            let answer = AppendReply::Matches(stored::log_id(last.as_ref()));
             if writer.write_within(&answer, DEADLINE).await.is_err() {
                 break;
             }
@@ -248,14 +250,14 @@ async fn the_answering_end_reads_questions_while_its_answers_wait_for_the_socket
     let (mut reader, mut writer) = dialer.open(1, "n1", &address, Channel::Forward).await.unwrap();
     // No address: the refusal repeats it, so the answer is as long as the question.
     let peer = "x".repeat(MESSAGE_BYTES);
-    let question = Request::Admin(Admin::Move { id: 1, api: String::new(), peer });
+    let question = Request::Admin(AdminRequest::Move { id: 1, api: String::new(), peer });
     for id in 1..=MESSAGES {
         writer.write_within(&vec![(id, question.clone())], DEADLINE).await.unwrap();
     }
     let mut answered = Vec::new();
     while answered.len() < usize::try_from(MESSAGES).unwrap() {
         for (id, answer) in reader.expect::<Vec<(u64, Response)>>(DEADLINE).await.unwrap() {
-            let Response::Failed(Failed::Rejected(why)) = answer else { panic!("{answer:?}") };
+            let Response::Failed(PeerError::Rejected(why)) = answer else { panic!("{answer:?}") };
             assert!(why.len() > MESSAGE_BYTES);
             answered.push(id);
         }
@@ -268,8 +270,8 @@ async fn the_answering_end_reads_questions_while_its_answers_wait_for_the_socket
 /// A peer of a release that has no protocol in common with this one, for one connection.
 async fn foreign_peer(mut listener: Listener) -> io::Result<()> {
     let (mut reader, mut writer) = listener.accept().await;
-    stub::greeted(&mut reader).await?;
-    writer.write_within(&Greeting::<Welcome>::foreign("7.8.9", 9), DEADLINE).await
+    stub::read_hello(&mut reader).await?;
+    writer.write_within(&Handshake::<Welcome>::foreign("7.8.9", 9), DEADLINE).await
 }
 
 fn names_both_releases(why: &str) -> bool {
@@ -284,7 +286,7 @@ async fn a_peer_of_another_protocol_is_not_talked_to() {
     let dialer = dialer(String::new());
     let Err(error) = dialer.open(9, "n9", &address, Channel::Control).await else { panic!() };
     assert!(names_both_releases(&error.to_string()), "{error}");
-    let (_, why) = dialer.strangers.majority(&[9]).expect("it is noted");
+    let (_, why) = dialer.incompatible_peers.majority(&[9]).expect("it is noted");
     assert!(names_both_releases(&why), "{why}");
     peer.await.unwrap().unwrap();
     // Its binary was replaced meanwhile.
@@ -292,7 +294,7 @@ async fn a_peer_of_another_protocol_is_not_talked_to() {
     let address = listener.address();
     let peer = tokio::spawn(stub::run("n9", listener));
     dialer.open(9, "n9", &address, Channel::Control).await.unwrap();
-    assert_eq!(dialer.strangers.majority(&[9]), None);
+    assert_eq!(dialer.incompatible_peers.majority(&[9]), None);
     peer.abort();
 }
 
@@ -322,13 +324,14 @@ async fn a_caller_of_another_protocol_is_told_so_and_a_majority_of_them_ends_the
     let node = Node::start(options, Idle).await.unwrap();
     let connected = stream::connect(&address, &stub::keys(), DEADLINE).await;
     let (mut reader, mut writer) = connected.unwrap();
-    writer.write_within(&Greeting::<Hello>::foreign("7.8.9", 9), DEADLINE).await.unwrap();
-    let answer: Greeting<Welcome> = reader.expect(DEADLINE).await.unwrap();
-    let Ok(Welcome::No(why)) = answer.understood() else { panic!("it was welcome") };
+    writer.write_within(&Handshake::<Hello>::foreign("7.8.9", 9), DEADLINE).await.unwrap();
+    let answer: Handshake<Welcome> = reader.expect(DEADLINE).await.unwrap();
+    let Ok(Welcome::No(why)) = answer.into_payload() else { panic!("it was welcome") };
     assert!(names_both_releases(&why), "{why}");
 
-    let stranger = Stranger::Release("as if voter 1 were of another release".to_owned());
-    node.core.members.strangers().add(1, stranger);
+    let incompatibility =
+        Incompatibility::Release("as if voter 1 were of another release".to_owned());
+    node.core.pool.incompatible_peers().add(1, incompatibility);
     let (code, why) = tokio::time::timeout(DEADLINE, node.failed()).await.expect("it ends");
     assert_eq!(code, exit::IDENTITY);
     assert!(why.contains("voter 1"), "{why}");
@@ -375,7 +378,9 @@ async fn nodes_that_share_a_version_of_the_master_key_meet() {
 async fn nodes_with_different_master_keys_are_strangers_and_say_why() {
     let why = async |from: PeerKeys, to: PeerKeys| {
         let error = meet(&from, &to).await.unwrap_err();
-        let Some(Stranger::Key(why)) = Stranger::of(&error) else { panic!("{error:?}") };
+        let Some(Incompatibility::Key(why)) = Incompatibility::of(&error) else {
+            panic!("{error:?}")
+        };
         why.clone()
     };
     let why_none = why(versions(&[1, 2], false), versions(&[3], false)).await;
@@ -398,7 +403,8 @@ async fn a_caller_without_the_master_key_gets_no_answer() {
         to: 1,
         channel: Channel::Control,
     };
-    stream::put_frame(&mut contact, |body| frame::Frame::put(&Greeting::own(hello), body)).unwrap();
+    stream::put_frame(&mut contact, |body| frame::Frame::put(&Handshake::own(hello), body))
+        .unwrap();
     let mut socket = socket::TcpStream::connect(&address).await.unwrap();
     socket.write_all(&contact).await.unwrap();
     let mut answer = Vec::new();
@@ -446,8 +452,10 @@ async fn a_snapshot_of_a_later_release_ends_the_node() {
     let node = Node::start(options, Idle).await.unwrap();
     let dialer = dialer(node.core.identity.cluster_uuid.clone());
     let (mut reader, mut writer) = dialer.open(1, "n1", &address, Channel::Snapshot).await.unwrap();
-    let head =
-        SnapshotHead { vote: stored::Vote::from(&Vote::new(9, 2)), meta: stored::Meta::default() };
+    let head = SnapshotHeader {
+        vote: stored::Vote::from(&Vote::new(9, 2)),
+        meta: stored::Meta::default(),
+    };
     writer.write_within(&head, DEADLINE).await.unwrap();
     let digits: Vec<u8> = LATER_SNAPSHOT.bytes().filter(u8::is_ascii_hexdigit).collect();
     let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).unwrap(), 16).unwrap();

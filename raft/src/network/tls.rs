@@ -30,7 +30,7 @@ use rustls::{
 use tokio_rustls::{LazyConfigAcceptor, TlsAcceptor, TlsConnector, TlsStream, rustls};
 
 use super::certificate::{self, NodeCertificate, explain};
-use super::incompatible::Stranger;
+use super::incompatible::Incompatibility;
 use super::socket::TcpStream;
 
 /// What stands before the 32 secret bytes of an Ed25519 key in PKCS #8 (RFC 8410, section 7).
@@ -38,7 +38,7 @@ const PKCS8_HEAD: [u8; 16] =
     [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 
 /// A connection, and the node id in the certificate of its other end, if that showed one.
-pub(super) type Proved = (TlsStream<TcpStream>, Option<u64>);
+pub(super) type Authenticated = (TlsStream<TcpStream>, Option<u64>);
 
 /// By what the nodes of a cluster know each other: a key for each version of the master key, a
 /// certificate, or both.
@@ -102,12 +102,12 @@ impl PeerKeys {
     }
 
     /// Opens a connection with `dial`, and proves who both ends are, each within `limit`. A peer
-    /// with another master key or a wrong certificate is a [`Stranger`].
+    /// with another master key or a wrong certificate is a [`Incompatibility`].
     pub(super) async fn connect<D>(
         &self,
         dial: impl Fn() -> D,
         limit: Duration,
-    ) -> io::Result<Proved>
+    ) -> io::Result<Authenticated>
     where
         D: Future<Output = io::Result<TcpStream>>,
     {
@@ -122,13 +122,13 @@ impl PeerKeys {
             }
         }
         for (version, connector) in &*self.connectors {
-            let proving = connector.connect(server_name(*version), dial().await?);
-            match within(limit, proving).await {
+            let handshake = connector.connect(server_name(*version), dial().await?);
+            match within(limit, handshake).await {
                 Ok(stream) => return Ok((stream.into(), None)),
                 Err(error) => match refusal(&error) {
                     Some(rustls::Error::AlertReceived(AlertDescription::AccessDenied)) => {}
                     Some(rustls::Error::InvalidCertificate(_)) => {
-                        return Err(Stranger::Key(format!(
+                        return Err(Incompatibility::Key(format!(
                             "the peer has another key as version {version} of the master key"
                         ))
                         .into());
@@ -138,16 +138,20 @@ impl PeerKeys {
             }
         }
         let versions = self.versions();
-        Err(Stranger::Key(format!(
+        Err(Incompatibility::Key(format!(
             "the peer has none of the versions of the master key that this node has: {versions}"
         ))
         .into())
     }
 
     /// Proves who both ends of an accepted connection are, within `limit`.
-    pub(super) async fn accept(&self, socket: TcpStream, limit: Duration) -> io::Result<Proved> {
+    pub(super) async fn accept(
+        &self,
+        socket: TcpStream,
+        limit: Duration,
+    ) -> io::Result<Authenticated> {
         let by_key = Arc::clone(&self.server);
-        let proving = async {
+        let handshake = async {
             let Some(certificate) = &self.certificate else {
                 return Ok((TlsAcceptor::from(by_key).accept(socket).await?.into(), None));
             };
@@ -159,21 +163,25 @@ impl PeerKeys {
                 Ok((begun.into_stream(by_key).await?.into(), None))
             }
         };
-        within(limit, proving).await
+        within(limit, handshake).await
     }
 }
 
 /// The authority also signs certificates of clients, which must not pass for nodes.
-fn certified(stream: TlsStream<TcpStream>) -> io::Result<Proved> {
+fn certified(stream: TlsStream<TcpStream>) -> io::Result<Authenticated> {
     let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
-    let no_node = || Stranger::Certificate("the peer's certificate is not for a node".to_owned());
+    let no_node =
+        || Incompatibility::Certificate("the peer's certificate is not for a node".to_owned());
     let id = chain.first().and_then(certificate::node_id).ok_or_else(no_node)?;
     Ok((stream, Some(id)))
 }
 
-async fn within<T>(limit: Duration, proving: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+async fn within<T>(
+    limit: Duration,
+    handshake: impl Future<Output = io::Result<T>>,
+) -> io::Result<T> {
     let late = |_| io::Error::new(io::ErrorKind::TimedOut, "no TLS handshake in time");
-    tokio::time::timeout(limit, proving).await.map_err(late)?
+    tokio::time::timeout(limit, handshake).await.map_err(late)?
 }
 
 fn refusal(error: &io::Error) -> Option<&rustls::Error> {
@@ -200,7 +208,7 @@ fn client(provider: &Arc<CryptoProvider>, key: &Arc<CertifiedKey>) -> ClientConf
         .with_protocol_versions(&[&rustls::version::TLS13])
         .expect("the provider has TLS 1.3")
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(Known::new(provider, [key])))
+        .with_custom_certificate_verifier(Arc::new(PinnedKeys::new(provider, [key])))
         .with_client_cert_resolver(Arc::new(AlwaysResolvesClientRawPublicKeys::new(Arc::clone(
             key,
         ))));
@@ -213,8 +221,8 @@ fn server(provider: &Arc<CryptoProvider>, keys: &BTreeMap<u32, Arc<CertifiedKey>
     let mut config = ServerConfig::builder_with_provider(Arc::clone(provider))
         .with_protocol_versions(&[&rustls::version::TLS13])
         .expect("the provider has TLS 1.3")
-        .with_client_cert_verifier(Arc::new(Known::new(provider, keys.values())))
-        .with_cert_resolver(Arc::new(ByVersion(by_name.collect())));
+        .with_client_cert_verifier(Arc::new(PinnedKeys::new(provider, keys.values())))
+        .with_cert_resolver(Arc::new(KeyResolver(by_name.collect())));
     // Connections stand for hours: none is resumed.
     config.send_tls13_tickets = 0;
     config
@@ -222,9 +230,9 @@ fn server(provider: &Arc<CryptoProvider>, keys: &BTreeMap<u32, Arc<CertifiedKey>
 
 /// The key that the dialler asks for, by its server name.
 #[derive(Debug)]
-struct ByVersion(BTreeMap<String, Arc<CertifiedKey>>);
+struct KeyResolver(BTreeMap<String, Arc<CertifiedKey>>);
 
-impl ResolvesServerCert for ByVersion {
+impl ResolvesServerCert for KeyResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         self.0.get(hello.server_name()?).cloned()
     }
@@ -236,12 +244,12 @@ impl ResolvesServerCert for ByVersion {
 
 /// Accepts these public keys, and nothing else.
 #[derive(Debug)]
-struct Known {
+struct PinnedKeys {
     keys: Vec<CertificateDer<'static>>,
     provider: Arc<CryptoProvider>,
 }
 
-impl Known {
+impl PinnedKeys {
     fn new<'k>(
         provider: &Arc<CryptoProvider>,
         keys: impl IntoIterator<Item = &'k Arc<CertifiedKey>>,
@@ -275,7 +283,7 @@ const fn no_tls12() -> rustls::Error {
     rustls::Error::PeerIncompatible(PeerIncompatible::Tls12NotOffered)
 }
 
-impl ServerCertVerifier for Known {
+impl ServerCertVerifier for PinnedKeys {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -314,7 +322,7 @@ impl ServerCertVerifier for Known {
     }
 }
 
-impl ClientCertVerifier for Known {
+impl ClientCertVerifier for PinnedKeys {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
         &[]
     }

@@ -33,20 +33,20 @@ use tokio::task::JoinHandle;
 use crate::core::Core;
 use crate::core::admission::Admission;
 use crate::core::clock::Clock;
-use crate::core::disk_space::Space;
+use crate::core::disk_space::DiskSpace;
 use crate::core::health::Health;
-use crate::core::in_flight::InFlight;
+use crate::core::in_flight::InFlightKeys;
 use crate::core::leadership::Leadership;
-use crate::core::log_archive::Archiver;
+use crate::core::log_archive::LogArchive;
 use crate::core::options::Options;
 use crate::core::order_archive::OrderArchive;
 use crate::core::outage::Outage;
-use crate::core::read_queue::Readers;
+use crate::core::read_queue::ReadQueue;
 use crate::core::{batcher, files};
 use crate::election::{clock_skew, disk_space, failover, ticks};
 use crate::format::stored;
 use crate::interface::application::Application;
-use crate::interface::fatal::{FailureSlot, exit};
+use crate::interface::fatal::{FatalErrorSlot, exit};
 use crate::interface::plan::Change;
 use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::interface::status::{ClusterStatus, NodeHash, Notes};
@@ -54,12 +54,12 @@ use crate::membership::{admin, autopilot, bootstrap, feature_level};
 use crate::monitor::{hash_check, report};
 use crate::network::Dialer;
 use crate::network::addresses::Addresses;
-use crate::network::client::Factory;
-use crate::network::incompatible::Strangers;
+use crate::network::client::NetworkFactory;
+use crate::network::incompatible::IncompatiblePeers;
 use crate::network::listener::Listener;
-use crate::network::pool::Members;
-use crate::network::protocol::Admin;
-use crate::network::snapshot_transfer::Transfers;
+use crate::network::pool::ConnectionPool;
+use crate::network::protocol::AdminRequest;
+use crate::network::snapshot_transfer::SnapshotTransfers;
 use crate::read_index;
 use crate::recovery::{log_archive, order_archive};
 use crate::store::applied::AppliedIndex;
@@ -98,10 +98,10 @@ impl Node {
         let identity = check_identity(&dir, &options)?;
         let (log, state) = files::open(&dir, &options)?;
 
-        let failure = FailureSlot::default();
-        let hook = failure.clone();
+        let fatal = FatalErrorSlot::default();
+        let hook = fatal.clone();
         state.on_failure(Box::new(move |error| hook.set_storage(error)));
-        let hook = failure.clone();
+        let hook = fatal.clone();
         log.on_failure(Box::new(move |error| hook.set_storage(error)));
         let dialer = Dialer {
             cluster_uuid: identity.cluster_uuid.clone(),
@@ -111,15 +111,15 @@ impl Node {
             addresses: Addresses::new(&options.peers),
             connect_timeout: options.connect_timeout,
             keys: options.peer_keys.clone(),
-            failure: failure.clone(),
-            strangers: Strangers::default(),
+            fatal: fatal.clone(),
+            incompatible_peers: IncompatiblePeers::default(),
             runtime: Handle::current(),
         };
-        let members = Arc::new(Members::new(dialer.clone()));
-        let transfers = Arc::<Transfers>::default();
-        let factory = Factory {
+        let pool = Arc::new(ConnectionPool::new(dialer.clone()));
+        let transfers = Arc::<SnapshotTransfers>::default();
+        let factory = NetworkFactory {
             dialer,
-            members: Arc::clone(&members),
+            pool: Arc::clone(&pool),
             transfers: Arc::clone(&transfers),
             rpc_timeout: options.rpc_timeout,
             chunk_timeout: options.chunk_timeout,
@@ -130,18 +130,18 @@ impl Node {
         let machine = StateMachine::open(
             state.clone(),
             Arc::clone(&applied),
-            failure.clone(),
+            fatal.clone(),
             Arc::clone(&counters),
             Arc::clone(&application),
         )?;
-        let store = LogStore::new(log.clone(), failure.clone(), Arc::clone(&counters));
+        let store = LogStore::new(log.clone(), fatal.clone(), Arc::clone(&counters));
         let raft = Raft::new(identity.node_id, config, factory, store, machine).await.map_err(
-            |error| match failure.first() {
+            |error| match fatal.first() {
                 Some((code, reason)) => StartError::Failed { code, reason },
                 None => StartError::Raft(error.to_string()),
             },
         )?;
-        let (readers, queue) = Readers::new();
+        let (read_queue, queue) = ReadQueue::new();
         let (proposals, proposed) = tokio::sync::mpsc::channel(batcher::QUEUE_MAX);
         let clock_max = i64::try_from(options.clock_max.as_millis()).unwrap_or(i64::MAX);
         let clock = Clock::new(options.clock_offset_ms, clock_max);
@@ -152,19 +152,19 @@ impl Node {
             started: tokio::time::Instant::now(),
             outage,
             awaits_first_level: AtomicBool::new(identity.first_level > Some(state.level().0)),
-            space: Space::new(options.disk_low_bytes),
+            disk_space: DiskSpace::new(options.disk_low_bytes),
             health: Health::default(),
-            changing: tokio::sync::Mutex::default(),
-            archiver: Archiver::default(),
+            membership_lock: tokio::sync::Mutex::default(),
+            log_archive: LogArchive::default(),
             order_archive: OrderArchive::new(OrderFiles::of(&dir)),
             dir: Mutex::new(Some(dir)),
-            members,
+            pool,
             transfers,
             applied,
-            failure,
+            fatal,
             admission: Arc::new(Admission::new(options.admission_queue)),
-            in_flight: InFlight::default(),
-            readers,
+            in_flight: InFlightKeys::default(),
+            read_queue,
             proposals,
             counters,
             identity,
@@ -205,7 +205,7 @@ impl Node {
         let node = Self { core, tasks: Arc::new(Mutex::new(tasks)) };
         // A simulation has many nodes in one process, and asks them itself.
         if firstcome_fault::IS_FAULT_BUILD && !cfg!(simulation) {
-            node.obey();
+            node.register_fault_triggers();
         }
         let core = &node.core;
         bootstrap::initialize(&core.options, core.id(), &core.log, &core.raft).await?;
@@ -219,7 +219,7 @@ impl Node {
     }
 
     /// Does what the control socket of a fault build asks for, for as long as the node lives.
-    fn obey(&self) {
+    fn register_fault_triggers(&self) {
         let (runtime, core) = (Handle::current(), Arc::downgrade(&self.core));
         let node = move || {
             let core = core.upgrade().ok_or("the node has ended")?;
@@ -250,7 +250,7 @@ impl Node {
     /// Waits until this node has applied `revision`, or fails with `RevisionNotReached`: at once if
     /// it is far ahead of the log.
     pub async fn wait_applied(&self, revision: Revision, limit: Duration) -> Result<(), Failure> {
-        self.core.wait_named(revision.get(), limit).await
+        self.core.wait_requested_index(revision.get(), limit).await
     }
 
     /// The pause of a loop that looks for work in the rows: `period`. If they have none, it goes on until
@@ -340,7 +340,7 @@ impl Node {
             Some(revision) => revision,
             None => self.linearize().await?,
         };
-        Ok((revision, hash_check::all(&self.core, revision.get()).await))
+        Ok((revision, hash_check::of_all_members(&self.core, revision.get()).await))
     }
 
     /// What keeps this node from being ready; empty when it is.
@@ -369,7 +369,7 @@ impl Node {
     /// Whether most of the others seem to have another master key. Only a hint: the keyring of the
     /// cluster tells whose key is wrong.
     pub fn peers_have_other_key(&self) -> bool {
-        self.core.members.strangers().have_other_key()
+        self.core.pool.incompatible_peers().have_other_key()
     }
 
     /// What an operator should see to, although this node works; empty if there is nothing.
@@ -385,17 +385,18 @@ impl Node {
         api: String,
         peer: String,
     ) -> Result<u64, Failure> {
-        admin::ask_leader(&self.core, Admin::Add(stored::Address { name, api, peer })).await
+        admin::send_to_leader(&self.core, AdminRequest::Add(stored::Address { name, api, peer }))
+            .await
     }
 
     /// Changes where a member is reached. It has to answer at its new peer address already.
     pub async fn move_member(&self, id: u64, api: String, peer: String) -> Result<(), Failure> {
-        admin::ask_leader(&self.core, Admin::Move { id, api, peer }).await.map(drop)
+        admin::send_to_leader(&self.core, AdminRequest::Move { id, api, peer }).await.map(drop)
     }
 
     /// Has the leader change a member, unless [`ClusterStatus::plan`] refuses it there.
     pub async fn change(&self, change: Change) -> Result<(), Failure> {
-        admin::ask_leader(&self.core, Admin::Change(change)).await.map(drop)
+        admin::send_to_leader(&self.core, AdminRequest::Change(change)).await.map(drop)
     }
 
     /// Drains this node before it stops, whether or not the cluster can spare it.
@@ -415,17 +416,17 @@ impl Node {
 
     /// Hands leadership to `to` (default: the most advanced voter) and waits for it.
     pub async fn transfer_leader(&self, to: Option<u64>) -> Result<u64, Failure> {
-        admin::ask_leader(&self.core, Admin::Transfer(to)).await
+        admin::send_to_leader(&self.core, AdminRequest::Transfer(to)).await
     }
 
     /// Makes everything applied here durable, and answers up to where that is. Also asks Raft to
     /// move the snapshot mark there, and to purge what retention allows; it does both soon after.
     pub async fn snapshot(&self) -> Result<Revision, Failure> {
         let state = self.core.state.clone();
-        let saved = files::apart(move || state.checkpoint()).await;
+        let saved = files::spawn_blocking(move || state.checkpoint()).await;
         let stopped = || not_executed(FailureReason::Draining);
         let saved = saved.map_err(|_| stopped())?.map_err(|error| {
-            self.core.failure.set_storage(&error);
+            self.core.fatal.set_storage(&error);
             stopped()
         })?;
         compaction::mark_and_purge(&self.core).await.map_err(|()| stopped())?;
@@ -439,7 +440,7 @@ impl Node {
         // The bulk of it first: an open snapshot keeps pages from being reused.
         order_archive::catch_up(&core).await;
         let next_node_id = core.meta()?.node_id_max + 1;
-        let opened = files::apart(move || {
+        let opened = files::spawn_blocking(move || {
             // Soon after a start, a snapshot alone is as old as the last checkpoint.
             let rows = core.state.checkpoint().and_then(|_| core.state.snapshot())?;
             let listed = core.state.read(|rows| rows.rows::<ArchiveFile>(0, usize::MAX))?;
@@ -449,7 +450,7 @@ impl Node {
         });
         let stopped = || not_executed(FailureReason::Draining);
         let backup = opened.await.map_err(|_| stopped())?.map_err(|error| {
-            self.core.failure.set_storage(&error);
+            self.core.fatal.set_storage(&error);
             stopped()
         })?;
         order_archive::catch_up(&self.core).await;
@@ -486,19 +487,19 @@ impl Node {
         let core = &self.core;
         core.admission.drain();
         if core.leadership.is_leader() {
-            drop(admin::transfer(core, None).await);
+            drop(admin::transfer_leadership(core, None).await);
         }
-        let quiet = core.admission.quiet();
+        let quiet = core.admission.wait_idle();
         drop(tokio::time::timeout(core.options.admission_deadline, quiet).await);
         if let Err(error) = core.raft.shutdown().await {
             tracing::warn!(%error, "raft did not stop cleanly");
         }
-        core.members.stop();
+        core.pool.stop();
         for task in self.tasks.lock().drain(..) {
             task.abort();
         }
         let (state, log) = (core.state.clone(), core.log.clone());
-        let closed = files::apart(move || {
+        let closed = files::spawn_blocking(move || {
             let closed = state.close();
             log.close();
             closed
@@ -514,9 +515,9 @@ impl Node {
     /// Resolves when the node cannot go on (fatal Raft or storage error), with the exit code.
     /// A node that was removed from its cluster says so in `node.json` first, and stays out.
     pub async fn failed(&self) -> (i32, String) {
-        let (code, reason) = self.core.failure.wait().await;
+        let (code, reason) = self.core.fatal.wait().await;
         if code == exit::REMOVED {
-            self.core.keep_out(IdentityState::Removed);
+            self.core.forbid_restart(IdentityState::Removed);
         }
         (code, reason)
     }

@@ -21,18 +21,18 @@ use crate::interface::result::{Failure, FailureReason};
 use crate::membership::{admin, bootstrap};
 use crate::monitor::{hash_check, report};
 use crate::network::certificate::require_id;
-use crate::network::handshake::Greeting;
+use crate::network::handshake::Handshake;
 use crate::network::listener::Listener;
 use crate::network::protocol::{
-    Admin, Appended, Channel, Contact, ContactReply, Failed, Hello, Request, Response,
-    SnapshotHead, VoteReply, Welcome,
+    AdminRequest, AppendReply, BootstrapReply, BootstrapRequest, Channel, Hello, PeerError,
+    Request, Response, SnapshotHeader, VoteReply, Welcome,
 };
 use crate::network::stream::{Connection, FrameReader, FrameWriter};
-use crate::network::{HELLO_MAX, take_introduction};
+use crate::network::{HELLO_MAX, accept_hello};
 use crate::read_index;
 use crate::recovery::order_archive;
 use crate::store::state_machine::Snapshot;
-use crate::store::state_machine::{SnapshotData, aside};
+use crate::store::state_machine::{SnapshotData, block_in_place};
 use crate::write::propose;
 
 /// Appends read from one connection ahead of the log.
@@ -40,7 +40,7 @@ const APPENDS_MAX: usize = 64;
 
 /// The most responses in one frame. One that holds a product with the longest description takes 22
 /// KiB, and a frame of those stays below 16 MiB, which is the limit.
-const ANSWERS_MAX: usize = 512;
+const RESPONSES_MAX: usize = 512;
 
 /// How often a node says that it is at work on a snapshot, after each part of it: for 50 minutes by
 /// default. After that its disk hangs, and the leader may purge the log that it would need.
@@ -70,17 +70,17 @@ pub(crate) async fn run(core: Arc<Core>, mut listener: Listener) {
 
 async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
     let (mut reader, mut writer) = connection;
-    let hello = take_introduction(&mut reader, &mut writer, HELLO_MAX).await?;
+    let hello = accept_hello(&mut reader, &mut writer, HELLO_MAX).await?;
     let certified = reader.certified;
-    if hello.channel == Channel::Contact {
-        writer.write_within(&Greeting::own(Welcome::Yes), WRITE_MAX).await?;
-        let contact: Contact = reader.expect(HELLO_MAX).await?;
-        let reply = contact_reply(&core, &contact, certified).await;
+    if hello.channel == Channel::Bootstrap {
+        writer.write_within(&Handshake::own(Welcome::Yes), WRITE_MAX).await?;
+        let contact: BootstrapRequest = reader.expect(HELLO_MAX).await?;
+        let reply = bootstrap_reply(&core, &contact, certified).await;
         return writer.write_within(&reply, WRITE_MAX).await;
     }
     let welcome =
-        require_id(certified, hello.from).map_or_else(Welcome::No, |()| check(&core, &hello));
-    writer.write_within(&Greeting::own(welcome.clone()), WRITE_MAX).await?;
+        require_id(certified, hello.from).map_or_else(Welcome::No, |()| check_hello(&core, &hello));
+    writer.write_within(&Handshake::own(welcome.clone()), WRITE_MAX).await?;
     if welcome != Welcome::Yes {
         tracing::warn!(from = hello.from, answer = ?welcome, "turned a peer away");
         return Ok(());
@@ -113,14 +113,14 @@ async fn serve_channel(
             ended
         }
         Channel::Control | Channel::Forward => {
-            serve_questions(core, hello.from, reader, writer).await
+            serve_requests(core, hello.from, reader, writer).await
         }
         Channel::Snapshot => serve_snapshot(core, reader, writer).await,
-        Channel::Contact => Ok(()),
+        Channel::Bootstrap => Ok(()),
     }
 }
 
-fn check(core: &Core, hello: &Hello) -> Welcome {
+fn check_hello(core: &Core, hello: &Hello) -> Welcome {
     let own = &core.identity;
     // Nodes that were given up must stop: together they could elect a leader and sell again.
     let is_for_this_node = hello.cluster_uuid == own.cluster_uuid && hello.to == own.node_id;
@@ -143,44 +143,46 @@ pub(crate) fn is_removed(core: &Core, id: u64) -> bool {
     })
 }
 
-async fn contact_reply(
+async fn bootstrap_reply(
     core: &Arc<Core>,
-    contact: &Contact,
+    contact: &BootstrapRequest,
     certified: Option<u64>,
-) -> ContactReply {
+) -> BootstrapReply {
     let own = &core.identity;
     match contact {
-        Contact::Adopt { cluster_uuid, node_id, .. }
+        BootstrapRequest::Adopt { cluster_uuid, node_id, .. }
             if *cluster_uuid == own.cluster_uuid && *node_id == own.node_id =>
         {
-            ContactReply::Adopted
+            BootstrapReply::Adopted
         }
-        Contact::Adopt { .. } => {
-            ContactReply::Refused(format!("it already is node {} of a cluster", own.node_id))
+        BootstrapRequest::Adopt { .. } => {
+            BootstrapReply::Refused(format!("it already is node {} of a cluster", own.node_id))
         }
-        Contact::Join { cluster_name, .. } if *cluster_name != core.options.cluster_name => {
+        BootstrapRequest::Join { cluster_name, .. }
+            if *cluster_name != core.options.cluster_name =>
+        {
             let own = &core.options.cluster_name;
-            ContactReply::Refused(format!("its cluster.name is {own}, not {cluster_name}"))
+            BootstrapReply::Refused(format!("its cluster.name is {own}, not {cluster_name}"))
         }
-        Contact::Join { address, .. } => {
+        BootstrapRequest::Join { address, .. } => {
             if let Some(id) = certified.filter(|id| is_removed(core, *id)) {
-                let Ok(meta) = core.meta() else { return ContactReply::Later };
-                return ContactReply::Refused(format!(
+                let Ok(meta) = core.meta() else { return BootstrapReply::Later };
+                return BootstrapReply::Refused(format!(
                     "the certificate is for node {id}, which was removed; `firstcome certs issue \
                      --node {}` makes one for the next member",
                     meta.node_id_max + 1
                 ));
             }
             tracing::info!(name = address.name, peer = address.peer, "a node asks to join");
-            match admin::ask_leader(core, Admin::Join(address.clone())).await {
-                Ok(_) => ContactReply::Adopted,
+            match admin::send_to_leader(core, AdminRequest::Join(address.clone())).await {
+                Ok(_) => BootstrapReply::Adopted,
                 Err(Failure { reason: FailureReason::Rejected(why), .. }) if why != admin::BUSY => {
-                    ContactReply::Refused(why)
+                    BootstrapReply::Refused(why)
                 }
-                Err(_) => ContactReply::Later,
+                Err(_) => BootstrapReply::Later,
             }
         }
-        Contact::Probe => ContactReply::Taken {
+        BootstrapRequest::Probe => BootstrapReply::Taken {
             name: own.name.clone(),
             cluster_uuid: own.cluster_uuid.clone(),
             node_id: own.node_id,
@@ -212,8 +214,8 @@ async fn serve_append(
         Some((request, rx))
     });
     let all = Box::pin(core.raft.stream_append(requests));
-    let mut results = Results { core, all, late: 0 };
-    let answering = async {
+    let mut results = AppendResults { core, all, late: 0 };
+    let responding = async {
         while let Some(heartbeat) = next_due.recv().await {
             let result = match heartbeat {
                 Some(heartbeat) => results.of_heartbeat(heartbeat).await,
@@ -223,11 +225,11 @@ async fn serve_append(
                 Some(Ok(result)) => {
                     let goes_on = result.is_ok();
                     if goes_on {
-                        core.leadership.heard();
+                        core.leadership.record_leader_contact();
                     }
-                    (Appended::from(result), goes_on)
+                    (AppendReply::from(result), goes_on)
                 }
-                Some(Err(_)) | None => (Appended::Stopped, false),
+                Some(Err(_)) | None => (AppendReply::Stopped, false),
             };
             writer.write_within(&answer, WRITE_MAX).await?;
             if !goes_on {
@@ -236,9 +238,9 @@ async fn serve_append(
         }
         Ok::<(), io::Error>(())
     };
-    tokio::pin!(reading, answering);
+    tokio::pin!(reading, responding);
     tokio::select! {
-        ended = &mut answering => ended,
+        ended = &mut responding => ended,
         ended = &mut reading => {
             ended?;
             // The leader closed the connection: it does not wait for the remaining responses.
@@ -263,19 +265,19 @@ impl Heartbeat {
 type AppendOutcome = Result<AppendResult, Fatal<TypeConfig>>;
 
 /// openraft's responses to the appends of one connection.
-struct Results<'r> {
+struct AppendResults<'r> {
     core: &'r Core,
     all: BoxStream<'r, AppendOutcome>,
     /// Heartbeats that were answered before openraft had responded.
     late: u32,
 }
 
-impl Results<'_> {
+impl AppendResults<'_> {
     /// The next response that nobody has been told in advance. Safe to cancel.
     async fn next(&mut self) -> Option<AppendOutcome> {
         loop {
             let result = self.all.next().await?;
-            self.core.leadership.log_works();
+            self.core.leadership.record_log_progress();
             if self.late == 0 || !matches!(result, Ok(Ok(_))) {
                 return Some(result);
             }
@@ -301,18 +303,18 @@ impl Results<'_> {
 }
 
 /// Control and forward connections: many requests at once, answered as they are ready.
-async fn serve_questions(
+async fn serve_requests(
     core: &Arc<Core>,
     from: u64,
     mut reader: FrameReader,
     mut writer: FrameWriter,
 ) -> io::Result<()> {
-    let (answers, mut ready) = mpsc::unbounded_channel::<(u64, Response)>();
+    let (responses, mut ready) = mpsc::unbounded_channel::<(u64, Response)>();
     // Reads and writes concurrently: two ends that only wrote would wait for each other.
     let writing = async move {
         while let Some(first) = ready.recv().await {
             let mut batch = vec![first];
-            while batch.len() < ANSWERS_MAX
+            while batch.len() < RESPONSES_MAX
                 && let Ok(answer) = ready.try_recv()
             {
                 batch.push(answer);
@@ -322,15 +324,15 @@ async fn serve_questions(
         Ok::<(), io::Error>(())
     };
     let reading = async move {
-        while let Some(questions) = reader.read::<Vec<(u64, Request)>>().await? {
+        while let Some(requests) = reader.read::<Vec<(u64, Request)>>().await? {
             // The periodic request tells a member that it was removed while connected.
-            if questions.iter().any(|(_, q)| *q == Request::Clock) && is_removed(core, from) {
-                for (id, _) in questions {
-                    drop(answers.send((id, Response::Failed(Failed::Removed))));
+            if requests.iter().any(|(_, q)| *q == Request::Clock) && is_removed(core, from) {
+                for (id, _) in requests {
+                    drop(responses.send((id, Response::Failed(PeerError::Removed))));
                 }
                 continue;
             }
-            take_questions(core, questions, &answers);
+            dispatch_requests(core, requests, &responses);
         }
         Ok::<(), io::Error>(())
     };
@@ -342,45 +344,47 @@ async fn serve_questions(
 
 /// Answers in the background: one task for all commands of a frame, in their order, and one task
 /// for each other request.
-fn take_questions(
+fn dispatch_requests(
     core: &Arc<Core>,
-    questions: Vec<(u64, Request)>,
-    answers: &mpsc::UnboundedSender<(u64, Response)>,
+    requests: Vec<(u64, Request)>,
+    responses: &mpsc::UnboundedSender<(u64, Response)>,
 ) {
     let mut commands = Vec::new();
-    for (id, request) in questions {
+    for (id, request) in requests {
         if let Request::Propose(command) = request {
             commands.push((id, command));
             continue;
         }
-        let (core, answers) = (Arc::clone(core), answers.clone());
+        let (core, responses) = (Arc::clone(core), responses.clone());
         tokio::spawn(async move {
-            let response = answer(&core, request).await;
-            drop(answers.send((id, response)));
+            let response = handle_request(&core, request).await;
+            drop(responses.send((id, response)));
         });
     }
     if commands.is_empty() {
         return;
     }
-    let (core, answers) = (Arc::clone(core), answers.clone());
+    let (core, responses) = (Arc::clone(core), responses.clone());
     tokio::spawn(async move {
         for (id, command) in commands {
-            let answers = answers.clone();
-            let take = propose::take_forwarded(&core, command, move |result| {
+            let responses = responses.clone();
+            let take = propose::accept_forwarded(&core, command, move |result| {
                 let response = match result {
                     Ok(decided) => Response::Decided(decided),
                     Err(failed) => Response::Failed(failed),
                 };
-                drop(answers.send((id, response)));
+                drop(responses.send((id, response)));
             });
             take.await;
         }
     });
 }
 
-async fn answer(core: &Arc<Core>, request: Request) -> Response {
+async fn handle_request(core: &Arc<Core>, request: Request) -> Response {
     match request {
-        Request::Vote(r) if r.pre && core.leadership.is_back() => Response::Failed(Failed::Unknown),
+        Request::Vote(r) if r.pre && core.leadership.has_leader_returned() => {
+            Response::Failed(PeerError::Unknown)
+        }
         Request::Vote(r) => {
             let mut rpc = VoteRequest::new(r.vote.into_raft(), raft_log_id(r.last));
             rpc.leadership_transfer = r.transfer;
@@ -392,7 +396,7 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
                     granted: reply.vote_granted,
                     last: log_id(reply.last_log_id.as_ref()),
                 }),
-                Err(_) => Response::Failed(Failed::Unknown),
+                Err(_) => Response::Failed(PeerError::Unknown),
             }
         }
         Request::Transfer(r) => {
@@ -408,16 +412,17 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
             Ok(index) => Response::ReadIndex(index),
             Err(failed) => Response::Failed(failed),
         },
-        Request::Clock => {
-            Response::Clock { now: core.clock.answer(), is_disk_low: core.space.is_low() }
-        }
-        Request::Status => Response::Status(Box::new(report::own(core))),
+        Request::Clock => Response::Clock {
+            now: core.clock.time_for_peers(),
+            is_disk_low: core.disk_space.is_low(),
+        },
+        Request::Status => Response::Status(Box::new(report::local(core))),
         Request::ReloadCertificates => Response::Status(Box::new(report::reloaded(core).await)),
         Request::Drain(is_drained) => {
             core.health.set_drained(is_drained);
             Response::Admin(core.id())
         }
-        Request::Hash { revision } => Response::Hash(hash_check::own(core, revision).await),
+        Request::Hash { revision } => Response::Hash(hash_check::local(core, revision).await),
         Request::StoreFile(id, packed) => {
             Response::FileStored(order_archive::store(core, id, packed).await)
         }
@@ -425,7 +430,7 @@ async fn answer(core: &Arc<Core>, request: Request) -> Response {
             Response::File(core.order_archive.read(id, OrderFiles::read).await)
         }
         Request::CheckFiles(ids) => Response::FilesIntact(core.order_archive.check(&ids).await),
-        Request::Admin(verb) => match admin::carry_out(core, verb).await {
+        Request::Admin(request) => match admin::execute(core, request).await {
             Ok(value) => Response::Admin(value),
             Err(failed) => Response::Failed(failed),
         },
@@ -439,7 +444,7 @@ async fn serve_snapshot(
     writer: FrameWriter,
 ) -> io::Result<()> {
     let limit = core.options.chunk_timeout;
-    let head: SnapshotHead = reader.expect(limit).await?;
+    let head: SnapshotHeader = reader.expect(limit).await?;
     let (done, reply) = oneshot::channel();
     // A task of its own: this one waits for the disk.
     let silence = Arc::<AtomicU32>::default();
@@ -450,11 +455,11 @@ async fn serve_snapshot(
     let refused = |error: firstcome_storage::Error| {
         use firstcome_storage::Error;
         if matches!(error, Error::Io { .. } | Error::Foreign { .. }) {
-            core.failure.set_storage(&error);
+            core.fatal.set_storage(&error);
         }
         io::Error::other(error)
     };
-    let mut rows = aside(|| core.state.receive()).map_err(refused)?;
+    let mut rows = block_in_place(|| core.state.receive()).map_err(refused)?;
     loop {
         let chunk = tokio::time::timeout(limit, reader.read_bytes())
             .await??
@@ -462,7 +467,7 @@ async fn serve_snapshot(
         if chunk.is_empty() {
             break;
         }
-        aside(|| rows.write_chunk(&chunk)).map_err(refused)?;
+        block_in_place(|| rows.write_chunk(&chunk)).map_err(refused)?;
         silence.store(0, Ordering::Relaxed);
     }
     let snapshot = Snapshot {

@@ -18,10 +18,11 @@ use crate::core::options::Options;
 use crate::format::stored;
 use crate::format::type_config::AppendRequest;
 use crate::interface::status::Report;
-use crate::network::handshake::Greeting;
+use crate::network::handshake::Handshake;
 use crate::network::listener::Listener;
 use crate::network::protocol::{
-    self, Appended, Channel, Contact, ContactReply, Hello, Request, Response, VoteReply, Welcome,
+    self, AppendReply, BootstrapReply, BootstrapRequest, Channel, Hello, Request, Response,
+    VoteReply, Welcome,
 };
 use crate::network::stream::{Connection, FrameReader, FrameWriter};
 use crate::network::tls::PeerKeys;
@@ -70,53 +71,61 @@ pub(crate) fn options(folder: &TempDir, address: &str) -> Options {
 
 /// Takes connections until its task is aborted.
 pub(crate) async fn run(name: &'static str, listener: Listener) {
-    run_and_tell(name, listener, Arc::default()).await;
+    run_and_notify(name, listener, Arc::default()).await;
 }
 
-/// Does the same, and notifies `told` when it is asked to take over leadership.
-pub(crate) async fn run_and_tell(name: &'static str, mut listener: Listener, told: Arc<Notify>) {
+/// Does the same, and notifies `transfer_requested` when it is asked to take over leadership.
+pub(crate) async fn run_and_notify(
+    name: &'static str,
+    mut listener: Listener,
+    transfer_requested: Arc<Notify>,
+) {
     loop {
         let connection = listener.accept().await;
-        let told = Arc::clone(&told);
+        let transfer_requested = Arc::clone(&transfer_requested);
         // A connection that ends is the other side's wish.
-        tokio::spawn(async move { drop(agree(name, connection, &told).await) });
+        tokio::spawn(async move { drop(serve(name, connection, &transfer_requested).await) });
     }
 }
 
-async fn agree(name: &str, connection: Connection, told: &Notify) -> io::Result<()> {
+async fn serve(name: &str, connection: Connection, transfer_requested: &Notify) -> io::Result<()> {
     let (mut reader, writer) = connection;
-    let hello = greeted(&mut reader).await?;
-    agree_and_tell(name, &hello, reader, writer, told).await
+    let hello = read_hello(&mut reader).await?;
+    serve_and_notify(name, &hello, reader, writer, transfer_requested).await
 }
 
 /// What the dialler said first.
-pub(crate) async fn greeted(reader: &mut FrameReader) -> io::Result<Hello> {
-    let greeting: Greeting<Hello> = reader.expect(DEADLINE).await?;
-    greeting.understood().map_err(io::Error::other)
+pub(crate) async fn read_hello(reader: &mut FrameReader) -> io::Result<Hello> {
+    let handshake: Handshake<Hello> = reader.expect(DEADLINE).await?;
+    handshake.into_payload().map_err(io::Error::other)
 }
 
 /// Agrees on one connection, whose [`Hello`] was read.
-pub(crate) async fn agree_on(
+pub(crate) async fn serve_connection(
     name: &str,
     hello: &Hello,
     reader: FrameReader,
     writer: FrameWriter,
 ) -> io::Result<()> {
-    agree_and_tell(name, hello, reader, writer, &Notify::new()).await
+    serve_and_notify(name, hello, reader, writer, &Notify::new()).await
 }
 
-async fn agree_and_tell(
+async fn serve_and_notify(
     name: &str,
     hello: &Hello,
     mut reader: FrameReader,
     mut writer: FrameWriter,
-    told: &Notify,
+    transfer_requested: &Notify,
 ) -> io::Result<()> {
-    writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await?;
-    if hello.channel == Channel::Contact {
+    writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
+    if hello.channel == Channel::Bootstrap {
         let reply = match reader.expect(DEADLINE).await? {
-            Contact::Probe => ContactReply::Vacant { name: name.to_owned(), bootstrap: true },
-            Contact::Adopt { .. } | Contact::Join { .. } => ContactReply::Adopted,
+            BootstrapRequest::Probe => {
+                BootstrapReply::Vacant { name: name.to_owned(), bootstrap: true }
+            }
+            BootstrapRequest::Adopt { .. } | BootstrapRequest::Join { .. } => {
+                BootstrapReply::Adopted
+            }
         };
         return writer.write_within(&reply, DEADLINE).await;
     }
@@ -125,13 +134,13 @@ async fn agree_and_tell(
             acknowledge(&mut writer, &append).await?;
         }
     }
-    while let Some(questions) = reader.read::<Vec<(u64, Request)>>().await? {
-        if questions.iter().any(|(_, question)| matches!(question, Request::Transfer(_))) {
-            told.notify_one();
+    while let Some(requests) = reader.read::<Vec<(u64, Request)>>().await? {
+        if requests.iter().any(|(_, request)| matches!(request, Request::Transfer(_))) {
+            transfer_requested.notify_one();
         }
-        let answers: Vec<(u64, Response)> =
-            questions.into_iter().map(|(id, question)| (id, answer(name, question))).collect();
-        writer.write_within(&answers, DEADLINE).await?;
+        let responses: Vec<(u64, Response)> =
+            requests.into_iter().map(|(id, request)| (id, respond(name, request))).collect();
+        writer.write_within(&responses, DEADLINE).await?;
     }
     Ok(())
 }
@@ -142,14 +151,14 @@ pub(crate) async fn acknowledge(
     append: &AppendRequest,
 ) -> io::Result<()> {
     let last = append.entries.last().map(|entry| entry.log_id).or(append.prev_log_id);
-    writer.write_within(&Appended::Matches(stored::log_id(last.as_ref())), DEADLINE).await
+    writer.write_within(&AppendReply::Matches(stored::log_id(last.as_ref())), DEADLINE).await
 }
 
 /// Only a peer whose name begins with `odd` tells a state hash, and a wrong one.
-fn answer(name: &str, question: Request) -> Response {
-    match question {
-        Request::Vote(ask) => {
-            Response::Vote(VoteReply { vote: ask.vote, granted: true, last: ask.last })
+fn respond(name: &str, request: Request) -> Response {
+    match request {
+        Request::Vote(vote) => {
+            Response::Vote(VoteReply { vote: vote.vote, granted: true, last: vote.last })
         }
         Request::Transfer(_) => Response::Transfer(None),
         Request::Clock => {
@@ -166,6 +175,6 @@ fn answer(name: &str, question: Request) -> Response {
         | Request::ReloadCertificates
         | Request::StoreFile(..)
         | Request::FetchFile(_)
-        | Request::CheckFiles(_) => Response::Failed(protocol::Failed::NotLeader),
+        | Request::CheckFiles(_) => Response::Failed(protocol::PeerError::NotLeader),
     }
 }

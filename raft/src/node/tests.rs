@@ -19,8 +19,8 @@ use crate::format::type_config::{AppendRequest, ServerMetrics};
 use crate::format::types::{Address, Vote};
 use crate::interface::application::{EarlyAnswer, Idle};
 use crate::interface::fatal::exit;
-use crate::network::handshake::Greeting;
-use crate::network::protocol::{Channel, Failed, Request, Response, Welcome};
+use crate::network::handshake::Handshake;
+use crate::network::protocol::{Channel, PeerError, Request, Response, Welcome};
 use crate::network::stream::Connection;
 use crate::node::stub::{self, DEADLINE};
 
@@ -75,9 +75,9 @@ async fn what_is_no_command_does_not_get_into_the_log() {
     decides(&node).await;
     let (tell, told) = tokio::sync::oneshot::channel();
     let answer = move |result| drop(tell.send(result));
-    propose::take_forwarded(&node.core, Bytes::from_static(b"\xff none"), answer).await;
+    propose::accept_forwarded(&node.core, Bytes::from_static(b"\xff none"), answer).await;
     let told = tokio::time::timeout(DEADLINE, told).await.expect("an answer").unwrap();
-    assert_eq!(told.unwrap_err(), Failed::NotLeader);
+    assert_eq!(told.unwrap_err(), PeerError::NotLeader);
     decides(&node).await;
 }
 
@@ -143,13 +143,13 @@ async fn the_link_to_a_node_that_is_no_member_is_closed() {
     let mut listener = stub::listener().await;
     let peer = listener.address();
     let removed = Address { name: "n9".to_owned(), api: String::new(), peer };
-    let link = node.core.members.control(9, &removed);
+    let link = node.core.pool.control(9, &removed);
     let asked = tokio::spawn(async move { link.call(Request::Clock, DEADLINE).await });
     let until_closed = async {
         let (mut reader, mut writer) = listener.accept().await;
-        let hello = stub::greeted(&mut reader).await?;
+        let hello = stub::read_hello(&mut reader).await?;
         assert_eq!(hello.channel, Channel::Control);
-        writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await?;
+        writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
         let question: Vec<(u64, Request)> = reader.expect(DEADLINE).await?;
         let answer: Vec<_> = question.iter().map(|(id, _)| (*id, clock(1))).collect();
         writer.write_within(&answer, DEADLINE).await?;
@@ -177,7 +177,7 @@ async fn with_idle_voter_and(
 ) -> (TempDir, Node, JoinHandle<()>) {
     let listener = stub::listener().await;
     let stub = listener.address();
-    let idle = tokio::spawn(stub::run_and_tell("n2", listener, told));
+    let idle = tokio::spawn(stub::run_and_notify("n2", listener, told));
     let folder = tempfile::tempdir().unwrap();
     let own = stub::own_address();
     let mut options = stub::options(&folder, &own);
@@ -307,7 +307,7 @@ async fn a_verb_that_waits_for_the_address_of_the_leader_lets_others_go_on() {
         leader_commit: None,
     };
     node.core.raft.append_entries(heartbeat).await.unwrap();
-    node.core.leadership.heard();
+    node.core.leadership.record_leader_contact();
     assert_eq!(node.core.leadership.leader(), Some(9));
     let mut removing = pin!(node.change(Change::Remove(7)));
     assert!(futures_util::poll!(&mut removing).is_pending());
@@ -407,11 +407,11 @@ struct Lagging {
 
 impl Lagging {
     async fn serve(self: Arc<Self>, (mut reader, mut writer): Connection) -> std::io::Result<()> {
-        let hello = stub::greeted(&mut reader).await?;
+        let hello = stub::read_hello(&mut reader).await?;
         if hello.channel != Channel::Append {
-            return stub::agree_on("n2", &hello, reader, writer).await;
+            return stub::serve_connection("n2", &hello, reader, writer).await;
         }
-        writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await?;
+        writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
         while let Some(append) = reader.read::<AppendRequest>().await? {
             if !append.entries.is_empty() && self.lags.load(Ordering::SeqCst) {
                 drop(self.handed_over.send((append, (reader, writer))));
@@ -472,7 +472,7 @@ async fn answers_to_appends_from_before_a_read_do_not_confirm_it() {
     // The first is committed now, and an empty append says so.
     while !reader.expect::<AppendRequest>(DEADLINE).await.unwrap().entries.is_empty() {}
     stub::acknowledge(&mut writer, &second).await.unwrap();
-    assert_eq!(read.await, Err(Failed::NoQuorum));
+    assert_eq!(read.await, Err(PeerError::NoQuorum));
     [one, two, accepting].iter().for_each(JoinHandle::abort);
     node.shutdown().await;
 }

@@ -8,7 +8,7 @@ use openraft::async_runtime::WatchReceiver;
 use crate::core::Core;
 use crate::format::stored;
 use crate::interface::fatal::exit;
-use crate::network::incompatible::Stranger;
+use crate::network::incompatible::Incompatibility;
 use crate::node::server::is_removed;
 
 /// How often Raft's own state is checked when nothing else changes.
@@ -31,8 +31,8 @@ pub(crate) async fn run(core: Arc<Core>) {
             let voters: Vec<u64> = now.membership_config.voter_ids().collect();
             core.leadership.set_voters(voters.len());
             // Every time: a request that was in flight may have opened a link again.
-            core.members.keep(|id| now.membership_config.get_node(&id).is_some());
-            core.members.locate(now.membership_config.nodes());
+            core.pool.retain(|id| now.membership_config.get_node(&id).is_some());
+            core.pool.update_addresses(now.membership_config.nodes());
             let committed = now.committed_membership_config.log_id().as_ref();
             (committed.map(stored::LogId::from), voters)
         };
@@ -42,19 +42,19 @@ pub(crate) async fn run(core: Arc<Core>) {
             let index = seen_membership.map_or(0, stored::LogId::index);
             drop(core.wait_index(index, core.options.chunk_timeout).await);
             if is_removed(&core, core.id()) {
-                core.failure.set(exit::REMOVED, "this node was removed from the cluster");
+                core.fatal.set(exit::REMOVED, "this node was removed from the cluster");
                 return;
             }
         }
-        match core.members.strangers().majority(&voters) {
-            Some((Stranger::Release(_), why)) => {
-                core.failure
+        match core.pool.incompatible_peers().majority(&voters) {
+            Some((Incompatibility::Release(_), why)) => {
+                core.fatal
                     .set(exit::IDENTITY, format!("this node runs an incompatible release: {why}"));
                 return;
             }
             // No reason to end: somebody between the nodes could pretend it. The application knows whose
             // key is wrong.
-            Some((Stranger::Key(_), why)) if !has_other_key => {
+            Some((Incompatibility::Key(_), why)) if !has_other_key => {
                 has_other_key = true;
                 tracing::error!(%why, "the master key of this node is not that of the others");
             }
@@ -70,7 +70,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         if running.is_err() || is_gone {
             if !core.admission.is_draining() {
                 let reason = running.err().map_or("it is gone".to_owned(), |f| f.to_string());
-                core.fatal(format!("raft stopped: {reason}"));
+                core.fail_with_bug(format!("raft stopped: {reason}"));
             }
             return;
         }

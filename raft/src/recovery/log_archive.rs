@@ -26,8 +26,8 @@ pub(crate) fn purgeable(core: &Core, wanted: u64) -> u64 {
     let options = &core.options.archive;
     let waits = !options.dir.is_empty()
         && core.log.file_bytes() <= options.backlog_bytes
-        && !core.space.is_low();
-    if waits { wanted.min(core.archiver.archived()) } else { wanted }
+        && !core.disk_space.is_low();
+    if waits { wanted.min(core.log_archive.archived()) } else { wanted }
 }
 
 /// Archives for as long as the node runs.
@@ -41,16 +41,16 @@ pub(crate) async fn run(core: Arc<Core>) {
         // The earlier of two clocks, so that one jump does not empty the archive.
         let now = started_at.plus(ms(started.elapsed())).min(core.state.applied().now);
         let expired = Millis::new(now.get().saturating_sub(ms(options.keep)));
-        core.archiver.begin_round();
+        core.log_archive.begin_round();
         let (node, writer) = (Arc::clone(&core), writer.clone());
         // Pruning comes first, because it makes room. Neither step depends on the other.
         let round = move || writer.prune(expired).and(catch_up(&node, &writer));
-        let Ok(ended) = files::apart(round).await else { return };
+        let Ok(ended) = files::spawn_blocking(round).await else { return };
         let error = ended.err().map(|error| match error.source() {
             Some(cause) => format!("{error}: {cause}"),
             None => error.to_string(),
         });
-        core.archiver.end_round(error);
+        core.log_archive.end_round(error);
         tokio::time::sleep(options.every).await;
     }
 }
@@ -58,12 +58,12 @@ pub(crate) async fn run(core: Arc<Core>) {
 /// Archives everything that is applied.
 fn catch_up(core: &Core, writer: &ArchiveWriter) -> Result<(), Error> {
     let mut archived = writer.resume()?;
-    if archived.is_none() && core.archiver.archived() > 0 {
+    if archived.is_none() && core.log_archive.archived() > 0 {
         tracing::error!(
             "the archive of this node has vanished: check its disk, and take a backup now"
         );
     }
-    core.archiver.reach(archived.unwrap_or(0));
+    core.log_archive.advance(archived.unwrap_or(0));
     let applied = core.state.applied();
     let Some(end) = meta_of(&applied)?.last else { return Ok(()) };
     // Right after a snapshot install, the log may still hold entries that were never committed.
@@ -84,7 +84,7 @@ fn catch_up(core: &Core, writer: &ArchiveWriter) -> Result<(), Error> {
             tracing::warn!(from, to, "the archive of this node has a gap: take a backup now");
         }
         archived = Some(last);
-        core.archiver.reach(last);
+        core.log_archive.advance(last);
     }
 }
 

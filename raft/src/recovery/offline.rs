@@ -31,15 +31,15 @@ const REVISIONS_PER_SECOND: u64 = 1_000_000;
 /// They rise by at least this much, in case the clock is behind.
 const REVISION_JUMP_MIN: u64 = 1_000_000_000;
 
-/// An open directory whose `node.json` keeps `serve` out until [`Offline::relaunch`] is done.
-pub(crate) struct Offline {
+/// An open directory whose `node.json` keeps `serve` out until [`OfflineNode::start_new_incarnation`] is done.
+pub(crate) struct OfflineNode {
     pub(crate) state: State,
     pub(crate) log: Log,
     pub(crate) files: OrderFiles,
     dir: DataDir,
 }
 
-impl Offline {
+impl OfflineNode {
     pub(crate) fn open(dir: DataDir) -> Result<Self, Error> {
         let log = Log::open_inline(&dir, LogOptions::default())?;
         let state = State::open_inline(&dir, StateOptions::default(), log.clone())?;
@@ -97,7 +97,7 @@ impl Offline {
 
     /// Makes `own` the only member of a new incarnation. `follow_up` gives the commands that have to
     /// be decided before anybody is served, some at a time, and none at the end.
-    pub(crate) fn relaunch(
+    pub(crate) fn start_new_incarnation(
         mut self,
         own: &Peer,
         mut follow_up: impl FnMut(&ReadView) -> Vec<Command>,

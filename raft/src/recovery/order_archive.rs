@@ -26,7 +26,7 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// The pause after a file could not be fetched.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// Timeout of a request to a member, which may have to sync its disk.
-const ASK_MAX: Duration = Duration::from_secs(4);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(4);
 /// Files that are checked in one go.
 const CHECKED_AT_ONCE: usize = 100;
 
@@ -45,13 +45,14 @@ pub(crate) fn copies(core: &Core) -> Copies {
 /// Makes a file and sends it to all members. Returns its id once this node and a majority have it.
 pub(crate) async fn distribute(core: &Core, number: u64, contents: Contents) -> Option<FileId> {
     let level = core.state.level();
-    let (id, packed) = files::apart(move || pack(number, &contents, level)).await.ok()?.ok()?;
+    let (id, packed) =
+        files::spawn_blocking(move || pack(number, &contents, level)).await.ok()?.ok()?;
     if !store(core, id, packed.clone()).await {
         return None;
     }
     let send = |member| {
         let request = Request::StoreFile(id, packed.clone());
-        async move { (member, core.ask(member, request, ASK_MAX).await) }
+        async move { (member, core.call(member, request, REQUEST_TIMEOUT).await) }
     };
     let mut replies: FuturesUnordered<_> = others(core).into_iter().map(send).collect();
     let mut holders = BTreeSet::from([core.id()]);
@@ -76,11 +77,13 @@ fn others(core: &Core) -> Vec<u64> {
 
 /// Stores a file here, and says whether it is durable. The last room on the disk is for the log.
 pub(crate) async fn store(core: &Core, id: FileId, packed: Bytes) -> bool {
-    if core.space.is_low() {
+    if core.disk_space.is_low() {
         return false;
     }
     let files = core.order_archive.files.clone();
-    let Ok(written) = files::apart(move || files.write(id, &packed)).await else { return false };
+    let Ok(written) = files::spawn_blocking(move || files.write(id, &packed)).await else {
+        return false;
+    };
     if let Err(error) = &written {
         let error: &dyn std::error::Error = error;
         tracing::error!(error, "cannot store a file of the order archive");
@@ -94,7 +97,7 @@ pub(crate) async fn check_all(core: &Core, ids: &[FileId]) -> Vec<(String, Optio
         if member == core.id() {
             return Some(core.order_archive.check(ids).await);
         }
-        match core.ask(member, Request::CheckFiles(ids.to_vec()), ASK_MAX).await? {
+        match core.call(member, Request::CheckFiles(ids.to_vec()), REQUEST_TIMEOUT).await? {
             Response::FilesIntact(intact) => Some(intact),
             _ => None,
         }
@@ -147,7 +150,7 @@ pub(crate) async fn catch_up(core: &Core) {
 /// Asks one member after the other. Those that do not answer are taken off the list.
 async fn fetch(core: &Core, id: FileId, sources: &mut Vec<u64>) -> Option<Bytes> {
     for member in sources.clone() {
-        match core.ask(member, Request::FetchFile(id), ASK_MAX).await {
+        match core.call(member, Request::FetchFile(id), REQUEST_TIMEOUT).await {
             Some(Response::File(Some(packed))) => return Some(packed),
             Some(_) => {}
             None => sources.retain(|source| *source != member),

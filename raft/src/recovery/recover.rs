@@ -20,7 +20,7 @@ use crate::core::options::Peer;
 use crate::format::entry::Entry;
 use crate::format::stored::LogId;
 use crate::format::types::Payload;
-use crate::recovery::offline::{self, Offline, undecodable};
+use crate::recovery::offline::{self, OfflineNode, undecodable};
 use crate::store::state_machine::meta_of;
 
 /// Of the log at a time: 4 MiB.
@@ -145,11 +145,11 @@ pub fn recover(
 ) -> Result<(), Error> {
     // From here on it applies what may never have been committed: it must not rejoin the others.
     dir.set_identity(Identity { state: IdentityState::Recovering, ..dir.identity().clone() })?;
-    let node = Offline::open(dir)?;
+    let node = OfflineNode::open(dir)?;
     loop {
         let entries = node.log.read(node.next_revision()..u64::MAX, READ_BYTES_MAX)?;
         if entries.is_empty() {
-            return node.relaunch(own, follow_up);
+            return node.start_new_incarnation(own, follow_up);
         }
         node.replay(&offline::decode(entries)?)?;
     }

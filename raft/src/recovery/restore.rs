@@ -13,7 +13,7 @@ use firstcome_storage::{DataDir, Error, Identity};
 use crate::core::options::Peer;
 use crate::format::entry::Entry;
 use crate::format::types::Payload;
-use crate::recovery::offline::{self, Offline};
+use crate::recovery::offline::{self, OfflineNode};
 
 /// How far the archive is replayed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -79,17 +79,17 @@ pub fn restore(
         state: IdentityState::Restoring,
         first_level: None,
     };
-    let node = Offline::open(DataDir::create(dir, &identity)?)?;
+    let node = OfflineNode::open(DataDir::create(dir, &identity)?)?;
     backup.install(&node.state, &node.files)?;
     if let Some((archive, target)) = archive {
         replay(&node, &archive, target)?;
     }
     let reached = node.state.applied();
-    node.relaunch(own, follow_up)?;
+    node.start_new_incarnation(own, follow_up)?;
     Ok(reached)
 }
 
-fn replay(node: &Offline, archive: &Archive, target: Target) -> Result<(), RestoreError> {
+fn replay(node: &OfflineNode, archive: &Archive, target: Target) -> Result<(), RestoreError> {
     loop {
         let next = node.next_revision();
         if target.is_before(next, None) {

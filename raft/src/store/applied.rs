@@ -12,18 +12,18 @@ use tokio::sync::{Notify, oneshot};
 pub(crate) struct AppliedIndex {
     last: AtomicU64,
     advanced: Notify,
-    places: AtomicU64,
+    next_waiter: AtomicU64,
     /// By index, then in the order in which they came.
     waiting: Mutex<BTreeMap<(u64, u64), oneshot::Sender<()>>>,
 }
 
 /// A place among those who wait; given up when dropped.
-struct Place<'a> {
+struct Waiter<'a> {
     applied: &'a AppliedIndex,
     key: (u64, u64),
 }
 
-impl Drop for Place<'_> {
+impl Drop for Waiter<'_> {
     fn drop(&mut self) {
         self.applied.waiting.lock().remove(&self.key);
     }
@@ -54,7 +54,7 @@ impl AppliedIndex {
     /// Returns once `index` is applied.
     pub(crate) async fn reached(&self, index: u64) {
         let (wake, woken) = oneshot::channel();
-        let key = (index, self.places.fetch_add(1, Ordering::Relaxed));
+        let key = (index, self.next_waiter.fetch_add(1, Ordering::Relaxed));
         {
             // `advance` stores first and then locks, so it either is seen here or finds this place.
             let mut waiting = self.waiting.lock();
@@ -63,7 +63,7 @@ impl AppliedIndex {
             }
             waiting.insert(key, wake);
         }
-        let _place = Place { applied: self, key };
+        let _waiter = Waiter { applied: self, key };
         drop(woken.await);
     }
 

@@ -20,9 +20,9 @@ use tokio::sync::oneshot;
 
 use crate::format::type_config::TypeConfig;
 use crate::format::{entry, stored, types};
-use crate::interface::fatal::FailureSlot;
+use crate::interface::fatal::FatalErrorSlot;
 use crate::store::counters::Counters;
-use crate::store::state_machine::aside;
+use crate::store::state_machine::block_in_place;
 
 /// A huge payload must not stall the link.
 const READ_BYTES_MAX: usize = 4 << 20;
@@ -31,7 +31,7 @@ const READ_BYTES_MAX: usize = 4 << 20;
 #[derive(Clone)]
 pub(crate) struct LogStore {
     log: Log,
-    failure: FailureSlot,
+    fatal: FatalErrorSlot,
     counters: Arc<Counters>,
 }
 
@@ -42,8 +42,8 @@ async fn durable(queue: impl FnOnce(firstcome_storage::log::Done)) -> io::Result
 }
 
 impl LogStore {
-    pub(crate) const fn new(log: Log, failure: FailureSlot, counters: Arc<Counters>) -> Self {
-        Self { log, failure, counters }
+    pub(crate) const fn new(log: Log, fatal: FatalErrorSlot, counters: Arc<Counters>) -> Self {
+        Self { log, fatal, counters }
     }
 
     fn decode<T: DeserializeOwned>(&self, bytes: &[u8]) -> io::Result<T> {
@@ -54,7 +54,7 @@ impl LogStore {
     fn readable<T>(&self, decoded: Result<T, DecodeError>) -> io::Result<T> {
         decoded.map_err(|error| {
             let error = Error::undecodable("log".as_ref(), error);
-            self.failure.set_storage(&error);
+            self.fatal.set_storage(&error);
             io::Error::other(error)
         })
     }
@@ -65,8 +65,8 @@ impl LogStore {
         }
         let read = || self.log.read(start..end, bytes_max);
         // Always leaving the scheduler would slow down replication, which reads what is cached.
-        let read = if self.log.is_cached(start) { read() } else { aside(read) };
-        let read = read.inspect_err(|error| self.failure.set_storage(error));
+        let read = if self.log.is_cached(start) { read() } else { block_in_place(read) };
+        let read = read.inspect_err(|error| self.fatal.set_storage(error));
         let read = read.map_err(io::Error::other)?;
         read.iter().map(|entry| self.readable(entry::Entry::decode(entry.bytes.clone()))).collect()
     }
@@ -205,11 +205,11 @@ mod tests {
     async fn ends_with(entry: &'static [u8]) -> (i32, String) {
         let folder = tempfile::tempdir().unwrap();
         let log = log(&folder);
-        let (failure, bytes) = (FailureSlot::default(), Bytes::from_static(entry));
+        let (fatal, bytes) = (FatalErrorSlot::default(), Bytes::from_static(entry));
         log.append(vec![Entry { index: 0, bytes }], Box::new(|_| ()));
-        let mut store = LogStore::new(log, failure.clone(), Arc::default());
+        let mut store = LogStore::new(log, fatal.clone(), Arc::default());
         assert!(store.try_get_log_entries(0..1).await.is_err());
-        failure.first().expect("the node ends")
+        fatal.first().expect("the node ends")
     }
 
     /// Story: openraft would send what is left as if it followed (openraft#1795).
@@ -224,7 +224,7 @@ mod tests {
         };
         log.append((0..3).map(entry).collect(), Box::new(|_| ()));
         log.purge(Mark { index: 0, bytes: Bytes::new() }, Box::new(|_| ()));
-        let mut store = LogStore::new(log, FailureSlot::default(), Arc::default());
+        let mut store = LogStore::new(log, FatalErrorSlot::default(), Arc::default());
         assert_eq!(store.limited_get_log_entries(1, 3).await.unwrap().len(), 2);
         assert!(store.limited_get_log_entries(0, 3).await.unwrap().is_empty());
     }

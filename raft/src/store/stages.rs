@@ -29,8 +29,8 @@ pub(crate) struct Stages {
     logged: Durations,
     committed: Durations,
     applied: Durations,
-    born: Instant,
-    /// Since when the oldest command waits for the log: microseconds after `born`. 0: none does.
+    started: Instant,
+    /// Since when the oldest command waits for the log: microseconds after `started`. 0: none does.
     waiting_since: AtomicU64,
     /// The last index of each batch, and when the log got it.
     batches: Mutex<VecDeque<(u64, Instant)>>,
@@ -46,7 +46,7 @@ impl Default for Stages {
             committed: stage("committed"),
             applied: stage("applied"),
             all,
-            born: Instant::now(),
+            started: Instant::now(),
             waiting_since: AtomicU64::new(0),
             batches: Mutex::default(),
         }
@@ -55,7 +55,7 @@ impl Default for Stages {
 
 impl Stages {
     fn now_us(&self) -> u64 {
-        u64::try_from(self.born.elapsed().as_micros()).unwrap_or(u64::MAX).max(1)
+        u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX).max(1)
     }
 
     /// A command is proposed to openraft.

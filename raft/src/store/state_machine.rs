@@ -28,7 +28,7 @@ use crate::format::type_config::TypeConfig;
 use crate::format::{stored, types};
 use crate::injection::seeded;
 use crate::interface::application::Application;
-use crate::interface::fatal::FailureSlot;
+use crate::interface::fatal::FatalErrorSlot;
 use crate::store::applied::AppliedIndex;
 use crate::store::command;
 use crate::store::counters::Counters;
@@ -57,19 +57,19 @@ pub(crate) struct StateMachine {
     state: State,
     meta: stored::Meta,
     applied: Arc<AppliedIndex>,
-    failure: FailureSlot,
+    fatal: FatalErrorSlot,
     counters: Arc<Counters>,
     application: Arc<dyn Application>,
 }
 
 /// Makes the snapshot mark.
-pub(crate) struct Marker {
+pub(crate) struct SnapshotBuilder {
     state: State,
-    failure: FailureSlot,
+    fatal: FatalErrorSlot,
 }
 
 /// Runs work that may block, and lets other threads take over this one's tasks meanwhile.
-pub(crate) fn aside<T>(work: impl FnOnce() -> T) -> T {
+pub(crate) fn block_in_place<T>(work: impl FnOnce() -> T) -> T {
     match Handle::current().runtime_flavor() {
         RuntimeFlavor::MultiThread => tokio::task::block_in_place(work),
         _ => work(),
@@ -95,14 +95,14 @@ pub(crate) fn meta_of(applied: &Applied) -> Result<stored::Meta, Error> {
 }
 
 /// Saves a checkpoint and opens it for reading, with the meta of exactly these rows.
-fn open_snapshot(state: &State, failure: &FailureSlot) -> io::Result<Snapshot> {
-    let opened = aside(|| {
+fn open_snapshot(state: &State, fatal: &FatalErrorSlot) -> io::Result<Snapshot> {
+    let opened = block_in_place(|| {
         let reader = state.snapshot()?;
         let meta = meta_of(&seeded::applied_of(&reader, state))?;
         Ok((reader, meta))
     });
     let (reader, meta) = opened.map_err(|error: Error| {
-        failure.set_storage(&error);
+        fatal.set_storage(&error);
         io::Error::other(error)
     })?;
     let snapshot = SnapshotData::Outgoing(Box::new(reader));
@@ -126,18 +126,18 @@ impl StateMachine {
     pub(crate) fn open(
         state: State,
         applied: Arc<AppliedIndex>,
-        failure: FailureSlot,
+        fatal: FatalErrorSlot,
         counters: Arc<Counters>,
         application: Arc<dyn Application>,
     ) -> Result<Self, Error> {
         let now = state.applied();
         let meta = meta_of(&now)?;
         applied.advance(now.revision.map_or(0, Revision::get));
-        Ok(Self { state, meta, applied, failure, counters, application })
+        Ok(Self { state, meta, applied, fatal, counters, application })
     }
 
     fn fail(&self, error: Error) -> io::Error {
-        self.failure.set_storage(&error);
+        self.fatal.set_storage(&error);
         io::Error::other(error)
     }
 
@@ -200,7 +200,7 @@ impl StateMachine {
         let decided = if self.state.has_room() {
             self.state.apply(&committed, meta)?
         } else {
-            aside(|| self.state.apply(&committed, meta))?
+            block_in_place(|| self.state.apply(&committed, meta))?
         };
         if changes_members {
             reach(Point::MembershipSaveAfter);
@@ -222,7 +222,7 @@ impl StateMachine {
 
 impl RaftStateMachine<TypeConfig> for StateMachine {
     type SnapshotData = SnapshotData;
-    type SnapshotBuilder = Marker;
+    type SnapshotBuilder = SnapshotBuilder;
 
     async fn applied_state(
         &mut self,
@@ -248,8 +248,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         Ok(())
     }
 
-    async fn get_snapshot_builder(&mut self) -> Marker {
-        Marker { state: self.state.clone(), failure: self.failure.clone() }
+    async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
+        SnapshotBuilder { state: self.state.clone(), fatal: self.fatal.clone() }
     }
 
     async fn install_snapshot(
@@ -258,7 +258,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         snapshot: SnapshotData,
     ) -> io::Result<()> {
         // Before the rows take the place of those that work.
-        let installed = aside(|| match snapshot {
+        let installed = block_in_place(|| match snapshot {
             SnapshotData::Incoming(writer) => {
                 check_head(meta, writer.applied().as_ref())?;
                 self.state.install(*writer)
@@ -283,14 +283,14 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         if self.state.applied().revision.is_none() {
             return Ok(None);
         }
-        open_snapshot(&self.state, &self.failure).map(Some)
+        open_snapshot(&self.state, &self.fatal).map(Some)
     }
 }
 
-impl RaftSnapshotBuilder<TypeConfig> for Marker {
+impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     type SnapshotData = SnapshotData;
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
-        open_snapshot(&self.state, &self.failure)
+        open_snapshot(&self.state, &self.fatal)
     }
 }

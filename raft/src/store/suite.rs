@@ -13,15 +13,15 @@ use tempfile::TempDir;
 
 use crate::format::type_config::TypeConfig;
 use crate::interface::application::Idle;
-use crate::interface::fatal::FailureSlot;
+use crate::interface::fatal::FatalErrorSlot;
 use crate::store::log_store::LogStore;
 use crate::store::state_machine::StateMachine;
 
 /// A disk, a folder on it, and what removes it in the end.
-type Place = (Arc<dyn Disk>, PathBuf, Option<TempDir>);
+type Location = (Arc<dyn Disk>, PathBuf, Option<TempDir>);
 
 /// Log and state in a folder of their own.
-pub(crate) struct OnDisk(fn() -> Place);
+pub(crate) struct OnDisk(fn() -> Location);
 
 impl StoreBuilder<TypeConfig, LogStore, StateMachine, (Option<TempDir>, DataDir)> for OnDisk {
     async fn build(
@@ -50,12 +50,12 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine, (Option<TempDir>, DataDir)
         let machine = StateMachine::open(
             state,
             Arc::default(),
-            FailureSlot::default(),
+            FatalErrorSlot::default(),
             Arc::default(),
             Arc::new(Idle),
         )
         .expect("a state machine");
-        Ok(((folder, dir), LogStore::new(log, FailureSlot::default(), Arc::default()), machine))
+        Ok(((folder, dir), LogStore::new(log, FatalErrorSlot::default(), Arc::default()), machine))
     }
 }
 

@@ -13,45 +13,54 @@ use firstcome_domain::Millis;
 
 use crate::core::Core;
 use crate::core::files;
-use crate::core::outage::GAP;
+use crate::core::outage::OUTAGE_MIN;
 use crate::write::propose;
 
 /// How often a node looks whether there is a majority.
 const PERIOD: Duration = Duration::from_millis(50);
 
 /// The same while there is one.
-const CALM_PERIOD: Duration = Duration::from_millis(200);
+const HEALTHY_PERIOD: Duration = Duration::from_millis(200);
 
 /// Follows whether there is a majority, for as long as the node runs.
 pub(crate) async fn run(core: Arc<Core>) {
     loop {
         let outage = &core.outage;
-        core.next_period(if outage.silence() < CALM_PERIOD { CALM_PERIOD } else { PERIOD }).await;
-        let Some(ago) = core.leadership.majority_ago().filter(|ago| *ago < GAP) else { continue };
-        if outage.silence().saturating_sub(ago) <= GAP {
-            outage.know(ago);
+        core.next_period(if outage.time_without_quorum() < HEALTHY_PERIOD {
+            HEALTHY_PERIOD
+        } else {
+            PERIOD
+        })
+        .await;
+        let Some(ago) = core.leadership.since_quorum_contact().filter(|ago| *ago < OUTAGE_MIN)
+        else {
+            continue;
+        };
+        if outage.time_without_quorum().saturating_sub(ago) <= OUTAGE_MIN {
+            outage.record_quorum(ago);
             if outage.is_save_due() && save(&core).await.is_err() {
                 return;
             }
         } else if !core.leadership.is_leader() {
             if outage.is_over_for_follower() {
-                outage.know(ago);
+                outage.record_quorum(ago);
             }
         } else if core.leadership.has_quorum() && core.clock.is_fit() {
             let now = core.clock.now();
-            let silence_ms = i64::try_from(outage.silence().as_millis()).unwrap_or(i64::MAX);
+            let silence_ms =
+                i64::try_from(outage.time_without_quorum().as_millis()).unwrap_or(i64::MAX);
             let since = Millis::new(now.get().saturating_sub(silence_ms));
             let since = since.max(core.state.applied().now);
             let Ok(command) = core.read(|rows| core.application.after_outage(rows, since, now))
             else {
                 return;
             };
-            let is_told = match command {
+            let is_reported = match command {
                 Some(command) => propose::propose_first(&core, &command).await,
                 None => true,
             };
-            if is_told {
-                outage.know(Duration::ZERO);
+            if is_reported {
+                outage.record_quorum(Duration::ZERO);
             }
         }
     }
@@ -63,7 +72,7 @@ async fn save(core: &Arc<Core>) -> Result<(), ()> {
     let matters = core.read(|rows| core.application.after_outage(rows, ever, now).is_some());
     if matters.map_err(drop)? {
         let (core, at) = (Arc::clone(core), Millis::new(core.clock.wall()));
-        files::apart(move || core.outage.note.write(at)).await.map_err(drop)?;
+        files::spawn_blocking(move || core.outage.file.write(at)).await.map_err(drop)?;
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 //!
 //! Failures say whether the command may have run. One that was refused before it entered a log is
 //! `executed: no`, and the client may retry it anywhere. One that may be in a log is `executed:
-//! maybe`: it is proposed again only if it carries a receipt key, because then the second copy
+//! maybe`: it is proposed again only if it carries a receipt key, because then the second guard
 //! finds the receipt of the first.
 
 use std::sync::Arc;
@@ -17,19 +17,19 @@ use openraft::errors::ClientWriteError;
 use tokio::sync::oneshot;
 
 use crate::core::Core;
-use crate::core::in_flight::Copy;
+use crate::core::in_flight::InFlightGuard;
 use crate::format::type_config::{WriteError, WriteResult};
 use crate::format::types::Proposal;
 use crate::injection::seeded;
 use crate::interface::application::EarlyAnswer;
 use crate::interface::result::{Failure, FailureReason, Reply, not_executed, outcome_unknown};
-use crate::network::protocol::{Failed, Request, Response};
+use crate::network::protocol::{PeerError, Request, Response};
 use crate::network::rpc::CallError;
 use crate::store::command;
 
 /// How long a caller waits for a known leader: shorter than an election, so that "no quorum" is
 /// answered fast and the client can try another node.
-const LEADER_PATIENCE: Duration = Duration::from_millis(300);
+const LEADER_WAIT_MAX: Duration = Duration::from_millis(300);
 
 /// First pause before a retry after "not the leader". It doubles up to [`RETRY_PAUSE_MAX`], so
 /// that thousands of waiting callers leave the CPU to the election.
@@ -46,11 +46,11 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
     if core.admission.is_draining() {
         return Err(not_executed(FailureReason::Draining));
     }
-    let Some(_admitted) = core.admission.enter() else {
+    let Some(_permit) = core.admission.enter() else {
         core.counters.overloaded.inc();
         return Err(not_executed(FailureReason::Overloaded));
     };
-    if core.space.is_low_for_majority()
+    if core.disk_space.is_low_for_majority()
         && core.read(|rows| core.application.adds_rows(command, rows))?
     {
         return Err(not_executed(FailureReason::DiskLow));
@@ -58,27 +58,28 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
     if let Some(reply) = unavailable(core, command).await? {
         return Ok(reply);
     }
-    let mut copy = command.receipt.map(|key| core.in_flight.enter(key.scope));
-    if !copy.as_ref().is_some_and(Copy::is_repeat)
+    let mut guard = command.receipt.map(|key| core.in_flight.enter(key.scope));
+    if !guard.as_ref().is_some_and(InFlightGuard::is_repeat)
         && let Some(reply) = early(core, command).await
     {
         return Ok(reply);
     }
     // Its caller may leave at any time, and come back with the key.
-    if let Some(copy) = &mut copy {
-        copy.proposed(core.options.admission_deadline);
+    if let Some(guard) = &mut guard {
+        guard.proposed(core.options.admission_deadline);
     }
     core.counters.proposed.inc();
     let began = Instant::now();
-    let decision = drive(core, command).await.inspect_err(|failure| match failure.reason {
-        FailureReason::OutcomeUnknown => drop(core.counters.unknown.inc()),
-        FailureReason::NoQuorum => drop(core.counters.no_quorum.inc()),
-        _ => {}
-    })?;
+    let decision =
+        propose_with_retries(core, command).await.inspect_err(|failure| match failure.reason {
+            FailureReason::OutcomeUnknown => drop(core.counters.unknown.inc()),
+            FailureReason::NoQuorum => drop(core.counters.no_quorum.inc()),
+            _ => {}
+        })?;
     core.counters.decisions.observe(began.elapsed());
     // Early answers come from rows that are no older than this, and so show the receipt.
-    if let Some(copy) = &mut copy {
-        copy.decided(EARLY_AGE_MAX);
+    if let Some(guard) = &mut guard {
+        guard.decided(EARLY_AGE_MAX);
     }
     let outcome = decision.outcome().map_err(|error| {
         tracing::error!(%error, "the leader's answer cannot be read here");
@@ -89,7 +90,10 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
 
 /// Retries until there is a decision, the deadline has passed, or a retry could run the command
 /// twice.
-pub(crate) async fn drive(core: &Arc<Core>, command: &Command) -> Result<Decided, Failure> {
+pub(crate) async fn propose_with_retries(
+    core: &Arc<Core>,
+    command: &Command,
+) -> Result<Decided, Failure> {
     if core.health.is_disputed() && !core.application.is_for_repair(command) {
         return Err(not_executed(FailureReason::HashMismatch));
     }
@@ -97,7 +101,7 @@ pub(crate) async fn drive(core: &Arc<Core>, command: &Command) -> Result<Decided
     let bytes = command::encode(command, core.state.level(), &core.counters);
     let began = Instant::now();
     let deadline = began + core.options.admission_deadline;
-    let mut perhaps = false;
+    let mut may_have_run = false;
     let mut pause = RETRY_PAUSE;
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
@@ -106,25 +110,25 @@ pub(crate) async fn drive(core: &Arc<Core>, command: &Command) -> Result<Decided
             Err(failed) => failed,
         };
         let reason = match failed {
-            Failed::Unknown => {
+            PeerError::Unknown => {
                 seeded::maybe_reported_as_no()?;
-                perhaps = true;
+                may_have_run = true;
                 if !keyed && !armed(Bug::BlindRetryWithoutKey) {
                     return Err(outcome_unknown());
                 }
                 FailureReason::OutcomeUnknown
             }
-            Failed::NotLeader | Failed::NoQuorum => FailureReason::NoQuorum,
-            Failed::Overloaded => FailureReason::Overloaded,
-            Failed::Rejected(ref reason) => FailureReason::Rejected(reason.clone()),
-            Failed::Removed => FailureReason::Draining,
+            PeerError::NotLeader | PeerError::NoQuorum => FailureReason::NoQuorum,
+            PeerError::Overloaded => FailureReason::Overloaded,
+            PeerError::Rejected(ref reason) => FailureReason::Rejected(reason.clone()),
+            PeerError::Removed => FailureReason::Draining,
         };
         // A fresh leader has not heard from its majority yet.
-        let again = matches!(failed, Failed::NotLeader | Failed::Unknown)
-            || (failed == Failed::NoQuorum && began.elapsed() < LEADER_PATIENCE);
+        let again = matches!(failed, PeerError::NotLeader | PeerError::Unknown)
+            || (failed == PeerError::NoQuorum && began.elapsed() < LEADER_WAIT_MAX);
         let left = deadline.saturating_duration_since(Instant::now());
         if !again || left <= pause {
-            return Err(if perhaps { outcome_unknown() } else { not_executed(reason) });
+            return Err(if may_have_run { outcome_unknown() } else { not_executed(reason) });
         }
         tokio::time::sleep(pause).await;
         pause = (pause * 2).min(RETRY_PAUSE_MAX);
@@ -132,52 +136,52 @@ pub(crate) async fn drive(core: &Arc<Core>, command: &Command) -> Result<Decided
 }
 
 /// One try: here if this node leads, else at the leader.
-async fn attempt(core: &Arc<Core>, command: Bytes, left: Duration) -> Result<Decided, Failed> {
-    let Some(leader) = core.leadership.wait_leader(LEADER_PATIENCE.min(left)).await else {
-        return Err(Failed::NoQuorum);
+async fn attempt(core: &Arc<Core>, command: Bytes, left: Duration) -> Result<Decided, PeerError> {
+    let Some(leader) = core.leadership.wait_leader(LEADER_WAIT_MAX.min(left)).await else {
+        return Err(PeerError::NoQuorum);
     };
     if leader == core.id() {
         let (tx, rx) = oneshot::channel();
         append(core, command, move |result| drop(tx.send(result))).await;
         return match tokio::time::timeout(left, rx).await {
             Ok(Ok(result)) => result,
-            Ok(Err(_)) | Err(_) => Err(Failed::Unknown),
+            Ok(Err(_)) | Err(_) => Err(PeerError::Unknown),
         };
     }
-    let Some(forward) = core.members.forward(leader, || core.leadership.address(leader)) else {
-        return Err(Failed::NotLeader);
+    let Some(forward) = core.pool.forward(leader, || core.leadership.address(leader)) else {
+        return Err(PeerError::NotLeader);
     };
     core.counters.forwarded.inc();
     let limit = left.min(core.options.forward_timeout);
     match forward.call(Request::Propose(seeded::forwarded(command)), limit).await {
         Ok(Response::Decided(decision)) => Ok(decision),
         Ok(Response::Failed(failed)) => Err(failed),
-        Ok(_) | Err(CallError::Lost) => Err(Failed::Unknown),
-        Err(CallError::NotSent) => Err(Failed::NotLeader),
+        Ok(_) | Err(CallError::Lost) => Err(PeerError::Unknown),
+        Err(CallError::NotSent) => Err(PeerError::NotLeader),
     }
 }
 
 /// Takes a command that another node forwarded; answers through `answer`, once.
-pub(crate) async fn take_forwarded(
+pub(crate) async fn accept_forwarded(
     core: &Arc<Core>,
     command: Bytes,
-    answer: impl FnOnce(Result<Decided, Failed>) + Send + 'static,
+    answer: impl FnOnce(Result<Decided, PeerError>) + Send + 'static,
 ) {
     if core.admission.is_draining() {
-        return answer(Err(Failed::NotLeader));
+        return answer(Err(PeerError::NotLeader));
     }
     if !command::has_known_header(&command) {
         tracing::warn!(
             "refused a forwarded command of an unknown format: the peer may run another release"
         );
-        return answer(Err(Failed::NotLeader));
+        return answer(Err(PeerError::NotLeader));
     }
-    let Some(admitted) = core.admission.enter() else {
+    let Some(permit) = core.admission.enter() else {
         core.counters.overloaded.inc();
-        return answer(Err(Failed::Overloaded));
+        return answer(Err(PeerError::Overloaded));
     };
     append(core, command, move |result| {
-        drop(admitted);
+        drop(permit);
         answer(result);
     })
     .await;
@@ -196,14 +200,14 @@ pub(crate) async fn propose_first(core: &Arc<Core>, command: &Command) -> bool {
 async fn append(
     core: &Arc<Core>,
     command: Bytes,
-    answer: impl FnOnce(Result<Decided, Failed>) + Send + 'static,
+    answer: impl FnOnce(Result<Decided, PeerError>) + Send + 'static,
 ) {
     if core.awaits_first_level.load(Ordering::Acquire) {
         // Callers try again until their deadline.
-        return answer(Err(Failed::NotLeader));
+        return answer(Err(PeerError::NotLeader));
     }
-    if core.leadership.is_leader() && core.outage.is_untold() {
-        return answer(Err(Failed::NoQuorum));
+    if core.leadership.is_leader() && core.outage.is_unreported() {
+        return answer(Err(PeerError::NoQuorum));
     }
     append_now(core, command, answer).await;
 }
@@ -213,13 +217,13 @@ async fn append(
 async fn append_now(
     core: &Arc<Core>,
     command: Bytes,
-    answer: impl FnOnce(Result<Decided, Failed>) + Send + 'static,
+    answer: impl FnOnce(Result<Decided, PeerError>) + Send + 'static,
 ) {
     if !core.leadership.is_leader() || !core.clock.is_fit() {
-        return answer(Err(Failed::NotLeader));
+        return answer(Err(PeerError::NotLeader));
     }
     if !core.leadership.has_quorum() {
-        return answer(Err(Failed::NoQuorum));
+        return answer(Err(PeerError::NoQuorum));
     }
     // Apply clamps, so a stamp behind the last one cannot turn log time back.
     let proposal = Proposal { now: core.clock.now().get(), command };
@@ -227,22 +231,22 @@ async fn append_now(
     drop(core.proposals.send((proposal, Box::new(|result| answer(decided(result))))).await);
 }
 
-fn decided(result: WriteResult) -> Result<Decided, Failed> {
+fn decided(result: WriteResult) -> Result<Decided, PeerError> {
     match result {
         Ok(written) => match written.data {
             Some(decided) => Ok(decided),
-            None => Err(Failed::Unknown),
+            None => Err(PeerError::Unknown),
         },
         Err(error) => Err(match error {
-            ClientWriteError::ForwardToLeader(_) => Failed::NotLeader,
-            ClientWriteError::LogEntryDiscarded(_) => Failed::Unknown,
+            ClientWriteError::ForwardToLeader(_) => PeerError::NotLeader,
+            ClientWriteError::LogEntryDiscarded(_) => PeerError::Unknown,
             other => rejected(&other),
         }),
     }
 }
 
-fn rejected(error: &WriteError) -> Failed {
-    Failed::Rejected(error.to_string())
+fn rejected(error: &WriteError) -> PeerError {
+    PeerError::Rejected(error.to_string())
 }
 
 /// Refuses a command that the cluster's feature level does not have: in the log, it would stop nodes
@@ -270,7 +274,7 @@ async fn early(core: &Arc<Core>, command: &Command) -> Option<Reply> {
         .flatten()
     };
     // Taken before the rows are read: they are at least as new as this.
-    let mut known_at = core.readers.fresh_since();
+    let mut known_at = core.read_queue.fresh_since();
     let mut found = answer()?;
     let is_fresh = |at: Option<Instant>| {
         armed(Bug::EarlyRefusalTooOld) || at.is_some_and(|at| at.elapsed() < EARLY_AGE_MAX)
@@ -278,7 +282,7 @@ async fn early(core: &Arc<Core>, command: &Command) -> Option<Reply> {
     let needs_current = matches!(found.0, EarlyAnswer::FromCurrent(_));
     if needs_current || !is_fresh(known_at) {
         crate::read_index::linearize(core).await.ok()?;
-        known_at = core.readers.fresh_since();
+        known_at = core.read_queue.fresh_since();
         found = answer()?;
     }
     let (outcome, applied) = match found {

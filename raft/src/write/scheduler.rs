@@ -53,7 +53,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 
 async fn propose_until_finished(core: &Arc<Core>, command: &Command) {
     loop {
-        match propose::drive(core, command).await {
+        match propose::propose_with_retries(core, command).await {
             Ok(decided) => {
                 let unfinished = |outcome| core.application.is_unfinished(&outcome);
                 if !decided.outcome().is_ok_and(unfinished) {

@@ -7,9 +7,9 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::interface::application::Idle;
-use crate::interface::fatal::FailureSlot;
+use crate::interface::fatal::FatalErrorSlot;
 use crate::network::addresses::Addresses;
-use crate::network::incompatible::Strangers;
+use crate::network::incompatible::IncompatiblePeers;
 use crate::network::protocol::Channel;
 use crate::network::stream::Connection;
 use crate::network::{Dialer, listener::Listener};
@@ -79,8 +79,8 @@ impl Server {
             addresses: Addresses::default(),
             connect_timeout: DEADLINE,
             keys,
-            failure: FailureSlot::default(),
-            strangers: Strangers::default(),
+            fatal: FatalErrorSlot::default(),
+            incompatible_peers: IncompatiblePeers::default(),
             runtime: tokio::runtime::Handle::current(),
         };
         dialer.open(to, "n1", &self.address, Channel::Forward).await

@@ -12,9 +12,9 @@ use crate::Node;
 use crate::format::stored::{self, LogId};
 use crate::format::type_config::AppendRequest;
 use crate::interface::application::Idle;
-use crate::network::handshake::Greeting;
+use crate::network::handshake::Handshake;
 use crate::network::listener::Listener;
-use crate::network::protocol::{Appended, Channel, SnapshotHead, Welcome};
+use crate::network::protocol::{AppendReply, Channel, SnapshotHeader, Welcome};
 use crate::network::stream::{FrameReader, FrameWriter};
 use crate::node::stub::{self, DEADLINE};
 
@@ -40,10 +40,10 @@ async fn join(
         let (mut reader, mut writer) = listener.accept().await;
         let (newcomer, offers) = (Arc::clone(&newcomer), offers.clone());
         tokio::spawn(async move {
-            let hello = stub::greeted(&mut reader).await?;
+            let hello = stub::read_hello(&mut reader).await?;
             match hello.channel {
                 Channel::Append => {
-                    writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await?;
+                    writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
                     while let Some(append) = reader.read::<AppendRequest>().await? {
                         if newcomer.deaf.load(Ordering::Relaxed) && !append.entries.is_empty() {
                             newcomer.broken.fetch_add(1, Ordering::Relaxed);
@@ -54,31 +54,31 @@ async fn join(
                     }
                 }
                 Channel::Snapshot => {
-                    writer.write_within(&Greeting::own(Welcome::Yes), DEADLINE).await?;
+                    writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
                     let head = reader.expect(DEADLINE).await?;
                     drop(offers.send((head, reader, writer)));
                 }
-                _ => stub::agree_on("n2", &hello, reader, writer).await?,
+                _ => stub::serve_connection("n2", &hello, reader, writer).await?,
             }
             std::io::Result::Ok(())
         });
     }
 }
 
-type Offer = (SnapshotHead, FrameReader, FrameWriter);
+type Offer = (SnapshotHeader, FrameReader, FrameWriter);
 
-fn append_to(has: &mut Option<LogId>, append: &AppendRequest) -> Appended {
+fn append_to(has: &mut Option<LogId>, append: &AppendRequest) -> AppendReply {
     let prev = stored::log_id(append.prev_log_id.as_ref());
     if let Some(prev) = prev
         && has.is_none_or(|has| has.index() < prev.index())
     {
-        return Appended::Conflict(prev);
+        return AppendReply::Conflict(prev);
     }
     if let Some(last) = append.entries.last() {
         *has = Some((&last.log_id).into());
-        return Appended::Matches(*has);
+        return AppendReply::Matches(*has);
     }
-    Appended::Matches(prev)
+    AppendReply::Matches(prev)
 }
 
 /// Decides something, and purges what may be purged.
@@ -124,7 +124,7 @@ async fn receive() {
     let (offers, mut offered) = mpsc::unbounded_channel();
     let joining = tokio::spawn(join(listener, Arc::clone(&newcomer), offers));
     node.add_member("n2".to_owned(), String::new(), address).await.unwrap();
-    let stuck = || crate::monitor::report::own(&node.core).stuck_snapshots;
+    let stuck = || crate::monitor::report::local(&node.core).stuck_snapshots;
     for _ in 0..RESTARTS_MAX {
         let (_, mut broken_off, _writer) = offered.recv().await.unwrap();
         broken_off.read_bytes().await.unwrap();
@@ -167,7 +167,7 @@ async fn receive() {
 
 #[tokio::test(start_paused = true)]
 async fn a_receiver_that_does_not_come_closer_is_let_go() {
-    let transfers = Transfers::default();
+    let transfers = SnapshotTransfers::default();
     let purgeable =
         |upto: u64, matched: u64| transfers.purgeable(upto, PATIENCE, |_| Some(matched));
     transfers.begin(2, 10).arrived();
@@ -184,7 +184,7 @@ async fn a_receiver_that_does_not_come_closer_is_let_go() {
 
 #[tokio::test]
 async fn what_is_not_needed_any_more_holds_nothing() {
-    let transfers = Transfers::default();
+    let transfers = SnapshotTransfers::default();
     let purgeable = |matched: Option<u64>| transfers.purgeable(50, PATIENCE, |_| matched);
     let (two, three) = (transfers.begin(2, 10), transfers.begin(3, 7));
     assert_eq!(purgeable(None), 7, "both are on their way");
@@ -199,7 +199,7 @@ async fn what_is_not_needed_any_more_holds_nothing() {
 
 #[test]
 fn a_transfer_that_is_broken_off_late_does_not_end_the_next() {
-    let transfers = Transfers::default();
+    let transfers = SnapshotTransfers::default();
     let purgeable = || transfers.purgeable(50, PATIENCE, |_| None);
     let (old, new) = (transfers.begin(2, 10), transfers.begin(2, 20));
     assert_eq!(purgeable(), 10);

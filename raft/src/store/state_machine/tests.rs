@@ -87,7 +87,7 @@ async fn an_entry_of_a_later_release_ends_the_node_with_76_and_is_not_applied() 
         let chunk: Vec<_> =
             [entry(known + 1, Payload::Blank)].into_iter().chain(commands).collect();
         machine.apply(futures_util::stream::iter(chunk.into_iter().map(Ok))).await.unwrap_err();
-        let (code, why) = machine.failure.first().expect("the node ends");
+        let (code, why) = machine.fatal.first().expect("the node ends");
         assert_eq!(code, exit::IDENTITY, "{why}");
         assert!(why.contains(words) && why.contains(codec::RELEASE), "{why}");
         assert_eq!(machine.state.applied().revision, Some(Revision::new(applied)));
@@ -110,7 +110,7 @@ async fn a_snapshot_whose_head_names_another_position_changes_nothing() {
     meta.last_log_id.as_mut().expect("two entries").index = 3;
     let incoming = SnapshotData::Incoming(Box::new(writer));
     machine.install_snapshot(&meta, incoming).await.unwrap_err();
-    assert_eq!(machine.failure.first().map(|(code, _)| code), Some(exit::CORRUPT));
+    assert_eq!(machine.fatal.first().map(|(code, _)| code), Some(exit::CORRUPT));
     assert_eq!(machine.state.applied().revision, None);
     assert_eq!(machine.meta, stored::Meta::default());
 }
