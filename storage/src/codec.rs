@@ -82,12 +82,12 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
     if format != FORMAT {
         return Err(malformed(format!("format {format}, but this release reads {FORMAT}")));
     }
-    whole(body)
+    decode_exact(body)
 }
 
 /// Decodes one value that fills the bytes.
-fn whole<T: DeserializeOwned>(body: &[u8]) -> Result<T, DecodeError> {
-    let (value, used) = front(body)?;
+fn decode_exact<T: DeserializeOwned>(body: &[u8]) -> Result<T, DecodeError> {
+    let (value, used) = decode_prefix(body)?;
     if used == body.len() {
         Ok(value)
     } else {
@@ -96,7 +96,7 @@ fn whole<T: DeserializeOwned>(body: &[u8]) -> Result<T, DecodeError> {
 }
 
 /// Decodes one value at the front of the bytes, and says how many it took.
-fn front<T: DeserializeOwned>(body: &[u8]) -> Result<(T, usize), DecodeError> {
+fn decode_prefix<T: DeserializeOwned>(body: &[u8]) -> Result<(T, usize), DecodeError> {
     if body.len() > DECODE_BYTES_MAX {
         return Err(malformed(format!("{} bytes are too many", body.len())));
     }
@@ -104,9 +104,9 @@ fn front<T: DeserializeOwned>(body: &[u8]) -> Result<(T, usize), DecodeError> {
 }
 
 /// Encodes one value onto bytes.
-struct Onto<'a>(&'a mut Vec<u8>);
+struct AppendEncoder<'a>(&'a mut Vec<u8>);
 
-impl Encoder for Onto<'_> {
+impl Encoder for AppendEncoder<'_> {
     type Output = ();
 
     fn value<T: Serialize>(self, value: &T) {
@@ -116,13 +116,13 @@ impl Encoder for Onto<'_> {
 }
 
 /// Decodes one value that fills the bytes.
-struct Whole<'a>(&'a [u8]);
+struct ExactDecoder<'a>(&'a [u8]);
 
-impl Decoder for Whole<'_> {
+impl Decoder for ExactDecoder<'_> {
     type Error = DecodeError;
 
     fn value<T: DeserializeOwned>(self) -> Result<T, DecodeError> {
-        whole(self.0)
+        decode_exact(self.0)
     }
 }
 
@@ -137,13 +137,13 @@ pub fn encode_at<T: Versioned>(value: &T, level: Level) -> Vec<u8> {
 pub fn encode_at_onto<T: Versioned>(value: &T, level: Level, bytes: &mut Vec<u8>) {
     let version = T::version_at(level);
     bytes.push(version);
-    value.encode(version, Onto(bytes));
+    value.encode(version, AppendEncoder(bytes));
 }
 
 /// Decodes what [`encode_at`] wrote, at whatever level that was; `what` is named in errors.
 pub fn decode_versioned<T: Versioned>(bytes: &[u8], what: &str) -> Result<T, DecodeError> {
     let (&version, body) = bytes.split_first().ok_or_else(|| malformed("no bytes at all"))?;
-    match T::decode(version, Whole(body)) {
+    match T::decode(version, ExactDecoder(body)) {
         Some(Err(DecodeError::Malformed(detail))) => Err(malformed(format!("{what}: {detail}"))),
         Some(decoded) => decoded,
         None => Err(unknown_version(what, version)),
@@ -172,18 +172,18 @@ pub fn encode_command(command: &Command, level: Level) -> Bytes {
     let mut bytes = Vec::with_capacity(ENCODE_BYTES_GUESS);
     bytes.extend_from_slice(&action.tag().to_le_bytes());
     bytes.push(version);
-    Onto(&mut bytes).value(&(actor, receipt, newcomer));
-    action.encode(version, Onto(&mut bytes));
+    AppendEncoder(&mut bytes).value(&(actor, receipt, newcomer));
+    action.encode(version, AppendEncoder(&mut bytes));
     bytes.into()
 }
 
 /// Decodes what [`encode_command`] wrote.
 pub fn decode_command(bytes: &[u8]) -> Result<Command, DecodeError> {
     let (tag, version, body) = command_head(bytes)?;
-    let ((actor, receipt, newcomer), used): (CommandEnvelope, usize) = front(body)?;
+    let ((actor, receipt, newcomer), used): (CommandEnvelope, usize) = decode_prefix(body)?;
     let fields = body.get(used..).unwrap_or_default();
     let unknown = || Err(unknown_version(&format!("command {tag}"), version));
-    let action = Action::decode(tag, version, Whole(fields)).unwrap_or_else(unknown)?;
+    let action = Action::decode(tag, version, ExactDecoder(fields)).unwrap_or_else(unknown)?;
     Ok(Command { actor, receipt, newcomer, action })
 }
 

@@ -83,7 +83,7 @@ impl Error {
     }
 
     /// The same error once more: a poisoned store answers every later call with it.
-    pub(crate) fn again(&self) -> Self {
+    pub(crate) fn duplicate(&self) -> Self {
         match self {
             Self::Io { path, source } => {
                 Self::Io { path: path.clone(), source: same_io_error(source) }

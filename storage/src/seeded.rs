@@ -57,6 +57,6 @@ pub(crate) fn before_position(
     if !armed(Bug::AppliedIndexInSecondTransaction) {
         return Ok(txn);
     }
-    txn.commit().map_err(|error| crate::db::file::failed(path, error))?;
+    txn.commit().map_err(|error| crate::db::file::redb_error(path, error))?;
     begin_durable(db, path)
 }

@@ -26,7 +26,7 @@ const SYNC_BYTES: usize = 4 * RUN_BYTES;
 
 /// The file under a redb database.
 #[derive(Debug)]
-pub(crate) struct Backend {
+pub(crate) struct CoalescingBackend {
     file: Arc<dyn DiskFile>,
     pending: RwLock<Pending>,
 }
@@ -66,7 +66,7 @@ impl Pending {
     }
 }
 
-impl Backend {
+impl CoalescingBackend {
     pub(crate) fn new(file: Arc<dyn DiskFile>) -> Self {
         Self { file, pending: RwLock::default() }
     }
@@ -82,7 +82,7 @@ impl Backend {
     }
 }
 
-impl StorageBackend for Backend {
+impl StorageBackend for CoalescingBackend {
     /// redb sets the length before it writes there, so waiting writes do not change it.
     fn len(&self) -> io::Result<u64> {
         self.file.len()
@@ -132,10 +132,10 @@ mod tests {
 
     const PATH: &str = "/data/file";
 
-    fn backend(len: u64) -> (SimDisk, Backend) {
+    fn backend(len: u64) -> (SimDisk, CoalescingBackend) {
         let disk = SimDisk::new();
         disk.make_dir(Path::new("/data")).unwrap();
-        let backend = Backend::new(disk.create(Path::new(PATH)).unwrap());
+        let backend = CoalescingBackend::new(disk.create(Path::new(PATH)).unwrap());
         backend.set_len(len).unwrap();
         (disk, backend)
     }

@@ -12,8 +12,8 @@ use redb::{Builder, Database, StorageBackend};
 use serde::{Deserialize, Serialize};
 
 use crate::codec::{self, DecodeError};
-use crate::db::backend::Backend;
-use crate::db::overlay::Scratch;
+use crate::db::backend::CoalescingBackend;
+use crate::db::overlay::Overlay;
 use crate::db::panics;
 use crate::disk::DiskFile;
 use crate::error::Error;
@@ -45,16 +45,16 @@ pub(crate) fn create(
 ) -> Result<Database, Error> {
     let db = Builder::new()
         .set_cache_size(cache_bytes)
-        .create_with_backend(Backend::new(file))
-        .map_err(|error| failed(path, error))?;
-    let txn = db.begin_write().map_err(|error| failed(path, error))?;
+        .create_with_backend(CoalescingBackend::new(file))
+        .map_err(|error| redb_error(path, error))?;
+    let txn = db.begin_write().map_err(|error| redb_error(path, error))?;
     {
-        let mut table = txn.open_table(IDENTITY).map_err(|error| failed(path, error))?;
+        let mut table = txn.open_table(IDENTITY).map_err(|error| redb_error(path, error))?;
         table
             .insert(IDENTITY_KEY, codec::encode(identity).as_slice())
-            .map_err(|error| failed(path, error))?;
+            .map_err(|error| redb_error(path, error))?;
     }
-    txn.commit().map_err(|error| failed(path, error))?;
+    txn.commit().map_err(|error| redb_error(path, error))?;
     Ok(db)
 }
 
@@ -67,39 +67,42 @@ pub(crate) fn open(
     if backend.len().map_err(|error| Error::io(path, error))? == 0 {
         return Err(Error::corrupt(path, "the file is empty"));
     }
-    guarded(path, || {
+    catch_corruption(path, || {
         let opened = Builder::new().set_cache_size(cache_bytes).create_with_backend(backend);
-        opened.map_err(|error| failed(path, error))
+        opened.map_err(|error| redb_error(path, error))
     })
 }
 
 /// Opens a file to look at; what redb writes stays in memory.
-pub(crate) fn look_into(
+pub(crate) fn open_overlay(
     file: Arc<dyn DiskFile>,
     path: &Path,
     cache_bytes: usize,
 ) -> Result<Database, Error> {
-    let scratch = Scratch::new(file).map_err(|error| Error::io(path, error))?;
+    let scratch = Overlay::new(file).map_err(|error| Error::io(path, error))?;
     open(scratch, path, cache_bytes)
 }
 
 /// Compares every page with its checksum, which redb does not when it reads one, nor when it opens
 /// a file that was closed in order or allows quick repair.
 pub(crate) fn check_pages(mut db: Database, path: &Path) -> Result<(), Error> {
-    let checked = guarded(path, || match db.check_integrity() {
+    let checked = catch_corruption(path, || match db.check_integrity() {
         Ok(true) => Ok(()),
         Ok(false) => Err(Error::corrupt(path, "a page does not match its checksum")),
-        Err(error) => Err(failed(path, error)),
+        Err(error) => Err(redb_error(path, error)),
     });
     // What is wrong may show again when redb lets go of the file.
-    checked.and(guarded(path, move || {
+    checked.and(catch_corruption(path, move || {
         drop(db);
         Ok(())
     }))
 }
 
 /// Lets redb work on a file; where redb panics, the file is damaged.
-pub(crate) fn guarded<T>(path: &Path, work: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
+pub(crate) fn catch_corruption<T>(
+    path: &Path,
+    work: impl FnOnce() -> Result<T, Error>,
+) -> Result<T, Error> {
     let inconsistent = |_| Err(Error::corrupt(path, "page structure is inconsistent"));
     panics::caught(work).unwrap_or_else(inconsistent)
 }
@@ -115,7 +118,7 @@ pub(crate) fn identity(db: &Database, path: &Path) -> Result<FileIdentity, Error
         };
         Ok(table.get(IDENTITY_KEY)?.map(|row| row.value().to_vec()))
     };
-    let row = guarded(path, || read().map_err(|error| failed(path, error)))?;
+    let row = catch_corruption(path, || read().map_err(|error| redb_error(path, error)))?;
     let row = row.ok_or_else(|| Error::corrupt(path, "it has no identity row"))?;
     codec::decode(&row).map_err(|error| match error {
         DecodeError::Malformed(detail) => Error::corrupt(path, format!("identity row: {detail}")),
@@ -124,7 +127,7 @@ pub(crate) fn identity(db: &Database, path: &Path) -> Result<FileIdentity, Error
 }
 
 /// What a redb error means for the node.
-pub(crate) fn failed(path: &Path, error: impl Into<redb::Error>) -> Error {
+pub(crate) fn redb_error(path: &Path, error: impl Into<redb::Error>) -> Error {
     match error.into() {
         redb::Error::Io(source)
             if matches!(
@@ -177,7 +180,7 @@ mod tests {
         ];
         for error in errors {
             let text = error.to_string();
-            let failed = failed(Path::new("state.redb"), error);
+            let failed = redb_error(Path::new("state.redb"), error);
             assert!(matches!(failed, Error::Corrupt { .. }), "{text}: {failed:?}");
         }
     }

@@ -22,12 +22,12 @@ struct Layer {
 
 /// The file below, and what was written over it.
 #[derive(Debug)]
-pub(crate) struct Scratch {
+pub(crate) struct Overlay {
     file: Arc<dyn DiskFile>,
     layer: Mutex<Layer>,
 }
 
-impl Scratch {
+impl Overlay {
     pub(crate) fn new(file: Arc<dyn DiskFile>) -> io::Result<Self> {
         let len = file.len()?;
         Ok(Self { file, layer: Mutex::new(Layer { len, below: len, blocks: BTreeMap::new() }) })
@@ -63,7 +63,7 @@ impl Scratch {
     }
 }
 
-impl StorageBackend for Scratch {
+impl StorageBackend for Overlay {
     fn len(&self) -> io::Result<u64> {
         Ok(self.layer.lock().len)
     }

@@ -30,7 +30,7 @@ struct Progress {
     /// The size of the file; 0 while nothing is checked.
     bytes: AtomicU64,
     read: AtomicU64,
-    is_given_up: AtomicBool,
+    is_cancelled: AtomicBool,
 }
 
 impl PageCheck {
@@ -42,25 +42,25 @@ impl PageCheck {
     }
 
     /// Ends a check that is under way: the state is closed.
-    pub(crate) fn give_up(&self) {
-        self.0.is_given_up.store(true, Ordering::Relaxed);
+    pub(crate) fn cancel(&self) {
+        self.0.is_cancelled.store(true, Ordering::Relaxed);
     }
 }
 
 /// A file that counts what is read of it.
 #[derive(Debug)]
-struct Counted {
+struct CountingFile {
     file: Arc<dyn DiskFile>,
     check: PageCheck,
 }
 
-impl DiskFile for Counted {
+impl DiskFile for CountingFile {
     fn len(&self) -> io::Result<u64> {
         self.file.len()
     }
     fn read_at(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        let Progress { read, is_given_up, .. } = &*self.check.0;
-        if is_given_up.load(Ordering::Relaxed) {
+        let Progress { read, is_cancelled, .. } = &*self.check.0;
+        if is_cancelled.load(Ordering::Relaxed) {
             return Err(io::ErrorKind::Interrupted.into());
         }
         read.fetch_add(u64::try_from(out.len()).unwrap_or_default(), Ordering::Relaxed);
@@ -79,24 +79,24 @@ impl DiskFile for Counted {
 
 /// A state file whose pages were not compared with their checksums yet.
 #[derive(Debug)]
-pub(crate) struct Unchecked {
+pub(crate) struct UncheckedFile {
     /// What redb writes to it stays in memory.
     pub(crate) db: Database,
     check: PageCheck,
 }
 
-impl Unchecked {
+impl UncheckedFile {
     /// Opens a file to look at.
     pub(crate) fn open(disk: &dyn Disk, path: &Path, check: &PageCheck) -> Result<Self, Error> {
-        check.0.is_given_up.store(false, Ordering::Relaxed);
+        check.0.is_cancelled.store(false, Ordering::Relaxed);
         let file = disk.open_read_only(path).map_err(|error| Error::missing(path, error))?;
-        let file = Arc::new(Counted { file, check: check.clone() });
-        Ok(Self { db: file::look_into(file, path, CACHE_BYTES)?, check: check.clone() })
+        let file = Arc::new(CountingFile { file, check: check.clone() });
+        Ok(Self { db: file::open_overlay(file, path, CACHE_BYTES)?, check: check.clone() })
     }
 
     /// Checks it. `false` if that was given up.
     pub(crate) fn run(self, disk: &dyn Disk, path: &Path) -> Result<bool, Error> {
-        let Progress { bytes, read, is_given_up } = &*self.check.0;
+        let Progress { bytes, read, is_cancelled } = &*self.check.0;
         let file = disk.open_read_only(path).map_err(|error| Error::missing(path, error))?;
         let size = file.len().map_err(|error| Error::io(path, error))?;
         tracing::info!(file = %path.display(), bytes = size, "checking every page");
@@ -104,7 +104,7 @@ impl Unchecked {
         bytes.store(size, Ordering::Relaxed);
         let checked = file::check_pages(self.db, path);
         bytes.store(0, Ordering::Relaxed);
-        if is_given_up.load(Ordering::Relaxed) {
+        if is_cancelled.load(Ordering::Relaxed) {
             return Ok(false);
         }
         checked.map(|()| true)

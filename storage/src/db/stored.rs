@@ -15,7 +15,7 @@ use redb::{
 use serde::{Deserialize, Serialize};
 
 use crate::codec::{self, RELEASE};
-use crate::db::file::{self, Definition, failed};
+use crate::db::file::{self, Definition, redb_error};
 use crate::db::packed;
 use crate::db::table::{self, Table};
 use crate::error::Error;
@@ -108,13 +108,13 @@ const APPLIED_KEY: &[u8] = b"applied";
 
 /// How far a state file is; the beginning, if nothing was ever saved.
 pub(crate) fn load_meta(db: &Database, path: &Path) -> Result<StateMeta, Error> {
-    let txn = db.begin_read().map_err(|error| failed(path, error))?;
+    let txn = db.begin_read().map_err(|error| redb_error(path, error))?;
     let table = match txn.open_table(APPLIED) {
         Ok(table) => table,
         Err(TableError::TableDoesNotExist(_)) => return Ok(StateMeta::default()),
-        Err(error) => return Err(failed(path, error)),
+        Err(error) => return Err(redb_error(path, error)),
     };
-    let row = table.get(APPLIED_KEY).map_err(|error| failed(path, error))?;
+    let row = table.get(APPLIED_KEY).map_err(|error| redb_error(path, error))?;
     let row = row.ok_or_else(|| Error::corrupt(path, "the applied-position row is missing"))?;
     let meta: StateMeta =
         codec::decode(row.value()).map_err(|error| Error::undecodable(path, error))?;
@@ -150,17 +150,17 @@ pub(crate) fn put_meta(
     path: &Path,
     meta: &StateMeta,
 ) -> Result<(), Error> {
-    let mut table = txn.open_table(APPLIED).map_err(|error| failed(path, error))?;
+    let mut table = txn.open_table(APPLIED).map_err(|error| redb_error(path, error))?;
     table
         .insert(APPLIED_KEY, codec::encode(meta).as_slice())
-        .map_err(|error| failed(path, error))?;
+        .map_err(|error| redb_error(path, error))?;
     Ok(())
 }
 
 /// Begins a transaction that survives a crash once committed, and that a reopening need not
 /// repair: quick repair, because a state file is large.
 pub(crate) fn begin_durable(db: &Database, path: &Path) -> Result<redb::WriteTransaction, Error> {
-    let mut txn = db.begin_write().map_err(|error| failed(path, error))?;
+    let mut txn = db.begin_write().map_err(|error| redb_error(path, error))?;
     txn.set_durability(Durability::Immediate)
         .map_err(|error| Error::Invariant(error.to_string()))?;
     txn.set_quick_repair(true);
@@ -168,7 +168,7 @@ pub(crate) fn begin_durable(db: &Database, path: &Path) -> Result<redb::WriteTra
 }
 
 /// Whether a table says something about the file: whose it is, or how far.
-pub(crate) fn is_about_file(name: &str) -> bool {
+pub(crate) fn is_metadata_table(name: &str) -> bool {
     [file::IDENTITY, APPLIED].iter().any(|table| table.name() == name)
 }
 
@@ -179,7 +179,7 @@ pub(crate) fn write_table<'a>(
     table: Table,
     mut rows: impl Iterator<Item = (Key, Option<&'a Bytes>)>,
 ) -> Result<(), Error> {
-    let mut stored = txn.open_table(table.definition()).map_err(|error| failed(path, error))?;
+    let mut stored = txn.open_table(table.definition()).map_err(|error| redb_error(path, error))?;
     if let Some(term_bytes) = table.packed_term() {
         let mut removed = Vec::new();
         let added = std::iter::from_fn(|| {
@@ -191,10 +191,10 @@ pub(crate) fn write_table<'a>(
             }
         });
         let rows = packed::pack(term_bytes, added).map(|(first, rest)| (first, Some(rest)));
-        write_sorted(&mut stored, rows).map_err(|error| failed(path, error))?;
-        return take_out(&mut stored, path, table, term_bytes, &removed);
+        write_sorted(&mut stored, rows).map_err(|error| redb_error(path, error))?;
+        return remove_packed(&mut stored, path, table, term_bytes, &removed);
     }
-    write_sorted(&mut stored, rows).map_err(|error| failed(path, error))
+    write_sorted(&mut stored, rows).map_err(|error| redb_error(path, error))
 }
 
 /// What one cursor appends. It buffers its rows, and large buffers come as fresh pages from the kernel.
@@ -227,7 +227,7 @@ fn write_sorted(
 }
 
 /// Takes keys, in ascending order, out of the packed rows that hold them.
-fn take_out(
+fn remove_packed(
     stored: &mut redb::Table<'_, &'static [u8], &'static [u8]>,
     path: &Path,
     table: Table,
@@ -235,8 +235,9 @@ fn take_out(
     mut removed: &[Key],
 ) -> Result<(), Error> {
     while let [next, ..] = removed {
-        let row = stored.range::<&[u8]>(..=next.as_slice()).map_err(|error| failed(path, error))?;
-        let row = { row }.next_back().transpose().map_err(|error| failed(path, error))?;
+        let row =
+            stored.range::<&[u8]>(..=next.as_slice()).map_err(|error| redb_error(path, error))?;
+        let row = { row }.next_back().transpose().map_err(|error| redb_error(path, error))?;
         let row = row.map(|(first, rest)| (first.value().to_vec(), rest.value().to_vec()));
         let mut of_this_row = 1;
         if let Some((first, rest)) = row {
@@ -246,11 +247,11 @@ fn take_out(
             of_this_row = removed.partition_point(|key| Some(*key) <= last).max(1);
             let gone = removed.get(..of_this_row).unwrap_or_default();
             let kept = keys.into_iter().filter(|key| gone.binary_search(key).is_err());
-            stored.remove(first.as_slice()).map_err(|error| failed(path, error))?;
+            stored.remove(first.as_slice()).map_err(|error| redb_error(path, error))?;
             for (first, rest) in packed::pack(term_bytes, kept) {
                 stored
                     .insert(first.as_slice(), rest.as_slice())
-                    .map_err(|error| failed(path, error))?;
+                    .map_err(|error| redb_error(path, error))?;
             }
         }
         removed = removed.get(of_this_row..).unwrap_or_default();

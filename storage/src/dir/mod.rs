@@ -34,7 +34,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::codec::RELEASE;
 use crate::db::file::{self, FileIdentity};
-use crate::db::page_check::{self, PageCheck, Unchecked};
+use crate::db::page_check::{self, PageCheck, UncheckedFile};
 use crate::db::panics;
 use crate::disk::{self, Disk, DiskLock};
 use crate::error::Error;
@@ -186,9 +186,9 @@ pub struct DataDir {
     locked: Arc<LockedDir>,
     identity: Identity,
     /// The log as [`DataDir::open`] read it, until it is opened.
-    log: Mutex<Option<chain::Loaded>>,
+    log: Mutex<Option<chain::LoadedLog>>,
     /// The state file, if its pages were not checked yet.
-    unchecked: Mutex<Option<Unchecked>>,
+    unchecked: Mutex<Option<UncheckedFile>>,
     check: PageCheck,
 }
 
@@ -237,7 +237,7 @@ impl DataDir {
         let file = locked.file(STATE_FILE);
         let handle = locked.disk.create(&file).map_err(|error| Error::io(&file, error))?;
         let db = file::create(handle, &file, CHECK_CACHE_BYTES, &locked.state_identity)?;
-        db.close().map_err(|error| file::failed(&file, error))?;
+        db.close().map_err(|error| file::redb_error(&file, error))?;
         sync_dir()?;
         write_identity(&locked, identity)?;
         locked.disk.remove(&marker).map_err(|error| Error::io(&marker, error))?;
@@ -270,7 +270,7 @@ impl DataDir {
         reserve::release_if_full(&*locked.disk, path).map_err(|error| Error::io(path, error))?;
         let log = open_log(&locked, &identity, |disk, path| disk.open(path))?;
         let file = locked.file(STATE_FILE);
-        let state = Unchecked::open(&*locked.disk, &file, check)?;
+        let state = UncheckedFile::open(&*locked.disk, &file, check)?;
         let found = file::identity(&state.db, &file)?;
         let is_ours = check_identity(&file, &found, &identity);
         let state =
@@ -328,7 +328,7 @@ impl DataDir {
     }
 
     /// The log as [`DataDir::open`] found it, once.
-    pub(crate) fn take_log(&self) -> Option<chain::Loaded> {
+    pub(crate) fn take_log(&self) -> Option<chain::LoadedLog> {
         self.log.lock().take()
     }
 
@@ -338,7 +338,7 @@ impl DataDir {
     }
 
     /// The state file as [`DataDir::open_soon`] found it, once, if its pages are to be checked.
-    pub(crate) fn take_unchecked(&self) -> Option<Unchecked> {
+    pub(crate) fn take_unchecked(&self) -> Option<UncheckedFile> {
         self.unchecked.lock().take()
     }
 }
@@ -395,7 +395,7 @@ pub(crate) fn open_log(
     locked: &LockedDir,
     wanted: &Identity,
     open: chain::Open,
-) -> Result<chain::Loaded, Error> {
+) -> Result<chain::LoadedLog, Error> {
     let log = chain::load(&*locked.disk, &locked.path, open)?;
     check_identity(log.path(), log.identity(), wanted)?;
     Ok(log)

@@ -350,21 +350,21 @@ impl CrashPoint {
             Policy::KeepAll => all().collect(),
             Policy::DropUnsynced => Vec::new(),
             Policy::KeepPrefix(seed) => {
-                let count = Dice(seed).below(self.unsynced.len() + 1);
+                let count = Rng(seed).below(self.unsynced.len() + 1);
                 all().take(count).collect()
             }
             Policy::KeepSome(seed) => {
-                let mut dice = Dice(seed);
-                all().filter(|_| dice.below(2) == 0).collect()
+                let mut rng = Rng(seed);
+                all().filter(|_| rng.below(2) == 0).collect()
             }
             Policy::TearLast(seed) => {
                 let mut calls: Vec<Call> = all().collect();
                 let is_write = |call: &Call| matches!(call, Call::Write(..));
-                if let Some(place) = calls.iter().rposition(is_write) {
-                    let mut dice = Dice(seed);
-                    let torn = sectors(&calls[place]).filter(|_| dice.below(2) == 0);
+                if let Some(position) = calls.iter().rposition(is_write) {
+                    let mut rng = Rng(seed);
+                    let torn = sectors(&calls[position]).filter(|_| rng.below(2) == 0);
                     let torn: Vec<Call> = torn.collect();
-                    calls.splice(place..=place, torn);
+                    calls.splice(position..=position, torn);
                 }
                 calls
             }
@@ -402,9 +402,9 @@ fn settle(durable: &mut Image, unsynced: &mut Vec<Call>, is_durable: impl Fn(&Ca
 }
 
 /// Small repeatable random numbers: `SplitMix64`, as published by Steele, Lea and Flood.
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut bits = self.0;

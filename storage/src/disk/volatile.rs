@@ -189,7 +189,7 @@ impl Content {
     }
 
     /// Lets everything through, piece by piece; killed in between, some of it is there.
-    fn sync(&mut self, dice: &mut Dice) -> io::Result<()> {
+    fn sync(&mut self, rng: &mut Rng) -> io::Result<()> {
         if self.shown_len < self.base_len {
             self.base.set_len(self.shown_len)?;
         }
@@ -197,12 +197,12 @@ impl Content {
         for number in self.pages.keys() {
             let start = number * to_u64(PAGE_BYTES);
             let end = to_usize(self.len.saturating_sub(start).min(to_u64(PAGE_BYTES)))?;
-            let cut = (dice.below(PAGE_BYTES / SECTOR_BYTES) * SECTOR_BYTES).min(end);
+            let cut = (rng.below(PAGE_BYTES / SECTOR_BYTES) * SECTOR_BYTES).min(end);
             pieces.extend([(0, cut), (cut, end)].map(|(from, to)| Some((*number, from, to))));
         }
         // Somewhere among the pieces, the length.
         pieces.push(None);
-        dice.shuffle(&mut pieces);
+        rng.shuffle(&mut pieces);
         for piece in pieces {
             let Some((number, from, to)) = piece else {
                 self.base.set_len(self.len)?;
@@ -225,7 +225,7 @@ impl Content {
 struct Inode {
     kind: File,
     content: Mutex<Content>,
-    dice: Arc<Mutex<Dice>>,
+    rng: Arc<Mutex<Rng>>,
 }
 
 impl Debug for Inode {
@@ -271,8 +271,8 @@ impl DiskFile for VolatileFile {
 
     fn sync(&self) -> io::Result<()> {
         let inode = self.changing()?;
-        let mut dice = inode.dice.lock().fork();
-        inode.content.lock().sync(&mut dice)
+        let mut rng = inode.rng.lock().fork();
+        inode.content.lock().sync(&mut rng)
     }
 }
 
@@ -311,7 +311,7 @@ struct Names {
 
 impl Names {
     /// Forgets files that the machine knows as well as we do.
-    fn tidy(&mut self) {
+    fn prune(&mut self) {
         let waiting = &self.waiting;
         self.seen.retain(|path, seen| {
             let settled = seen.as_ref().is_none_or(|inode| {
@@ -327,19 +327,19 @@ impl Names {
 pub struct VolatileDisk {
     machine: Arc<dyn Disk>,
     names: Arc<Mutex<Names>>,
-    dice: Arc<Mutex<Dice>>,
+    rng: Arc<Mutex<Rng>>,
 }
 
 impl VolatileDisk {
     /// A disk over another one; the seed decides in which order a sync goes through.
     pub fn new(machine: Arc<dyn Disk>, seed: u64) -> Self {
-        let dice = Arc::new(Mutex::new(Dice(seed)));
-        Self { machine, names: Arc::default(), dice }
+        let rng = Arc::new(Mutex::new(Rng(seed)));
+        Self { machine, names: Arc::default(), rng }
     }
 
     fn inode(&self, path: &Path, base: Base, len: u64) -> Arc<Inode> {
         let content = Mutex::new(Content::of(base, len));
-        Arc::new(Inode { kind: kind(path), content, dice: Arc::clone(&self.dice) })
+        Arc::new(Inode { kind: kind(path), content, rng: Arc::clone(&self.rng) })
     }
 
     fn find(&self, names: &mut Names, path: &Path) -> io::Result<Arc<Inode>> {
@@ -363,7 +363,7 @@ impl VolatileDisk {
 
     fn opened(&self, path: &Path, writable: bool) -> io::Result<Arc<dyn DiskFile>> {
         let mut names = self.names.lock();
-        names.tidy();
+        names.prune();
         let inode = self.find(&mut names, path)?;
         Ok(Arc::new(VolatileFile { inode, writable }))
     }
@@ -397,7 +397,7 @@ impl Disk for VolatileDisk {
 
     fn list(&self, path: &Path) -> io::Result<Option<Vec<OsString>>> {
         let mut names = self.names.lock();
-        names.tidy();
+        names.prune();
         let Some(found) = self.machine.list(path)? else { return Ok(None) };
         let mut found: BTreeSet<OsString> = found.into_iter().collect();
         found.remove(OsStr::new(UNNAMED));
@@ -423,7 +423,7 @@ impl Disk for VolatileDisk {
     fn create(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>> {
         firstcome_fault::disk_call(kind(path))?;
         let mut names = self.names.lock();
-        names.tidy();
+        names.prune();
         let inode = self.inode(path, Base::Kept(Vec::new()), 0);
         names.seen.insert(path.to_owned(), Some(Arc::clone(&inode)));
         names.waiting.push(NameChange::Create(path.to_owned(), Arc::clone(&inode)));
@@ -456,11 +456,11 @@ impl Disk for VolatileDisk {
         firstcome_fault::disk_call(File::Other)?;
         let mut names = self.names.lock();
         // In order: a directory that was killed in between has the first few.
-        while let Some(place) = names.waiting.iter().position(|change| change.is_in(path)) {
-            if let Some(change) = names.waiting.get(place) {
+        while let Some(position) = names.waiting.iter().position(|change| change.is_in(path)) {
+            if let Some(change) = names.waiting.get(position) {
                 self.settle(change)?;
             }
-            names.waiting.remove(place);
+            names.waiting.remove(position);
         }
         self.machine.sync_dir(path)
     }
@@ -501,9 +501,9 @@ fn to_usize(len: u64) -> io::Result<usize> {
 
 /// Small repeatable random numbers: `SplitMix64`, as published by Steele, Lea and Flood.
 #[derive(Debug)]
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut bits = self.0;
@@ -521,9 +521,9 @@ impl Dice {
     }
 
     fn shuffle<T>(&mut self, items: &mut [T]) {
-        for place in (1..items.len()).rev() {
-            let other = self.below(place + 1);
-            items.swap(place, other);
+        for position in (1..items.len()).rev() {
+            let other = self.below(position + 1);
+            items.swap(position, other);
         }
     }
 }

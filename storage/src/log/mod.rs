@@ -96,7 +96,7 @@ enum Worker {
 }
 
 /// Ends the thread when the last handle is gone.
-struct Owner {
+struct ThreadGuard {
     shared: Arc<Shared>,
     worker: Worker,
 }
@@ -104,7 +104,7 @@ struct Owner {
 /// Handle to the log; cheap to clone.
 #[derive(Clone)]
 pub struct Log {
-    owner: Arc<Owner>,
+    guard: Arc<ThreadGuard>,
 }
 
 impl Log {
@@ -126,7 +126,7 @@ impl Log {
         });
         let thread = thread.map_err(|error| Error::io(&shared.locked.path, error))?;
         let worker = Worker::Thread(Mutex::new(Some(thread)));
-        Ok(Self { owner: Arc::new(Owner { shared, worker }) })
+        Ok(Self { guard: Arc::new(ThreadGuard { shared, worker }) })
     }
 
     /// Opens the log without a thread: each call does its own writing and runs the callbacks
@@ -148,12 +148,12 @@ impl Log {
     ) -> Result<Self, Error> {
         let (shared, writer) = Self::load(dir, options)?;
         let worker = Worker::Inline { writer: Box::new(Mutex::new(writer)), on_demand };
-        Ok(Self { owner: Arc::new(Owner { shared, worker }) })
+        Ok(Self { guard: Arc::new(ThreadGuard { shared, worker }) })
     }
 
     /// Without a thread: writes what is queued and runs the callbacks, now.
     pub fn work(&self) {
-        if let Worker::Inline { writer, .. } = &self.owner.worker {
+        if let Worker::Inline { writer, .. } = &self.guard.worker {
             run_inline(self.shared(), writer);
         }
     }
@@ -191,7 +191,7 @@ impl Log {
     }
 
     fn shared(&self) -> &Shared {
-        &self.owner.shared
+        &self.guard.shared
     }
 
     /// What was purged last.
@@ -306,7 +306,7 @@ impl Log {
         };
         let queue = shared.queue.lock();
         if let Some(failure) = &queue.failure {
-            return Err(failure.again());
+            return Err(failure.duplicate());
         }
         let first = range.start.max(queue.first());
         let end = queue.last.map_or(0, |last| last + 1).min(range.end);
@@ -362,12 +362,12 @@ impl Log {
         while queue.durable < wanted && queue.failure.is_none() {
             shared.settled.wait(&mut queue);
         }
-        queue.failure.as_ref().map_or(Ok(()), |failure| Err(failure.again()))
+        queue.failure.as_ref().map_or(Ok(()), |failure| Err(failure.duplicate()))
     }
 
     /// Ends the thread after committing what is queued.
     pub fn close(&self) {
-        self.owner.close();
+        self.guard.close();
     }
 
     /// Queues one op, or gives its callback back with an error; does the work if inline.
@@ -393,7 +393,7 @@ impl Log {
             done(Err(error));
             return;
         }
-        match &self.owner.worker {
+        match &self.guard.worker {
             Worker::Thread(_) => {
                 shared.work.notify_one();
             }
@@ -457,7 +457,7 @@ impl Shared {
     }
 }
 
-impl Owner {
+impl ThreadGuard {
     fn close(&self) {
         self.shared.queue.lock().closing = true;
         self.shared.work.notify_one();
@@ -485,7 +485,7 @@ impl Owner {
     }
 }
 
-impl Drop for Owner {
+impl Drop for ThreadGuard {
     /// Only a thread needs ending: without one, what nobody asked to write stays unwritten.
     fn drop(&mut self) {
         if matches!(self.worker, Worker::Thread(_)) {

@@ -97,15 +97,15 @@ impl Queue {
     pub(super) fn push(&mut self, op: Op) {
         self.queued += 1;
         match &op {
-            Op::Append(entries, _) => self.remember(entries),
-            Op::Truncate(from, _) => self.forget_from(*from),
-            Op::Purge(mark, _) => self.forget_to(mark),
+            Op::Append(entries, _) => self.cache_entries(entries),
+            Op::Truncate(from, _) => self.truncate(*from),
+            Op::Purge(mark, _) => self.purge(mark),
             Op::Vote(..) => {}
         }
         self.ops.push_back(op);
     }
 
-    fn remember(&mut self, entries: &[Entry]) {
+    fn cache_entries(&mut self, entries: &[Entry]) {
         let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return };
         if self.cache.back().is_some_and(|newest| newest.index + 1 != first.index) {
             self.cache.clear();
@@ -121,7 +121,7 @@ impl Queue {
         self.evict();
     }
 
-    fn forget_from(&mut self, from: u64) {
+    fn truncate(&mut self, from: u64) {
         while self.cache.back().is_some_and(|entry| entry.index >= from) {
             self.drop_newest();
         }
@@ -135,7 +135,7 @@ impl Queue {
         }
     }
 
-    fn forget_to(&mut self, mark: &Mark) {
+    fn purge(&mut self, mark: &Mark) {
         while self.cache.front().is_some_and(|entry| entry.index <= mark.index) {
             self.drop_oldest();
         }
@@ -145,7 +145,7 @@ impl Queue {
     }
 
     /// Notes that the first `seq` ops are durable.
-    pub(super) fn settle(&mut self, seq: u64) {
+    pub(super) fn mark_durable(&mut self, seq: u64) {
         self.durable = seq;
         while self.pending.front().is_some_and(|pending| pending.seq <= seq) {
             self.pending.pop_front();

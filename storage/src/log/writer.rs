@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::seeded;
 use crate::segment::chain::Tail;
 use crate::segment::frame::FrameBuilder;
-use crate::segment::index::Row;
+use crate::segment::index::Extent;
 
 /// Ops and bytes of entries in one frame at most, unless a single op has more: bounds the frame, not
 /// the throughput.
@@ -39,7 +39,7 @@ struct Batch {
 }
 
 /// What a frame changes in the index once it is durable.
-enum Change {
+enum IndexChange {
     Append { first: u64, count: u32, record: u32 },
     Truncate(u64),
     Purge(u64),
@@ -69,7 +69,7 @@ impl Writer {
         let error = match result {
             Ok(()) => {
                 let mut queue = shared.queue.lock();
-                queue.settle(seq);
+                queue.mark_durable(seq);
                 if let Some(vote) = done.iter_mut().rev().find_map(|(_, vote)| vote.take()) {
                     queue.marks.vote = Some(vote);
                 }
@@ -148,12 +148,12 @@ impl Writer {
                 Op::Truncate(from, callback) => {
                     done.push((callback, None));
                     frame.truncated(from);
-                    changes.push(Change::Truncate(from));
+                    changes.push(IndexChange::Truncate(from));
                 }
                 Op::Purge(mark, callback) => {
                     done.push((callback, None));
                     frame.purged(&mark);
-                    changes.push(Change::Purge(seeded::purged_upto(mark.index)));
+                    changes.push(IndexChange::Purge(seeded::purged_upto(mark.index)));
                     marks.purged = Some(mark);
                     self.is_purging = true;
                 }
@@ -164,7 +164,7 @@ impl Writer {
             return Ok(());
         }
         if self.tail.is_full_for(frame, self.segment_bytes) {
-            let earlier = shared.index.lock().extent();
+            let earlier = shared.index.lock().span();
             self.tail.rotate(&*shared.locked.disk, &self.marks, earlier)?;
             shared.index.lock().segments.push_back(self.tail.segment());
         }
@@ -179,11 +179,11 @@ impl Writer {
         Ok(())
     }
 
-    fn change(&self, shared: &Shared, frame: u64, changes: Vec<Change>) {
+    fn change(&self, shared: &Shared, frame: u64, changes: Vec<IndexChange>) {
         let mut index = shared.index.lock();
         for change in changes {
             match change {
-                Change::Append { first, count, record } => index.append(Row {
+                IndexChange::Append { first, count, record } => index.append(Extent {
                     first,
                     count,
                     segment: self.tail.segment().number,
@@ -191,8 +191,8 @@ impl Writer {
                     payload_bytes: self.frame.payload_bytes(),
                     record,
                 }),
-                Change::Truncate(from) => index.truncate(from),
-                Change::Purge(upto) => index.purge(upto),
+                IndexChange::Truncate(from) => index.truncate(from),
+                IndexChange::Purge(upto) => index.purge(upto),
             }
         }
     }
@@ -216,10 +216,10 @@ impl Writer {
 }
 
 /// Adds the entries collected so far.
-fn append(frame: &mut FrameBuilder, run: &mut Vec<Entry>, changes: &mut Vec<Change>) {
+fn append(frame: &mut FrameBuilder, run: &mut Vec<Entry>, changes: &mut Vec<IndexChange>) {
     if let Some(first) = run.first().map(|entry| entry.index) {
         let (count, record) = frame.entries(run);
-        changes.push(Change::Append { first, count, record });
+        changes.push(IndexChange::Append { first, count, record });
         run.clear();
     }
 }

@@ -95,21 +95,21 @@ impl KeySet {
         let is_in_last = last == 0 || chunk_is_before(last - 1);
         let at = if is_in_last { last } else { partition_point(last, chunk_is_before) };
         let chunk = &self.chunks[at];
-        (at, partition_point(chunk.len(), |place| is_before(chunk.compare(place, bound))))
+        (at, partition_point(chunk.len(), |position| is_before(chunk.compare(position, bound))))
     }
 
     /// Where a key is, or else where it would be.
     fn find(&self, key: &Key) -> Result<Gap, Gap> {
-        let (at, place) = self.gap(key, Ordering::is_lt);
-        let has = |chunk: &Chunk| place < chunk.len() && chunk.compare(place, key).is_eq();
-        if self.chunks.get(at).is_some_and(has) { Ok((at, place)) } else { Err((at, place)) }
+        let (at, position) = self.gap(key, Ordering::is_lt);
+        let has = |chunk: &Chunk| position < chunk.len() && chunk.compare(position, key).is_eq();
+        if self.chunks.get(at).is_some_and(has) { Ok((at, position)) } else { Err((at, position)) }
     }
 
     pub(crate) fn insert(&mut self, key: Key) {
         assert_eq!(key.as_slice().len(), self.width);
-        let Err((at, place)) = self.find(&key) else { return };
+        let Err((at, position)) = self.find(&key) else { return };
         let Some(chunk) = self.chunks.get_mut(at) else { return self.push(Chunk::new(key)) };
-        chunk.insert(place, key);
+        chunk.insert(position, key);
         self.fences[at] = prefix(chunk.last());
         if chunk.len() >= CHUNK_KEYS_MAX {
             let lower = chunk.split();
@@ -120,13 +120,13 @@ impl KeySet {
 
     /// Returns whether the key was there.
     pub(crate) fn remove(&mut self, key: &Key) -> bool {
-        let Ok((at, place)) = self.find(key) else { return false };
+        let Ok((at, position)) = self.find(key) else { return false };
         let chunk = &mut self.chunks[at];
         if chunk.len() == 1 {
             self.chunks.remove(at);
             self.fences.remove(at);
         } else {
-            chunk.remove(place);
+            chunk.remove(position);
             self.fences[at] = prefix(chunk.last());
         }
         true
@@ -140,7 +140,7 @@ impl KeySet {
             Bound::Unbounded => (0, 0),
         };
         self.chunks.range(at..).flat_map(move |chunk| {
-            (std::mem::take(&mut start)..chunk.len()).map(|place| chunk.key(place))
+            (std::mem::take(&mut start)..chunk.len()).map(|position| chunk.key(position))
         })
     }
 
@@ -154,7 +154,7 @@ impl KeySet {
         let first = self.chunks.get(at).map(|chunk| (chunk, end));
         let earlier = self.chunks.range(..at).rev().map(|chunk| (chunk, chunk.len()));
         let chunks = first.into_iter().chain(earlier);
-        chunks.flat_map(|(chunk, end)| (0..end).rev().map(|place| chunk.key(place)))
+        chunks.flat_map(|(chunk, end)| (0..end).rev().map(|position| chunk.key(position)))
     }
 }
 

@@ -13,8 +13,8 @@ use parking_lot::RwLock;
 
 use crate::db::table::{self, Table};
 use crate::memory::key_set::KeySet;
-use crate::memory::memtable::Readers;
-use crate::memory::range::{Direction, LOOKED_AT_MAX, is_empty};
+use crate::memory::memtable::ReadHorizon;
+use crate::memory::range::{Direction, EXAMINED_MAX, is_empty};
 
 /// All indexes in memory.
 #[derive(Debug)]
@@ -46,7 +46,7 @@ impl LiveIndexes {
     pub(crate) fn add(&mut self, table: TableId, key: Key, revision: u64) {
         if let Some(index) = self.index(table) {
             index.now.insert(key);
-            index.notes.push_back(Note { revision, key, added: true });
+            index.undo_log.push_back(UndoRecord { revision, key, added: true });
         }
     }
 
@@ -62,25 +62,25 @@ impl LiveIndexes {
         if let Some(index) = self.index(table)
             && index.now.remove(&key)
         {
-            index.notes.push_back(Note { revision, key, added: false });
+            index.undo_log.push_back(UndoRecord { revision, key, added: false });
         }
     }
 
     /// Notes kept for open views.
     #[cfg(test)]
-    pub(crate) fn noted(&self) -> usize {
-        self.0.iter().map(|(_, index)| index.notes.len()).sum()
+    pub(crate) fn undo_records(&self) -> usize {
+        self.0.iter().map(|(_, index)| index.undo_log.len()).sum()
     }
 
     /// Forgets what was added or removed before the oldest reader began.
-    pub(crate) fn tidy(&mut self, readers: Readers) {
+    pub(crate) fn prune(&mut self, horizon: ReadHorizon) {
         for (_, index) in &mut self.0 {
-            let old = index.notes.partition_point(|note| note.revision <= readers.oldest);
-            index.notes.drain(..old);
-            index.forgotten += old;
-            let room = NOTES_ROOM_MAX.max(2 * index.notes.len());
-            if index.notes.capacity() > 2 * room {
-                index.notes.shrink_to(room);
+            let old = index.undo_log.partition_point(|record| record.revision <= horizon.oldest);
+            index.undo_log.drain(..old);
+            index.pruned += old;
+            let room = UNDO_CAPACITY_MAX.max(2 * index.undo_log.len());
+            if index.undo_log.capacity() > 2 * room {
+                index.undo_log.shrink_to(room);
             }
         }
     }
@@ -88,21 +88,21 @@ impl LiveIndexes {
 
 /// Spare capacity for notes that an index keeps: what the entries of one call need. While a view
 /// stays open for long it grows beyond that, and shrinks again afterwards.
-const NOTES_ROOM_MAX: usize = 8 * 1024;
+const UNDO_CAPACITY_MAX: usize = 8 * 1024;
 
 /// The keys of one index.
 #[derive(Debug)]
 struct LiveIndex {
     now: KeySet,
     /// Keys that were added or removed since the oldest view began, in that order.
-    notes: VecDeque<Note>,
+    undo_log: VecDeque<UndoRecord>,
     /// How many notes were dropped before these.
-    forgotten: usize,
+    pruned: usize,
 }
 
 /// A key was added or removed.
 #[derive(Clone, Copy, Debug)]
-struct Note {
+struct UndoRecord {
     revision: u64,
     key: Key,
     added: bool,
@@ -110,7 +110,7 @@ struct Note {
 
 impl LiveIndex {
     fn new(table: Table) -> Self {
-        Self { now: KeySet::new(table.key_bytes), notes: VecDeque::new(), forgotten: 0 }
+        Self { now: KeySet::new(table.key_bytes), undo_log: VecDeque::new(), pruned: 0 }
     }
 }
 
@@ -119,7 +119,7 @@ impl LiveIndex {
 /// Each step looks at a bounded number of notes and keys under the lock. Notes later than the reader
 /// are read first, and each only once: a key that is not in one of them was there then if it is
 /// there now.
-pub(crate) struct Walk {
+pub(crate) struct IndexCursor {
     table: TableId,
     low: Bound<Key>,
     high: Bound<Key>,
@@ -128,20 +128,20 @@ pub(crate) struct Walk {
     /// Keys that were added or removed since the reader began: whether they were there.
     was_there: BTreeMap<Key, bool>,
     /// How many notes were read or are not later than the reader, of all there ever were.
-    notes_read: Option<usize>,
+    undo_read: Option<usize>,
     ended: bool,
 }
 
-impl Walk {
+impl IndexCursor {
     pub(crate) fn new(
         table: TableId,
         (low, high): (Bound<Key>, Bound<Key>),
         direction: Direction,
         revision: u64,
     ) -> Self {
-        let (was_there, notes_read) = (BTreeMap::new(), None);
+        let (was_there, undo_read) = (BTreeMap::new(), None);
         let ended = is_empty(&low, &high);
-        Self { table, low, high, direction, revision, was_there, notes_read, ended }
+        Self { table, low, high, direction, revision, was_there, undo_read, ended }
     }
 
     /// Whether the end of the range is reached.
@@ -164,7 +164,7 @@ impl Walk {
             self.ended = true;
             return;
         };
-        if !self.read_notes(index) {
+        if !self.read_undo_log(index) {
             return;
         }
         let bounds = (self.low, self.high);
@@ -198,13 +198,13 @@ impl Walk {
     /// key that it looked at if there may be more.
     fn unchanged(&self, now: &KeySet, wanted: usize, found: &mut Vec<Key>) -> Option<Key> {
         let enough = found.len().saturating_add(wanted);
-        let (mut looked_at, mut last) = (0, None);
+        let (mut examined, mut last) = (0, None);
         let look = |key: Key| {
             if !self.was_there.contains_key(&key) {
                 found.push(key);
             }
-            looked_at += 1;
-            last = (found.len() == enough || looked_at == LOOKED_AT_MAX).then_some(key);
+            examined += 1;
+            last = (found.len() == enough || examined == EXAMINED_MAX).then_some(key);
             last.is_none()
         };
         let (low, high) = (self.low.as_ref(), self.high.as_ref());
@@ -217,20 +217,20 @@ impl Walk {
     }
 
     /// Continues to read the notes; `false` if some are left.
-    fn read_notes(&mut self, index: &LiveIndex) -> bool {
-        let first = self.notes_read.map_or_else(
-            || index.notes.partition_point(|note| note.revision <= self.revision),
-            |read| read.saturating_sub(index.forgotten),
+    fn read_undo_log(&mut self, index: &LiveIndex) -> bool {
+        let first = self.undo_read.map_or_else(
+            || index.undo_log.partition_point(|record| record.revision <= self.revision),
+            |read| read.saturating_sub(index.pruned),
         );
-        let end = index.notes.len().min(first + LOOKED_AT_MAX);
-        for note in index.notes.range(first.min(end)..end) {
-            if (self.low, self.high).contains(&note.key) {
+        let end = index.undo_log.len().min(first + EXAMINED_MAX);
+        for record in index.undo_log.range(first.min(end)..end) {
+            if (self.low, self.high).contains(&record.key) {
                 // The first thing that happened to a key says whether it was there.
-                self.was_there.entry(note.key).or_insert(!note.added);
+                self.was_there.entry(record.key).or_insert(!record.added);
             }
         }
-        self.notes_read = Some(index.forgotten + end);
-        end == index.notes.len()
+        self.undo_read = Some(index.pruned + end);
+        end == index.undo_log.len()
     }
 }
 
@@ -256,7 +256,7 @@ mod tests {
         limit: usize,
     ) -> Vec<Key> {
         let all = (Bound::Unbounded, Bound::Unbounded);
-        let mut walk = Walk::new(LiveOrders::TABLE, all, direction, revision);
+        let mut walk = IndexCursor::new(LiveOrders::TABLE, all, direction, revision);
         let mut keys = Vec::new();
         while keys.len() < limit && !walk.has_ended() {
             walk.step(indexes, limit - keys.len(), &mut keys);
@@ -291,13 +291,13 @@ mod tests {
         indexes.add(LiveOrders::TABLE, key(1), 1);
         indexes.remove(LiveOrders::TABLE, key(1), 3);
         indexes.add(LiveOrders::TABLE, key(2), 4);
-        indexes.tidy(Readers { oldest: 2, newest: 5 });
+        indexes.prune(ReadHorizon { oldest: 2, newest: 5 });
         drop(indexes);
         assert_eq!(seen(&shared, Direction::Up, 2, 9), [key(1)]);
         let mut indexes = shared.write();
-        indexes.tidy(Readers { oldest: 4, newest: 5 });
+        indexes.prune(ReadHorizon { oldest: 4, newest: 5 });
         let (_, index) = indexes.0.iter().find(|(id, _)| *id == LiveOrders::TABLE).unwrap();
-        assert!(index.notes.is_empty());
+        assert!(index.undo_log.is_empty());
         drop(indexes);
         assert_eq!(seen(&shared, Direction::Up, 4, 9), [key(2)]);
     }
@@ -306,7 +306,7 @@ mod tests {
     /// since it began, and again for every few keys.
     #[test]
     fn an_old_view_passes_by_what_is_new_a_few_keys_at_a_time() {
-        const NEW: u64 = 10 * LOOKED_AT_MAX as u64;
+        const NEW: u64 = 10 * EXAMINED_MAX as u64;
         let shared = RwLock::<LiveIndexes>::default();
         let change = |change: &dyn Fn(&mut LiveIndexes)| change(&mut shared.write());
         let table = LiveOrders::TABLE;
@@ -325,7 +325,7 @@ mod tests {
         });
         for direction in [Direction::Up, Direction::Down] {
             let all = (Bound::Unbounded, Bound::Unbounded);
-            let mut walk = Walk::new(table, all, direction, 1);
+            let mut walk = IndexCursor::new(table, all, direction, 1);
             let (mut found, mut steps) = (Vec::new(), 0);
             while !walk.has_ended() {
                 walk.step(&shared, 4, &mut found);
@@ -354,13 +354,13 @@ mod tests {
     fn room_for_notes_is_given_back() {
         let mut indexes = LiveIndexes::default();
         let room = |indexes: &LiveIndexes| -> usize {
-            indexes.0.iter().map(|(_, index)| index.notes.capacity()).max().unwrap_or(0)
+            indexes.0.iter().map(|(_, index)| index.undo_log.capacity()).max().unwrap_or(0)
         };
-        for ticket in 0..4 * NOTES_ROOM_MAX as u64 {
+        for ticket in 0..4 * UNDO_CAPACITY_MAX as u64 {
             indexes.add(LiveOrders::TABLE, key(ticket), ticket);
         }
-        assert!(room(&indexes) >= 4 * NOTES_ROOM_MAX);
-        indexes.tidy(Readers { oldest: NEWEST, newest: NEWEST });
-        assert!(room(&indexes) <= NOTES_ROOM_MAX, "{}", room(&indexes));
+        assert!(room(&indexes) >= 4 * UNDO_CAPACITY_MAX);
+        indexes.prune(ReadHorizon { oldest: NEWEST, newest: NEWEST });
+        assert!(room(&indexes) <= UNDO_CAPACITY_MAX, "{}", room(&indexes));
     }
 }

@@ -56,7 +56,7 @@ impl Row {
 
 /// Which revisions may be asked for: those of open views, and the published one.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Readers {
+pub(crate) struct ReadHorizon {
     /// The oldest.
     pub(crate) oldest: u64,
     /// The newest.
@@ -72,7 +72,7 @@ pub(crate) struct Memtable {
 
 impl Memtable {
     /// Writes a row at a revision later than all before.
-    pub(crate) fn set(&mut self, row_key: RowKey, slot: Slot, revision: u64, readers: Readers) {
+    pub(crate) fn set(&mut self, row_key: RowKey, slot: Slot, revision: u64, horizon: ReadHorizon) {
         let size = |slot: &Slot| slot.as_ref().map_or(0, Bytes::len);
         let new = Version { revision, slot };
         self.bytes += size(&new.slot);
@@ -84,14 +84,14 @@ impl Memtable {
             }
             Ok(row) => {
                 let old = std::mem::replace(&mut row.newest, new);
-                if old.revision <= readers.newest {
+                if old.revision <= horizon.newest {
                     self.bytes += VERSION_OVERHEAD_BYTES;
                     row.older.push(old);
                 } else {
                     self.bytes = self.bytes.saturating_sub(size(&old.slot));
                 }
                 // The last version that the oldest reader sees is needed, those before it are not.
-                let seen = row.older.partition_point(|version| version.revision <= readers.oldest);
+                let seen = row.older.partition_point(|version| version.revision <= horizon.oldest);
                 for gone in row.older.drain(..seen.saturating_sub(1)) {
                     let bytes = size(&gone.slot) + VERSION_OVERHEAD_BYTES;
                     self.bytes = self.bytes.saturating_sub(bytes);
@@ -149,16 +149,16 @@ mod tests {
         Some(Bytes::from_static(text.as_bytes()))
     }
 
-    fn readers(oldest: u64, newest: u64) -> Readers {
-        Readers { oldest, newest }
+    fn horizon(oldest: u64, newest: u64) -> ReadHorizon {
+        ReadHorizon { oldest, newest }
     }
 
     #[test]
     fn a_reader_sees_the_row_as_it_was_at_its_revision() {
         let mut rows = Memtable::default();
-        rows.set(ROW_KEY, value("a"), 5, readers(4, 4));
-        rows.set(ROW_KEY, value("b"), 7, readers(5, 6));
-        rows.set(ROW_KEY, None, 9, readers(5, 8));
+        rows.set(ROW_KEY, value("a"), 5, horizon(4, 4));
+        rows.set(ROW_KEY, value("b"), 7, horizon(5, 6));
+        rows.set(ROW_KEY, None, 9, horizon(5, 8));
         let at = |revision| rows.get(&ROW_KEY, revision).cloned();
         assert_eq!(at(4), None, "written later");
         assert_eq!(at(5), Some(value("a")));
@@ -174,18 +174,18 @@ mod tests {
         let older = |rows: &Memtable| rows.older().sum::<usize>();
         // One chunk of entries: only what the published revision 10 sees is kept.
         for revision in 5..10 {
-            rows.set(ROW_KEY, value("x"), revision, readers(4, 4));
+            rows.set(ROW_KEY, value("x"), revision, horizon(4, 4));
         }
         assert_eq!(older(&rows), 0);
-        rows.set(ROW_KEY, value("y"), 11, readers(10, 10));
-        rows.set(ROW_KEY, value("z"), 12, readers(10, 10));
+        rows.set(ROW_KEY, value("y"), 11, horizon(10, 10));
+        rows.set(ROW_KEY, value("z"), 12, horizon(10, 10));
         assert_eq!(older(&rows), 1);
         let two = rows.bytes();
         // A view at 10 stays open while the published revision moves on.
-        rows.set(ROW_KEY, value("z"), 14, readers(10, 13));
+        rows.set(ROW_KEY, value("z"), 14, horizon(10, 13));
         assert_eq!(older(&rows), 2);
         assert_eq!(rows.bytes(), two + 1 + VERSION_OVERHEAD_BYTES, "each version is counted");
-        rows.set(ROW_KEY, value("z"), 16, readers(15, 15));
+        rows.set(ROW_KEY, value("z"), 16, horizon(15, 15));
         assert_eq!(older(&rows), 1);
         assert_eq!(rows.bytes(), two, "and those that are dropped are not");
     }

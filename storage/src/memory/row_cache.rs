@@ -23,7 +23,7 @@ const ROW_OVERHEAD_BYTES: usize = 512;
 
 /// One row as apply last read or wrote it.
 #[derive(Clone)]
-pub(crate) struct HotRow {
+pub(crate) struct CachedRow {
     /// `None`: there is no such row.
     pub(crate) row: Option<AnyRow>,
     /// Hash of its bytes.
@@ -34,7 +34,7 @@ pub(crate) struct HotRow {
     pub(crate) bytes: usize,
 }
 
-impl HotRow {
+impl CachedRow {
     const fn cost(&self) -> usize {
         self.bytes + ROW_OVERHEAD_BYTES
     }
@@ -42,30 +42,30 @@ impl HotRow {
 
 /// Decoded rows by table and key.
 #[derive(Default)]
-pub(crate) struct HotRows(RwLock<Kept>);
+pub(crate) struct RowCache(RwLock<Entries>);
 
 #[derive(Default)]
-struct Kept {
-    rows: HashMap<(TableId, Key), HotRow, KeyHashes>,
+struct Entries {
+    rows: HashMap<(TableId, Key), CachedRow, KeyHashBuilder>,
     /// The keys of all rows; the oldest entry is evicted first. The order of the map differs
     /// between processes, and so would what is read from disk.
     order: VecDeque<(TableId, Key)>,
     bytes: usize,
 }
 
-impl HotRows {
-    pub(crate) fn get(&self, table: TableId, key: &Key) -> Option<HotRow> {
+impl RowCache {
+    pub(crate) fn get(&self, table: TableId, key: &Key) -> Option<CachedRow> {
         self.0.read().rows.get(&(table, *key)).cloned()
     }
 
     /// Only apply calls this, so what it keeps is never older than what is there.
-    pub(crate) fn keep(&self, table: TableId, key: Key, row: HotRow) {
-        self.0.write().keep((table, key), row, BYTES_MAX);
+    pub(crate) fn insert(&self, table: TableId, key: Key, row: CachedRow) {
+        self.0.write().insert((table, key), row, BYTES_MAX);
     }
 }
 
-impl Kept {
-    fn keep(&mut self, key: (TableId, Key), row: HotRow, bytes_max: usize) {
+impl Entries {
+    fn insert(&mut self, key: (TableId, Key), row: CachedRow, bytes_max: usize) {
         if row.row.is_none() && key.1 != Key::EMPTY {
             if let Some(old) = self.rows.remove(&key) {
                 self.bytes -= old.cost();
@@ -88,19 +88,19 @@ impl Kept {
 
 /// Makes hashers with seeds that nobody outside this process knows: customers choose the keys that
 /// are looked up here.
-struct KeyHashes {
+struct KeyHashBuilder {
     seed: u64,
     factor: u64,
 }
 
-impl Default for KeyHashes {
+impl Default for KeyHashBuilder {
     fn default() -> Self {
         let random = RandomState::new();
         Self { seed: random.hash_one(0), factor: random.hash_one(1) | 1 }
     }
 }
 
-impl BuildHasher for KeyHashes {
+impl BuildHasher for KeyHashBuilder {
     type Hasher = KeyHasher;
 
     fn build_hasher(&self) -> KeyHasher {
@@ -151,9 +151,9 @@ mod tests {
 
     use super::*;
 
-    fn row(bytes: usize) -> HotRow {
+    fn row(bytes: usize) -> CachedRow {
         let row = Some(Settings::into_any(Arc::new(Settings::default())));
-        HotRow { row, hash: 0, since: 0, bytes }
+        CachedRow { row, hash: 0, since: 0, bytes }
     }
 
     fn key(n: u128) -> (TableId, Key) {
@@ -163,18 +163,18 @@ mod tests {
     /// Story: orders of sales that do not exist filled the cache until it was emptied.
     #[test]
     fn absent_rows_take_no_room() {
-        let absent = || HotRow { row: None, bytes: 0, ..row(0) };
-        let mut kept = Kept::default();
-        kept.keep(key(1), row(100), BYTES_MAX);
+        let absent = || CachedRow { row: None, bytes: 0, ..row(0) };
+        let mut kept = Entries::default();
+        kept.insert(key(1), row(100), BYTES_MAX);
         for n in 2..100 {
-            kept.keep(key(n), absent(), BYTES_MAX);
+            kept.insert(key(n), absent(), BYTES_MAX);
         }
         assert_eq!((kept.rows.len(), kept.order.len()), (1, 1));
         // Nearly every decision asks for the settings, set or not.
-        kept.keep((TableId(1), Key::EMPTY), absent(), BYTES_MAX);
+        kept.insert((TableId(1), Key::EMPTY), absent(), BYTES_MAX);
         assert_eq!(kept.rows.len(), 2);
         // A row that is removed must not be found any more.
-        kept.keep(key(1), absent(), BYTES_MAX);
+        kept.insert(key(1), absent(), BYTES_MAX);
         assert!(!kept.rows.contains_key(&key(1)));
         assert_eq!((kept.order.len(), kept.bytes), (1, ROW_OVERHEAD_BYTES));
     }
@@ -183,27 +183,27 @@ mod tests {
     fn the_oldest_rows_leave_when_there_are_too_many_bytes() {
         const ROWS: u128 = 10;
         let bytes_max = 10 * (1000 + ROW_OVERHEAD_BYTES);
-        let mut kept = Kept::default();
+        let mut kept = Entries::default();
         for n in 0..ROWS {
-            kept.keep(key(n), row(1000), bytes_max);
+            kept.insert(key(n), row(1000), bytes_max);
         }
-        kept.keep(key(0), row(1000), bytes_max);
+        kept.insert(key(0), row(1000), bytes_max);
         assert_eq!(kept.rows.len(), 10, "the same row again takes no more room");
-        kept.keep(key(ROWS), row(1000), bytes_max);
+        kept.insert(key(ROWS), row(1000), bytes_max);
         assert_eq!(kept.rows.len(), 10, "only one had to go");
         assert!(!kept.rows.contains_key(&key(0)) && kept.rows.contains_key(&key(ROWS)));
-        kept.keep(key(5), row(3000), bytes_max);
+        kept.insert(key(5), row(3000), bytes_max);
         assert!(kept.bytes <= bytes_max && kept.rows.contains_key(&key(5)));
-        let cost: usize = kept.rows.values().map(HotRow::cost).sum();
+        let cost: usize = kept.rows.values().map(CachedRow::cost).sum();
         assert_eq!((kept.bytes, kept.order.len()), (cost, kept.rows.len()));
     }
 
     #[test]
     fn every_process_hashes_in_its_own_way() {
-        let hash = || KeyHashes::default().hash_one(key(1));
+        let hash = || KeyHashBuilder::default().hash_one(key(1));
         assert_ne!(hash(), hash());
         // Keys that would collide under every seed if only the lower half of a product counted.
-        let (seeded, top) = (KeyHashes::default(), 1u64 << 63);
+        let (seeded, top) = (KeyHashBuilder::default(), 1u64 << 63);
         let words = |first: u64, second: u64| {
             let mut hasher = seeded.build_hasher();
             hasher.write_u64(first);

@@ -16,14 +16,14 @@ use firstcome_domain::kernel::row::TableId;
 use parking_lot::RwLock;
 use redb::{AccessGuard, ReadOnlyTable, ReadableDatabase, ReadableTable as _, TableError};
 
-use crate::db::file::failed;
+use crate::db::file::redb_error;
 use crate::db::packed;
 use crate::db::table::{self, Table};
 use crate::dir::OpenFile;
 use crate::error::Error;
-use crate::memory::live_index::{LiveIndexes, Walk};
+use crate::memory::live_index::{IndexCursor, LiveIndexes};
 use crate::memory::memtable::{Memtable, Slot};
-use crate::memory::range::{BATCH_ROWS_MAX, LOOKED_AT_MAX, is_empty};
+use crate::memory::range::{BATCH_ROWS_MAX, EXAMINED_MAX, is_empty};
 
 pub use crate::memory::range::Direction;
 
@@ -34,20 +34,20 @@ type Guard = AccessGuard<'static, &'static [u8]>;
 type LastKey = OnceLock<Option<Key>>;
 
 /// The rows of the last checkpoint: one read transaction, its tables opened once.
-pub(crate) struct Base {
+pub(crate) struct BaseLayer {
     path: PathBuf,
     tables: Vec<(TableId, Option<Rows>, LastKey)>,
     /// redb reads nothing more once its file is closed.
     _file: Arc<OpenFile>,
 }
 
-impl Base {
+impl BaseLayer {
     pub(crate) fn open(file: &Arc<OpenFile>, path: &Path) -> Result<Self, Error> {
-        let txn = file.begin_read().map_err(|error| failed(path, error))?;
+        let txn = file.begin_read().map_err(|error| redb_error(path, error))?;
         let open = |table: Table| match txn.open_table(table.definition()) {
             Ok(rows) => Ok((table.id, Some(rows), LastKey::new())),
             Err(TableError::TableDoesNotExist(_)) => Ok((table.id, None, LastKey::new())),
-            Err(error) => Err(failed(path, error)),
+            Err(error) => Err(redb_error(path, error)),
         };
         let tables = table::all().filter(|table| table.is_stored()).map(open);
         let tables = tables.collect::<Result<_, Error>>()?;
@@ -75,13 +75,13 @@ impl Base {
         let last = if let Some(last) = last.get() {
             last
         } else {
-            let row = rows.last().map_err(|error| failed(&self.path, error))?;
+            let row = rows.last().map_err(|error| redb_error(&self.path, error))?;
             last.get_or_init(|| Key::from_slice(row?.0.value()))
         };
         if last.is_some_and(|last| last < *key) {
             return Ok(None);
         }
-        rows.get(key.as_slice()).map_err(|error| failed(&self.path, error))
+        rows.get(key.as_slice()).map_err(|error| redb_error(&self.path, error))
     }
 
     fn range(
@@ -91,7 +91,7 @@ impl Base {
         high: Bound<&[u8]>,
     ) -> Result<Option<DiskRange>, Error> {
         let Some(rows) = self.rows(table) else { return Ok(None) };
-        rows.range::<&[u8]>((low, high)).map(Some).map_err(|error| failed(&self.path, error))
+        rows.range::<&[u8]>((low, high)).map(Some).map_err(|error| redb_error(&self.path, error))
     }
 
     /// The key of the last row of the file at or before `low`: a packed row that begins there may
@@ -100,24 +100,25 @@ impl Base {
         let Some(mut range) = self.range(table, Bound::Unbounded, Bound::Included(low))? else {
             return Ok(None);
         };
-        let row = range.next_back().transpose().map_err(|error| failed(&self.path, error))?;
+        let row = range.next_back().transpose().map_err(|error| redb_error(&self.path, error))?;
         Ok(row.map(|(key, _)| key.value().to_vec()))
     }
 
     /// Rows of a table in the file, packed or not.
     pub(crate) fn file_rows(&self, table: TableId) -> Result<u64, Error> {
         use redb::ReadableTableMetadata as _;
-        self.rows(table).map_or(Ok(0), |rows| rows.len().map_err(|error| failed(&self.path, error)))
+        self.rows(table)
+            .map_or(Ok(0), |rows| rows.len().map_err(|error| redb_error(&self.path, error)))
     }
 }
 
 /// The bytes of a row, wherever they are.
-pub(crate) enum Found {
+pub(crate) enum RowBytes {
     Memory(Bytes),
     Disk(Guard),
 }
 
-impl Found {
+impl RowBytes {
     pub(crate) fn bytes(&self) -> &[u8] {
         match self {
             Self::Memory(bytes) => bytes,
@@ -131,13 +132,13 @@ impl Found {
 pub(crate) struct Layers {
     pub(crate) active: Arc<RwLock<Memtable>>,
     pub(crate) frozen: Option<Arc<RwLock<Memtable>>>,
-    pub(crate) base: Arc<Base>,
+    pub(crate) base: Arc<BaseLayer>,
     pub(crate) live: Arc<RwLock<LiveIndexes>>,
 }
 
 impl Layers {
     /// Layers over a file without anything in memory.
-    pub(crate) fn over(base: Base) -> Self {
+    pub(crate) fn over(base: BaseLayer) -> Self {
         Self { active: Arc::default(), frozen: None, base: Arc::new(base), live: Arc::default() }
     }
 
@@ -147,14 +148,14 @@ impl Layers {
         table: TableId,
         key: &Key,
         revision: u64,
-    ) -> Result<Option<Found>, Error> {
+    ) -> Result<Option<RowBytes>, Error> {
         let row_key = (table, *key);
         for layer in [Some(&self.active), self.frozen.as_ref()].into_iter().flatten() {
             if let Some(slot) = layer.read().get(&row_key, revision) {
-                return Ok(slot.clone().map(Found::Memory));
+                return Ok(slot.clone().map(RowBytes::Memory));
             }
         }
-        Ok(self.base.get(table, key)?.map(Found::Disk))
+        Ok(self.base.get(table, key)?.map(RowBytes::Disk))
     }
 
     /// All live rows between the bounds, in order, as a reader at `revision` sees them.
@@ -171,17 +172,17 @@ impl Layers {
             return Ok(scan);
         }
         let layer = |rows: &Arc<RwLock<Memtable>>| {
-            let source = Source::Rows(Arc::clone(rows));
-            Batch::new(source, table.id, low, high, direction, revision)
+            let source = MemorySource::Rows(Arc::clone(rows));
+            MemoryScan::new(source, table.id, low, high, direction, revision)
         };
         if table.is_stored() {
             scan.memory.push(layer(&self.active));
             scan.memory.extend(self.frozen.as_ref().map(layer));
             scan.disk = DiskScan::open(&self.base, table, low, high, direction)?;
         } else {
-            let walk = Walk::new(table.id, (low, high), direction, revision);
-            let source = Source::Live(Arc::clone(&self.live), walk);
-            scan.memory.push(Batch::new(source, table.id, low, high, direction, revision));
+            let cursor = IndexCursor::new(table.id, (low, high), direction, revision);
+            let source = MemorySource::Live(Arc::clone(&self.live), cursor);
+            scan.memory.push(MemoryScan::new(source, table.id, low, high, direction, revision));
         }
         Ok(scan)
     }
@@ -193,14 +194,14 @@ pub(crate) fn prefix_end(prefix: Key) -> Bound<Key> {
 }
 
 /// What a batch is taken out of.
-enum Source {
+enum MemorySource {
     Rows(Arc<RwLock<Memtable>>),
-    Live(Arc<RwLock<LiveIndexes>>, Walk),
+    Live(Arc<RwLock<LiveIndexes>>, IndexCursor),
 }
 
 /// One memtable's place in a scan: a few rows, taken out under the lock.
-struct Batch {
-    source: Source,
+struct MemoryScan {
+    source: MemorySource,
     table: TableId,
     low: Bound<Key>,
     high: Bound<Key>,
@@ -211,9 +212,9 @@ struct Batch {
     ended: bool,
 }
 
-impl Batch {
+impl MemoryScan {
     fn new(
-        source: Source,
+        source: MemorySource,
         table: TableId,
         low: Bound<Key>,
         high: Bound<Key>,
@@ -251,20 +252,20 @@ impl Batch {
     /// Takes some rows out under the lock.
     fn take_some(&mut self) {
         let rows = match &mut self.source {
-            Source::Rows(rows) => rows,
-            Source::Live(indexes, walk) => {
+            MemorySource::Rows(rows) => rows,
+            MemorySource::Live(indexes, cursor) => {
                 let mut keys = Vec::new();
-                walk.step(indexes, self.wanted, &mut keys);
+                cursor.step(indexes, self.wanted, &mut keys);
                 self.ahead.extend(keys.into_iter().map(|key| (key, Some(Bytes::new()))));
-                self.ended = walk.has_ended();
+                self.ended = cursor.has_ended();
                 return;
             }
         };
-        let (mut looked_at, mut last) = (0, None);
+        let (mut examined, mut last) = (0, None);
         let mut look = |(key, slot): (Key, Option<&Slot>)| {
             self.ahead.extend(slot.map(|slot| (key, slot.clone())));
-            looked_at += 1;
-            let is_enough = self.ahead.len() == self.wanted || looked_at == LOOKED_AT_MAX;
+            examined += 1;
+            let is_enough = self.ahead.len() == self.wanted || examined == EXAMINED_MAX;
             last = is_enough.then_some(key);
             !is_enough
         };
@@ -300,7 +301,7 @@ struct DiskScan {
 
 impl DiskScan {
     fn open(
-        base: &Base,
+        base: &BaseLayer,
         table: Table,
         low: Bound<Key>,
         high: Bound<Key>,
@@ -338,7 +339,7 @@ impl DiskScan {
                 Direction::Down => self.range.next_back(),
             };
             let Some(row) = row else { return Ok(()) };
-            let (key, value) = row.map_err(|error| failed(&self.path, error))?;
+            let (key, value) = row.map_err(|error| redb_error(&self.path, error))?;
             let damaged = || Error::corrupt(&self.path, format!("{}: bad key", self.table.name));
             let Some(term_bytes) = self.table.packed_term() else {
                 let key = Key::from_slice(key.value())
@@ -363,14 +364,14 @@ impl DiskScan {
 /// A walk over the live rows of a range.
 pub(crate) struct Scan {
     direction: Direction,
-    memory: Vec<Batch>,
+    memory: Vec<MemoryScan>,
     disk: Option<DiskScan>,
 }
 
 impl Scan {
     /// The key that comes next among all layers.
     fn next_key(&self) -> Option<Key> {
-        let memory = self.memory.iter().filter_map(Batch::head).copied();
+        let memory = self.memory.iter().filter_map(MemoryScan::head).copied();
         let disk = self.disk.as_ref().and_then(|disk| Some(disk.head.as_ref()?.0));
         let keys = memory.chain(disk);
         match self.direction {
@@ -380,7 +381,7 @@ impl Scan {
     }
 
     /// The next live row; an index row has no bytes.
-    pub(crate) fn next_row(&mut self) -> Result<Option<(Key, Found)>, Error> {
+    pub(crate) fn next_row(&mut self) -> Result<Option<(Key, RowBytes)>, Error> {
         while let Some(key) = self.next_key() {
             let mut newest: Option<Slot> = None;
             for layer in &mut self.memory {
@@ -397,10 +398,10 @@ impl Scan {
                 disk.step()?;
             }
             match (newest, on_disk) {
-                (Some(Some(bytes)), _) => return Ok(Some((key, Found::Memory(bytes)))),
+                (Some(Some(bytes)), _) => return Ok(Some((key, RowBytes::Memory(bytes)))),
                 (Some(None), _) | (None, None) => {}
-                (None, Some((_, Some(guard)))) => return Ok(Some((key, Found::Disk(guard)))),
-                (None, Some((_, None))) => return Ok(Some((key, Found::Memory(Bytes::new())))),
+                (None, Some((_, Some(guard)))) => return Ok(Some((key, RowBytes::Disk(guard)))),
+                (None, Some((_, None))) => return Ok(Some((key, RowBytes::Memory(Bytes::new())))),
             }
         }
         Ok(None)
@@ -410,7 +411,7 @@ impl Scan {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::memory::memtable::Readers;
+    use crate::memory::memtable::ReadHorizon;
 
     const TABLE: TableId = TableId(1);
 
@@ -418,19 +419,26 @@ mod tests {
     /// since it began.
     #[test]
     fn an_old_view_passes_by_new_rows_a_few_at_a_time() {
-        const ROWS: u64 = 10 * LOOKED_AT_MAX as u64;
+        const ROWS: u64 = 10 * EXAMINED_MAX as u64;
         let mut rows = Memtable::default();
-        let readers = Readers { oldest: 1, newest: 1 };
+        let horizon = ReadHorizon { oldest: 1, newest: 1 };
         for n in 0..=ROWS {
             // The first and the last row are old.
             let revision = if n % ROWS == 0 { 1 } else { 2 };
-            rows.set((TABLE, Key::of(&n)), Some(Bytes::new()), revision, readers);
+            rows.set((TABLE, Key::of(&n)), Some(Bytes::new()), revision, horizon);
         }
         let rows = Arc::new(RwLock::new(rows));
         for direction in [Direction::Up, Direction::Down] {
             let batch = |revision| {
-                let source = Source::Rows(Arc::clone(&rows));
-                Batch::new(source, TABLE, Bound::Unbounded, Bound::Unbounded, direction, revision)
+                let source = MemorySource::Rows(Arc::clone(&rows));
+                MemoryScan::new(
+                    source,
+                    TABLE,
+                    Bound::Unbounded,
+                    Bound::Unbounded,
+                    direction,
+                    revision,
+                )
             };
             let mut old = batch(1);
             let mut found = Vec::new();

@@ -17,11 +17,11 @@ use crate::codec;
 use crate::db::stored::Applied;
 use crate::db::table::{self, Table};
 use crate::error::Error;
-use crate::memory::live_index::Walk;
-use crate::memory::memtable::{NEWEST, Readers};
+use crate::memory::live_index::IndexCursor;
+use crate::memory::memtable::{NEWEST, ReadHorizon};
 use crate::memory::range::Direction;
-use crate::memory::row_cache::{HotRow, HotRows};
-use crate::read::scan::{Found, Layers, Scan};
+use crate::memory::row_cache::{CachedRow, RowCache};
+use crate::read::scan::{Layers, RowBytes, Scan};
 
 /// The hash of one primary row.
 pub(crate) fn row_hash(scratch: &mut Vec<u8>, table: TableId, key: &[u8], value: &[u8]) -> u128 {
@@ -33,18 +33,18 @@ pub(crate) fn row_hash(scratch: &mut Vec<u8>, table: TableId, key: &[u8], value:
 }
 
 /// Reads of rows at one revision; the base of both views.
-pub(crate) struct Rows<'a> {
+pub(crate) struct RowReader<'a> {
     pub(crate) layers: &'a Layers,
-    pub(crate) hot: &'a HotRows,
+    pub(crate) cache: &'a RowCache,
     pub(crate) revision: u64,
 }
 
-impl Rows<'_> {
+impl RowReader<'_> {
     fn path(&self) -> &std::path::Path {
         self.layers.base.path()
     }
 
-    pub(crate) fn get(&self, table: TableId, key: &Key) -> Result<Option<Found>, Error> {
+    pub(crate) fn get(&self, table: TableId, key: &Key) -> Result<Option<RowBytes>, Error> {
         self.layers.get(table, key, self.revision)
     }
 
@@ -78,10 +78,10 @@ impl Rows<'_> {
         let table = table::find(I::TABLE).ok_or_else(|| self.damaged(I::NAME))?;
         let damaged = || self.damaged(I::NAME);
         if !table.is_stored() {
-            let mut walk = Walk::new(I::TABLE, (low, high), direction, self.revision);
+            let mut cursor = IndexCursor::new(I::TABLE, (low, high), direction, self.revision);
             let mut keys = Vec::new();
-            while keys.len() < limit && !walk.has_ended() {
-                walk.step(&self.layers.live, limit - keys.len(), &mut keys);
+            while keys.len() < limit && !cursor.has_ended() {
+                cursor.step(&self.layers.live, limit - keys.len(), &mut keys);
             }
             keys.truncate(limit);
             return keys.iter().map(|key| key.decode().ok_or_else(damaged)).collect();
@@ -120,12 +120,12 @@ impl Rows<'_> {
 
 /// Hashes of the rows that were read for a decision: its changes need those of the rows before.
 #[derive(Default)]
-pub(crate) struct Seen(Vec<(TableId, Key, u128)>);
+pub(crate) struct ReadSet(Vec<(TableId, Key, u128)>);
 
 /// So few rows are found faster one after the other than by sorting them first.
 const UNSORTED_MAX: usize = 32;
 
-impl Seen {
+impl ReadSet {
     fn of(mut rows: Vec<(TableId, Key, u128)>) -> Self {
         if rows.len() > UNSORTED_MAX {
             rows.sort_unstable_by_key(|(table, key, _)| (*table, *key));
@@ -137,7 +137,7 @@ impl Seen {
         let Self(rows) = self;
         let row = if rows.len() > UNSORTED_MAX {
             let found = rows.binary_search_by(|(at, seen, _)| (at, seen).cmp(&(&table, key)));
-            found.ok().and_then(|place| rows.get(place))
+            found.ok().and_then(|position| rows.get(position))
         } else {
             rows.iter().find(|(at, seen, _)| *at == table && seen == key)
         };
@@ -146,8 +146,8 @@ impl Seen {
 }
 
 /// The rows as apply sees them, with the writes of all entries so far.
-pub(crate) struct Working<'a> {
-    rows: Rows<'a>,
+pub(crate) struct ApplyView<'a> {
+    rows: RowReader<'a>,
     applied: u64,
     error: Cell<Option<Error>>,
     /// The hash of each row that was read.
@@ -155,12 +155,12 @@ pub(crate) struct Working<'a> {
     scratch: RefCell<Vec<u8>>,
 }
 
-impl<'a> Working<'a> {
+impl<'a> ApplyView<'a> {
     /// `applied`: the revision of the last entry whose writes are in the layers.
-    pub(crate) fn new(layers: &'a Layers, hot: &'a HotRows, applied: u64) -> Self {
+    pub(crate) fn new(layers: &'a Layers, cache: &'a RowCache, applied: u64) -> Self {
         Self {
             applied,
-            rows: Rows { layers, hot, revision: NEWEST },
+            rows: RowReader { layers, cache, revision: NEWEST },
             error: Cell::new(None),
             seen: RefCell::new(Vec::with_capacity(8)),
             scratch: RefCell::default(),
@@ -168,8 +168,8 @@ impl<'a> Working<'a> {
     }
 
     /// The error that a read ran into, and the hashes of the rows that were read.
-    pub(crate) fn finish(self) -> (Option<Error>, Seen) {
-        (self.error.into_inner(), Seen::of(self.seen.into_inner()))
+    pub(crate) fn finish(self) -> (Option<Error>, ReadSet) {
+        (self.error.into_inner(), ReadSet::of(self.seen.into_inner()))
     }
 
     /// Reads cannot fail here: the first error is kept, and apply drops everything that was
@@ -181,10 +181,10 @@ impl<'a> Working<'a> {
     fn read<R: Declared>(&self, key: Key) -> Result<Option<Arc<R>>, Error> {
         let see = |hash| self.seen.borrow_mut().push((R::TABLE, key, hash));
         if R::HOT
-            && let Some(hot) = self.rows.hot.get(R::TABLE, &key)
+            && let Some(cache) = self.rows.cache.get(R::TABLE, &key)
         {
-            see(hot.hash);
-            return Ok(hot.row.as_ref().and_then(R::from_any).cloned());
+            see(cache.hash);
+            return Ok(cache.row.as_ref().and_then(R::from_any).cloned());
         }
         let found = self.rows.get(R::TABLE, &key)?;
         let (mut hash, mut bytes) = (0, 0);
@@ -198,13 +198,13 @@ impl<'a> Working<'a> {
         }
         if R::HOT {
             let (any, since) = (row.clone().map(R::into_any), self.applied);
-            self.rows.hot.keep(R::TABLE, key, HotRow { row: any, hash, since, bytes });
+            self.rows.cache.insert(R::TABLE, key, CachedRow { row: any, hash, since, bytes });
         }
         Ok(row)
     }
 }
 
-impl View for Working<'_> {
+impl View for ApplyView<'_> {
     fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {
         self.ok(self.read(Key::of(&key))).flatten()
     }
@@ -239,16 +239,16 @@ impl OpenViews {
     }
 
     /// Who may read, while `published` is what new views begin at.
-    pub(crate) fn readers(&self, published: u64) -> Readers {
+    pub(crate) fn horizon(&self, published: u64) -> ReadHorizon {
         let oldest = self.0.lock().keys().next().copied();
-        Readers { oldest: oldest.unwrap_or(published).min(published), newest: published }
+        ReadHorizon { oldest: oldest.unwrap_or(published).min(published), newest: published }
     }
 }
 
 /// Rows at one revision, whatever is applied meanwhile. Implements [`View`].
 pub struct ReadView {
     layers: Layers,
-    hot: Arc<HotRows>,
+    cache: Arc<RowCache>,
     open: Arc<OpenViews>,
     applied: Applied,
     error: Mutex<Option<Error>>,
@@ -258,16 +258,16 @@ impl ReadView {
     /// The caller sees to it that `applied` is still the published position.
     pub(crate) fn new(
         layers: Layers,
-        hot: Arc<HotRows>,
+        cache: Arc<RowCache>,
         open: Arc<OpenViews>,
         applied: Applied,
     ) -> Self {
         open.enter(applied.index());
-        Self { layers, hot, open, applied, error: Mutex::new(None) }
+        Self { layers, cache, open, applied, error: Mutex::new(None) }
     }
 
-    pub(crate) fn rows(&self) -> Rows<'_> {
-        Rows { layers: &self.layers, hot: &self.hot, revision: self.applied.index() }
+    pub(crate) fn rows(&self) -> RowReader<'_> {
+        RowReader { layers: &self.layers, cache: &self.cache, revision: self.applied.index() }
     }
 
     /// How far the rows are.
@@ -291,10 +291,10 @@ impl ReadView {
     fn read<R: Declared>(&self, key: Key) -> Result<Option<Arc<R>>, Error> {
         let rows = self.rows();
         if R::HOT
-            && let Some(hot) = self.hot.get(R::TABLE, &key)
-            && hot.since <= rows.revision
+            && let Some(cache) = self.cache.get(R::TABLE, &key)
+            && cache.since <= rows.revision
         {
-            return Ok(hot.row.as_ref().and_then(R::from_any).cloned());
+            return Ok(cache.row.as_ref().and_then(R::from_any).cloned());
         }
         rows.get(R::TABLE, &key)?.map(|found| rows.decode(found.bytes())).transpose()
     }
@@ -331,7 +331,7 @@ mod tests {
         for count in [0, 1, few, few + 1, 1000] {
             let row = |n: u16| (TableId(n % 3), Key::of(&u64::from(n)), u128::from(n));
             // Neither in order nor without repeats.
-            let seen = Seen::of((0..count).rev().chain(0..count).map(row).collect());
+            let seen = ReadSet::of((0..count).rev().chain(0..count).map(row).collect());
             for (table, key, hash) in (0..count).map(row) {
                 assert_eq!(seen.hash(table, &key), Some(hash));
                 assert_eq!(seen.hash(TableId(9), &key), None);

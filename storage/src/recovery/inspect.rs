@@ -25,10 +25,10 @@ use crate::state::reindex::{self, each_index_row};
 use crate::db::stored::{Applied, StateHash, StateMeta, load_meta};
 use crate::db::table::{self, Table};
 use crate::memory::memtable::NEWEST;
-use crate::read::scan::{Base, Direction, Layers};
+use crate::read::scan::{BaseLayer, Direction, Layers};
 use crate::read::view::{ReadView, row_hash};
 use crate::recovery::order_archive::OrderFiles;
-use crate::segment::chain::Loaded;
+use crate::segment::chain::LoadedLog;
 use crate::segment::{Entry, Mark, Marks, index};
 
 /// Looking around needs no large page cache: 64 MiB.
@@ -42,7 +42,7 @@ pub struct Inspection {
     layers: Layers,
     meta: Arc<StateMeta>,
     /// A damaged log must not hide the state.
-    log: Result<Loaded, Error>,
+    log: Result<LoadedLog, Error>,
     /// Whether the indexes in memory are there.
     filled: Mutex<bool>,
     /// Holds the directory's lock. Declared last, so that it is released last.
@@ -93,13 +93,13 @@ pub struct Finding {
 
 /// Rows of one table, counted and hashed.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-struct Sum {
+struct TableDigest {
     rows: u64,
     bytes: u64,
     hash: u128,
 }
 
-impl Sum {
+impl TableDigest {
     fn add(&mut self, scratch: &mut Vec<u8>, table: TableId, key: &[u8], value: &[u8]) {
         self.rows += 1;
         self.bytes += u64::try_from(key.len() + value.len()).unwrap_or(u64::MAX);
@@ -124,11 +124,11 @@ impl Inspection {
         let file = locked.file(STATE_FILE);
         let handle =
             locked.disk.open_read_only(&file).map_err(|error| Error::missing(&file, error))?;
-        let state = file::look_into(handle, &file, CACHE_BYTES)?;
+        let state = file::open_overlay(handle, &file, CACHE_BYTES)?;
         dir::check_identity(&file, &file::identity(&state, &file)?, &identity)?;
         let meta = Arc::new(load_meta(&state, &file)?);
         let state = Arc::new(OpenFile::new(state, Arc::clone(&locked)));
-        let layers = Layers::over(Base::open(&state, &file)?);
+        let layers = Layers::over(BaseLayer::open(&state, &file)?);
         Ok(Self { identity, layers, meta, log, filled: Mutex::new(false), locked })
     }
 
@@ -172,7 +172,7 @@ impl Inspection {
 
     /// Every table, counted.
     pub fn tables(&self) -> Result<Vec<TableSummary>, Error> {
-        let summary = |(table, sum): (Table, Sum)| {
+        let summary = |(table, sum): (Table, TableDigest)| {
             let file_rows = self.layers.base.file_rows(table.id)?;
             let is_primary = table.is_primary();
             let (name, rows, bytes) = (table.name, sum.rows, sum.bytes);
@@ -223,8 +223,8 @@ impl Inspection {
         Ok(())
     }
 
-    fn loaded(&self) -> Result<&Loaded, Error> {
-        self.log.as_ref().map_err(Error::again)
+    fn loaded(&self) -> Result<&LoadedLog, Error> {
+        self.log.as_ref().map_err(Error::duplicate)
     }
 
     /// Checks what can be checked offline: stored hash and counts, indexes against primary rows,
@@ -289,11 +289,11 @@ impl Inspection {
         Ok(())
     }
 
-    fn sums(&self) -> Result<Vec<(Table, Sum)>, Error> {
+    fn sums(&self) -> Result<Vec<(Table, TableDigest)>, Error> {
         let mut scratch = Vec::new();
         let mut sums = Vec::new();
         for table in table::all() {
-            let mut sum = Sum::default();
+            let mut sum = TableDigest::default();
             self.each(table, |key, value| {
                 sum.add(&mut scratch, table.id, key.as_slice(), value);
                 Ok(())
@@ -304,8 +304,8 @@ impl Inspection {
     }
 
     /// What the indexes should hold, from the primary rows.
-    fn derived_sums(&self) -> Result<BTreeMap<TableId, Sum>, Error> {
-        let mut sums: BTreeMap<TableId, Sum> = BTreeMap::new();
+    fn derived_sums(&self) -> Result<BTreeMap<TableId, TableDigest>, Error> {
+        let mut sums: BTreeMap<TableId, TableDigest> = BTreeMap::new();
         let mut scratch = Vec::new();
         for table in table::all().filter(|table| table.is_primary()) {
             each_index_row(self.layers()?, table, Bound::Unbounded, |row| {
@@ -317,7 +317,7 @@ impl Inspection {
     }
 }
 
-fn hash_of(sums: &[(Table, Sum)]) -> u128 {
+fn hash_of(sums: &[(Table, TableDigest)]) -> u128 {
     let primary = sums.iter().filter(|(table, _)| table.is_primary());
     primary.fold(0, |sum: u128, (_, table)| sum.wrapping_add(table.hash))
 }

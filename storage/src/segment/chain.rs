@@ -17,8 +17,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::file::Segment;
-use super::frame::{self, Found, FrameBuilder, Record};
-use super::index::{Index, Row};
+use super::frame::{self, FrameBuilder, FrameLookup, Record};
+use super::index::{Extent, Index};
 use super::{Mark, Marks};
 use crate::codec;
 use crate::db::file::FileIdentity;
@@ -161,7 +161,7 @@ fn create(
 
 /// Where a frame is.
 #[derive(Debug)]
-struct Place {
+struct FramePosition {
     segment: Arc<Segment>,
     at: u64,
     len: usize,
@@ -169,19 +169,19 @@ struct Place {
 
 /// Everything the files say.
 #[derive(Debug)]
-pub(crate) struct Loaded {
+pub(crate) struct LoadedLog {
     pub(crate) marks: Marks,
     pub(crate) index: Index,
     tail: Tail,
     /// How long the last segment is.
     len: u64,
     /// Of each segment.
-    last_frames: Vec<Place>,
+    last_frames: Vec<FramePosition>,
     /// A segment that was being made.
     abandoned: Option<PathBuf>,
 }
 
-impl Loaded {
+impl LoadedLog {
     pub(crate) fn identity(&self) -> &FileIdentity {
         &self.tail.identity
     }
@@ -203,7 +203,7 @@ impl Loaded {
         // have ended because that failed: then what was read need not be on disk, and a sync alone
         // need not bring it there. Its last write was a frame, the zeros behind it, or a seal.
         self.tail.segment.zero(self.tail.at, self.len)?;
-        for Place { segment, at, len } in self.last_frames.iter().rev().take(2) {
+        for FramePosition { segment, at, len } in self.last_frames.iter().rev().take(2) {
             segment.write(*at, &segment.read(*at, *len)?)?;
             segment.sync()?;
         }
@@ -215,7 +215,7 @@ impl Loaded {
 pub(crate) type Open = fn(&dyn Disk, &Path) -> std::io::Result<Arc<dyn DiskFile>>;
 
 /// Reads the log of a directory and checks every frame; writes nothing.
-pub(crate) fn load(disk: &dyn Disk, dir: &Path, open: Open) -> Result<Loaded, Error> {
+pub(crate) fn load(disk: &dyn Disk, dir: &Path, open: Open) -> Result<LoadedLog, Error> {
     let names = disk.list(dir).map_err(|error| Error::io(dir, error))?.unwrap_or_default();
     let mut numbers: Vec<u64> = names.iter().filter_map(number).collect();
     if numbers.is_empty() && names.iter().any(|name| name == "log.redb") {
@@ -267,11 +267,11 @@ fn missing(path: &Path) -> Error {
 /// Whether a segment holds nothing but its head, or not even that.
 fn is_being_made(bytes: &[u8], number: u64) -> bool {
     let end = match frame::find(bytes, 0, number) {
-        Found::Frame { next, .. } => next,
-        Found::Nothing => 0,
-        Found::Damage(_) => return false,
+        FrameLookup::Frame { next, .. } => next,
+        FrameLookup::Nothing => 0,
+        FrameLookup::Damage(_) => return false,
     };
-    frame::find(bytes, end, number) == Found::Nothing && !frame::any_from(bytes, end, number)
+    frame::find(bytes, end, number) == FrameLookup::Nothing && !frame::any_from(bytes, end, number)
 }
 
 /// Reads segment after segment.
@@ -287,7 +287,7 @@ struct Replay {
     reserved: u64,
     is_sealed: bool,
     len: u64,
-    last_frames: Vec<Place>,
+    last_frames: Vec<FramePosition>,
 }
 
 impl Replay {
@@ -311,7 +311,7 @@ impl Replay {
         }
         while !self.is_sealed {
             match frame::find(bytes, self.at, number) {
-                Found::Frame { number, reserved, payload, next } => {
+                FrameLookup::Frame { number, reserved, payload, next } => {
                     if self.frame.is_some_and(|expected| expected != number) {
                         return Err(self.damaged("a frame is missing"));
                     }
@@ -319,22 +319,22 @@ impl Replay {
                     last_frame = self.at;
                     (self.frame, self.reserved, self.at) = (Some(number + 1), reserved, next);
                 }
-                Found::Damage(why) => return Err(self.damaged(why)),
-                Found::Nothing => break,
+                FrameLookup::Damage(why) => return Err(self.damaged(why)),
+                FrameLookup::Nothing => break,
             }
         }
         if self.at == 0 || !self.is_sealed && frame::any_from(bytes, self.at, number) {
             return Err(self.damaged("a frame is missing"));
         }
         let (at, len) = (frame::to_u64(last_frame), self.at - last_frame);
-        self.last_frames.push(Place { segment, at, len });
+        self.last_frames.push(FramePosition { segment, at, len });
         Ok(())
     }
 
     fn payload(&mut self, payload: &[u8]) -> Result<(), Error> {
         for record in frame::records(payload) {
-            let (place, record) = record.map_err(|why| self.damaged(why))?;
-            let is_head = self.at == 0 && place == 0;
+            let (offset, record) = record.map_err(|why| self.damaged(why))?;
+            let is_head = self.at == 0 && offset == 0;
             match record {
                 Record::Identity(value) if is_head => self.identity(value)?,
                 _ if is_head => return Err(self.damaged("it does not say whose log it is")),
@@ -354,13 +354,13 @@ impl Replay {
                     if last.is_some_and(|last| last.checked_add(1) != Some(entries.first)) {
                         return Err(self.damaged("entries do not follow"));
                     }
-                    self.index.append(Row {
+                    self.index.append(Extent {
                         first: entries.first,
                         count: entries.count,
                         segment: self.index.segments.back().map_or(0, |segment| segment.number),
                         frame: u32::try_from(self.at).unwrap_or(u32::MAX),
                         payload_bytes: u32::try_from(payload.len()).unwrap_or(u32::MAX),
-                        record: place,
+                        record: offset,
                     });
                 }
                 Record::Sealed => self.is_sealed = true,
@@ -368,13 +368,13 @@ impl Replay {
                 // that they are in.
                 Record::Earlier { first, count } if self.index.segments.len() == 1 => {
                     let (segment, frame, payload_bytes) = (0, 0, 0);
-                    self.index.append(Row {
+                    self.index.append(Extent {
                         first,
                         segment,
                         count,
                         frame,
                         payload_bytes,
-                        record: place,
+                        record: offset,
                     });
                 }
                 Record::Earlier { .. } => {}
@@ -396,7 +396,7 @@ impl Replay {
         Ok(())
     }
 
-    fn end(self, abandoned: Option<PathBuf>) -> Result<Loaded, Error> {
+    fn end(self, abandoned: Option<PathBuf>) -> Result<LoadedLog, Error> {
         let expected = self.marks.purged.as_ref().map_or(0, |mark| mark.index.saturating_add(1));
         if self.marks.purged.is_some() && self.index.first().is_some_and(|first| first > expected) {
             return Err(self.damaged(&format!("entry {expected} is missing")));
@@ -408,7 +408,7 @@ impl Replay {
         };
         let (at, reserved) = (frame::to_u64(self.at), self.reserved);
         let tail = Tail { segment, at, reserved, frame, identity };
-        Ok(Loaded {
+        Ok(LoadedLog {
             marks: self.marks,
             index: self.index,
             tail,

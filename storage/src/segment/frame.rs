@@ -138,7 +138,7 @@ impl FrameBuilder {
     /// Adds entries that follow each other; answers how many, and where the record is in the
     /// payload.
     pub(crate) fn entries(&mut self, entries: &[Entry]) -> (u32, u32) {
-        let place = to_u32(self.bytes.len().saturating_sub(HEADER_BYTES));
+        let offset = to_u32(self.bytes.len().saturating_sub(HEADER_BYTES));
         self.bytes.put_u8(ENTRIES);
         self.bytes.put_u64_le(entries.first().map_or(0, |entry| entry.index));
         let count = to_u32(entries.len());
@@ -146,7 +146,7 @@ impl FrameBuilder {
         for entry in entries {
             self.value(&entry.bytes);
         }
-        (count, place)
+        (count, offset)
     }
 
     fn value(&mut self, bytes: &[u8]) {
@@ -221,7 +221,7 @@ impl Header {
 
 /// What is at a place of a segment where a frame may begin.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Found<'a> {
+pub(crate) enum FrameLookup<'a> {
     Frame {
         number: u64,
         reserved: u64,
@@ -236,33 +236,33 @@ pub(crate) enum Found<'a> {
 }
 
 /// Looks for a frame at `at`, a multiple of 32.
-pub(crate) fn find(segment: &[u8], at: usize, number: u64) -> Found<'_> {
+pub(crate) fn find(segment: &[u8], at: usize, number: u64) -> FrameLookup<'_> {
     let Some(header_bytes) = segment.get(at..).and_then(<[u8]>::first_chunk::<HEADER_BYTES>) else {
-        return Found::Nothing;
+        return FrameLookup::Nothing;
     };
     if header_bytes.iter().all(|byte| *byte == 0) {
-        return Found::Nothing;
+        return FrameLookup::Nothing;
     }
     let Some(header) = Header::decode(header_bytes, number) else {
-        return Found::Damage("the header of a frame is damaged");
+        return FrameLookup::Damage("the header of a frame is damaged");
     };
     let reserved = u64::from(header.reserved);
     if reserved > to_u64(segment.len()) {
-        return Found::Damage("the file was cut short");
+        return FrameLookup::Damage("the file was cut short");
     }
     let start = at + HEADER_BYTES;
     let end = start.saturating_add(to_usize(header.len));
     let Some(payload) = segment.get(start..end) else {
-        return Found::Damage("a frame is longer than its file");
+        return FrameLookup::Damage("a frame is longer than its file");
     };
     if xxh3_64(payload) == header.hash {
         let next = end.next_multiple_of(ALIGN);
-        return Found::Frame { number: header.number, reserved, payload, next };
+        return FrameLookup::Frame { number: header.number, reserved, payload, next };
     }
     if is_torn(payload, start) {
-        return Found::Nothing;
+        return FrameLookup::Nothing;
     }
-    Found::Damage("a frame does not match its checksum")
+    FrameLookup::Damage("a frame does not match its checksum")
 }
 
 /// The payload of a frame that was read from where one is known to be.
@@ -285,10 +285,10 @@ fn is_torn(payload: &[u8], offset: usize) -> bool {
 
 /// Whether a whole frame of this segment begins anywhere from `at` on.
 pub(crate) fn any_from(segment: &[u8], at: usize, number: u64) -> bool {
-    let places = (at.next_multiple_of(ALIGN)..segment.len()).step_by(ALIGN);
+    let offsets = (at.next_multiple_of(ALIGN)..segment.len()).step_by(ALIGN);
     let begins =
         |at: &usize| segment.get(*at..).is_some_and(|rest| rest.starts_with(&MAGIC.to_le_bytes()));
-    places.filter(begins).any(|at| matches!(find(segment, at, number), Found::Frame { .. }))
+    offsets.filter(begins).any(|at| matches!(find(segment, at, number), FrameLookup::Frame { .. }))
 }
 
 /// The records of a payload and where each begins; `Err` at the first byte that makes no sense.
@@ -301,11 +301,11 @@ pub(crate) fn records(
         if over {
             return None;
         }
-        let place = to_u32(payload.len() - rest.0.len());
+        let offset = to_u32(payload.len() - rest.0.len());
         let record = rest.record();
         over = !matches!(record, Ok(Some(_)));
         match record {
-            Ok(Some(record)) => Some(Ok((place, record))),
+            Ok(Some(record)) => Some(Ok((offset, record))),
             Ok(None) if rest.0.is_empty() => None,
             Ok(None) => Some(Err("bytes follow the end of a frame")),
             Err(why) => Some(Err(why)),

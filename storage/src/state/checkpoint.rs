@@ -8,15 +8,15 @@ use std::time::Instant;
 use firstcome_fault::{Bug, Point, reach};
 use redb::Database;
 
-use super::{Applied, Pages, Saved, Shared};
-use crate::db::file::{failed, guarded};
+use super::{Applied, PageState, Shared, StateFile};
+use crate::db::file::{catch_corruption, redb_error};
 use crate::db::stored::{StateMeta, begin_durable, put_meta, write_table};
 use crate::db::{page_check, table};
 use crate::error::Error;
 use crate::memory::memtable::Memtable;
-use crate::read::scan::Base;
+use crate::read::scan::BaseLayer;
 use crate::seeded;
-use crate::state::write::Head;
+use crate::state::write::Applier;
 
 fn write_rows(db: &Database, path: &Path, rows: &Memtable, meta: &StateMeta) -> Result<(), Error> {
     let txn = begin_durable(db, path)?;
@@ -27,7 +27,7 @@ fn write_rows(db: &Database, path: &Path, rows: &Memtable, meta: &StateMeta) -> 
     }
     let txn = seeded::before_position(txn, db, path)?;
     put_meta(&txn, path, meta)?;
-    txn.commit().map_err(|error| failed(path, error))
+    txn.commit().map_err(|error| redb_error(path, error))
 }
 
 impl Shared {
@@ -39,54 +39,54 @@ impl Shared {
     }
 
     /// [`Shared::checkpoint`] for a caller that holds the lock of the file.
-    pub(super) fn checkpoint_into(&self, saved: &mut Saved) -> Result<Applied, Error> {
+    pub(super) fn checkpoint_into(&self, saved: &mut StateFile) -> Result<Applied, Error> {
         self.check()?;
         self.save(saved).map_err(|error| self.fail(error))
     }
 
     /// New views begin with the same rows in other layers.
-    fn publish_layers(&self, head: &Head) {
-        self.published.write().layers = head.layers.clone();
+    fn publish_layers(&self, applier: &Applier) {
+        self.published.write().layers = applier.layers.clone();
     }
 
-    pub(super) fn save(&self, saved: &mut Saved) -> Result<Applied, Error> {
+    pub(super) fn save(&self, saved: &mut StateFile) -> Result<Applied, Error> {
         match saved.pages {
-            Pages::Checked => {}
-            Pages::Closed => {
+            PageState::Checked => {}
+            PageState::Closed => {
                 page_check::unmark_closed(&*self.locked.disk, &self.locked.path)?;
-                saved.pages = Pages::Checked;
+                saved.pages = PageState::Checked;
             }
-            Pages::Unchecked(_) | Pages::GivenUp => return Ok(saved.meta.applied()),
+            PageState::Unchecked(_) | PageState::Cancelled => return Ok(saved.meta.applied()),
         }
         let (rows, meta) = {
-            let mut head = self.head.lock();
+            let mut applier = self.applier.lock();
             // Apply may have failed while this waited for it.
             self.check()?;
-            if head.meta == saved.meta {
+            if applier.meta == saved.meta {
                 self.unsaved_bytes.store(0, Ordering::Relaxed);
                 self.notify_taken();
                 return Ok(saved.meta.applied());
             }
-            let rows = std::mem::take(&mut head.layers.active);
-            head.layers.frozen = Some(Arc::clone(&rows));
-            self.publish_layers(&head);
+            let rows = std::mem::take(&mut applier.layers.active);
+            applier.layers.frozen = Some(Arc::clone(&rows));
+            self.publish_layers(&applier);
             self.unsaved_bytes.store(0, Ordering::Relaxed);
-            (rows, head.meta.clone())
+            (rows, applier.meta.clone())
         };
         self.notify_taken();
         // The barrier: a state ahead of its own log cannot start after a power loss.
         seeded::unless(Bug::CheckpointAheadOfLog, || self.log.wait_durable())?;
         reach(Point::CheckpointBefore);
         let began = Instant::now();
-        guarded(&self.path, || write_rows(&saved.db, &self.path, &rows.read(), &meta))?;
+        catch_corruption(&self.path, || write_rows(&saved.db, &self.path, &rows.read(), &meta))?;
         reach(Point::CheckpointAfter);
         self.checkpoints.observe(began.elapsed());
-        let base = Base::open(&saved.db, &self.path)?;
+        let base = BaseLayer::open(&saved.db, &self.path)?;
         {
-            let mut head = self.head.lock();
-            head.layers.base = Arc::new(base);
-            head.layers.frozen = None;
-            self.publish_layers(&head);
+            let mut applier = self.applier.lock();
+            applier.layers.base = Arc::new(base);
+            applier.layers.frozen = None;
+            self.publish_layers(&applier);
         }
         let applied = meta.applied();
         saved.meta = meta;

@@ -66,7 +66,8 @@ fn fingerprint(meta: &StateMeta) -> [u8; 16] {
 }
 
 fn write(file: Arc<dyn DiskFile>, meta: &StateMeta, indexes: &LiveIndexes) -> io::Result<()> {
-    let mut records = Records::new(BufWriter::with_capacity(BUFFER_BYTES, Cursor { file, at: 0 }));
+    let mut records =
+        Records::new(BufWriter::with_capacity(BUFFER_BYTES, FileStream { file, at: 0 }));
     records.put(&fingerprint(meta))?;
     for set in indexes.sets() {
         for (last, kept, bytes) in set.chunks().map(Chunk::parts) {
@@ -80,7 +81,8 @@ fn write(file: Arc<dyn DiskFile>, meta: &StateMeta, indexes: &LiveIndexes) -> io
 
 fn read(file: Arc<dyn DiskFile>, meta: &StateMeta) -> io::Result<LiveIndexes> {
     let damaged = || io::Error::other("the file is damaged");
-    let mut records = Records::new(BufReader::with_capacity(BUFFER_BYTES, Cursor { file, at: 0 }));
+    let mut records =
+        Records::new(BufReader::with_capacity(BUFFER_BYTES, FileStream { file, at: 0 }));
     if records.take()? != fingerprint(meta) {
         return Err(io::Error::other("the file is of other rows or another build"));
     }
@@ -135,12 +137,12 @@ impl<S: Read> Records<S> {
 }
 
 /// Reads or writes a file from front to back.
-struct Cursor {
+struct FileStream {
     file: Arc<dyn DiskFile>,
     at: u64,
 }
 
-impl Read for Cursor {
+impl Read for FileStream {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let left = usize::try_from(self.file.len()?.saturating_sub(self.at));
         let count = out.len().min(left.unwrap_or(usize::MAX));
@@ -150,7 +152,7 @@ impl Read for Cursor {
     }
 }
 
-impl Write for Cursor {
+impl Write for FileStream {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.file.write_at(self.at, bytes)?;
         self.at += bytes.len() as u64;

@@ -37,20 +37,20 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
 use self::snapshot::{SnapshotReader, SnapshotWriter};
-use self::write::Head;
+use self::write::Applier;
 use crate::codec;
-use crate::db::backend::Backend;
-use crate::db::page_check::{self, PageCheck, Unchecked};
+use crate::db::backend::CoalescingBackend;
+use crate::db::page_check::{self, PageCheck, UncheckedFile};
 use crate::db::stored::{StateMeta, load_meta};
 use crate::db::{file, panics, table};
 use crate::dir::{DataDir, LockedDir, OpenFile, STATE_FILE};
 use crate::error::Error;
 use crate::log::Log;
 use crate::memory::live_index::LiveIndexes;
-use crate::memory::row_cache::HotRows;
+use crate::memory::row_cache::RowCache;
 use crate::metrics::Durations;
-use crate::read::scan::{Base, Layers};
-use crate::read::view::{OpenViews, Seen, Working};
+use crate::read::scan::{BaseLayer, Layers};
+use crate::read::view::{ApplyView, OpenViews, ReadSet};
 use crate::seeded;
 
 pub use crate::db::stored::{Applied, StateHash};
@@ -85,7 +85,7 @@ const BACKLOG_FACTOR: usize = 4;
 const BACKLOG_FACTOR_CHECKING: usize = 32;
 
 /// To see how far the file is takes a handful of pages.
-const LOOK_CACHE_BYTES: usize = 1024 * 1024;
+const PEEK_CACHE_BYTES: usize = 1024 * 1024;
 
 /// One committed log entry.
 #[derive(Clone, Debug)]
@@ -125,7 +125,7 @@ pub(crate) struct Shared {
     pub(crate) log: Log,
     pub(crate) options: StateOptions,
     /// What apply works on.
-    pub(crate) head: Mutex<Head>,
+    pub(crate) applier: Mutex<Applier>,
     /// What new views begin with: replaced after each call of apply.
     published: RwLock<Published>,
     open: Arc<OpenViews>,
@@ -135,11 +135,11 @@ pub(crate) struct Shared {
     checking: Mutex<()>,
     /// The open file, and how far it is. Held during a checkpoint, a snapshot and an install:
     /// one of them at a time.
-    pub(crate) saved: Mutex<Saved>,
+    pub(crate) saved: Mutex<StateFile>,
     /// How far the last checkpoint is, for readers that must not wait for a running one.
     checkpointed: Mutex<Applied>,
     checkpoints: Durations,
-    failure: Mutex<Failure>,
+    failure: Mutex<Poison>,
     /// Bytes in the active memtable.
     unsaved_bytes: AtomicUsize,
     wake: Mutex<Wake>,
@@ -152,38 +152,38 @@ pub(crate) struct Shared {
 /// The rows as they are after whole calls of apply.
 struct Published {
     layers: Layers,
-    hot: Arc<HotRows>,
+    cache: Arc<RowCache>,
     applied: Applied,
     level: Level,
 }
 
 impl Published {
-    fn of(head: &Head) -> Self {
-        let (layers, hot) = (head.layers.clone(), Arc::clone(&head.hot));
-        Self { layers, hot, applied: head.meta.applied(), level: Level(head.meta.level) }
+    fn of(applier: &Applier) -> Self {
+        let (layers, cache) = (applier.layers.clone(), Arc::clone(&applier.cache));
+        Self { layers, cache, applied: applier.meta.applied(), level: Level(applier.meta.level) }
     }
 }
 
 /// The state file.
-pub(crate) struct Saved {
+pub(crate) struct StateFile {
     pub(crate) db: Arc<OpenFile>,
     pub(crate) meta: StateMeta,
-    pages: Pages,
+    pages: PageState,
 }
 
 /// Whether the file may be written.
-enum Pages {
+enum PageState {
     Checked,
     /// The same, but the file is marked as closed in order.
     Closed,
     /// It is marked as closed, and its pages are still to be checked, or are being checked.
-    Unchecked(Option<Unchecked>),
+    Unchecked(Option<UncheckedFile>),
     /// The check failed, or was ended to close the state: nothing is written any more.
-    GivenUp,
+    Cancelled,
 }
 
 #[derive(Default)]
-struct Failure {
+struct Poison {
     error: Option<Error>,
     hook: Option<FailureHook>,
 }
@@ -194,7 +194,7 @@ struct Wake {
     closing: bool,
 }
 
-struct Owner {
+struct ThreadGuard {
     shared: Arc<Shared>,
     /// `None` if inline: the calling thread saves when there is enough.
     thread: Option<Mutex<Option<JoinHandle<()>>>>,
@@ -203,7 +203,7 @@ struct Owner {
 /// Handle to the state; cheap to clone.
 #[derive(Clone)]
 pub struct State {
-    owner: Arc<Owner>,
+    guard: Arc<ThreadGuard>,
 }
 
 impl State {
@@ -219,7 +219,7 @@ impl State {
             }
         });
         let thread = thread.map_err(|error| Error::io(&shared.path, error))?;
-        Ok(Self { owner: Arc::new(Owner { shared, thread: Some(Mutex::new(Some(thread))) }) })
+        Ok(Self { guard: Arc::new(ThreadGuard { shared, thread: Some(Mutex::new(Some(thread))) }) })
     }
 
     /// Opens `state.redb` without a thread: apply checkpoints by itself after
@@ -227,7 +227,7 @@ impl State {
     /// tests.
     pub fn open_inline(dir: &DataDir, options: StateOptions, log: Log) -> Result<Self, Error> {
         let shared = Self::load(dir, options, log)?;
-        Ok(Self { owner: Arc::new(Owner { shared, thread: None }) })
+        Ok(Self { guard: Arc::new(ThreadGuard { shared, thread: None }) })
     }
 
     fn load(dir: &DataDir, options: StateOptions, log: Log) -> Result<Arc<Shared>, Error> {
@@ -236,33 +236,33 @@ impl State {
         // Nothing is written to rows of a later release, not even what redb writes by itself.
         let look =
             locked.disk.open_read_only(&path).map_err(|error| Error::missing(&path, error))?;
-        file::guarded(&path, || {
-            let look = file::look_into(look, &path, LOOK_CACHE_BYTES)?;
+        file::catch_corruption(&path, || {
+            let look = file::open_overlay(look, &path, PEEK_CACHE_BYTES)?;
             load_meta(&look, &path).map(drop)
         })?;
         let handle = locked.disk.open(&path).map_err(|error| Error::missing(&path, error))?;
-        let db = file::open(Backend::new(handle), &path, options.cache_bytes)?;
+        let db = file::open(CoalescingBackend::new(handle), &path, options.cache_bytes)?;
         let db = Arc::new(OpenFile::new(db, Arc::clone(&locked)));
-        let meta = file::guarded(&path, || load_meta(&db, &path))?;
+        let meta = file::catch_corruption(&path, || load_meta(&db, &path))?;
         let mut pages = match dir.take_unchecked() {
-            Some(file) => Pages::Unchecked(Some(file)),
-            None if page_check::is_closed(&*locked.disk, &locked.path)? => Pages::Closed,
-            None => Pages::Checked,
+            Some(file) => PageState::Unchecked(Some(file)),
+            None if page_check::is_closed(&*locked.disk, &locked.path)? => PageState::Closed,
+            None => PageState::Checked,
         };
-        if !reindex::fit(&meta) {
+        if !reindex::is_current(&meta) {
             // What follows writes to the file.
-            if let Pages::Unchecked(Some(file)) = pages {
+            if let PageState::Unchecked(Some(file)) = pages {
                 file.run(&*locked.disk, &path)?;
             }
             page_check::unmark_closed(&*locked.disk, &locked.path)?;
-            pages = Pages::Checked;
+            pages = PageState::Checked;
         }
-        let meta = file::guarded(&path, || reindex::ensure(&db, &path, meta))?;
+        let meta = file::catch_corruption(&path, || reindex::ensure(&db, &path, meta))?;
         // After a crash, and when asked to verify, only the rows are trusted.
-        let was_closed = !matches!(pages, Pages::Checked);
+        let was_closed = !matches!(pages, PageState::Checked);
         let live = hint_file::take(&locked, was_closed.then_some(&meta));
-        let head = load_head(&db, &path, meta.clone(), live, None)?;
-        let saved = Saved { db, meta, pages };
+        let applier = load_applier(&db, &path, meta.clone(), live, None)?;
+        let saved = StateFile { db, meta, pages };
         Ok(Arc::new(Shared {
             locked,
             log,
@@ -271,12 +271,12 @@ impl State {
             checkpoints: Durations::default(),
             check: dir.check().clone(),
             checking: Mutex::new(()),
-            published: RwLock::new(Published::of(&head)),
+            published: RwLock::new(Published::of(&applier)),
             open: Arc::default(),
-            head: Mutex::new(head),
+            applier: Mutex::new(applier),
             saved: Mutex::new(saved),
             path,
-            failure: Mutex::new(Failure::default()),
+            failure: Mutex::new(Poison::default()),
             unsaved_bytes: AtomicUsize::new(0),
             wake: Mutex::new(Wake::default()),
             wanted: Condvar::new(),
@@ -285,7 +285,7 @@ impl State {
     }
 
     pub(crate) fn shared(&self) -> &Arc<Shared> {
-        &self.owner.shared
+        &self.guard.shared
     }
 
     /// How far it is, memory included.
@@ -319,23 +319,23 @@ impl State {
     /// may be answered.
     pub fn apply(&self, entries: &[Committed], meta: Bytes) -> Result<Vec<Decided>, Error> {
         let shared = self.shared();
-        shared.wait_for_room(self.owner.thread.is_some());
+        shared.wait_for_room(self.guard.thread.is_some());
         reach(Point::ApplyCommitBefore);
-        let mut head = shared.head.lock();
+        let mut applier = shared.applier.lock();
         shared.check()?;
-        let result = apply_all(&mut head, &shared.open, entries, meta);
-        let unsaved = head.layers.active.read().bytes();
+        let result = apply_all(&mut applier, &shared.open, entries, meta);
+        let unsaved = applier.layers.active.read().bytes();
         if result.is_ok() {
-            *shared.published.write() = Published::of(&head);
+            *shared.published.write() = Published::of(&applier);
         }
         // Under the lock: a checkpoint that takes these rows sets it back after this, not before.
         shared.unsaved_bytes.store(unsaved, Ordering::Relaxed);
         // Also under the lock: no checkpoint may take the rows of a call that failed halfway.
         let decided = result.map_err(|error| shared.fail(error))?;
-        drop(head);
+        drop(applier);
         reach(Point::ApplyCommitAfter);
         if unsaved >= shared.options.checkpoint_bytes {
-            if self.owner.thread.is_some() {
+            if self.guard.thread.is_some() {
                 shared.want_checkpoint();
             } else {
                 shared.checkpoint()?;
@@ -354,8 +354,8 @@ impl State {
         let shared = self.shared();
         shared.check()?;
         let now = shared.published.read();
-        let (layers, hot) = (now.layers.clone(), Arc::clone(&now.hot));
-        Ok(ReadView::new(layers, hot, Arc::clone(&shared.open), now.applied.clone()))
+        let (layers, cache) = (now.layers.clone(), Arc::clone(&now.cache));
+        Ok(ReadView::new(layers, cache, Arc::clone(&shared.open), now.applied.clone()))
     }
 
     /// Reads rows as the last applied entry left them. An error of the disk poisons the state.
@@ -371,7 +371,7 @@ impl State {
     /// The hash right after a revision (or the last applied one before it), while remembered.
     /// `None` for a revision that is still ahead.
     pub fn hash_at(&self, revision: Revision) -> Option<StateHash> {
-        self.shared().head.lock().hash_at(revision)
+        self.shared().applier.lock().hash_at(revision)
     }
 
     /// The size of the state file; 0 if it cannot be read. Waits for the disk.
@@ -385,7 +385,7 @@ impl State {
         let (shared, saved) = (self.shared(), self.checkpointed().revision);
         let (events, rows) =
             (Family::<[_; 1], Counter>::default(), Family::<[_; 1], Gauge>::default());
-        let counted = shared.head.lock().events.clone();
+        let counted = shared.applier.lock().events.clone();
         for name in EVENT_NAMES {
             let count = counted.get(name).copied().unwrap_or_default();
             events.get_or_create(&[("event", *name)]).inc_by(count);
@@ -407,9 +407,9 @@ impl State {
 
     /// Rows per primary table, by name.
     pub fn row_counts(&self) -> Vec<(&'static str, u64)> {
-        let head = self.shared().head.lock();
+        let applier = self.shared().applier.lock();
         let primary = table::all().filter(|table| table.is_primary());
-        primary.map(|table| (table.name, head.meta.count(table.id))).collect()
+        primary.map(|table| (table.name, applier.meta.count(table.id))).collect()
     }
 
     /// Makes everything applied so far durable; blocks.
@@ -422,7 +422,7 @@ impl State {
     pub fn snapshot(&self) -> Result<SnapshotReader, Error> {
         let shared = self.shared();
         let mut saved = shared.saved.lock();
-        let is_unchecked = matches!(saved.pages, Pages::Unchecked(_));
+        let is_unchecked = matches!(saved.pages, PageState::Unchecked(_));
         if !is_unchecked && !armed(Bug::SnapshotMetaAhead) {
             shared.checkpoint_into(&mut saved)?;
         }
@@ -448,40 +448,41 @@ impl State {
         let (db, meta, file) = writer.finish()?;
         let db = Arc::new(OpenFile::new(db, Arc::clone(&shared.locked)));
         // Before the swap: a state that cannot be read must not replace one that works.
-        let meta = file::guarded(&shared.path, || reindex::ensure(&db, &shared.path, meta))?;
+        let meta =
+            file::catch_corruption(&shared.path, || reindex::ensure(&db, &shared.path, meta))?;
         let without = seeded::index_lost_with_snapshot();
-        let mut loaded = load_head(&db, &shared.path, meta.clone(), None, without)?;
-        let mut head = shared.head.lock();
-        if meta.revision < head.meta.revision {
+        let mut loaded = load_applier(&db, &shared.path, meta.clone(), None, without)?;
+        let mut applier = shared.applier.lock();
+        if meta.revision < applier.meta.revision {
             return Err(Error::Invariant(format!(
                 "a snapshot at {:?} cannot replace a state at {:?}",
-                meta.revision, head.meta.revision
+                meta.revision, applier.meta.revision
             )));
         }
-        if !matches!(saved.pages, Pages::Checked) {
+        if !matches!(saved.pages, PageState::Checked) {
             page_check::unmark_closed(&*shared.locked.disk, &shared.locked.path)?;
         }
         file.swap_in().map_err(|error| shared.fail(error))?;
-        loaded.events = std::mem::take(&mut head.events);
-        *head = loaded;
-        *shared.published.write() = Published::of(&head);
+        loaded.events = std::mem::take(&mut applier.events);
+        *applier = loaded;
+        *shared.published.write() = Published::of(&applier);
         shared.unsaved_bytes.store(0, Ordering::Relaxed);
         *shared.checkpointed.lock() = meta.applied();
         let applied = meta.applied();
-        *saved = Saved { db, meta, pages: Pages::Checked };
+        *saved = StateFile { db, meta, pages: PageState::Checked };
         Ok(applied)
     }
 
     /// Ends the thread and saves a last checkpoint. The next start finds the file in order.
     pub fn close(&self) -> Result<(), Error> {
-        self.owner.end_thread();
+        self.guard.end_thread();
         let shared = self.shared();
         shared.check_pages()?;
         let mut saved = shared.saved.lock();
         shared.checkpoint_into(&mut saved)?;
-        if matches!(saved.pages, Pages::Checked) {
+        if matches!(saved.pages, PageState::Checked) {
             match page_check::mark_closed(&*shared.locked.disk, &shared.locked.path) {
-                Ok(()) => saved.pages = Pages::Closed,
+                Ok(()) => saved.pages = PageState::Closed,
                 Err(error) => tracing::warn!(
                     %error,
                     "everything is saved, but not marked as closed in order: the next start checks \
@@ -489,87 +490,91 @@ impl State {
                 ),
             }
         }
-        let head = shared.head.lock();
-        if head.meta == saved.meta && shared.check().is_ok() {
-            hint_file::save(&shared.locked, &head.meta, &head.layers.live.read());
+        let applier = shared.applier.lock();
+        if applier.meta == saved.meta && shared.check().is_ok() {
+            hint_file::save(&shared.locked, &applier.meta, &applier.layers.live.read());
         }
         Ok(())
     }
 }
 
 /// The rows of a file, with the indexes that live in memory; those are rebuilt unless they are given.
-fn load_head(
+fn load_applier(
     db: &Arc<OpenFile>,
     path: &Path,
     meta: StateMeta,
     live: Option<LiveIndexes>,
     without: Option<TableId>,
-) -> Result<Head, Error> {
-    let layers = file::guarded(path, || {
-        let layers = Layers::over(Base::open(db, path)?);
+) -> Result<Applier, Error> {
+    let layers = file::catch_corruption(path, || {
+        let layers = Layers::over(BaseLayer::open(db, path)?);
         match live {
             Some(live) => *layers.live.write() = live,
             None => reindex::fill_live(&layers, without)?,
         }
         Ok(layers)
     })?;
-    Ok(Head::new(layers, meta))
+    Ok(Applier::new(layers, meta))
 }
 
 /// Decides and writes entries one after the other.
 fn apply_all(
-    head: &mut Head,
+    applier: &mut Applier,
     open: &OpenViews,
     entries: &[Committed],
     meta: Bytes,
 ) -> Result<Vec<Decided>, Error> {
     let mut answers = Vec::with_capacity(entries.len());
     // What new views begin at until this call is over.
-    let readers = open.readers(head.meta.applied_index());
-    head.tidy(readers);
+    let horizon = open.horizon(applier.meta.applied_index());
+    applier.prune(horizon);
     for entry in entries {
         let revision = entry.stamp.revision;
-        if head.meta.revision.is_some_and(|last| revision <= last) {
+        if applier.meta.revision.is_some_and(|last| revision <= last) {
             return Err(Error::Invariant(format!(
                 "entry {revision} was applied before; the state is at {:?}",
-                head.meta.revision
+                applier.meta.revision
             )));
         }
         if let Some(command) = &entry.command {
-            let now = seeded::log_time(head.meta.now.log_time(entry.stamp.now));
+            let now = seeded::log_time(applier.meta.now.log_time(entry.stamp.now));
             let stamp = Stamp { revision, now };
-            let (recorded, seen) = decide(head, command, stamp)?;
+            let (recorded, read_set) = decide(applier, command, stamp)?;
             for event in recorded.events() {
-                *head.events.entry(event).or_default() += 1;
+                *applier.events.entry(event).or_default() += 1;
             }
-            head.write(recorded.changes, revision, &seen, readers)?;
-            head.meta.now = now;
+            applier.write(recorded.changes, revision, &read_set, horizon)?;
+            applier.meta.now = now;
             answers.push(Decided {
                 outcome: recorded.outcome,
                 decided: recorded.decided,
                 replayed: recorded.replayed,
             });
         }
-        head.meta.revision = Some(revision);
-        head.remember_hash();
+        applier.meta.revision = Some(revision);
+        applier.remember_hash();
     }
-    head.meta.raft = meta;
+    applier.meta.raft = meta;
     Ok(answers)
 }
 
 /// Decides one command over the rows as they are. A read error wins over whatever was concluded
 /// from it, panics included: rules rely on rows that one bad disk may not deliver.
-fn decide(head: &Head, command: &Command, stamp: Stamp) -> Result<(Recorded, Seen), Error> {
-    let view = Working::new(&head.layers, &head.hot, head.meta.applied_index());
-    let level = Level(head.meta.level);
+fn decide(
+    applier: &Applier,
+    command: &Command,
+    stamp: Stamp,
+) -> Result<(Recorded, ReadSet), Error> {
+    let view = ApplyView::new(&applier.layers, &applier.cache, applier.meta.applied_index());
+    let level = Level(applier.meta.level);
     let decided = panics::caught(|| {
         let decision = firstcome_domain::decide(&view, command, stamp);
         decision.record(|outcome| codec::encode_at(outcome, level))
     });
-    let (error, seen) = view.finish();
+    let (error, read_set) = view.finish();
     match (error, decided) {
         (Some(error), _) => Err(error),
-        (None, Ok(recorded)) => Ok((recorded, seen)),
+        (None, Ok(recorded)) => Ok((recorded, read_set)),
         (None, Err(_panicked)) => {
             let (name, revision) = (command.action.name(), stamp.revision);
             Err(Error::Invariant(format!("deciding {name} at entry {revision} panicked")))
@@ -580,7 +585,7 @@ fn decide(head: &Head, command: &Command, stamp: Stamp) -> Result<(Recorded, See
 impl Shared {
     /// The error that poisoned the state, if one did.
     pub(crate) fn check(&self) -> Result<(), Error> {
-        self.failure.lock().error.as_ref().map_or(Ok(()), |error| Err(error.again()))
+        self.failure.lock().error.as_ref().map_or(Ok(()), |error| Err(error.duplicate()))
     }
 
     /// Poisons the state; gives the error back for the caller.
@@ -588,7 +593,7 @@ impl Shared {
         let mut failure = self.failure.lock();
         if failure.error.is_none() {
             tracing::error!(%error, "the state cannot go on; the node must stop");
-            failure.error = Some(error.again());
+            failure.error = Some(error.duplicate());
             if let Some(hook) = &failure.hook {
                 hook(&error);
             }
@@ -603,17 +608,18 @@ impl Shared {
     pub(crate) fn check_pages(&self) -> Result<bool, Error> {
         let _checking = self.checking.lock();
         let unchecked = match &mut self.saved.lock().pages {
-            Pages::Checked | Pages::Closed => return Ok(true),
-            Pages::GivenUp => return self.check().map(|()| false),
-            Pages::Unchecked(file) => file.take(),
+            PageState::Checked | PageState::Closed => return Ok(true),
+            PageState::Cancelled => return self.check().map(|()| false),
+            PageState::Unchecked(file) => file.take(),
         };
         let checked = unchecked.map_or(Ok(false), |file| file.run(&*self.locked.disk, &self.path));
         let mut saved = self.saved.lock();
-        if !matches!(saved.pages, Pages::Unchecked(_)) {
+        if !matches!(saved.pages, PageState::Unchecked(_)) {
             // A snapshot has taken the place of the file.
             return Ok(true);
         }
-        saved.pages = if matches!(checked, Ok(true)) { Pages::Closed } else { Pages::GivenUp };
+        saved.pages =
+            if matches!(checked, Ok(true)) { PageState::Closed } else { PageState::Cancelled };
         drop(saved);
         checked.map_err(|error| self.fail(error))
     }
@@ -669,9 +675,9 @@ impl Shared {
     }
 }
 
-impl Owner {
+impl ThreadGuard {
     fn end_thread(&self) {
-        self.shared.check.give_up();
+        self.shared.check.cancel();
         let Some(thread) = &self.thread else { return };
         self.shared.wake.lock().closing = true;
         self.shared.wanted.notify_one();
@@ -686,7 +692,7 @@ impl Owner {
     }
 }
 
-impl Drop for Owner {
+impl Drop for ThreadGuard {
     fn drop(&mut self) {
         self.end_thread();
     }

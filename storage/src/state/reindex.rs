@@ -13,16 +13,16 @@ use firstcome_domain::registry::{Declared, KindVisitor, TABLES, TableDef, index_
 use redb::TableHandle as _;
 
 use crate::codec::{self, RELEASE};
-use crate::db::file::failed;
+use crate::db::file::redb_error;
 use crate::db::stored::{
-    StateMeta, begin_durable, is_about_file, put_meta, stored_indexes, write_table,
+    StateMeta, begin_durable, is_metadata_table, put_meta, stored_indexes, write_table,
 };
 use crate::db::table::{self, Table};
 use crate::dir::OpenFile;
 use crate::error::Error;
 use crate::memory::memtable::NEWEST;
 use crate::memory::range::Direction;
-use crate::read::scan::{Base, Layers};
+use crate::read::scan::{BaseLayer, Layers};
 
 /// Keys that are held in memory while an index is made: about 100 MB. An index with more takes
 /// several passes over the rows.
@@ -59,7 +59,7 @@ pub(crate) fn fill_live(layers: &Layers, without: Option<TableId>) -> Result<(),
             LiveRows::None => {}
             LiveRows::All => each_index_row(layers, find(*table)?, Bound::Unbounded, &mut fill)?,
             LiveRows::From(mark) => {
-                let low = marked(layers, mark)?.map_or(Bound::Unbounded, Bound::Included);
+                let low = live_from_key(layers, mark)?.map_or(Bound::Unbounded, Bound::Included);
                 each_index_row(layers, find(*table)?, low, &mut fill)?;
             }
             LiveRows::Listed(index) => each_listed(layers, find(*table)?, find(index)?, &mut fill)?,
@@ -74,7 +74,7 @@ fn find(id: TableId) -> Result<Table, Error> {
 
 /// The first key that indexes in memory may need, according to the single row of `table`; `None`
 /// without that row.
-fn marked(layers: &Layers, table: TableId) -> Result<Option<Key>, Error> {
+fn live_from_key(layers: &Layers, table: TableId) -> Result<Option<Key>, Error> {
     struct Visit<'a>(&'a [u8]);
     impl KindVisitor for Visit<'_> {
         type Output = Result<Option<Key>, codec::DecodeError>;
@@ -89,7 +89,7 @@ fn marked(layers: &Layers, table: TableId) -> Result<Option<Key>, Error> {
 }
 
 /// Whether a file has the indexes that this release keeps, and no others.
-pub(crate) fn fit(meta: &StateMeta) -> bool {
+pub(crate) fn is_current(meta: &StateMeta) -> bool {
     let wanted = stored_indexes();
     wanted.len() == meta.indexes.len() && wanted.iter().all(|id| meta.indexes.contains(id))
 }
@@ -99,7 +99,7 @@ pub(crate) fn fit(meta: &StateMeta) -> bool {
 pub(crate) fn ensure(db: &Arc<OpenFile>, path: &Path, meta: StateMeta) -> Result<StateMeta, Error> {
     let meta = StateMeta { release: RELEASE.to_owned(), ..meta };
     let wanted = stored_indexes();
-    if fit(&meta) {
+    if is_current(&meta) {
         return Ok(meta);
     }
     let missing: Vec<u16> =
@@ -108,38 +108,38 @@ pub(crate) fn ensure(db: &Arc<OpenFile>, path: &Path, meta: StateMeta) -> Result
         ?missing,
         "the state has other indexes than this release; making those that are missing"
     );
-    let layers = Layers::over(Base::open(db, path)?);
+    let layers = Layers::over(BaseLayer::open(db, path)?);
     let txn = begin_durable(db, path)?;
     delete_unknown(&txn, path)?;
     for id in &missing {
         let index = table::find(TableId(*id))
             .ok_or_else(|| Error::Invariant(format!("there is no index {id}")))?;
-        txn.delete_table(index.definition()).map_err(|error| failed(path, error))?;
-        make(&layers, &txn, index, KEYS_MAX)?;
+        txn.delete_table(index.definition()).map_err(|error| redb_error(path, error))?;
+        build_index(&layers, &txn, index, KEYS_MAX)?;
     }
     let meta = StateMeta { indexes: wanted, ..meta };
     put_meta(&txn, path, &meta)?;
-    txn.commit().map_err(|error| failed(path, error))?;
+    txn.commit().map_err(|error| redb_error(path, error))?;
     Ok(meta)
 }
 
 /// Deletes the tables that this release does not keep. Those of rows that it does not know are empty:
 /// a file with such rows was refused before.
 fn delete_unknown(txn: &redb::WriteTransaction, path: &Path) -> Result<(), Error> {
-    let tables = txn.list_tables().map_err(|error| failed(path, error))?;
+    let tables = txn.list_tables().map_err(|error| redb_error(path, error))?;
     let is_kept = |name: &str| {
-        is_about_file(name) || table::all().any(|table| table.is_stored() && table.name == name)
+        is_metadata_table(name) || table::all().any(|table| table.is_stored() && table.name == name)
     };
     let unknown: Vec<_> = tables.filter(|table| !is_kept(table.name())).collect();
     for table in unknown {
-        txn.delete_table(table).map_err(|error| failed(path, error))?;
+        txn.delete_table(table).map_err(|error| redb_error(path, error))?;
     }
     Ok(())
 }
 
 /// Fills an index in ascending order, as packed rows need it, holding at most `keys_max` keys in
 /// memory.
-pub(crate) fn make(
+pub(crate) fn build_index(
     layers: &Layers,
     txn: &redb::WriteTransaction,
     index: Table,

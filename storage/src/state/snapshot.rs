@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
 use crate::codec::{self, DecodeError};
-use crate::db::file::{self, failed};
+use crate::db::file::{self, redb_error};
 use crate::db::stored::{Applied, StateMeta, begin_durable, check_known, put_meta};
 use crate::db::table::{self, Table};
 use crate::dir::{LockedDir, NewState, OpenFile};
@@ -60,7 +60,7 @@ struct Trailer {
 }
 
 /// Where a snapshot goes on: the table, and the last key that was sent of it.
-type Next = (Table, Option<Vec<u8>>);
+type Position = (Table, Option<Vec<u8>>);
 
 /// Answers `false` if it was given up.
 type PageCheckFirst = Box<dyn FnOnce() -> Result<bool, Error> + Send>;
@@ -80,13 +80,13 @@ pub struct SnapshotReader {
     checksum: Box<Xxh3>,
     rows: BTreeMap<u16, u64>,
     /// The table being read, and the last key sent of it; `None` when all are through.
-    place: Option<Next>,
+    position: Option<Position>,
     ended: bool,
 }
 
 impl SnapshotReader {
     pub(crate) fn open(db: Arc<OpenFile>, path: &Path, meta: &StateMeta) -> Result<Self, Error> {
-        let txn = db.begin_read().map_err(|error| failed(path, error))?;
+        let txn = db.begin_read().map_err(|error| redb_error(path, error))?;
         Ok(Self {
             _db: db,
             txn,
@@ -97,7 +97,7 @@ impl SnapshotReader {
             sequence: 0,
             checksum: Box::default(),
             rows: BTreeMap::new(),
-            place: table::all().find(|table| table.is_stored()).map(|table| (table, None)),
+            position: table::all().find(|table| table.is_stored()).map(|table| (table, None)),
             ended: false,
         })
     }
@@ -131,14 +131,14 @@ impl SnapshotReader {
         if self.sequence == 0 {
             put_record(&mut chunk, HEADER, &codec::encode(&self.meta));
         }
-        while let Some((table, last)) = self.place.take() {
-            self.place = self.fill(&mut chunk, table, last.as_deref())?;
+        while let Some((table, last)) = self.position.take() {
+            self.position = self.fill(&mut chunk, table, last.as_deref())?;
             if chunk.len() >= CHUNK_BYTES {
                 break;
             }
         }
         self.checksum.update(chunk.get(HEAD_BYTES..).unwrap_or_default());
-        if self.place.is_none() {
+        if self.position.is_none() {
             let trailer = Trailer {
                 rows: self.rows.clone(),
                 hash: self.meta.hash,
@@ -159,14 +159,14 @@ impl SnapshotReader {
         chunk: &mut Vec<u8>,
         table: Table,
         last: Option<&[u8]>,
-    ) -> Result<Option<Next>, Error> {
+    ) -> Result<Option<Position>, Error> {
         let mut tables = table::all().filter(|table| table.is_stored());
         tables.find(|other| *other == table);
         let after = tables.next().map(|next| (next, None));
         let rows = match self.txn.open_table(table.definition()) {
             Ok(rows) => rows,
             Err(TableError::TableDoesNotExist(_)) => return Ok(after),
-            Err(error) => return Err(failed(&self.path, error)),
+            Err(error) => return Err(redb_error(&self.path, error)),
         };
         let mut sent = 0;
         let mut stopped_at = None;
@@ -174,8 +174,8 @@ impl SnapshotReader {
             None => rows.range::<&[u8]>(..),
             Some(last) => rows.range::<&[u8]>((Bound::Excluded(last), Bound::Unbounded)),
         };
-        for row in range.map_err(|error| failed(&self.path, error))? {
-            let (key, value) = row.map_err(|error| failed(&self.path, error))?;
+        for row in range.map_err(|error| redb_error(&self.path, error))? {
+            let (key, value) = row.map_err(|error| redb_error(&self.path, error))?;
             put_row(chunk, table, key.value(), value.value());
             sent += 1;
             if chunk.len() >= CHUNK_BYTES {
@@ -354,10 +354,10 @@ impl SnapshotWriter {
                     if open.as_ref().is_none_or(|(open, _)| *open != table) {
                         drop(open.take());
                         let rows = txn.open_table(table.definition());
-                        open = Some((table, rows.map_err(|error| failed(&self.path, error))?));
+                        open = Some((table, rows.map_err(|error| redb_error(&self.path, error))?));
                     }
                     if let Some((_, rows)) = &mut open {
-                        rows.insert(key, value).map_err(|error| failed(&self.path, error))?;
+                        rows.insert(key, value).map_err(|error| redb_error(&self.path, error))?;
                     }
                     self.count(table, key, value)?;
                 }
@@ -443,7 +443,7 @@ impl SnapshotWriter {
             return Err(wrong("its state hash does not match"));
         }
         put_meta(&txn, &self.path, &meta)?;
-        txn.commit().map_err(|error| failed(&self.path, error))?;
+        txn.commit().map_err(|error| redb_error(&self.path, error))?;
         Ok((self.db, meta, self.file))
     }
 }

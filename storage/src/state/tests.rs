@@ -129,8 +129,8 @@ fn what_is_counted_is_what_is_unsaved_at_every_moment() {
             applying.store(false, Ordering::Relaxed);
         });
         while applying.load(Ordering::Relaxed) {
-            let head = state.shared().head.lock();
-            let unsaved = head.layers.active.read().bytes();
+            let applier = state.shared().applier.lock();
+            let unsaved = applier.layers.active.read().bytes();
             assert_eq!(counted(&state), unsaved);
             looks += 1;
             full += u64::from(unsaved > 0);
@@ -187,14 +187,14 @@ fn orders(revisions: std::ops::Range<u64>) -> impl Iterator<Item = Committed> {
 
 /// The most earlier versions of one row: of the pool, that every entry writes.
 fn older(state: &State) -> usize {
-    let head = state.shared().head.lock();
-    let active = head.layers.active.read();
+    let applier = state.shared().applier.lock();
+    let active = applier.layers.active.read();
     active.older().max().unwrap_or(0)
 }
 
 /// Notes of keys that were added or removed, for readers that began before.
-fn live_notes(state: &State) -> usize {
-    state.shared().head.lock().layers.live.read().noted()
+fn undo_records(state: &State) -> usize {
+    state.shared().applier.lock().layers.live.read().undo_records()
 }
 
 /// Every entry writes the pool, and puts an order into indexes in memory or takes it out.
@@ -212,17 +212,17 @@ fn earlier_versions_are_kept_only_while_somebody_can_ask_for_them() {
     };
     apply_each(2..1002);
     assert_eq!(older(&state), 1, "without a reader: the published version");
-    assert!(live_notes(&state) < 20, "{} notes without a reader", live_notes(&state));
+    assert!(undo_records(&state) < 20, "{} notes without a reader", undo_records(&state));
     let view = state.view().unwrap();
     let pool = view.get::<Pool>(PoolId::Product(ProductId::new(1)));
     apply_each(1002..2002);
     assert!(older(&state) > 900, "{} versions under a reader", older(&state));
-    assert!(live_notes(&state) > 900, "{} notes under a reader", live_notes(&state));
+    assert!(undo_records(&state) > 900, "{} notes under a reader", undo_records(&state));
     assert_eq!(view.get::<Pool>(PoolId::Product(ProductId::new(1))), pool);
     drop(view);
     apply_each(2002..2004);
     assert_eq!(older(&state), 1, "after the reader");
-    assert!(live_notes(&state) < 20, "{} notes after the reader", live_notes(&state));
+    assert!(undo_records(&state) < 20, "{} notes after the reader", undo_records(&state));
     // One call with many entries: nobody can ask for what is between its ends.
     state.apply(&orders(2004..3004).collect::<Vec<_>>(), Bytes::new()).unwrap();
     assert_eq!(older(&state), 1, "in one call");
@@ -286,7 +286,7 @@ fn a_start_does_not_read_the_journal_behind_the_mark_of_receipts() {
     let path = dir.locked().file(STATE_FILE);
     let put = |table: TableId, key: Key, bytes: &[u8]| {
         let handle = dir.locked().disk.open(&path).unwrap();
-        let db = file::open(Backend::new(handle), &path, OPTIONS.cache_bytes).unwrap();
+        let db = file::open(CoalescingBackend::new(handle), &path, OPTIONS.cache_bytes).unwrap();
         let txn = db.begin_write().unwrap();
         let definition = table::find(table).unwrap().definition();
         txn.open_table(definition).unwrap().insert(key.as_slice(), bytes).unwrap();
@@ -319,7 +319,7 @@ fn an_index_of_many_keys_is_the_same_as_one_of_few() {
     state.checkpoint().unwrap();
     let (shared, saved) = (state.shared(), state.shared().saved.lock());
     let keys = |index: table::Table| {
-        let layers = Layers::over(Base::open(&saved.db, &shared.path).unwrap());
+        let layers = Layers::over(BaseLayer::open(&saved.db, &shared.path).unwrap());
         let (all, up) = (Bound::Unbounded, crate::memory::range::Direction::Up);
         let mut scan = layers.scan(index, all, all, up, NEWEST).unwrap();
         std::iter::from_fn(|| scan.next_row().unwrap()).map(|(key, _)| key).collect::<Vec<_>>()
@@ -329,10 +329,10 @@ fn an_index_of_many_keys_is_the_same_as_one_of_few() {
         let before = keys(index);
         assert!(before.len() >= 20, "{}", before.len());
         for keys_max in [1, 7, before.len() - 1, before.len()] {
-            let layers = Layers::over(Base::open(&saved.db, &shared.path).unwrap());
+            let layers = Layers::over(BaseLayer::open(&saved.db, &shared.path).unwrap());
             let txn = crate::db::stored::begin_durable(&saved.db, &shared.path).unwrap();
             txn.delete_table(index.definition()).unwrap();
-            reindex::make(&layers, &txn, index, keys_max).unwrap();
+            reindex::build_index(&layers, &txn, index, keys_max).unwrap();
             txn.commit().unwrap();
             assert_eq!(keys(index), before, "{} by {keys_max}", index.name);
         }
@@ -348,7 +348,7 @@ struct Stopped {
 }
 
 fn live_keys(state: &State) -> Vec<Vec<Key>> {
-    let live = Arc::clone(&state.shared().head.lock().layers.live);
+    let live = Arc::clone(&state.shared().applier.lock().layers.live);
     live.read().sets().map(|set| set.up_from(Bound::Unbounded).collect()).collect()
 }
 
@@ -386,7 +386,7 @@ fn saved_indexes_are_used_after_an_orderly_stop_and_only_then() {
     assert_eq!((live_keys(&state), node.file()), (node.keys.clone(), None));
     // A key that follows from no row shows where the keys of a start come from.
     let mark = Key::of(&(1u128, Revision::new(1)));
-    state.shared().head.lock().layers.live.write().fill(ReceiptsByScope::TABLE, &mark);
+    state.shared().applier.lock().layers.live.write().fill(ReceiptsByScope::TABLE, &mark);
     state.close().unwrap();
     drop(state);
     let marked = node.file().unwrap();
@@ -415,7 +415,7 @@ fn saved_indexes_of_other_rows_are_rebuilt() {
 fn saved_indexes_that_are_cut_or_damaged_anywhere_are_not_used() {
     let node = Stopped::new();
     let whole = node.file().unwrap();
-    let meta = node.start().shared().head.lock().meta.clone();
+    let meta = node.start().shared().applier.lock().meta.clone();
     let is_used = |bytes: &[u8]| {
         node.put_file(bytes);
         hint_file::take(node.dir.locked(), Some(&meta)).is_some()
@@ -433,9 +433,9 @@ fn a_disk_that_fills_up_while_indexes_are_saved_gets_its_room_back() {
     const ENOSPC: i32 = 28;
     let node = Stopped::new();
     let state = node.start();
-    let head = state.shared().head.lock();
+    let applier = state.shared().applier.lock();
     node.disk.fail_call(node.disk.calls() + 3, ENOSPC);
-    hint_file::save(node.dir.locked(), &head.meta, &head.layers.live.read());
+    hint_file::save(node.dir.locked(), &applier.meta, &applier.layers.live.read());
     assert!(node.disk.has_failed());
     assert_eq!(node.file(), None);
 }

@@ -21,10 +21,10 @@ use firstcome_domain::value::Revision;
 use crate::codec::{self, RELEASE};
 use crate::db::stored::{StateHash, StateMeta};
 use crate::error::Error;
-use crate::memory::memtable::{NEWEST, Readers, RowKey, Slot};
-use crate::memory::row_cache::{HotRow, HotRows};
+use crate::memory::memtable::{NEWEST, ReadHorizon, RowKey, Slot};
+use crate::memory::row_cache::{CachedRow, RowCache};
 use crate::read::scan::Layers;
-use crate::read::view::{Seen, row_hash};
+use crate::read::view::{ReadSet, row_hash};
 
 /// Hashes remembered for comparing nodes: a few seconds at full speed, a few megabytes.
 const HASHES_MAX: usize = 100_000;
@@ -33,10 +33,10 @@ const HASHES_MAX: usize = 100_000;
 const ARENA_BYTES: usize = 32 << 10;
 
 /// What apply owns: the layers it writes to, how far they are, and what it keeps beside them.
-pub(crate) struct Head {
+pub(crate) struct Applier {
     pub(crate) layers: Layers,
     pub(crate) meta: StateMeta,
-    pub(crate) hot: Arc<HotRows>,
+    pub(crate) cache: Arc<RowCache>,
     /// How often each event was published.
     pub(crate) events: BTreeMap<&'static str, u64>,
     hashes: VecDeque<(Revision, u128)>,
@@ -85,20 +85,20 @@ impl RowVisitor for IsHot {
     }
 }
 
-impl Head {
+impl Applier {
     pub(crate) fn new(layers: Layers, meta: StateMeta) -> Self {
-        let mut head = Self {
+        let mut applier = Self {
             layers,
             meta,
-            hot: Arc::default(),
+            cache: Arc::default(),
             events: BTreeMap::new(),
             hashes: VecDeque::new(),
             scratch: Vec::new(),
             arena: BytesMut::new(),
             writes: Writes::default(),
         };
-        head.remember_hash();
-        head
+        applier.remember_hash();
+        applier
     }
 
     /// Remembers the hash of the revision that was just applied.
@@ -116,19 +116,19 @@ impl Head {
         if self.meta.revision < Some(revision) {
             return None;
         }
-        let place = self.hashes.partition_point(|(at, _)| *at <= revision).checked_sub(1)?;
-        self.hashes.get(place).map(|(_, hash)| StateHash(*hash))
+        let position = self.hashes.partition_point(|(at, _)| *at <= revision).checked_sub(1)?;
+        self.hashes.get(position).map(|(_, hash)| StateHash(*hash))
     }
 
-    /// Writes the changes of one log entry. `seen` are hashes of rows that were read for it.
+    /// Writes the changes of one log entry. `read_set` are hashes of rows that were read for it.
     ///
     /// Readers wait for the locks of the layers, so these are held only while what is ready is put in.
     pub(crate) fn write(
         &mut self,
         changes: Vec<Change>,
         revision: Revision,
-        seen: &Seen,
-        readers: Readers,
+        read_set: &ReadSet,
+        horizon: ReadHorizon,
     ) -> Result<(), Error> {
         // A level that these changes raise counts from the next entry on.
         let level = Level(self.meta.level);
@@ -137,7 +137,7 @@ impl Head {
         for Change { table, key, before, after } in changes {
             let old_hash = match &before {
                 None => None,
-                Some(_) => Some(self.hash_of(seen, table, &key)?),
+                Some(_) => Some(self.hash_of(read_set, table, &key)?),
             };
             let bytes = after.as_ref().map(|row| self.encode(row, level, before.is_none()));
             let new_hash = bytes
@@ -165,7 +165,7 @@ impl Head {
             }
             if is_hot {
                 let (hash, bytes) = (new_hash.unwrap_or(0), bytes.as_ref().map_or(0, Bytes::len));
-                self.hot.keep(table, key, HotRow { row: after, hash, since: at, bytes });
+                self.cache.insert(table, key, CachedRow { row: after, hash, since: at, bytes });
             }
             writes.rows.push(((table, key), bytes));
         }
@@ -180,7 +180,7 @@ impl Head {
         }
         let mut active = self.layers.active.write();
         for (row_key, slot) in writes.rows.drain(..) {
-            active.set(row_key, slot, at, readers);
+            active.set(row_key, slot, at, horizon);
         }
         drop(active);
         self.writes = writes;
@@ -201,8 +201,8 @@ impl Head {
         self.arena.split().freeze()
     }
 
-    fn hash_of(&mut self, seen: &Seen, table: TableId, key: &Key) -> Result<u128, Error> {
-        if let Some(hash) = seen.hash(table, key) {
+    fn hash_of(&mut self, read_set: &ReadSet, table: TableId, key: &Key) -> Result<u128, Error> {
+        if let Some(hash) = read_set.hash(table, key) {
             return Ok(hash);
         }
         // Rows of a list that retention went through were read without their hash.
@@ -213,8 +213,8 @@ impl Head {
     }
 
     /// Forgets what no reader sees any more.
-    pub(crate) fn tidy(&mut self, readers: Readers) {
-        self.layers.live.write().tidy(readers);
+    pub(crate) fn prune(&mut self, horizon: ReadHorizon) {
+        self.layers.live.write().prune(horizon);
     }
 }
 

@@ -7,8 +7,8 @@ use firstcome_domain::api_key::ApiKey;
 use firstcome_domain::api_key::row::ApiKeysByTicket;
 use firstcome_domain::id::ApiKeyId;
 
-use super::merge::{Source, Tickets};
-use super::page::{Filling, Page, Place};
+use super::merge::{IndexPrefix, TicketRange};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -20,10 +20,10 @@ impl ReadView {
         after: Option<Place<ApiKeyId>>,
         limit: usize,
     ) -> Page<Arc<ApiKey>, Place<ApiKeyId>> {
-        let mut filling = Filling::new(limit);
-        let source = Source::of::<ApiKeysByTicket, _>(&());
-        let visit = |place: Place<ApiKeyId>| filling.take(place, self.get::<ApiKey>(place.id));
-        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
-        filling.page()
+        let mut builder = PageBuilder::new(limit);
+        let source = IndexPrefix::of::<ApiKeysByTicket, _>(&());
+        let visit = |place: Place<ApiKeyId>| builder.push(place, self.get::<ApiKey>(place.id));
+        self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
+        builder.finish()
     }
 }

@@ -7,7 +7,7 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::Row as _;
 use firstcome_domain::order_archive::ArchiveFile;
 
-use super::page::{Filling, Page};
+use super::page::{Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -19,15 +19,15 @@ impl ReadView {
         after: Option<u64>,
         limit: usize,
     ) -> Page<Arc<ArchiveFile>, u64> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let after = after.map_or(Bound::Unbounded, |after| Bound::Excluded(Key::of(&after)));
         let (low, high) = match direction {
             Direction::Up => (after, Bound::Unbounded),
             Direction::Down => (Bound::Unbounded, after),
         };
         self.ok(self
-            .visit::<ArchiveFile>(low, high, direction, |row| filling.take(row.key(), Some(row))));
-        filling.page()
+            .visit::<ArchiveFile>(low, high, direction, |row| builder.push(row.key(), Some(row))));
+        builder.finish()
     }
 
     /// The newest file of the order archive.

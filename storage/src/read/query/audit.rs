@@ -5,7 +5,7 @@ use std::sync::Arc;
 use firstcome_domain::View;
 use firstcome_domain::audit::{AuditEntry, AuditHead};
 
-use super::page::{Filling, Page};
+use super::page::{Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -17,7 +17,7 @@ impl ReadView {
         after: Option<u64>,
         limit: usize,
     ) -> Page<Arc<AuditEntry>, u64> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let newest = self.get::<AuditHead>(()).map_or(0, |head| head.seq);
         let mut next = match (direction, after) {
             (Direction::Up, after) => after.unwrap_or_default().checked_add(1),
@@ -25,7 +25,7 @@ impl ReadView {
             (Direction::Down, Some(after)) => after.min(newest.saturating_add(1)).checked_sub(1),
         };
         while let Some(seq) = next.filter(|seq| (1..=newest).contains(seq)) {
-            if !filling.take(seq, self.get::<AuditEntry>(seq)) {
+            if !builder.push(seq, self.get::<AuditEntry>(seq)) {
                 break;
             }
             next = match direction {
@@ -33,6 +33,6 @@ impl ReadView {
                 Direction::Down => seq.checked_sub(1),
             };
         }
-        filling.page()
+        builder.finish()
     }
 }

@@ -9,8 +9,8 @@ use firstcome_domain::effect::{Effect, Lane};
 use firstcome_domain::id::EffectId;
 use firstcome_domain::value::Millis;
 
-use super::merge::{Source, Tickets};
-use super::page::{Filling, Page, Place};
+use super::merge::{IndexPrefix, TicketRange};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -23,14 +23,14 @@ impl ReadView {
         after: Option<Place<EffectId>>,
         limit: usize,
     ) -> Page<Arc<Effect>, Place<EffectId>> {
-        let mut filling = Filling::new(limit);
-        let source = Source::of::<EffectsByTicket, _>(&());
+        let mut builder = PageBuilder::new(limit);
+        let source = IndexPrefix::of::<EffectsByTicket, _>(&());
         let visit = |place: Place<EffectId>| {
             let effect = self.get::<Effect>(place.id);
-            filling.take(place, effect.filter(|it| failed.is_none_or(|failed| it.failed == failed)))
+            builder.push(place, effect.filter(|it| failed.is_none_or(|failed| it.failed == failed)))
         };
-        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
-        filling.page()
+        self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
+        builder.finish()
     }
 
     /// Effects of one lane whose next attempt is due, longest due first.

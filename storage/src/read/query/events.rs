@@ -6,7 +6,7 @@ use firstcome_domain::View;
 use firstcome_domain::journal::Journal;
 use firstcome_domain::value::Revision;
 
-use super::page::{LOOKED_AT_MAX, Page};
+use super::page::{EXAMINED_MAX, Page};
 use crate::read::view::ReadView;
 
 impl ReadView {
@@ -19,13 +19,13 @@ impl ReadView {
         }
         let gone = self.retention().facts;
         let from = from.max(Revision::new(gone.get().saturating_add(1)));
-        let mut looked_at = 0;
+        let mut examined = 0;
         let walked = self.walk_journal(from, |row| {
-            if looked_at == LOOKED_AT_MAX {
+            if examined == EXAMINED_MAX {
                 page.next = Some(row.stamp.revision);
                 return false;
             }
-            looked_at += 1;
+            examined += 1;
             if !row.facts.is_empty() {
                 page.items.push(row);
             }

@@ -11,7 +11,7 @@ use firstcome_domain::kernel::row::Index;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::Revision;
 
-use super::page::{Filling, Page};
+use super::page::{Page, PageBuilder};
 use crate::db::table;
 use crate::error::Error;
 use crate::read::scan::{Direction, prefix_end};
@@ -25,7 +25,7 @@ impl ReadView {
         after: Option<LedgerKey>,
         limit: usize,
     ) -> Page<LedgerRow, LedgerKey> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let mut visit = |journal: &Journal| {
             let mut wanted = journal
                 .ledger()
@@ -39,9 +39,9 @@ impl ReadView {
                 // An entry without movements was looked at too: the list goes on behind it.
                 let pool = pool.unwrap_or(PoolId::Product(ProductId::new(0)));
                 let (revision, offset) = (journal.stamp.revision, u32::MAX);
-                return filling.take(LedgerKey { pool, revision, offset }, None);
+                return builder.push(LedgerKey { pool, revision, offset }, None);
             }
-            wanted.all(|row| filling.take(row.key, Some(row)))
+            wanted.all(|row| builder.push(row.key, Some(row)))
         };
         let first = after.map_or(Revision::new(0), |after| after.revision);
         let walked = match pool {
@@ -49,7 +49,7 @@ impl ReadView {
             None => self.walk_journal(first, |row| visit(&row)),
         };
         self.ok(walked);
-        filling.page()
+        builder.finish()
     }
 
     fn walk_pool(

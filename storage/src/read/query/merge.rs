@@ -17,12 +17,12 @@ use crate::read::view::ReadView;
 
 /// One beginning of keys that end with (revision, id), in one index.
 #[derive(Clone, Copy)]
-pub(super) struct Source {
+pub(super) struct IndexPrefix {
     table: TableId,
     prefix: Key,
 }
 
-impl Source {
+impl IndexPrefix {
     pub(super) fn of<I: Index, P: KeyPart>(prefix: &P) -> Self {
         // Every id is as wide as this one.
         const { assert!(P::WIDTH + <(Revision, OrderId)>::WIDTH == I::Key::WIDTH) };
@@ -38,12 +38,12 @@ impl Source {
 
 /// Tickets from the first on, up to but not including the second.
 #[derive(Clone, Copy)]
-pub(super) struct Tickets {
+pub(super) struct TicketRange {
     pub(super) first: Revision,
     pub(super) end: Option<Revision>,
 }
 
-impl Tickets {
+impl TicketRange {
     pub(super) const ALL: Self = Self { first: Revision::new(0), end: None };
 }
 
@@ -51,20 +51,20 @@ impl ReadView {
     /// Visits the rows behind several beginnings by ticket, each once, until told to stop.
     pub(super) fn merge<I: KeyPart + Copy + Ord>(
         &self,
-        sources: &[Source],
-        tickets: Tickets,
+        sources: &[IndexPrefix],
+        tickets: TicketRange,
         direction: Direction,
         after: Option<Place<I>>,
         mut visit: impl FnMut(Place<I>) -> bool,
     ) -> Result<(), Error> {
         let mut scans: Vec<(Scan, usize, &'static str)> = Vec::with_capacity(sources.len());
-        let mut heads: BinaryHeap<(Ranked<I>, usize)> = BinaryHeap::new();
+        let mut heads: BinaryHeap<(HeapKey<I>, usize)> = BinaryHeap::new();
         let next = |(scan, start, name): &mut (Scan, usize, &'static str)| {
             let Some((key, _)) = scan.next_row()? else { return Ok(None) };
             let mut place = key.as_slice().get(*start..).unwrap_or_default();
             let place = Revision::take(&mut place).zip(I::take(&mut place));
             let (ticket, id) = place.ok_or_else(|| self.rows().damaged(name))?;
-            Ok::<_, Error>(Some(Ranked::new(Place { ticket, id }, direction)))
+            Ok::<_, Error>(Some(HeapKey::new(Place { ticket, id }, direction)))
         };
         for source in sources {
             let table = table::find(source.table).ok_or_else(|| self.rows().damaged("an index"))?;
@@ -101,12 +101,12 @@ impl ReadView {
 
 /// A place as a heap sorts it: what a list shows first is the greatest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Ranked<I> {
+enum HeapKey<I> {
     Up(Reverse<Place<I>>),
     Down(Place<I>),
 }
 
-impl<I: Copy> Ranked<I> {
+impl<I: Copy> HeapKey<I> {
     const fn new(place: Place<I>, direction: Direction) -> Self {
         match direction {
             Direction::Up => Self::Up(Reverse(place)),

@@ -15,8 +15,8 @@ use firstcome_domain::sale::row::SalesByProduct;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::{Millis, Revision};
 
-use super::merge::{Source, Tickets};
-use super::page::{Filling, Page, Place};
+use super::merge::{IndexPrefix, TicketRange};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
@@ -75,23 +75,23 @@ impl ReadView {
         after: Option<OrderPlace>,
         limit: usize,
     ) -> Page<Arc<Order>, OrderPlace> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let visit = |place: OrderPlace| {
             let order = self.get::<Order>(place.id);
-            filling.take(place, order.filter(|order| filter.matches(order)))
+            builder.push(place, order.filter(|order| filter.matches(order)))
         };
         let sources = self.order_sources(&filter);
         self.ok(self.merge(&sources, self.tickets(&filter), direction, after, visit));
-        filling.page()
+        builder.finish()
     }
 
     /// The tickets of all orders that the filter can match.
-    fn tickets(&self, filter: &OrderFilter) -> Tickets {
+    fn tickets(&self, filter: &OrderFilter) -> TicketRange {
         let first = filter.ticket_after.map_or(0, |ticket| ticket.get().saturating_add(1));
         let placed_after = filter.placed_after.map(|at| self.first_ticket(|now| now > at));
         let first = placed_after.map_or(first, |ticket| ticket.get().max(first));
         let end = filter.placed_before.map(|at| self.first_ticket(|now| now >= at));
-        Tickets { first: Revision::new(first), end }
+        TicketRange { first: Revision::new(first), end }
     }
 
     /// The lowest ticket from which on all orders were placed at a time that fits. Log time never
@@ -115,25 +115,25 @@ impl ReadView {
     }
 
     /// The beginnings of index keys that hold every order the filter can match.
-    fn order_sources(&self, filter: &OrderFilter) -> Vec<Source> {
+    fn order_sources(&self, filter: &OrderFilter) -> Vec<IndexPrefix> {
         let of_pool = |pool: PoolId| match filter.status {
-            None => Source::of::<OrdersByPool, _>(&pool),
+            None => IndexPrefix::of::<OrdersByPool, _>(&pool),
             Some(status) if status.is_terminal() => {
-                Source::of::<EndedOrdersByPool, _>(&(pool, status))
+                IndexPrefix::of::<EndedOrdersByPool, _>(&(pool, status))
             }
-            Some(status) => Source::of::<LiveOrdersByPool, _>(&(pool, status)),
+            Some(status) => IndexPrefix::of::<LiveOrdersByPool, _>(&(pool, status)),
         };
         if let Some(customer) = filter.customer {
-            vec![Source::of::<OrdersByCustomer, _>(&customer)]
+            vec![IndexPrefix::of::<OrdersByCustomer, _>(&customer)]
         } else if let Some(pool) = filter.pool {
             vec![of_pool(pool)]
         } else if let Some(pools) = filter.product.and_then(|product| self.pools_of(product)) {
             pools.into_iter().map(of_pool).collect()
         } else {
             vec![match filter.status {
-                None => Source::of::<OrdersByTicket, _>(&()),
-                Some(status) if status.is_terminal() => Source::of::<EndedOrders, _>(&status),
-                Some(status) => Source::of::<LiveOrders, _>(&status),
+                None => IndexPrefix::of::<OrdersByTicket, _>(&()),
+                Some(status) if status.is_terminal() => IndexPrefix::of::<EndedOrders, _>(&status),
+                Some(status) => IndexPrefix::of::<LiveOrders, _>(&status),
             }]
         }
     }

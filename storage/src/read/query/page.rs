@@ -3,7 +3,7 @@
 use firstcome_domain::value::Revision;
 
 /// Rows that one call of a filtered list looks at: about a millisecond.
-pub(super) const LOOKED_AT_MAX: usize = 1000;
+pub(super) const EXAMINED_MAX: usize = 1000;
 
 /// Where a row stands in lists: by the log entry that created it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -24,33 +24,33 @@ pub struct Page<T, K> {
 }
 
 /// Fills a page until it is full or enough rows were looked at.
-pub(super) struct Filling<T, K> {
+pub(super) struct PageBuilder<T, K> {
     items: Vec<T>,
     limit: usize,
-    looked_at: usize,
+    examined: usize,
     last: Option<K>,
     full: bool,
 }
 
-impl<T, K: Copy> Filling<T, K> {
+impl<T, K: Copy> PageBuilder<T, K> {
     pub(super) fn new(limit: usize) -> Self {
         let limit = limit.max(1);
-        Self { items: Vec::new(), limit, looked_at: 0, last: None, full: false }
+        Self { items: Vec::new(), limit, examined: 0, last: None, full: false }
     }
 
     /// Takes the next row into account; `false` when the page is over before it.
-    pub(super) fn take(&mut self, key: K, item: Option<T>) -> bool {
-        if self.items.len() == self.limit || self.looked_at == LOOKED_AT_MAX {
+    pub(super) fn push(&mut self, key: K, item: Option<T>) -> bool {
+        if self.items.len() == self.limit || self.examined == EXAMINED_MAX {
             self.full = true;
             return false;
         }
-        self.looked_at += 1;
+        self.examined += 1;
         self.last = Some(key);
         self.items.extend(item);
         true
     }
 
-    pub(super) fn page(self) -> Page<T, K> {
+    pub(super) fn finish(self) -> Page<T, K> {
         Page { items: self.items, next: self.last.filter(|_| self.full) }
     }
 }

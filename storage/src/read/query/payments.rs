@@ -7,8 +7,8 @@ use firstcome_domain::id::OrderId;
 use firstcome_domain::order::Order;
 use firstcome_domain::order::row::{OrdersOwed, OrdersToReview};
 
-use super::merge::{Source, Tickets};
-use super::page::{Filling, Page, Place};
+use super::merge::{IndexPrefix, TicketRange};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -30,13 +30,13 @@ impl ReadView {
         after: Option<Place<OrderId>>,
         limit: usize,
     ) -> Page<Arc<Order>, Place<OrderId>> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let source = match attention {
-            Attention::Owed => Source::of::<OrdersOwed, _>(&()),
-            Attention::Review => Source::of::<OrdersToReview, _>(&()),
+            Attention::Owed => IndexPrefix::of::<OrdersOwed, _>(&()),
+            Attention::Review => IndexPrefix::of::<OrdersToReview, _>(&()),
         };
-        let visit = |place: Place<OrderId>| filling.take(place, self.get::<Order>(place.id));
-        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
-        filling.page()
+        let visit = |place: Place<OrderId>| builder.push(place, self.get::<Order>(place.id));
+        self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
+        builder.finish()
     }
 }

@@ -10,8 +10,8 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::product::Product;
 use firstcome_domain::product::row::{ProductsByName, ProductsByTicket, ProductsOffered, words};
 
-use super::merge::{Source, Tickets};
-use super::page::{Filling, Page, Place};
+use super::merge::{IndexPrefix, TicketRange};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
@@ -32,12 +32,12 @@ impl ReadView {
         limit: usize,
         keep: impl Fn(&Product) -> bool,
     ) -> Page<Arc<Product>, Place<ProductId>> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let mut visit = |place: Place<ProductId>| {
             let row = self.get::<Product>(place.id).filter(|row| !offered || !row.discontinued);
-            filling.take(place, row.filter(|row| keep(row)))
+            builder.push(place, row.filter(|row| keep(row)))
         };
-        if let Some(named) = name.and_then(|name| self.named(name)) {
+        if let Some(named) = name.and_then(|name| self.by_name(name)) {
             let comes = |place: &Place<ProductId>| match (direction, after) {
                 (_, None) => true,
                 (Direction::Up, Some(after)) => *place > after,
@@ -54,18 +54,18 @@ impl ReadView {
             }
         } else {
             let source = if offered {
-                Source::of::<ProductsOffered, _>(&())
+                IndexPrefix::of::<ProductsOffered, _>(&())
             } else {
-                Source::of::<ProductsByTicket, _>(&())
+                IndexPrefix::of::<ProductsByTicket, _>(&())
             };
-            self.ok(self.merge(&[source], Tickets::ALL, direction, after, &mut visit));
+            self.ok(self.merge(&[source], TicketRange::ALL, direction, after, &mut visit));
         }
-        filling.page()
+        builder.finish()
     }
 
     /// Products with a word that holds the longest word of `text`, by ticket; `None` if there are
     /// many, or if `text` has no word.
-    fn named(&self, text: &str) -> Option<BTreeSet<Place<ProductId>>> {
+    fn by_name(&self, text: &str) -> Option<BTreeSet<Place<ProductId>>> {
         let word = words(text).into_iter().max_by_key(String::len)?;
         let part = word.as_bytes().get(..word.len().min(22))?;
         let prefix = Key::from_slice(part)?;

@@ -7,7 +7,7 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::Row as _;
 use firstcome_domain::reconciliation::Reconciliation;
 
-use super::page::{Filling, Page};
+use super::page::{Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -20,7 +20,7 @@ impl ReadView {
         after: Option<(u32, u8)>,
         limit: usize,
     ) -> Page<Arc<Reconciliation>, (u32, u8)> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let (first, last) = (day.unwrap_or(0), day.unwrap_or(u32::MAX));
         let mut low = Bound::Included(Key::of(&(first, 0u8)));
         let mut high = Bound::Included(Key::of(&(last, u8::MAX)));
@@ -30,8 +30,8 @@ impl ReadView {
             (_, None) => {}
         }
         self.ok(self.visit::<Reconciliation>(low, high, direction, |row| {
-            filling.take(row.key(), Some(row))
+            builder.push(row.key(), Some(row))
         }));
-        filling.page()
+        builder.finish()
     }
 }

@@ -9,8 +9,8 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::sale::row::{SalesByClosed, SalesByProduct, SalesByTicket};
 
-use super::merge::{Source, Tickets};
-use super::page::{Filling, Page, Place};
+use super::merge::{IndexPrefix, TicketRange};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
@@ -25,17 +25,17 @@ impl ReadView {
         limit: usize,
         keep: impl Fn(&Sale) -> bool,
     ) -> Page<Arc<Sale>, Place<SaleId>> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let source = match closed {
-            None => Source::of::<SalesByTicket, _>(&()),
-            Some(closed) => Source::of::<SalesByClosed, _>(&closed),
+            None => IndexPrefix::of::<SalesByTicket, _>(&()),
+            Some(closed) => IndexPrefix::of::<SalesByClosed, _>(&closed),
         };
         let visit = |place: Place<SaleId>| {
             let row = self.get::<Sale>(place.id).filter(|row| keep(row));
-            filling.take(place, row)
+            builder.push(place, row)
         };
-        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
-        filling.page()
+        self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
+        builder.finish()
     }
 
     /// Sales of one product that are not closed, newest first.

@@ -11,7 +11,7 @@ use firstcome_domain::kernel::row::{Index, Row as _};
 use firstcome_domain::registry::Declared;
 use firstcome_domain::value::Revision;
 
-use super::page::{Filling, Page, Place};
+use super::page::{Page, PageBuilder, Place};
 use crate::db::table;
 use crate::error::Error;
 use crate::read::scan::{Direction, prefix_end};
@@ -56,7 +56,7 @@ impl ReadView {
         R: Declared<Key = (UserId, T)>,
         T: KeyPart + Copy,
     {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let prefix = Key::of(&customer);
         let (mut low, mut high) = (Bound::Included(prefix), prefix_end(prefix));
         if let Some(place) = after {
@@ -68,11 +68,11 @@ impl ReadView {
         }
         let keys = self.rows().keys::<I>(low, high, direction, most);
         for (_, ticket, id) in self.ok(keys).unwrap_or_default() {
-            if !filling.take(Place { ticket, id }, self.get::<R>((customer, id))) {
+            if !builder.push(Place { ticket, id }, self.get::<R>((customer, id))) {
                 break;
             }
         }
-        filling.page()
+        builder.finish()
     }
 
     /// Hands the journal's rows from `first` on to `visit` until it says stop.

@@ -7,8 +7,8 @@ use firstcome_domain::id::{SessionId, UserId};
 use firstcome_domain::session::Session;
 use firstcome_domain::session::row::{IssuedByUser, LoginsByUser};
 
-use super::merge::{Source, Tickets};
-use super::page::{Filling, Page, Place};
+use super::merge::{IndexPrefix, TicketRange};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -21,10 +21,11 @@ impl ReadView {
         after: Option<Place<SessionId>>,
         limit: usize,
     ) -> Page<Arc<Session>, Place<SessionId>> {
-        let mut filling = Filling::new(limit);
-        let sources = [Source::of::<LoginsByUser, _>(&user), Source::of::<IssuedByUser, _>(&user)];
-        let visit = |place: Place<SessionId>| filling.take(place, self.get::<Session>(place.id));
-        self.ok(self.merge(&sources, Tickets::ALL, direction, after, visit));
-        filling.page()
+        let mut builder = PageBuilder::new(limit);
+        let sources =
+            [IndexPrefix::of::<LoginsByUser, _>(&user), IndexPrefix::of::<IssuedByUser, _>(&user)];
+        let visit = |place: Place<SessionId>| builder.push(place, self.get::<Session>(place.id));
+        self.ok(self.merge(&sources, TicketRange::ALL, direction, after, visit));
+        builder.finish()
     }
 }

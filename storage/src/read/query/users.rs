@@ -7,8 +7,8 @@ use firstcome_domain::user::User;
 use firstcome_domain::user::row::{StaffByRole, UsersByTicket};
 use firstcome_domain::{Role, View};
 
-use super::merge::{Source, Tickets};
-use super::page::{Filling, Page, Place};
+use super::merge::{IndexPrefix, TicketRange};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -21,16 +21,16 @@ impl ReadView {
         after: Option<Place<UserId>>,
         limit: usize,
     ) -> Page<Arc<User>, Place<UserId>> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let source = match role {
-            None | Some(Role::Customer) => Source::of::<UsersByTicket, _>(&()),
-            Some(role) => Source::of::<StaffByRole, _>(&role.place()),
+            None | Some(Role::Customer) => IndexPrefix::of::<UsersByTicket, _>(&()),
+            Some(role) => IndexPrefix::of::<StaffByRole, _>(&role.place()),
         };
         let visit = |place: Place<UserId>| {
             let user = self.get::<User>(place.id);
-            filling.take(place, user.filter(|user| role.is_none_or(|role| user.role == role)))
+            builder.push(place, user.filter(|user| role.is_none_or(|role| user.role == role)))
         };
-        self.ok(self.merge(&[source], Tickets::ALL, direction, after, visit));
-        filling.page()
+        self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
+        builder.finish()
     }
 }

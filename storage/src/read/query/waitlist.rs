@@ -7,8 +7,8 @@ use firstcome_domain::id::{UserId, WaitlistEntryId};
 use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::waitlist::row::WaitlistByCustomer;
 
-use super::merge::{Source, Tickets};
-use super::page::{Filling, Page, Place};
+use super::merge::{IndexPrefix, TicketRange};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -23,15 +23,16 @@ impl ReadView {
         after: Option<Place<WaitlistEntryId>>,
         limit: usize,
     ) -> Page<Arc<WaitlistEntry>, Place<WaitlistEntryId>> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let wanted =
             [false, true].into_iter().filter(|one| ended.is_none_or(|ended| ended == *one));
-        let sources: Vec<_> =
-            wanted.map(|ended| Source::of::<WaitlistByCustomer, _>(&(customer, ended))).collect();
+        let sources: Vec<_> = wanted
+            .map(|ended| IndexPrefix::of::<WaitlistByCustomer, _>(&(customer, ended)))
+            .collect();
         let visit = |place: Place<WaitlistEntryId>| {
-            filling.take(place, self.get::<WaitlistEntry>(place.id))
+            builder.push(place, self.get::<WaitlistEntry>(place.id))
         };
-        self.ok(self.merge(&sources, Tickets::ALL, direction, after, visit));
-        filling.page()
+        self.ok(self.merge(&sources, TicketRange::ALL, direction, after, visit));
+        builder.finish()
     }
 }

@@ -7,7 +7,7 @@ use firstcome_domain::id::WebhookId;
 use firstcome_domain::value::WEBHOOKS_MAX;
 use firstcome_domain::webhook::Webhook;
 
-use super::page::{Filling, Page, Place};
+use super::page::{Page, PageBuilder, Place};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -19,7 +19,7 @@ impl ReadView {
         after: Option<Place<WebhookId>>,
         limit: usize,
     ) -> Page<Arc<Webhook>, Place<WebhookId>> {
-        let mut filling = Filling::new(limit);
+        let mut builder = PageBuilder::new(limit);
         let place = |row: &Webhook| Place { ticket: row.row.created.revision, id: row.id };
         let mut rows = View::rows::<Webhook>(self, WebhookId::new(0), WEBHOOKS_MAX);
         rows.sort_by_key(|row| place(row));
@@ -31,10 +31,10 @@ impl ReadView {
                 Direction::Up => place(&row) > after,
                 Direction::Down => place(&row) < after,
             });
-            if is_next && !filling.take(place(&row), Some(row)) {
+            if is_next && !builder.push(place(&row), Some(row)) {
                 break;
             }
         }
-        filling.page()
+        builder.finish()
     }
 }
