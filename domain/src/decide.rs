@@ -27,7 +27,7 @@ use crate::registry::AnyRow;
 use crate::sale::row::Sale;
 use crate::seeded::receipts as seeded;
 use crate::session::rules as session;
-use crate::stock::moves::pool_of;
+use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
 use crate::user::rules as user;
 use crate::view::View;

@@ -92,7 +92,7 @@ fn when_due<V: View>(draft: &mut Draft<'_, V>, row: DueRow) {
     match row {
         DueRow::Product(id) => forget_timer(draft, id),
         DueRow::Sale(id) => sale::rules::when_due(draft, id),
-        DueRow::Order(id) => order::life::when_due(draft, id),
+        DueRow::Order(id) => order::lifecycle::when_due(draft, id),
     }
 }
 
@@ -176,7 +176,7 @@ fn settle_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -
         if !has_room(draft) {
             return false;
         }
-        order::life::when_due(draft, id);
+        order::lifecycle::when_due(draft, id);
         if !is_short(draft, pool, quantity) {
             return true;
         }

@@ -9,7 +9,7 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::id::{OrderId, SaleId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{Millis, Revision};
-use crate::order::life::{done, named};
+use crate::order::lifecycle::{done, named};
 use crate::order::row::{LiveOrdersByPool, Status};
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;

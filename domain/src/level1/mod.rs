@@ -10,6 +10,6 @@
 mod catalogue;
 mod order;
 mod outcome;
-mod people;
 mod shape;
 mod shop;
+mod users;

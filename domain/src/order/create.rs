@@ -23,11 +23,11 @@ use crate::sale::row::{Disclosure, Sale};
 use crate::sale::rules::{product_of, require_not_over};
 use crate::seeded::orders::announce;
 use crate::seeded::values as seeded;
-use crate::stock::moves::{Cause, pool_of, shift};
+use crate::stock::movements::{Cause, pool_of, shift};
 use crate::stock::row::{PoolId, Reason, Usage};
 use crate::user::row::User;
 use crate::view::View;
-use crate::waitlist::line as waitlist;
+use crate::waitlist::queue as waitlist;
 use crate::wishlist::row::WishlistItem;
 
 impl Rule for OrderCreate {

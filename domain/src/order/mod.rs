@@ -6,9 +6,9 @@
 
 pub mod command;
 pub(crate) mod create;
-pub(crate) mod life;
+pub(crate) mod fulfillment;
+pub(crate) mod lifecycle;
 pub mod row;
-pub(crate) mod steps;
 pub(crate) mod unpaid;
 
 pub use crate::payment::row::{Capture, Payment, PaymentStatus, Refund};

@@ -13,8 +13,8 @@
 //! What a provider has to be asked next follows from the payment's row ([`Payment::next_call`]), and
 //! each decision keeps an effect for it ([`calls`]): no rule has to remember to ask.
 
-pub(crate) mod begin;
 pub mod calls;
+pub(crate) mod checkout;
 pub mod command;
 pub mod facts;
 pub mod hold;

@@ -1,7 +1,7 @@
 //! What the leader learned from a provider, from level 2 on. Reports may come twice, late or in any
 //! order: facts only move forward, and a report that was heard before writes nothing.
 
-use super::begin::start_attempt;
+use super::checkout::start_attempt;
 use super::command::{PaymentReport, ProviderReport};
 use super::facts::{Charge, Dispute, DisputeStatus, Review};
 use super::refunds::{self, REPORTED_MAX};
@@ -15,7 +15,7 @@ use crate::journal::event::PaymentFact;
 use crate::kernel::actor::Actor;
 use crate::kernel::value::Revision;
 use crate::kernel::version::Level;
-use crate::order::life;
+use crate::order::lifecycle;
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
@@ -38,7 +38,7 @@ impl Rule for PaymentReport {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         require_fields(&self.report)?;
-        let (mut order, provider) = (life::named(draft, self.order)?, self.provider);
+        let (mut order, provider) = (lifecycle::named(draft, self.order)?, self.provider);
         let method = order.payment.method.as_ref().filter(|method| method.provider == provider);
         match &self.report {
             ProviderReport::News => {
@@ -75,11 +75,11 @@ impl Rule for PaymentReport {
                 order = record_all(draft, order, provider, charges)?;
                 if end_check(&mut order, provider, *news, *is_open) && is_last_look(&order) {
                     order.pay_by = Some(draft.now());
-                    return Ok(life::done(life::expire(draft, order)));
+                    return Ok(lifecycle::done(lifecycle::expire(draft, order)));
                 }
             }
         }
-        Ok(life::done(put_if_changed(draft, order)))
+        Ok(lifecycle::done(put_if_changed(draft, order)))
     }
 }
 
@@ -130,7 +130,7 @@ fn record_all<V: View>(
         if order.payment.position_of(&charge.provider_ref).is_none() && charge.kept() > 0 {
             let id = order.id;
             capture(draft, order, Some(provider), &charge.provider_ref, charge.amount);
-            order = life::named(draft, id)?;
+            order = lifecycle::named(draft, id)?;
         }
         let Some(position) = order.payment.position_of(&charge.provider_ref) else { continue };
         refunds::adopt(&mut order);

@@ -9,7 +9,7 @@ use crate::journal::event::PaymentFact;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::Sealed;
 use crate::kernel::version::Level;
-use crate::order::life::{done, named};
+use crate::order::lifecycle::{done, named};
 use crate::order::row::Order;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;

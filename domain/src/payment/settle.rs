@@ -15,7 +15,7 @@ use crate::journal::event::PaymentFact;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::{NOTE_CHARS_MAX, SEALED_BYTES_MAX, Sealed};
 use crate::kernel::version::Level;
-use crate::order::life as order;
+use crate::order::lifecycle as order;
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;

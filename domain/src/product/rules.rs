@@ -13,7 +13,7 @@ use crate::kernel::value::{
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::stock::moves::{Cause, open_pool, pool_of, shift};
+use crate::stock::movements::{Cause, open_pool, pool_of, shift};
 use crate::stock::row::{PoolId, Reason};
 use crate::view::View;
 

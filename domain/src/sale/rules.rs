@@ -20,12 +20,12 @@ use crate::permission::Needs;
 use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::settings::row::PAY_WITHIN_MS;
-use crate::stock::moves::{
+use crate::stock::movements::{
     Cause, hand_on, open_pool, pool_of, require_stock_quantity, require_units, shift, transfer,
 };
 use crate::stock::row::{Account, PoolId, Reason};
 use crate::view::View;
-use crate::waitlist::line;
+use crate::waitlist::queue;
 
 /// How long ago a new sale may have opened, unless staff insist.
 const OPENED_AGO_MAX_MS: i64 = DAY;
@@ -276,7 +276,7 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: SaleId) {
 fn end<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale) -> Sale {
     let was_closed = sale.closed;
     sale.closed = true;
-    let is_line_empty = line::close(draft, PoolId::Sale(sale.id));
+    let is_line_empty = queue::close(draft, PoolId::Sale(sale.id));
     sale.due_at = (!is_line_empty).then_some(draft.now());
     let sale = (*draft.put(sale)).clone();
     if !was_closed {

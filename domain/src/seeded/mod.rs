@@ -4,7 +4,7 @@
 //! several files, because a single one would make an import cycle.
 
 pub(crate) mod accounts;
-pub(crate) mod lines;
 pub(crate) mod orders;
 pub(crate) mod receipts;
 pub(crate) mod values;
+pub(crate) mod waitlists;

@@ -7,7 +7,7 @@ use crate::journal::event::Fact;
 use crate::kernel::value::{Currency, Millis};
 use crate::order::command::OrderCreate;
 use crate::order::row::{EndReason, Line, Order, Source, Status};
-use crate::stock::moves::{Cause, pool_of, shift};
+use crate::stock::movements::{Cause, pool_of, shift};
 use crate::stock::row::{PoolId, Reason, Usage};
 use crate::view::View;
 

@@ -192,8 +192,8 @@ fn close<V: View>(
 
 /// Opens a session for one access token of a shop's server.
 fn issue<V: View>(draft: &mut Draft<'_, V>, ask: &SessionIssue) -> Result<Done, Refusal> {
-    let life = 1..=ISSUED_LIFE_MAX_MS;
-    field::require(life.contains(&ask.life_ms), "/ttl_seconds", "out_of_range")?;
+    let lifecycle = 1..=ISSUED_LIFE_MAX_MS;
+    field::require(lifecycle.contains(&ask.life_ms), "/ttl_seconds", "out_of_range")?;
     let user = draft.get::<User>(ask.user);
     field::require(user.as_ref().is_none_or(|user| user.is_active()), "/user_id", "blocked")?;
     // A shop's server must not be able to act as staff.

@@ -1,7 +1,7 @@
 //! Corrections of stock by staff.
 
 use super::command::{Adjustment, StockAdjust};
-use super::moves::{Cause, pool_of, require_stock_quantity, require_units, shift};
+use super::movements::{Cause, pool_of, require_stock_quantity, require_units, shift};
 use super::row::{PoolId, Reason};
 use crate::draft::Draft;
 use crate::field;

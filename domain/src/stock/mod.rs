@@ -6,7 +6,7 @@
 
 pub(crate) mod adjust;
 pub mod command;
-pub(crate) mod moves;
+pub(crate) mod movements;
 pub mod row;
 
 pub use crate::journal::row::{LedgerKey, LedgerRow};

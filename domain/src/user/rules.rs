@@ -28,7 +28,7 @@ use crate::session::rules as session;
 use crate::throttle::row::Device;
 use crate::throttle::rules as throttle;
 use crate::view::View;
-use crate::waitlist::line as waitlist;
+use crate::waitlist::queue as waitlist;
 use crate::wishlist::rules as wishlist;
 
 impl Rule for UserSignUp {

@@ -6,9 +6,9 @@
 //! fits is waiting, nobody else gets the units.
 
 pub mod command;
-pub(crate) mod line;
 pub mod position;
 pub(crate) mod promotion;
+pub(crate) mod queue;
 pub mod row;
 pub(crate) mod rules;
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::iter::once;
 use std::sync::Arc;
 
-use super::line::{self, Head};
+use super::queue::{self, Head};
 use super::row::{EntryEnd, WaitlistEntry};
 use crate::draft::Draft;
 use crate::effect::row::Notice;
@@ -21,8 +21,8 @@ use crate::order::row::{Order, Source};
 use crate::outcome::{Done, Refusal};
 use crate::product::row::Product;
 use crate::sale::row::{Sale, SalesByProduct};
-use crate::seeded::lines as seeded;
-use crate::stock::moves::pool_of;
+use crate::seeded::waitlists as seeded;
+use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
 use crate::sweep;
 use crate::user::row::User;
@@ -79,13 +79,13 @@ fn is_orderable<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
 fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
     let mut heads: BTreeMap<Revision, Head> = BTreeMap::new();
     let mut least = 0;
-    let most = line::size_max(&pool_of(draft, pool));
-    while let Some(head) = line::head(draft, pool, least, most) {
+    let most = queue::size_max(&pool_of(draft, pool));
+    while let Some(head) = queue::head(draft, pool, least, most) {
         heads.insert(head.ticket, head);
         least = head.size.saturating_add(1);
     }
     loop {
-        let fits = line::size_max(&pool_of(draft, pool));
+        let fits = queue::size_max(&pool_of(draft, pool));
         let fitting = heads.values().filter(|head| head.size <= fits).copied();
         let Some(head) = seeded::next(fitting) else { return };
         let served = draft.written::<WaitlistEntry>().count();
@@ -96,7 +96,7 @@ fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
             promote(draft, &entry);
         }
         heads.remove(&head.ticket);
-        if let Some(next) = line::head(draft, pool, head.size, head.size) {
+        if let Some(next) = queue::head(draft, pool, head.size, head.size) {
             heads.insert(next.ticket, next);
         }
     }
@@ -107,7 +107,7 @@ fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
 fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
     let user = draft.get::<User>(entry.customer);
     if user.as_ref().is_some_and(|user| !user.is_active()) && !seeded::trusts_the_line() {
-        line::end(draft, entry, EntryEnd::UserBlocked);
+        queue::end(draft, entry, EntryEnd::UserBlocked);
         return;
     }
     let ask = OrderCreate {
@@ -118,13 +118,13 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
     };
     match create::create(draft, entry.customer, &ask, Source::Waitlist) {
         Ok(Done::Order(order)) => {
-            line::promote(draft, entry, &order);
+            queue::promote(draft, entry, &order);
             if user.is_some_and(|user| user.account.is_some()) {
                 tell(draft, &order);
             }
         }
         Ok(done) => panic!("an order was made, not {done:?}"),
-        Err(refusal) => drop(line::end(draft, entry, reason(&refusal))),
+        Err(refusal) => drop(queue::end(draft, entry, reason(&refusal))),
     }
 }
 

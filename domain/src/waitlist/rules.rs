@@ -4,7 +4,7 @@ use std::iter::once;
 use std::sync::Arc;
 
 use super::command::{WaitlistJoin, WaitlistLeave};
-use super::line;
+use super::queue;
 use super::row::{EntryEnd, EntryStatus, WaitlistEntry};
 use crate::draft::Draft;
 use crate::field;
@@ -16,7 +16,7 @@ use crate::order::create;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
-use crate::stock::moves::pool_of;
+use crate::stock::movements::pool_of;
 use crate::view::View;
 
 impl Rule for WaitlistJoin {
@@ -69,7 +69,7 @@ fn join<V: View>(
     if let Some(sale) = &sale {
         create::require_no_hold(draft, customer, sale.id)?;
     }
-    let own = line::own(draft, customer);
+    let own = queue::own(draft, customer);
     if let Some(entry) = own.iter().find(|entry| entry.pool == target) {
         return Err(Refusal::AlreadyWaiting { entry: entry.id });
     }
@@ -77,7 +77,7 @@ fn join<V: View>(
         create::require_within_limit(draft, customer, sale, quantity)?;
     }
     let mut pool = *pool_of(draft, target);
-    if u64::from(quantity) <= pool.accounts.available && !line::has_fitting(draft, &pool) {
+    if u64::from(quantity) <= pool.accounts.available && !queue::has_fitting(draft, &pool) {
         return Err(Refusal::NotSoldOut);
     }
     let cap = draft.settings().waitlist_cap;
@@ -105,7 +105,7 @@ fn join<V: View>(
         reason: None,
         row: RowStamp::default(), // The draft sets it.
     });
-    line::publish(draft, &entry);
+    queue::publish(draft, &entry);
     Ok(Done::WaitlistEntry { entry, position })
 }
 
@@ -118,7 +118,7 @@ fn leave<V: View>(
     let entry = draft.get::<WaitlistEntry>(ask.id).filter(|entry| entry.customer == customer);
     let entry: Arc<WaitlistEntry> = entry.ok_or(Refusal::NotFound(Kind::WaitlistEntry))?;
     if entry.is_waiting() {
-        line::end(draft, &entry, EntryEnd::ByCustomer);
+        queue::end(draft, &entry, EntryEnd::ByCustomer);
     }
     Ok(Done::Accepted)
 }

@@ -15,7 +15,7 @@ use crate::order::row::Source;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, user};
 use crate::rule::{Rule, Touch};
-use crate::stock::moves::pool_of;
+use crate::stock::movements::pool_of;
 use crate::stock::row::PoolId;
 use crate::view::View;
 

@@ -22,7 +22,7 @@ use tokio::sync::oneshot;
 use tower::ServiceExt as _;
 
 use crate::cluster::{Door, Doors};
-use crate::dice::Dice;
+use crate::rng::Dice;
 use crate::time::Axis;
 
 /// Longer than a commit's own deadline would hide it.

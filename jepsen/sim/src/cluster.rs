@@ -22,10 +22,10 @@ use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle, RngSeed, Runtime};
 
 use crate::config::Config;
-use crate::dice::Dice;
-use crate::lying::LyingDisk;
+use crate::lying_disk::LyingDisk;
 use crate::machine::{Knobs, SimMachine};
 use crate::net::Net;
+use crate::rng::Dice;
 use crate::time::{Axis, ns};
 use crate::trace::Trace;
 

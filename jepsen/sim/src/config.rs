@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use firstcome_jepsen::drive::workload::Kind;
 
-use crate::dice::Dice;
+use crate::rng::Dice;
 
 /// A kind of fault.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

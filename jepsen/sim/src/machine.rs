@@ -9,8 +9,8 @@ use std::time::Duration;
 use firstcome_raft::simulation::{Duplex, Listener, Machine};
 use parking_lot::Mutex;
 
-use crate::dice::Dice;
 use crate::net::{Net, Sockets};
+use crate::rng::Dice;
 use crate::time::Axis;
 
 /// When every run begins: 2026-01-01T00:00:00Z.

@@ -11,17 +11,17 @@ compile_error!(
 );
 
 mod client;
-mod closing;
 mod cluster;
 mod config;
-mod dice;
-mod lying;
+mod final_phase;
+mod lying_disk;
 mod machine;
 mod nemesis;
 mod net;
 mod observer;
 mod operator;
 mod panics;
+mod rng;
 mod run;
 mod sweep;
 mod time;

@@ -12,8 +12,8 @@ use firstcome_storage::disk::sim::Policy;
 
 use crate::cluster::Cluster;
 use crate::config::{Config, Fault};
-use crate::dice::Dice;
 use crate::operator::{Office, Operator};
+use crate::rng::Dice;
 use crate::time::{TICK, ns};
 
 /// Input/output error.

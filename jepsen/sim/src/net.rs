@@ -20,7 +20,7 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
-use crate::dice::Dice;
+use crate::rng::Dice;
 use crate::time::{Axis, TICK, ns};
 use crate::trace::Trace;
 

@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use crate::cluster::{Cluster, Door, Doors};
-use crate::dice::Dice;
+use crate::rng::Dice;
 use crate::trace::Trace;
 
 /// How long one verb may take before the operator looks again.

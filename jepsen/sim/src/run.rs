@@ -28,13 +28,13 @@ use tokio::runtime::{Builder, RngSeed, Runtime};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::client::{Client, Stage};
-use crate::closing;
 use crate::cluster::{Cluster, Ended};
 use crate::config::Config;
-use crate::dice::Dice;
+use crate::final_phase;
 use crate::nemesis::Nemesis;
 use crate::observer::Observer;
 use crate::operator::{Office, Operator};
+use crate::rng::Dice;
 use crate::time::{Axis, TICK, ns};
 use crate::trace::{Trace, Violation};
 
@@ -196,7 +196,7 @@ impl Run {
         let mut first = client(20_000);
         let for_staff = staff.clone();
         let (product, opens_at) = self.job("the shop is set up", CLOSE_LIMIT, async move {
-            closing::set_up(&mut first, &for_staff).await
+            final_phase::set_up(&mut first, &for_staff).await
         })?;
         let mail = workload::Mailbox::default();
         let setting = WorkloadConfig {
@@ -254,11 +254,11 @@ impl Run {
         let (sales, products) = made.unwrap_or_default();
         let (mut last, for_staff) = (client(20_001), staff.clone());
         self.job("what is unpaid is settled", CLOSE_LIMIT, async move {
-            closing::settle_all(&mut last, &for_staff).await
+            final_phase::settle_all(&mut last, &for_staff).await
         })?;
         let (mut last, for_staff) = (client(20_003), staff.clone());
         self.job("nobody is asked for money any more", CLOSE_LIMIT, async move {
-            closing::settle_payments(&mut last, &for_staff).await
+            final_phase::settle_payments(&mut last, &for_staff).await
         })?;
         let sellers: Vec<_> = sales
             .chunks(sales.len().div_ceil(SELLERS).max(1))
@@ -267,7 +267,7 @@ impl Run {
                 let (mut seller, staff) = (client(number), staff.clone());
                 let (sales, fresh) = (sales.to_vec(), fresh.clone());
                 self.client_runtime.runtime.spawn(async move {
-                    closing::sell_out(&mut seller, &staff, &sales, &fresh).await
+                    final_phase::sell_out(&mut seller, &staff, &sales, &fresh).await
                 })
             })
             .collect();
@@ -280,7 +280,7 @@ impl Run {
         stage.recorder.record_event(SOLD_OUT_PHASE, Value::Null);
         let (mut last, to) = (client(20_002), dir.to_owned());
         self.job("every node is dumped", CLOSE_LIMIT, async move {
-            closing::dump(&mut last, &staff, nodes, &sales, &products, &to).await
+            final_phase::dump(&mut last, &staff, nodes, &sales, &products, &to).await
         })?;
         stage.recorder.close()?;
         for at in 0..nodes {

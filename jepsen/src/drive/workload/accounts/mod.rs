@@ -5,19 +5,19 @@
 //! the requests of one batch run at the same time; when the last of them has its answer, the story
 //! goes on.
 
-mod arrival;
-mod cast;
-mod duel;
-mod life;
+mod admin_race;
+mod context;
+mod lifecycle;
 pub(super) mod mailbox;
+mod registration;
 
 use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::time::Duration;
 
-use self::cast::Cast;
-use self::duel::Duel;
-use self::life::Life;
+use self::admin_race::Duel;
+use self::context::Cast;
+use self::lifecycle::Life;
 use super::{IDLE, Route, Sale, Step, Workload, WorkloadConfig};
 use crate::record::invocation::{Invocation, Reply};
 

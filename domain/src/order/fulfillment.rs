@@ -3,7 +3,7 @@
 use super::command::{
     OrderCancel, OrderConfirm, OrderDeliver, OrderRefund, OrderReturn, OrderShip, ReturnReceive,
 };
-use super::life::{done, enter, find, give_back, named, owned, take_back};
+use super::lifecycle::{done, enter, find, give_back, named, owned, take_back};
 use super::row::{EndReason, Order, Status};
 use crate::draft::Draft;
 use crate::field;

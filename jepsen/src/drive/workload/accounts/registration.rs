@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::cast::{Cast, all_never, login_of};
+use super::context::{Cast, all_never, login_of};
 use super::{Batch, Next};
 use crate::record::account::{self, Login, Person};
 use crate::record::invocation::{Invocation, Reply};

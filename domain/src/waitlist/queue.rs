@@ -13,7 +13,7 @@ use crate::kernel::id::{OrderId, UserId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{LINE_QUANTITY_MAX, Revision, WAITLIST_ENTRIES_MAX};
 use crate::order::row::Order;
-use crate::stock::moves::pool_of;
+use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::View;
 

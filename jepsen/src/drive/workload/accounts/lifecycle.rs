@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use super::arrival::{Arrival, Progress, TRIES, mail_until};
-use super::cast::{Cast, all_never, login_of};
+use super::context::{Cast, all_never, login_of};
+use super::registration::{Arrival, Progress, TRIES, mail_until};
 use super::{Batch, Next, Story};
 use crate::record::account::{self, Change, Login, Person};
 use crate::record::invocation::Reply;

@@ -10,7 +10,7 @@ use crate::kernel::actor::Actor;
 use crate::kernel::id::UserId;
 use crate::kernel::value::Money;
 use crate::kernel::version::Level;
-use crate::order::life::owned;
+use crate::order::lifecycle::owned;
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, user};

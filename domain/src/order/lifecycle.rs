@@ -13,7 +13,7 @@ use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::facts::RefundReason;
 use crate::payment::{hold, state};
 use crate::seeded::orders as seeded;
-use crate::stock::moves::{Cause, shift};
+use crate::stock::movements::{Cause, shift};
 use crate::stock::row::{PoolId, Reason, Usage};
 use crate::view::View;
 

@@ -1,7 +1,7 @@
 //! Two admins, the only ones, demote each other at once; then a tool promotes the loser again.
 
-use super::arrival::{Arrival, Progress};
-use super::cast::{Cast, login_of};
+use super::context::{Cast, login_of};
+use super::registration::{Arrival, Progress};
 use super::{Next, Story};
 use crate::record::account::{self, Change, Login, Person};
 use crate::record::invocation::Reply;
