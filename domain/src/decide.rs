@@ -110,9 +110,9 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
     let Command { actor, newcomer, action, .. } = command;
     let mut draft = Draft::new(view, stamp);
     let is_tick = matches!(action, Action::Tick(_)) && *actor == Actor::Node;
-    if let (Action::OutageEnd(ask), Actor::Node) = (action, *actor) {
+    if let (Action::OutageEnd(fields), Actor::Node) = (action, *actor) {
         // Before the sweep, which would expire the holds that get more time.
-        extension::end_outage(&mut draft, *ask);
+        extension::end_outage(&mut draft, *fields);
     }
     sweep::sweep(&mut draft, is_tick);
     let actor = match session::resolve(&mut draft, *actor) {
@@ -122,7 +122,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
             return refuse(draft, refusal);
         }
     };
-    let is_settled = sweep::settle(&mut draft, actor, &action.touches());
+    let is_current = sweep::catch_up(&mut draft, actor, &action.touches());
     // Those who wait come before whoever asks now.
     promotion::run(&mut draft);
     draft.act_as(actor);
@@ -154,7 +154,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
     if newcomer.as_ref().is_some_and(|new| !user::has_their_key(&mut draft, new)) {
         return refuse(draft, Refusal::DataKeyDiffers);
     }
-    if !is_settled {
+    if !is_current {
         // What was settled stays, so a repeat gets further.
         return refuse(draft, Refusal::Backlog);
     }
@@ -165,7 +165,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
                 user::keep(&mut draft, new);
             }
             audit::record(&mut draft, actor, action.name(), action.reason(), &done);
-            (Outcome::Done(serve_lines(&mut draft, done)), true)
+            (Outcome::Done(serve_waitlists(&mut draft, done)), true)
         }
         Err(refusal) => {
             let is_fine = draft.changes() == background || refusal.may_write();
@@ -180,7 +180,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
 }
 
 /// Hands on what the command freed, and shows the stock as that leaves it.
-fn serve_lines<V: View>(draft: &mut Draft<'_, V>, mut done: Done) -> Done {
+fn serve_waitlists<V: View>(draft: &mut Draft<'_, V>, mut done: Done) -> Done {
     draft.act_as(Actor::Node);
     promotion::run(draft);
     if let Done::Product(_, pool) | Done::Sale(_, pool, _) | Done::Stock(pool) = &mut done {
@@ -212,12 +212,13 @@ pub fn early_refusal(
         return create::target(&mut draft_at(later), *target).err();
     }
     // An order of a whole wishlist is never refused here: the list may be another by now.
-    let (Action::OrderCreate(ask), Some(customer)) = (&command.action, command.actor.user()) else {
+    let (Action::OrderCreate(fields), Some(customer)) = (&command.action, command.actor.user())
+    else {
         return None;
     };
     let mut draft = draft_at(later);
     // A few reads per line say whether an early refusal is possible at all; most often it is not.
-    let possible = create::sums(&ask.lines).into_iter().any(|(pool, quantity)| {
+    let possible = create::sums(&fields.lines).into_iter().any(|(pool, quantity)| {
         // Without a pool there is no such product or sale either.
         let Some(units) = draft.get::<Pool>(pool) else { return true };
         let (product, closed) = match pool {
@@ -232,13 +233,13 @@ pub fn early_refusal(
         closed
             || quantity > LINE_QUANTITY_MAX
             || units.accounts.available < u64::from(quantity)
-            || (ask.address.is_none() && is_shipped())
+            || (fields.address.is_none() && is_shipped())
     });
     if !possible || receipt_key(command).is_some_and(|key| find_receipt(view, key.scope).is_some())
     {
         return None;
     }
-    let refusal = create::refusal(&mut draft, customer, ask)?;
+    let refusal = create::refusal(&mut draft, customer, fields)?;
     let stands = if let Refusal::SoldOut { pool, .. } = &refusal {
         let nothing_is_due = view.next_due().is_none_or(|at| later < at);
         // Those who wait are served first, and may leave some.
@@ -246,7 +247,7 @@ pub fn early_refusal(
         let is_shared_out = draft.get::<Pool>(*pool).is_some_and(has_units);
         nothing_is_due || !(is_shared_out || unpaid::may_be_refilled(view, *pool, later))
     } else if matches!(refusal, Refusal::SaleClosed { .. }) {
-        let by_log_time = || create::refusal(&mut draft_at(log_time), customer, ask);
+        let by_log_time = || create::refusal(&mut draft_at(log_time), customer, fields);
         later == log_time || by_log_time().as_ref() == Some(&refusal)
     } else {
         refusal.needs_current_rows() || matches!(refusal, Refusal::SaleNotOpen { .. })

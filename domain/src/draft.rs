@@ -35,13 +35,13 @@ pub(crate) struct Draft<'a, V: View> {
     stamp: Stamp,
     acting: Actor,
     /// Who the journal names: the node until somebody else did anything.
-    named: Actor,
+    attributed_to: Actor,
     slots: BTreeMap<(TableId, Key), Slot>,
     written: usize,
     movements: Vec<LedgerEntry>,
     facts: Vec<Fact>,
     /// Rows that the decision itself gave an id.
-    named_rows: u16,
+    derived_ids: u16,
     base_next_due: OnceCell<Option<Millis>>,
 }
 
@@ -52,12 +52,12 @@ impl<'a, V: View> Draft<'a, V> {
             base,
             stamp,
             acting: Actor::Node,
-            named: Actor::Node,
+            attributed_to: Actor::Node,
             slots: BTreeMap::new(),
             written: 0,
             movements: Vec::new(),
             facts: Vec::new(),
-            named_rows: 0,
+            derived_ids: 0,
             base_next_due: OnceCell::new(),
         }
     }
@@ -84,8 +84,8 @@ impl<'a, V: View> Draft<'a, V> {
 
     /// The bits of an id for a row that nobody proposed: each call gives others.
     pub(crate) fn new_id(&mut self) -> u128 {
-        let id = derived(self.stamp, self.named_rows);
-        self.named_rows = self.named_rows.saturating_add(1);
+        let id = derived(self.stamp, self.derived_ids);
+        self.derived_ids = self.derived_ids.saturating_add(1);
         id
     }
 
@@ -206,15 +206,15 @@ impl<'a, V: View> Draft<'a, V> {
     }
 
     /// Enters units that moved into the ledger; the caller has changed the accounts.
-    pub(crate) fn enter(&mut self, mut entry: LedgerEntry) {
+    pub(crate) fn record_movement(&mut self, mut entry: LedgerEntry) {
         entry.by_node = self.acting == Actor::Node;
-        self.named = self.who();
+        self.attributed_to = self.attribution();
         self.movements.push(entry);
     }
 
     /// Publishes a fact.
     pub(crate) fn publish(&mut self, fact: Fact) {
-        self.named = self.who();
+        self.attributed_to = self.attribution();
         self.facts.push(fact);
     }
 
@@ -224,8 +224,8 @@ impl<'a, V: View> Draft<'a, V> {
     }
 
     /// Once the asker did anything, the journal is theirs.
-    fn who(&self) -> Actor {
-        if self.acting == Actor::Node { self.named } else { self.acting }
+    fn attribution(&self) -> Actor {
+        if self.acting == Actor::Node { self.attributed_to } else { self.acting }
     }
 
     /// The movements so far.
@@ -237,7 +237,7 @@ impl<'a, V: View> Draft<'a, V> {
     pub(crate) fn finish(self) -> (Journal, Vec<Change>) {
         let journal = Journal {
             stamp: self.stamp,
-            actor: self.named,
+            actor: self.attributed_to,
             receipt: None,
             movements: self.movements,
             facts: self.facts,

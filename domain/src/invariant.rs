@@ -155,7 +155,7 @@ struct OrderUnits {
 }
 
 #[derive(Clone, Copy, Default)]
-struct Use {
+struct UsageSums {
     used: i128,
     holding: Option<OrderId>,
     holds: u32,
@@ -163,7 +163,7 @@ struct Use {
 
 /// Who waits for a pool.
 #[derive(Default)]
-struct Line {
+struct Waiters {
     customers: BTreeSet<UserId>,
     entries: u32,
     /// The fewest units that somebody waits for.
@@ -176,13 +176,13 @@ struct Check {
     now: Millis,
     /// The last revision whose movements are archived.
     archived_until: Option<Revision>,
-    lines: BTreeMap<PoolId, Line>,
+    lines: BTreeMap<PoolId, Waiters>,
     discontinued: BTreeSet<ProductId>,
     places: BTreeMap<UserId, usize>,
     pools: BTreeMap<PoolId, Pool>,
     sums: BTreeMap<PoolId, PoolSums>,
     units: BTreeMap<(OrderId, PoolId), OrderUnits>,
-    uses: BTreeMap<(SaleId, UserId), Use>,
+    uses: BTreeMap<(SaleId, UserId), UsageSums>,
     money: BTreeMap<Currency, (i128, i128)>,
     /// What providers have to be asked.
     calls: BTreeMap<PaymentId, Call>,

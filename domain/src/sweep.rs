@@ -107,20 +107,20 @@ fn forget_timer<V: View>(draft: &mut Draft<'_, V>, id: ProductId) {
 /// Brings the rows that a command touches to its own instant. Answers whether that is done: if they
 /// need more changes than fit into one log entry, nothing can be decided yet.
 #[must_use]
-pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, actor: Actor, touches: &[Touch]) -> bool {
+pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, actor: Actor, touches: &[Touch]) -> bool {
     let mut needs: Vec<(PoolId, u64)> = Vec::new();
-    let mut is_settled = true;
+    let mut is_current = true;
     for touch in touches {
-        is_settled &= match *touch {
-            Touch::Order(id) => settle_order(draft, id),
-            Touch::Sale(id) => settle_sale(draft, id),
+        is_current &= match *touch {
+            Touch::Order(id) => catch_up_order(draft, id),
+            Touch::Sale(id) => catch_up_sale(draft, id),
             Touch::OwnHold(sale) => {
-                actor.user().is_none_or(|customer| settle_hold(draft, sale, customer))
+                actor.user().is_none_or(|customer| catch_up_hold(draft, sale, customer))
             }
-            Touch::Hold(sale, customer) => settle_hold(draft, sale, customer),
+            Touch::Hold(sale, customer) => catch_up_hold(draft, sale, customer),
             Touch::OwnWishlist => actor.user().is_none_or(|customer| {
                 let lines = wishlist::rules::lines(draft, customer);
-                settle(draft, actor, &order::create::touches(&lines, Touch::OwnHold))
+                catch_up(draft, actor, &order::create::touches(&lines, Touch::OwnHold))
             }),
             Touch::Units(pool, quantity) => {
                 needs.push((pool, quantity));
@@ -134,29 +134,29 @@ pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, actor: Actor, touches: &
         };
     }
     for (pool, quantity) in needs {
-        is_settled &= settle_pool(draft, pool, quantity);
+        is_current &= catch_up_pool(draft, pool, quantity);
     }
-    is_settled || seeded::ignores_backlog()
+    is_current || seeded::ignores_backlog()
 }
 
-fn settle_hold<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, customer: UserId) -> bool {
+fn catch_up_hold<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, customer: UserId) -> bool {
     let usage = draft.get::<Usage>((sale, customer));
     let holding = usage.and_then(|usage| usage.holding);
-    holding.is_none_or(|order| settle_order(draft, order))
+    holding.is_none_or(|order| catch_up_order(draft, order))
 }
 
-fn settle_order<V: View>(draft: &mut Draft<'_, V>, id: OrderId) -> bool {
+fn catch_up_order<V: View>(draft: &mut Draft<'_, V>, id: OrderId) -> bool {
     extension::later::catch_up(draft, id);
     let due_at = draft.get::<Order>(id).and_then(|order| order.due_at);
-    settle_row(draft, due_at, DueRow::Order(id))
+    catch_up_row(draft, due_at, DueRow::Order(id))
 }
 
-fn settle_sale<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> bool {
+fn catch_up_sale<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> bool {
     let due_at = draft.get::<Sale>(id).and_then(|sale| sale.due_at);
-    settle_row(draft, due_at, DueRow::Sale(id))
+    catch_up_row(draft, due_at, DueRow::Sale(id))
 }
 
-fn settle_row<V: View>(draft: &mut Draft<'_, V>, due_at: Option<Millis>, row: DueRow) -> bool {
+fn catch_up_row<V: View>(draft: &mut Draft<'_, V>, due_at: Option<Millis>, row: DueRow) -> bool {
     if !is_due(due_at, draft.now()) {
         return true;
     }
@@ -168,7 +168,7 @@ fn settle_row<V: View>(draft: &mut Draft<'_, V>, due_at: Option<Millis>, row: Du
 }
 
 /// Has the overdue orders of a pool give back their units, oldest first, until it covers the need.
-fn settle_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -> bool {
+fn catch_up_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -> bool {
     if !is_short(draft, pool, quantity) {
         return true;
     }

@@ -57,20 +57,20 @@ impl Rule for AddressRemove {
 pub(crate) fn add<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &AddressAdd,
+    command: &AddressAdd,
 ) -> Result<Done, Refusal> {
-    require_fits(&ask.body)?;
+    require_fits(&command.body)?;
     let own = own(draft, customer);
     if own.len() >= ADDRESSES_MAX {
         return Err(Refusal::AddressLimit);
     }
-    if draft.get::<Address>((customer, ask.id)).is_some() {
+    if draft.get::<Address>((customer, command.id)).is_some() {
         return Err(Refusal::IdInUse);
     }
     let address = draft.put(Address {
         customer,
-        id: ask.id,
-        body: ask.body.clone(),
+        id: command.id,
+        body: command.body.clone(),
         is_default: own.is_empty(),
         row: RowStamp::default(), // The draft sets it.
     });
@@ -81,17 +81,17 @@ pub(crate) fn add<V: View>(
 fn update<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &AddressUpdate,
+    command: &AddressUpdate,
 ) -> Result<Done, Refusal> {
-    require_fits(&ask.body)?;
-    let address = named(draft, customer, ask.id, Some(ask.if_version))?;
-    if ask.make_default {
+    require_fits(&command.body)?;
+    let address = load(draft, customer, command.id, Some(command.if_version))?;
+    if command.make_default {
         for id in own(draft, customer) {
-            mark(draft, (customer, id), id == ask.id);
+            mark(draft, (customer, id), id == command.id);
         }
     }
-    let is_default = address.is_default || ask.make_default;
-    let body = ask.body.clone();
+    let is_default = address.is_default || command.make_default;
+    let body = command.body.clone();
     Ok(Done::Address(draft.put(Address { body, is_default, ..(*address).clone() })))
 }
 
@@ -99,11 +99,11 @@ fn update<V: View>(
 fn remove<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: AddressRemove,
+    command: AddressRemove,
 ) -> Result<Done, Refusal> {
-    let address = named(draft, customer, ask.id, ask.if_version)?;
-    let oldest_left = own(draft, customer).into_iter().find(|id| *id != ask.id);
-    draft.delete::<Address>((customer, ask.id));
+    let address = load(draft, customer, command.id, command.if_version)?;
+    let oldest_left = own(draft, customer).into_iter().find(|id| *id != command.id);
+    draft.delete::<Address>((customer, command.id));
     if let Some(heir) = oldest_left.filter(|_| address.is_default) {
         mark(draft, (customer, heir), true);
     }
@@ -122,7 +122,7 @@ fn require_fits(body: &Sealed) -> Result<(), Refusal> {
 }
 
 /// The customer's address of this id and version. Another customer's is not found.
-fn named<V: View>(
+fn load<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
     id: AddressId,

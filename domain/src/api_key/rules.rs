@@ -43,18 +43,18 @@ impl Rule for ApiKeyRevoke {
     }
 }
 
-fn create<V: View>(draft: &mut Draft<'_, V>, ask: &ApiKeyCreate) -> Result<Done, Refusal> {
-    field::require(is_text(&ask.name, NAME_CHARS_MAX, false), "/name", "invalid")?;
-    field::require((1..=LIFE_MAX_MS).contains(&ask.life_ms), "/ttl_seconds", "out_of_range")?;
-    field::require(ask.networks.len() <= NETWORKS_MAX, "/networks", "too_many")?;
-    let are_valid = ask.networks.iter().all(|network| network.is_valid());
+fn create<V: View>(draft: &mut Draft<'_, V>, command: &ApiKeyCreate) -> Result<Done, Refusal> {
+    field::require(is_text(&command.name, NAME_CHARS_MAX, false), "/name", "invalid")?;
+    field::require((1..=LIFE_MAX_MS).contains(&command.life_ms), "/ttl_seconds", "out_of_range")?;
+    field::require(command.networks.len() <= NETWORKS_MAX, "/networks", "too_many")?;
+    let are_valid = command.networks.iter().all(|network| network.is_valid());
     field::require(are_valid, "/networks", "invalid")?;
-    let owner = draft.get::<User>(ask.owner).filter(|owner| owner.is_active());
+    let owner = draft.get::<User>(command.owner).filter(|owner| owner.is_active());
     let owner = owner.ok_or_else(|| field::invalid("/owner_id", "invalid"))?;
-    field::require(ask.scopes != Scopes::default(), "/scopes", "required")?;
+    field::require(command.scopes != Scopes::default(), "/scopes", "required")?;
     let is_fit = |scope: Permission| scope.is_scope() && scope.allows(owner.role);
-    field::require(ask.scopes.list().all(is_fit), "/scopes", "not_allowed")?;
-    if draft.get::<ApiKey>(ask.id).is_some() {
+    field::require(command.scopes.list().all(is_fit), "/scopes", "not_allowed")?;
+    if draft.get::<ApiKey>(command.id).is_some() {
         return Err(Refusal::IdInUse);
     }
     let (first, last) = (REVISIONS.0, REVISIONS.1);
@@ -62,13 +62,13 @@ fn create<V: View>(draft: &mut Draft<'_, V>, ask: &ApiKeyCreate) -> Result<Done,
     let keys = draft.base().scan::<ApiKeysByTicket>(first, last, KEYS_MAX);
     field::require(keys.len() < KEYS_MAX, "", "too_many")?;
     Ok(Done::ApiKey(draft.put(ApiKey {
-        id: ask.id,
-        owner: ask.owner,
-        name: ask.name.clone(),
-        secret: ask.secret,
-        scopes: ask.scopes,
-        networks: ask.networks.clone(),
-        expires_at: draft.now().plus(ask.life_ms),
+        id: command.id,
+        owner: command.owner,
+        name: command.name.clone(),
+        secret: command.secret,
+        scopes: command.scopes,
+        networks: command.networks.clone(),
+        expires_at: draft.now().plus(command.life_ms),
         row: RowStamp::default(), // The draft sets it.
     })))
 }

@@ -47,7 +47,7 @@ pub(crate) fn notify<V: View>(draft: &mut Draft<'_, V>, user: UserId, notice: No
 /// Tells the customer that their order went on or ended, if they have an account to write to.
 pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     let status = order.status;
-    let is_news = match status {
+    let is_notifiable = match status {
         Status::Paid
         | Status::Shipping
         | Status::Delivered
@@ -59,7 +59,7 @@ pub(crate) fn notify_of_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) 
         Status::PaymentPending | Status::ReturnRequested | Status::Confirmed => false,
     };
     let has_account = |user: &User| user.account.is_some() && user.is_active();
-    if is_news && draft.get::<User>(order.customer).as_deref().is_some_and(has_account) {
+    if is_notifiable && draft.get::<User>(order.customer).as_deref().is_some_and(has_account) {
         notify(draft, order.customer, Notice::Order { order: order.id, status });
     }
 }
@@ -102,7 +102,7 @@ pub(crate) fn call<V: View>(draft: &mut Draft<'_, V>, call: PaymentCall, wait_ms
 }
 
 /// There is news of a payment: a look-up that waits for its next attempt is due now.
-pub(crate) fn hurry_lookup<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) {
+pub(crate) fn expedite_lookup<V: View>(draft: &mut Draft<'_, V>, payment: PaymentId) {
     let (id, now) = (EffectId::new(payment.get()), draft.now());
     let waits = |effect: &Effect| {
         now < effect.next_at && matches!(effect.work, Work::Payment(it) if it.call == Call::Lookup)
@@ -143,11 +143,11 @@ fn add<V: View>(draft: &mut Draft<'_, V>, id: EffectId, work: Work, give_up_at: 
 }
 
 /// Takes note of an attempt. One that was reported already changes nothing.
-fn report<V: View>(draft: &mut Draft<'_, V>, ask: &EffectReport) -> Result<Done, Refusal> {
+fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<Done, Refusal> {
     let now = draft.now();
-    let effect = draft.get::<Effect>(ask.id);
-    let effect = effect.filter(|it| !it.failed && it.attempts == ask.attempts);
-    let (code, next_at) = match (&ask.attempt, &effect) {
+    let effect = draft.get::<Effect>(command.id);
+    let effect = effect.filter(|it| !it.failed && it.attempts == command.attempts);
+    let (code, next_at) = match (&command.attempt, &effect) {
         (Attempt::Begun, None) => return Err(Refusal::NotFound(Kind::Effect)),
         (_, None) => return Ok(Done::Accepted),
         (Attempt::Begun, Some(effect)) => {
@@ -160,7 +160,7 @@ fn report<V: View>(draft: &mut Draft<'_, V>, ask: &EffectReport) -> Result<Done,
         (Attempt::Done, Some(effect)) => {
             // What became of a payment is settled with its order, and the effect follows.
             if matches!(effect.work, Work::Mail(_)) {
-                draft.delete::<Effect>(ask.id);
+                draft.delete::<Effect>(command.id);
             }
             return Ok(Done::Accepted);
         }

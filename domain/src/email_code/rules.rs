@@ -49,16 +49,16 @@ impl Rule for EmailCodeConfirm {
 /// anybody can ask for a code. For signing up, an address that has an account
 /// is told so by mail instead; for a new password, one that has none gets nothing. The outcome is
 /// the same in all cases.
-fn request<V: View>(draft: &mut Draft<'_, V>, ask: &EmailCodeRequest) -> Result<Done, Refusal> {
-    field::require(ask.letter.0.len() <= SEALED_BYTES_MAX, "", "too_long")?;
+fn request<V: View>(draft: &mut Draft<'_, V>, command: &EmailCodeRequest) -> Result<Done, Refusal> {
+    field::require(command.letter.0.len() <= SEALED_BYTES_MAX, "", "too_long")?;
     let now = draft.now();
-    let before = draft.get::<EmailCode>(EmailCode::key_of((ask.purpose, ask.email)));
+    let before = draft.get::<EmailCode>(EmailCode::key_of((command.purpose, command.email)));
     let (counted_from, sends) = may_send(before.as_deref(), draft)?;
-    if draft.get::<Effect>(ask.effect).is_some() {
+    if draft.get::<Effect>(command.effect).is_some() {
         return Err(Refusal::IdInUse);
     }
-    let owner = by_email(draft.base(), ask.email).and_then(|id| draft.get::<User>(id));
-    let is_sent = match ask.purpose {
+    let owner = by_email(draft.base(), command.email).and_then(|id| draft.get::<User>(id));
+    let is_sent = match command.purpose {
         CodePurpose::SignUp => owner.is_none(),
         CodePurpose::PasswordReset => match &owner {
             Some(user) => user.is_active(),
@@ -68,9 +68,9 @@ fn request<V: View>(draft: &mut Draft<'_, V>, ask: &EmailCodeRequest) -> Result<
     // A code that is not sent expires at once, but the request still counts.
     let expires_at = if is_sent { now.plus(CODE_LIFE_MS) } else { now };
     draft.put(EmailCode {
-        purpose: ask.purpose,
-        email: ask.email,
-        mac: ask.mac,
+        purpose: command.purpose,
+        email: command.email,
+        mac: command.mac,
         attempts: 0,
         sent_at: now,
         expires_at,
@@ -80,9 +80,9 @@ fn request<V: View>(draft: &mut Draft<'_, V>, ask: &EmailCodeRequest) -> Result<
         row: RowStamp::default(), // The draft sets it.
     });
     if is_sent {
-        let letter = Mail::Letter { sealed: ask.letter.clone(), expires_at };
-        effect::mail(draft, ask.effect, letter);
-    } else if let (CodePurpose::SignUp, Some(user)) = (ask.purpose, owner) {
+        let letter = Mail::Letter { sealed: command.letter.clone(), expires_at };
+        effect::mail(draft, command.effect, letter);
+    } else if let (CodePurpose::SignUp, Some(user)) = (command.purpose, owner) {
         effect::notify(draft, user.id, Notice::AlreadyRegistered);
     }
     Ok(Done::Accepted)
@@ -110,17 +110,17 @@ fn may_send<V: View>(
 }
 
 /// Exchanges the right code for a proof, once. A wrong one counts, whatever node it was typed at.
-fn confirm<V: View>(draft: &mut Draft<'_, V>, ask: &EmailCodeConfirm) -> Result<Done, Refusal> {
+fn confirm<V: View>(draft: &mut Draft<'_, V>, command: &EmailCodeConfirm) -> Result<Done, Refusal> {
     let now = draft.now();
-    let key = EmailCode::key_of((CodePurpose::SignUp, ask.email));
+    let key = EmailCode::key_of((CodePurpose::SignUp, command.email));
     let code = draft.get::<EmailCode>(key).filter(|code| code.is_live(now));
     let code = code.ok_or(Refusal::CodeInvalid)?;
-    if !code.matches(&ask.mac) {
+    if !code.matches(&command.mac) {
         let attempts = code.attempts.saturating_add(seeded::one_try());
         draft.put(EmailCode { attempts, ..(*code).clone() });
         return Err(Refusal::CodeInvalid);
     }
-    let proof = Proof { hash: ask.proof, expires_at: now.plus(PROOF_LIFE_MS) };
+    let proof = Proof { hash: command.proof, expires_at: now.plus(PROOF_LIFE_MS) };
     let code = Arc::unwrap_or_clone(code);
     draft.put(EmailCode { proof: Some(proof), expires_at: now, ..code });
     Ok(Done::Accepted)

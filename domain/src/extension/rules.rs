@@ -9,7 +9,7 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::id::{OrderId, SaleId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{Millis, Revision};
-use crate::order::lifecycle::{done, named};
+use crate::order::lifecycle::{done, load};
 use crate::order::row::{LiveOrdersByPool, Status};
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
@@ -71,7 +71,7 @@ fn extend_order<V: View>(
     id: OrderId,
     more: MoreTime,
 ) -> Result<Done, Refusal> {
-    let order = named(draft, id)?;
+    let order = load(draft, id)?;
     let Some(pay_by) = order.pay_by.filter(|_| order.status == Status::PaymentPending) else {
         return Err(Refusal::WrongStatus { status: order.status });
     };
@@ -82,7 +82,7 @@ fn extend_order<V: View>(
     let fits = pay_by < end && end <= draft.now().plus(LATEST_MS);
     field::require(fits, pointer(more), "out_of_range")?;
     later::store(draft, later::until(&order, end, order.extended));
-    Ok(done(named(draft, id)?))
+    Ok(done(load(draft, id)?))
 }
 
 /// Gives the unpaid orders of a sale more time. Those that last longer anyway stay as they are.
@@ -111,11 +111,11 @@ fn extend_sale<V: View>(
 
 /// Notes that there was no majority for a while, so that the holds that ran get that time back. An
 /// outage counts once, whoever reports it.
-pub(crate) fn end_outage<V: View>(draft: &mut Draft<'_, V>, ask: OutageEnd) {
+pub(crate) fn end_outage<V: View>(draft: &mut Draft<'_, V>, command: OutageEnd) {
     let settings = draft.settings();
     let rows = draft.base().rows::<Extension>(Revision::new(0), LATELY_MAX);
     let outages = rows.iter().filter(|row| row.sale.is_none()).map(|row| row.stamp.now);
-    let since = outages.chain([ask.since]).max().unwrap_or(ask.since);
+    let since = outages.chain([command.since]).max().unwrap_or(command.since);
     let length_ms = draft.now().get().saturating_sub(since.get());
     if length_ms > settings.outage_grace_min_ms && later::has_holds(draft.base()) {
         let more = MoreTime::Add(length_ms.min(settings.outage_grace_max_ms));

@@ -11,25 +11,26 @@ use crate::view::View;
 /// Whether a Tick would go through any row.
 pub fn is_due(view: &impl View, now: Millis) -> bool {
     let (marks, settings) = (view.retention(), view.settings());
-    let over = Over::at(now, settings.receipt_retention_ms, settings.event_retention_ms);
-    has_next(view, marks.receipts, |row| over.receipt(row))
-        || has_next(view, marks.facts, |row| over.facts(row))
+    let cutoffs = Cutoffs::at(now, settings.receipt_retention_ms, settings.event_retention_ms);
+    has_next(view, marks.receipts, |row| cutoffs.receipt(row))
+        || has_next(view, marks.facts, |row| cutoffs.facts(row))
 }
 
 /// Drops what is over, at most `room` rows; answers whether there may be more.
 pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
     let settings = draft.settings();
-    let over = Over::at(draft.now(), settings.receipt_retention_ms, settings.event_retention_ms);
+    let cutoffs =
+        Cutoffs::at(draft.now(), settings.receipt_retention_ms, settings.event_retention_ms);
     let before = draft.get::<Retention>(()).map(|row| *row).unwrap_or_default();
     let mut marks = before;
     let mut left = room;
-    if has_next(draft.base(), marks.receipts, |row| over.receipt(row)) {
+    if has_next(draft.base(), marks.receipts, |row| cutoffs.receipt(row)) {
         let rows = draft.rows_before::<Journal>(after(marks.receipts), left);
-        for row in rows.iter().take_while(|row| over.receipt(row)) {
+        for row in rows.iter().take_while(|row| cutoffs.receipt(row)) {
             left = left.saturating_sub(1);
             let mut kept = Journal { receipt: None, ..(**row).clone() };
             // If both are kept equally long, the row is written once.
-            if marks.facts == marks.receipts && over.facts(row) {
+            if marks.facts == marks.receipts && cutoffs.facts(row) {
                 marks.facts = row.stamp.revision;
                 kept.facts.clear();
             }
@@ -39,9 +40,9 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
             }
         }
     }
-    if left > 0 && has_next(draft.base(), marks.facts, |row| over.facts(row)) {
+    if left > 0 && has_next(draft.base(), marks.facts, |row| cutoffs.facts(row)) {
         let rows = draft.rows_before::<Journal>(after(marks.facts), left);
-        for row in rows.iter().take_while(|row| over.facts(row)) {
+        for row in rows.iter().take_while(|row| cutoffs.facts(row)) {
             left = left.saturating_sub(1);
             marks.facts = row.stamp.revision;
             // The receipt of the same row may have gone in this very draft.
@@ -59,13 +60,13 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
 
 /// What is over at some instant. A row that never had a receipt waits as long as if it had one:
 /// otherwise the mark would have to move, and a Tick be wanted, after every decision without one.
-struct Over {
+struct Cutoffs {
     now: Millis,
     receipts_until: Millis,
     facts_until: Millis,
 }
 
-impl Over {
+impl Cutoffs {
     fn at(now: Millis, receipts_ms: i64, facts_ms: i64) -> Self {
         let before = |span_ms| Millis::new(now.get().saturating_sub(span_ms));
         Self { now, receipts_until: before(receipts_ms), facts_until: before(facts_ms) }

@@ -123,7 +123,7 @@ impl Rule for MasterVersionActivate {
                 MasterState::Active => MasterState::Known,
                 other @ (MasterState::Known | MasterState::Retired) => other,
             };
-            enter(version, state, draft.now());
+            set_state(version, state, draft.now());
         }
         Ok(put(draft, keyring))
     }
@@ -149,7 +149,7 @@ impl Rule for MasterVersionRetire {
             let not_before = not_before.filter(|_| !active);
             return Err(Refusal::KeyVersionInUse { active, wrapped_keys, not_before });
         }
-        enter(version, MasterState::Retired, draft.now());
+        set_state(version, MasterState::Retired, draft.now());
         Ok(put(draft, keyring))
     }
 }
@@ -327,7 +327,7 @@ fn put<V: View>(draft: &mut Draft<'_, V>, keyring: Keyring) -> Done {
     Done::Keyring(Box::new((*draft.put(Keyring { row: RowStamp::default(), ..keyring })).clone()))
 }
 
-fn enter(version: &mut MasterVersion, state: MasterState, now: Millis) {
+fn set_state(version: &mut MasterVersion, state: MasterState, now: Millis) {
     if version.state != state {
         version.state = state;
         version.since = now;

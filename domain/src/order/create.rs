@@ -81,14 +81,14 @@ pub(crate) fn touches(lines: &[WantedLine], hold: impl Fn(SaleId) -> Touch) -> V
 }
 
 /// One wanted pool, with the rows that its checks look at.
-struct Wanted {
+struct ResolvedLine {
     pool: PoolId,
     quantity: u32,
     product: Arc<Product>,
     sale: Option<Arc<Sale>>,
 }
 
-impl Wanted {
+impl ResolvedLine {
     fn unit_price(&self) -> Money {
         self.sale.as_ref().map_or(self.product.price, |sale| sale.price)
     }
@@ -105,26 +105,26 @@ struct Terms {
 pub(crate) fn create<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &OrderCreate,
+    command: &OrderCreate,
     source: Source,
 ) -> Result<Done, Refusal> {
-    let (wanted, address) = named(draft, customer, ask)?;
-    announce(draft, ask);
-    let terms = check(draft, customer, ask, &wanted, source)?;
-    if draft.get::<Order>(ask.id).is_some() {
+    let (wanted, address) = resolve_lines(draft, customer, command)?;
+    announce(draft, command);
+    let terms = check(draft, customer, command, &wanted, source)?;
+    if draft.get::<Order>(command.id).is_some() {
         return Err(Refusal::IdInUse);
     }
     let pay_by = draft.now().plus(terms.pay_within_ms);
     for line in &wanted {
         let quantity = u64::from(line.quantity);
-        shift(draft, line.pool, Reason::Hold, quantity, Cause::order(ask.id));
+        shift(draft, line.pool, Reason::Hold, quantity, Cause::order(command.id));
         if let PoolId::Sale(sale) = line.pool {
             let usage = draft.get::<Usage>((sale, customer));
             let row = RowStamp::default(); // The draft sets it.
             let empty = Usage { sale, customer, used: 0, holding: None, row };
             let mut usage = usage.map_or(empty, |row| *row);
             usage.used = usage.used.checked_add(quantity).expect("S5: at most the limit, 100");
-            usage.holding = Some(ask.id);
+            usage.holding = Some(command.id);
             draft.put(usage);
         }
         if source != Source::Waitlist {
@@ -141,7 +141,7 @@ pub(crate) fn create<V: View>(
         unit_price: line.unit_price().amount,
     });
     draft.publish(Fact::OrderCreated {
-        order: ask.id,
+        order: command.id,
         lines: event_lines.collect(),
         total: terms.total,
         currency: terms.currency,
@@ -156,7 +156,7 @@ pub(crate) fn create<V: View>(
         quantity: line.quantity,
     });
     let order = draft.put(Order {
-        id: ask.id,
+        id: command.id,
         customer,
         lines: lines.collect(),
         total: terms.total,
@@ -183,13 +183,13 @@ pub(crate) fn create<V: View>(
 pub(crate) fn refusal<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &OrderCreate,
+    command: &OrderCreate,
 ) -> Option<Refusal> {
-    let wanted = match named(draft, customer, ask) {
+    let wanted = match resolve_lines(draft, customer, command) {
         Ok((wanted, _)) => wanted,
         Err(refusal) => return Some(refusal),
     };
-    check(draft, customer, ask, &wanted, Source::Direct).err()
+    check(draft, customer, command, &wanted, Source::Direct).err()
 }
 
 /// Units per pool, in the order in which the pools are first named.
@@ -222,30 +222,30 @@ pub(crate) fn target<V: View>(
 
 /// The common checks: fields, named rows, the address; then the lines summed per pool. Answers with
 /// the lines and the address to keep.
-fn named<V: View>(
+fn resolve_lines<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &OrderCreate,
-) -> Result<(Vec<Wanted>, Option<Sealed>), Refusal> {
-    field::require(!ask.lines.is_empty(), "/lines", "required")?;
-    field::require(ask.lines.len() <= LINES_MAX, "/lines", "too_long")?;
-    for (place, line) in ask.lines.iter().enumerate() {
+    command: &OrderCreate,
+) -> Result<(Vec<ResolvedLine>, Option<Sealed>), Refusal> {
+    field::require(!command.lines.is_empty(), "/lines", "required")?;
+    field::require(command.lines.len() <= LINES_MAX, "/lines", "too_long")?;
+    for (place, line) in command.lines.iter().enumerate() {
         if !(1..=LINE_QUANTITY_MAX).contains(&line.quantity) {
             return Err(field::invalid(format!("/lines/{place}/quantity"), "out_of_range"));
         }
     }
-    require_fits(ask.address.as_ref())?;
-    let mut wanted = Vec::with_capacity(ask.lines.len());
-    for (pool, quantity) in sums(&ask.lines) {
+    require_fits(command.address.as_ref())?;
+    let mut wanted = Vec::with_capacity(command.lines.len());
+    for (pool, quantity) in sums(&command.lines) {
         let (product, sale) = target(draft, pool)?;
-        wanted.push(Wanted { pool, quantity, product, sale });
+        wanted.push(ResolvedLine { pool, quantity, product, sale });
     }
-    let address = address(draft, customer, ask.address.as_ref())?;
+    let address = address(draft, customer, command.address.as_ref())?;
     let addressed = address.is_some() || wanted.iter().all(|line| line.product.no_shipping);
     field::require(addressed, "/address", "required")?;
     for line in &wanted {
         if line.quantity > LINE_QUANTITY_MAX {
-            let place = ask.lines.iter().rposition(|asked| asked.target == line.pool);
+            let place = command.lines.iter().rposition(|asked| asked.target == line.pool);
             let pointer = format!("/lines/{}/quantity", place.unwrap_or(0));
             return Err(field::invalid(pointer, "out_of_range"));
         }
@@ -279,8 +279,8 @@ pub(crate) fn address<V: View>(
 fn check<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &OrderCreate,
-    wanted: &[Wanted],
+    command: &OrderCreate,
+    wanted: &[ResolvedLine],
     source: Source,
 ) -> Result<Terms, Refusal> {
     let offers = wanted.iter().map(|line| (&*line.product, line.sale.as_deref()));
@@ -288,7 +288,7 @@ fn check<V: View>(
     let settings = draft.settings();
     let terms = price(wanted, settings.pay_within_ms)?;
     let total = Money { amount: terms.total, currency: terms.currency };
-    if ask.expected_total.is_some_and(|seen| seen != total) {
+    if command.expected_total.is_some_and(|seen| seen != total) {
         return Err(Refusal::PriceChanged { total });
     }
     check_customer(draft, customer, settings.max_pending_orders, wanted)?;
@@ -333,8 +333,8 @@ pub(crate) fn require_open<'a>(
     sales().try_for_each(|sale| require_not_over(sale, now))
 }
 
-fn price(wanted: &[Wanted], pay_within_ms: i64) -> Result<Terms, Refusal> {
-    let first = wanted.first().map(Wanted::unit_price);
+fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> {
+    let first = wanted.first().map(ResolvedLine::unit_price);
     let currency = first.ok_or_else(|| field::invalid("/lines", "required"))?.currency;
     if wanted.iter().any(|line| line.unit_price().currency != currency) {
         return Err(Refusal::CurrencyMixed);
@@ -356,7 +356,7 @@ fn check_customer<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
     limit: u32,
-    wanted: &[Wanted],
+    wanted: &[ResolvedLine],
 ) -> Result<(), Refusal> {
     let sales = || wanted.iter().filter_map(|line| Some((line.sale.as_ref()?, line.quantity)));
     for (sale, _) in sales() {

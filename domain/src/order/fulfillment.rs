@@ -3,7 +3,7 @@
 use super::command::{
     OrderCancel, OrderConfirm, OrderDeliver, OrderRefund, OrderReturn, OrderShip, ReturnReceive,
 };
-use super::lifecycle::{done, enter, find, give_back, named, owned, take_back};
+use super::lifecycle::{accept_return, done, find, load, load_own, release_units, transition};
 use super::row::{EndReason, Order, Status};
 use crate::draft::Draft;
 use crate::field;
@@ -99,7 +99,7 @@ impl Rule for OrderReturn {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        send_back(draft, user(actor)?, self)
+        request_return(draft, user(actor)?, self)
     }
 }
 
@@ -121,9 +121,9 @@ impl Rule for ReturnReceive {
 fn cancel<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
-    ask: &OrderCancel,
+    command: &OrderCancel,
 ) -> Result<Done, Refusal> {
-    let (mut order, own) = reachable(draft, actor, ask.id)?;
+    let (mut order, own) = reachable(draft, actor, command.id)?;
     let status = order.status;
     if status != Status::PaymentPending && status != Status::Paid {
         return Err(Refusal::NotCancelable { status });
@@ -133,13 +133,13 @@ fn cancel<V: View>(
     }
     order.reason = Some(if own { EndReason::ByCustomer } else { EndReason::ByStaff });
     if status == Status::Paid {
-        give_back(draft, &order, Reason::Cancel);
+        release_units(draft, &order, Reason::Cancel);
         state::refund(draft, &mut order, RefundReason::Canceled);
     } else {
-        give_back(draft, &order, Reason::Release);
+        release_units(draft, &order, Reason::Release);
         state::cancel(draft, &mut order);
     }
-    Ok(done(enter(draft, order, Status::Canceled)))
+    Ok(done(transition(draft, order, Status::Canceled)))
 }
 
 /// Gives the money of an order back: one that has not left is canceled, one that has arrived is
@@ -147,9 +147,9 @@ fn cancel<V: View>(
 fn refund<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
-    ask: &OrderRefund,
+    command: &OrderRefund,
 ) -> Result<Done, Refusal> {
-    let mut order = named(draft, ask.id)?;
+    let mut order = load(draft, command.id)?;
     let status = order.status;
     if status.is_terminal() && !refunds::to_retry(&order).is_empty() {
         return review::retry(draft, order);
@@ -164,67 +164,68 @@ fn refund<V: View>(
     }
     if status == Status::Paid {
         order.reason = Some(EndReason::ByStaff);
-        give_back(draft, &order, Reason::Cancel);
+        release_units(draft, &order, Reason::Cancel);
         state::refund(draft, &mut order, RefundReason::Canceled);
-        return Ok(done(enter(draft, order, Status::Canceled)));
+        return Ok(done(transition(draft, order, Status::Canceled)));
     }
-    let reason = if ask.restock { Reason::Restock } else { Reason::ReturnScrap };
-    Ok(done(take_back(draft, order, reason)))
+    let reason = if command.restock { Reason::Restock } else { Reason::ReturnScrap };
+    Ok(done(accept_return(draft, order, reason)))
 }
 
 /// Records that the parcel left. The timer marks orders as shipped by itself; the tracking number of
 /// such a parcel can be added once.
-fn ship<V: View>(draft: &mut Draft<'_, V>, ask: &OrderShip) -> Result<Done, Refusal> {
-    field::text_if_any("/tracking_no", ask.tracking_no.as_ref(), TRACKING_CHARS_MAX)?;
-    let mut order = named(draft, ask.id)?;
-    if order.status != Status::Paid && !(order.lacks_tracking_no() && ask.tracking_no.is_some()) {
+fn ship<V: View>(draft: &mut Draft<'_, V>, command: &OrderShip) -> Result<Done, Refusal> {
+    field::text_if_any("/tracking_no", command.tracking_no.as_ref(), TRACKING_CHARS_MAX)?;
+    let mut order = load(draft, command.id)?;
+    if order.status != Status::Paid && !(order.lacks_tracking_no() && command.tracking_no.is_some())
+    {
         return Err(Refusal::WrongStatus { status: order.status });
     }
     if let (Status::Paid, Some(review)) = (order.status, order.payment.extra.review) {
         return Err(Refusal::PaymentUnderReview { review });
     }
-    order.tracking_no.clone_from(&ask.tracking_no);
-    Ok(done(enter(draft, order, Status::Shipping)))
+    order.tracking_no.clone_from(&command.tracking_no);
+    Ok(done(transition(draft, order, Status::Shipping)))
 }
 
 /// Records that the parcel arrived.
-fn deliver<V: View>(draft: &mut Draft<'_, V>, ask: &OrderDeliver) -> Result<Done, Refusal> {
-    let order = in_status(draft, ask.id, Status::Shipping)?;
-    Ok(done(enter(draft, order, Status::Delivered)))
+fn deliver<V: View>(draft: &mut Draft<'_, V>, command: &OrderDeliver) -> Result<Done, Refusal> {
+    let order = in_status(draft, command.id, Status::Shipping)?;
+    Ok(done(transition(draft, order, Status::Delivered)))
 }
 
 /// The owner keeps it: no return any more.
 fn confirm<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &OrderConfirm,
+    command: &OrderConfirm,
 ) -> Result<Done, Refusal> {
-    let order = owned(draft, customer, ask.id)?;
+    let order = load_own(draft, customer, command.id)?;
     if order.status != Status::Delivered {
         return Err(Refusal::WrongStatus { status: order.status });
     }
-    Ok(done(enter(draft, order, Status::Confirmed)))
+    Ok(done(transition(draft, order, Status::Confirmed)))
 }
 
 /// The owner sends it back, while the return window lasts.
-fn send_back<V: View>(
+fn request_return<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &OrderReturn,
+    command: &OrderReturn,
 ) -> Result<Done, Refusal> {
-    let order = owned(draft, customer, ask.id)?;
+    let order = load_own(draft, customer, command.id)?;
     let in_time = order.due_at.is_none_or(|end| draft.now() < end);
     if order.status != Status::Delivered || !in_time {
         return Err(Refusal::NotReturnable { status: order.status });
     }
-    Ok(done(enter(draft, order, Status::ReturnRequested)))
+    Ok(done(transition(draft, order, Status::ReturnRequested)))
 }
 
 /// Records that the parcel came back: units are restocked or scrapped, the money goes back.
-fn receive<V: View>(draft: &mut Draft<'_, V>, ask: &ReturnReceive) -> Result<Done, Refusal> {
-    let order = in_status(draft, ask.id, Status::ReturnRequested)?;
-    let reason = if ask.restock { Reason::Restock } else { Reason::ReturnScrap };
-    Ok(done(take_back(draft, order, reason)))
+fn receive<V: View>(draft: &mut Draft<'_, V>, command: &ReturnReceive) -> Result<Done, Refusal> {
+    let order = in_status(draft, command.id, Status::ReturnRequested)?;
+    let reason = if command.restock { Reason::Restock } else { Reason::ReturnScrap };
+    Ok(done(accept_return(draft, order, reason)))
 }
 
 /// An order that the actor may act on, and whether it is their own. Staff reach all.
@@ -244,7 +245,7 @@ fn in_status<V: View>(
     id: OrderId,
     wanted: Status,
 ) -> Result<Order, Refusal> {
-    let order = named(draft, id)?;
+    let order = load(draft, id)?;
     let status = order.status;
     if status == wanted { Ok(order) } else { Err(Refusal::WrongStatus { status }) }
 }

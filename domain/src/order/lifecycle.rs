@@ -35,10 +35,10 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
             let due_at = Some(draft.now().plus(REVIEW_WAIT_MS));
             draft.put(Order { due_at, ..order });
         }
-        Status::Paid => drop(enter(draft, order, Status::Shipping)),
-        Status::Shipping => drop(enter(draft, order, Status::Delivered)),
-        Status::Delivered => drop(enter(draft, order, Status::Confirmed)),
-        Status::ReturnRequested => drop(take_back(draft, order, Reason::Restock)),
+        Status::Paid => drop(transition(draft, order, Status::Shipping)),
+        Status::Shipping => drop(transition(draft, order, Status::Delivered)),
+        Status::Delivered => drop(transition(draft, order, Status::Confirmed)),
+        Status::ReturnRequested => drop(accept_return(draft, order, Reason::Restock)),
         Status::PaymentFailed
         | Status::Expired
         | Status::Confirmed
@@ -49,26 +49,26 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
 
 pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::Unpaid);
-    give_back(draft, &order, Reason::Release);
+    release_units(draft, &order, Reason::Release);
     state::cancel(draft, &mut order);
-    enter(draft, order, Status::Expired)
+    transition(draft, order, Status::Expired)
 }
 
-pub(crate) fn take_back<V: View>(
+pub(crate) fn accept_return<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
     reason: Reason,
 ) -> Arc<Order> {
-    give_back(draft, &order, reason);
+    release_units(draft, &order, reason);
     state::refund(draft, &mut order, RefundReason::Returned);
-    enter(draft, order, Status::Returned)
+    transition(draft, order, Status::Returned)
 }
 
 /// Gives a live order up because its payment was refused.
 pub(crate) fn fail<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
     order.reason = Some(EndReason::PaymentRefused);
-    give_back(draft, &order, Reason::Release);
-    enter(draft, order, Status::PaymentFailed)
+    release_units(draft, &order, Reason::Release);
+    transition(draft, order, Status::PaymentFailed)
 }
 
 /// Turns the hold of a live order into sold units.
@@ -77,11 +77,11 @@ pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order>
         shift(draft, line.pool, Reason::Pay, u64::from(line.quantity), Cause::order(order.id));
         change_usage(draft, &order, line, 0);
     }
-    enter(draft, order, Status::Paid)
+    transition(draft, order, Status::Paid)
 }
 
 /// Moves the order's units out of held or sold; they no longer count for its customer.
-pub(crate) fn give_back<V: View>(draft: &mut Draft<'_, V>, order: &Order, reason: Reason) {
+pub(crate) fn release_units<V: View>(draft: &mut Draft<'_, V>, order: &Order, reason: Reason) {
     for line in &order.lines {
         let quantity = u64::from(line.quantity);
         if !seeded::loses_units(order) {
@@ -104,7 +104,11 @@ fn change_usage<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &Line, g
 }
 
 /// Enters a status: sets its timer from this log entry, writes the row, publishes the fact.
-pub(crate) fn enter<V: View>(draft: &mut Draft<'_, V>, mut order: Order, to: Status) -> Arc<Order> {
+pub(crate) fn transition<V: View>(
+    draft: &mut Draft<'_, V>,
+    mut order: Order,
+    to: Status,
+) -> Arc<Order> {
     let from = order.status;
     order.status = to;
     order.entered_at = draft.now();
@@ -124,12 +128,12 @@ pub(crate) fn enter<V: View>(draft: &mut Draft<'_, V>, mut order: Order, to: Sta
 }
 
 /// Any customer's order.
-pub(crate) fn named<V: View>(draft: &mut Draft<'_, V>, id: OrderId) -> Result<Order, Refusal> {
+pub(crate) fn load<V: View>(draft: &mut Draft<'_, V>, id: OrderId) -> Result<Order, Refusal> {
     find(draft, id, |_| true)
 }
 
 /// The customer's own order.
-pub(crate) fn owned<V: View>(
+pub(crate) fn load_own<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
     id: OrderId,

@@ -58,10 +58,10 @@ impl Rule for ArchiveCommit {
 }
 
 /// The rows of the file, if they are as they were written and may still be archived.
-fn removable(view: &impl View, ask: &ArchiveCommit, now: Millis) -> Result<Contents, Refusal> {
-    let fits = ask.orders.len() <= LINES_MAX && ask.journal.len() <= MOVEMENTS_MAX;
+fn removable(view: &impl View, command: &ArchiveCommit, now: Millis) -> Result<Contents, Refusal> {
+    let fits = command.orders.len() <= LINES_MAX && command.journal.len() <= MOVEMENTS_MAX;
     field::require(fits, "/file", "too_long")?;
-    let rows = Contents::named(view, ask).ok_or_else(|| field::invalid("/file", "changed"))?;
+    let rows = Contents::load(view, command).ok_or_else(|| field::invalid("/file", "changed"))?;
     field::require(!rows.is_empty(), "/file", "required")?;
     let lines = rows.orders.iter().flat_map(|order| &order.lines).count();
     let has_each_once =

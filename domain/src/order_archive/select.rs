@@ -31,7 +31,7 @@ pub struct Contents {
 
 impl Contents {
     /// The rows that a command names; `None` if one has changed or is gone.
-    pub fn named(view: &impl View, commit: &ArchiveCommit) -> Option<Self> {
+    pub fn load(view: &impl View, commit: &ArchiveCommit) -> Option<Self> {
         let orders = commit.orders.iter().map(|(id, version)| {
             view.get::<Order>(*id).filter(|order| order.row.version == *version)
         });

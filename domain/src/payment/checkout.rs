@@ -10,7 +10,7 @@ use crate::kernel::actor::Actor;
 use crate::kernel::id::UserId;
 use crate::kernel::value::Money;
 use crate::kernel::version::Level;
-use crate::order::lifecycle::owned;
+use crate::order::lifecycle::load_own;
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, user};
@@ -50,12 +50,12 @@ impl Rule for PaymentBegin {
 fn select<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &PaymentSelect,
+    command: &PaymentSelect,
 ) -> Result<Done, Refusal> {
-    field::text_if_any("/reference", ask.reference.as_ref(), PROVIDER_REF_CHARS_MAX)?;
-    let mut order = unpaid(owned(draft, customer, ask.order)?)?;
+    field::text_if_any("/reference", command.reference.as_ref(), PROVIDER_REF_CHARS_MAX)?;
+    let mut order = unpaid(load_own(draft, customer, command.order)?)?;
     require_idle(&order)?;
-    let PaymentSelect { provider, two_phase, ref reference, .. } = *ask;
+    let PaymentSelect { provider, two_phase, ref reference, .. } = *command;
     field::require(provider.takes(order.total, order.currency), "/provider", "not_available")?;
     let payment = &mut order.payment;
     if let Some((_, cause)) = payment.extra.refusals.iter().find(|(it, _)| *it == provider) {
@@ -85,28 +85,31 @@ fn select<V: View>(
 fn begin<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &PaymentBegin,
+    command: &PaymentBegin,
 ) -> Result<Done, Refusal> {
-    field::text_if_any("/payment_key", ask.reference.as_ref(), PROVIDER_REF_CHARS_MAX)?;
-    let mut order = owned(draft, customer, ask.order)?;
-    if order.payment.extra.is_unconfirmed && ask.amount == order.total && ask.reference.is_none() {
+    field::text_if_any("/payment_key", command.reference.as_ref(), PROVIDER_REF_CHARS_MAX)?;
+    let mut order = load_own(draft, customer, command.order)?;
+    if order.payment.extra.is_unconfirmed
+        && command.amount == order.total
+        && command.reference.is_none()
+    {
         // The provider's callback was faster than the buyer's browser: it is the same attempt.
         order.payment.extra.is_unconfirmed = false;
         return Ok(Done::Order(draft.put(order)));
     }
     let mut order = unpaid(order)?;
-    if ask.amount != order.total {
+    if command.amount != order.total {
         let total = Money { amount: order.total, currency: order.currency };
         return Err(Refusal::AmountMismatch { total });
     }
     require_idle(&order)?;
     let method = order.payment.method.as_mut().ok_or(Refusal::PaymentMethodMissing)?;
     if method.provider == Provider::Toss {
-        field::require(ask.reference.is_some(), "/payment_key", "required")?;
-        method.reference.clone_from(&ask.reference);
+        field::require(command.reference.is_some(), "/payment_key", "required")?;
+        method.reference.clone_from(&command.reference);
     } else {
         // Nobody pays with an object of somebody else's payment.
-        field::require(ask.reference.is_none(), "/payment_key", "invalid")?;
+        field::require(command.reference.is_none(), "/payment_key", "invalid")?;
     }
     if method.reference.is_none() {
         // The provider is still creating its object.

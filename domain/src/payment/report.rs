@@ -38,12 +38,12 @@ impl Rule for PaymentReport {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         require_fields(&self.report)?;
-        let (mut order, provider) = (lifecycle::named(draft, self.order)?, self.provider);
+        let (mut order, provider) = (lifecycle::load(draft, self.order)?, self.provider);
         let method = order.payment.method.as_ref().filter(|method| method.provider == provider);
         match &self.report {
             ProviderReport::News => {
                 order.payment.check(provider, draft.stamp().revision);
-                effect::hurry_lookup(draft, order.payment_id());
+                effect::expedite_lookup(draft, order.payment_id());
             }
             ProviderReport::Authorized { reference } => {
                 if method.is_some_and(|method| method.reference.as_ref() == Some(reference)) {
@@ -73,7 +73,7 @@ impl Rule for PaymentReport {
             }
             ProviderReport::Checked { news, charges, is_open } => {
                 order = record_all(draft, order, provider, charges)?;
-                if end_check(&mut order, provider, *news, *is_open) && is_last_look(&order) {
+                if end_check(&mut order, provider, *news, *is_open) && is_final_lookup(&order) {
                     order.pay_by = Some(draft.now());
                     return Ok(lifecycle::done(lifecycle::expire(draft, order)));
                 }
@@ -130,7 +130,7 @@ fn record_all<V: View>(
         if order.payment.position_of(&charge.provider_ref).is_none() && charge.kept() > 0 {
             let id = order.id;
             capture(draft, order, Some(provider), &charge.provider_ref, charge.amount);
-            order = lifecycle::named(draft, id)?;
+            order = lifecycle::load(draft, id)?;
         }
         let Some(position) = order.payment.position_of(&charge.provider_ref) else { continue };
         refunds::adopt(&mut order);
@@ -191,7 +191,7 @@ fn end_check(order: &mut Order, provider: Provider, news: Option<Revision>, is_o
 }
 
 /// Whether the order holds its units only for the look that has just found nothing.
-fn is_last_look(order: &Order) -> bool {
+fn is_final_lookup(order: &Order) -> bool {
     (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending)
         && order.payment.extra.checks.is_empty()
         && order.extra.last_look_until.is_some_and(|until| order.pay_by == Some(until))

@@ -9,7 +9,7 @@ use crate::journal::event::PaymentFact;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::Sealed;
 use crate::kernel::version::Level;
-use crate::order::lifecycle::{done, named};
+use crate::order::lifecycle::{done, load};
 use crate::order::row::Order;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
@@ -33,7 +33,7 @@ impl Rule for RefundRetry {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
-        let order = named(draft, self.order)?;
+        let order = load(draft, self.order)?;
         retry(draft, order)
     }
 }
@@ -55,7 +55,7 @@ impl Rule for PaymentReview {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
-        let mut order = named(draft, self.order)?;
+        let mut order = load(draft, self.order)?;
         let Some(review) = order.payment.extra.review.take() else {
             return Err(Refusal::NothingToResolve { payment: order.payment.status });
         };

@@ -77,7 +77,7 @@ impl Rule for PaymentLook {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         self.reason.as_ref().map_or(Ok(()), require_reason)?;
-        let mut order = order::named(draft, self.order)?;
+        let mut order = order::load(draft, self.order)?;
         let payment = &mut order.payment;
         if draft.level() < Level::SECOND {
             payment.has_news = payment.method.is_some();
@@ -87,7 +87,7 @@ impl Rule for PaymentLook {
             for provider in chosen.chain(paid).collect::<Vec<_>>() {
                 payment.check(provider, draft.stamp().revision);
             }
-            effect::hurry_lookup(draft, order.payment_id());
+            effect::expedite_lookup(draft, order.payment_id());
         }
         Ok(order::done(put_if_changed(draft, order)))
     }
@@ -118,10 +118,10 @@ pub(super) const CODE_CHARS_MAX: usize = 64;
 const RESOLVED: &str = "resolved_by_staff";
 
 /// Records what became of a payment.
-fn settle<V: View>(draft: &mut Draft<'_, V>, ask: &PaymentSettle) -> Result<Done, Refusal> {
-    require_fields(&ask.settlement)?;
-    let mut order = order::named(draft, ask.order)?;
-    match &ask.settlement {
+fn settle<V: View>(draft: &mut Draft<'_, V>, command: &PaymentSettle) -> Result<Done, Refusal> {
+    require_fields(&command.settlement)?;
+    let mut order = order::load(draft, command.order)?;
+    match &command.settlement {
         Settlement::PaidOutside { reference } => {
             let status = order.status;
             if status != Status::PaymentPending && !seeded::may_go_on(status) {
@@ -158,7 +158,7 @@ fn settle<V: View>(draft: &mut Draft<'_, V>, ask: &PaymentSettle) -> Result<Done
         Settlement::Voided => order.payment.to_void = None,
         Settlement::Refunded { provider_ref } => {
             let is_it = |capture: &Capture| capture.provider_ref == *provider_ref;
-            give_back(draft, &mut order, is_it);
+            record_refunded(draft, &mut order, is_it);
         }
     }
     Ok(order::done(put_if_changed(draft, order)))
@@ -288,7 +288,7 @@ fn decline<V: View>(
 }
 
 /// Records money that went back. The payment is refunded when nothing is owed any more.
-fn give_back<V: View>(
+fn record_refunded<V: View>(
     draft: &mut Draft<'_, V>,
     order: &mut Order,
     went_back: impl Fn(&Capture) -> bool,
@@ -322,11 +322,11 @@ fn give_back<V: View>(
 }
 
 /// Closes by hand what nobody can tell. It cannot undo what is known.
-fn resolve<V: View>(draft: &mut Draft<'_, V>, ask: &PaymentResolve) -> Result<Done, Refusal> {
-    require_reason(&ask.reason)?;
-    let mut order = order::named(draft, ask.order)?;
+fn resolve<V: View>(draft: &mut Draft<'_, V>, command: &PaymentResolve) -> Result<Done, Refusal> {
+    require_reason(&command.reason)?;
+    let mut order = order::load(draft, command.order)?;
     let status = order.payment.status;
-    match &ask.resolution {
+    match &command.resolution {
         Resolution::Captured { provider_ref, amount } => {
             field::text("/provider_ref", provider_ref, PROVIDER_REF_CHARS_MAX)?;
             field::require(*amount > 0, "/amount", "out_of_range")?;
@@ -348,7 +348,7 @@ fn resolve<V: View>(draft: &mut Draft<'_, V>, ask: &PaymentResolve) -> Result<Do
         Resolution::Refunded
             if order.payment.captures.iter().any(|capture| capture.refund == Refund::Pending) =>
         {
-            give_back(draft, &mut order, |_| true);
+            record_refunded(draft, &mut order, |_| true);
             Ok(order::done(draft.put(order)))
         }
         Resolution::NotCaptured | Resolution::Refunded => {

@@ -48,78 +48,81 @@ impl Rule for ProductSetStatus {
 }
 
 /// Creates a product, its pool and its first units.
-fn create<V: View>(draft: &mut Draft<'_, V>, ask: &ProductCreate) -> Result<Done, Refusal> {
-    field::text("/name", &ask.name, NAME_CHARS_MAX)?;
-    require_description(ask.description.as_ref())?;
-    field::text_if_any("/image_url", ask.image_url.as_ref(), IMAGE_URL_CHARS_MAX)?;
-    field::price("/price", ask.price)?;
-    field::require(ask.stock <= STOCK_QUANTITY_MAX, "/stock", "out_of_range")?;
-    if draft.get::<Product>(ask.id).is_some() {
+fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<Done, Refusal> {
+    field::text("/name", &command.name, NAME_CHARS_MAX)?;
+    require_description(command.description.as_ref())?;
+    field::text_if_any("/image_url", command.image_url.as_ref(), IMAGE_URL_CHARS_MAX)?;
+    field::price("/price", command.price)?;
+    field::require(command.stock <= STOCK_QUANTITY_MAX, "/stock", "out_of_range")?;
+    if draft.get::<Product>(command.id).is_some() {
         return Err(Refusal::IdInUse);
     }
     let product = draft.put(Product {
-        id: ask.id,
-        name: ask.name.clone(),
-        description: ask.description.clone(),
-        image_url: ask.image_url.clone(),
-        no_shipping: ask.no_shipping,
-        price: ask.price,
+        id: command.id,
+        name: command.name.clone(),
+        description: command.description.clone(),
+        image_url: command.image_url.clone(),
+        no_shipping: command.no_shipping,
+        price: command.price,
         discontinued: false,
-        waitlist: ask.waitlist,
+        waitlist: command.waitlist,
         due_at: None,
         row: RowStamp::default(), // The draft sets it.
     });
     publish(draft, &product, ProductFact::Created);
-    let pool = PoolId::Product(ask.id);
+    let pool = PoolId::Product(command.id);
     open_pool(draft, pool);
-    if ask.stock > 0 {
-        shift(draft, pool, Reason::StockIn, ask.stock, Cause::default());
+    if command.stock > 0 {
+        shift(draft, pool, Reason::StockIn, command.stock, Cause::default());
     }
     Ok(done(draft, &product))
 }
 
 /// Changes what is offered; existing orders keep their copies.
-fn update<V: View>(draft: &mut Draft<'_, V>, ask: &ProductUpdate) -> Result<Done, Refusal> {
-    field::text_if_any("/name", ask.name.as_ref(), NAME_CHARS_MAX)?;
-    require_description(ask.description.as_ref().and_then(Option::as_ref))?;
-    let image_url = ask.image_url.as_ref().and_then(Option::as_ref);
+fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<Done, Refusal> {
+    field::text_if_any("/name", command.name.as_ref(), NAME_CHARS_MAX)?;
+    require_description(command.description.as_ref().and_then(Option::as_ref))?;
+    let image_url = command.image_url.as_ref().and_then(Option::as_ref);
     field::text_if_any("/image_url", image_url, IMAGE_URL_CHARS_MAX)?;
-    ask.price.map_or(Ok(()), |price| field::price("/price", price))?;
-    let mut product = named(draft, ask.id)?;
-    field::version(product.row, Some(ask.if_version))?;
-    if ask.price.is_some_and(|price| price.currency != product.price.currency) {
+    command.price.map_or(Ok(()), |price| field::price("/price", price))?;
+    let mut product = load(draft, command.id)?;
+    field::version(product.row, Some(command.if_version))?;
+    if command.price.is_some_and(|price| price.currency != product.price.currency) {
         return Err(Refusal::CurrencyFixed);
     }
-    if let Some(name) = &ask.name {
+    if let Some(name) = &command.name {
         product.name.clone_from(name);
     }
-    if let Some(description) = &ask.description {
+    if let Some(description) = &command.description {
         product.description.clone_from(description);
     }
-    if let Some(image_url) = &ask.image_url {
+    if let Some(image_url) = &command.image_url {
         product.image_url.clone_from(image_url);
     }
-    product.no_shipping = ask.no_shipping.unwrap_or(product.no_shipping);
-    product.price = ask.price.unwrap_or(product.price);
-    product.waitlist = ask.waitlist.unwrap_or(product.waitlist);
+    product.no_shipping = command.no_shipping.unwrap_or(product.no_shipping);
+    product.price = command.price.unwrap_or(product.price);
+    product.waitlist = command.waitlist.unwrap_or(product.waitlist);
     let product = draft.put(product);
     publish(draft, &product, ProductFact::Updated);
     Ok(done(draft, &product))
 }
 
 /// Stops new orders on the product and its sales, or allows them again. Running orders go on.
-fn set_status<V: View>(draft: &mut Draft<'_, V>, ask: &ProductSetStatus) -> Result<Done, Refusal> {
-    let mut product = named(draft, ask.id)?;
-    field::version(product.row, Some(ask.if_version))?;
-    if product.discontinued != ask.discontinued {
-        product.discontinued = ask.discontinued;
+fn set_status<V: View>(
+    draft: &mut Draft<'_, V>,
+    command: &ProductSetStatus,
+) -> Result<Done, Refusal> {
+    let mut product = load(draft, command.id)?;
+    field::version(product.row, Some(command.if_version))?;
+    if product.discontinued != command.discontinued {
+        product.discontinued = command.discontinued;
         product = (*draft.put(product)).clone();
         publish(draft, &product, ProductFact::StatusChanged);
     }
     Ok(done(draft, &product))
 }
 
-fn named<V: View>(draft: &mut Draft<'_, V>, id: ProductId) -> Result<Product, Refusal> {
+fn load<V: View>(draft: &mut Draft<'_, V>, id: ProductId) -> Result<Product, Refusal> {
     draft.get::<Product>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Product))
 }
 

@@ -21,7 +21,8 @@ use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::settings::row::PAY_WITHIN_MS;
 use crate::stock::movements::{
-    Cause, hand_on, open_pool, pool_of, require_stock_quantity, require_units, shift, transfer,
+    Cause, open_pool, pool_of, require_stock_quantity, require_units, return_leftover, shift,
+    transfer,
 };
 use crate::stock::row::{Account, PoolId, Reason};
 use crate::view::View;
@@ -127,44 +128,44 @@ impl Rule for SaleClose {
 }
 
 /// Creates a sale; its units leave the product's available stock.
-fn create<V: View>(draft: &mut Draft<'_, V>, ask: &SaleCreate) -> Result<Done, Refusal> {
-    field::text("/title", &ask.title, TITLE_CHARS_MAX)?;
-    field::require(ask.units <= STOCK_QUANTITY_MAX, "/units", "out_of_range")?;
-    require_price(ask.price)?;
-    field::instant("/opens_at", ask.opens_at)?;
-    require_window(ask.opens_at, ask.closes_at)?;
-    if !ask.allow_past {
-        require_likely(ask, draft.now())?;
+fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Done, Refusal> {
+    field::text("/title", &command.title, TITLE_CHARS_MAX)?;
+    field::require(command.units <= STOCK_QUANTITY_MAX, "/units", "out_of_range")?;
+    require_price(command.price)?;
+    field::instant("/opens_at", command.opens_at)?;
+    require_window(command.opens_at, command.closes_at)?;
+    if !command.allow_past {
+        require_likely(command, draft.now())?;
     }
-    require_limit(ask.per_customer_limit)?;
-    require_pay_within(ask.pay_within_ms)?;
-    let product = draft.get::<Product>(ask.product).ok_or(Refusal::NotFound(Kind::Product))?;
-    if draft.get::<Sale>(ask.id).is_some() {
+    require_limit(command.per_customer_limit)?;
+    require_pay_within(command.pay_within_ms)?;
+    let product = draft.get::<Product>(command.product).ok_or(Refusal::NotFound(Kind::Product))?;
+    if draft.get::<Sale>(command.id).is_some() {
         return Err(Refusal::IdInUse);
     }
-    let price = ask.price.unwrap_or(product.price);
+    let price = command.price.unwrap_or(product.price);
     require_currency(price, product.price)?;
     if product.discontinued {
         return Err(Refusal::ProductDiscontinued { product: product.id });
     }
-    let (general, allotted) = (PoolId::Product(product.id), PoolId::Sale(ask.id));
-    require_units(&pool_of(draft, general), Account::Available, ask.units)?;
+    let (general, allotted) = (PoolId::Product(product.id), PoolId::Sale(command.id));
+    require_units(&pool_of(draft, general), Account::Available, command.units)?;
     open_pool(draft, allotted);
-    if ask.units > 0 {
-        transfer(draft, (general, allotted), Reason::Allot, ask.units, Cause::default());
+    if command.units > 0 {
+        transfer(draft, (general, allotted), Reason::Allot, command.units, Cause::default());
     }
     let sale = Sale {
-        id: ask.id,
-        product: ask.product,
-        title: ask.title.clone(),
-        opens_at: ask.opens_at,
-        closes_at: ask.closes_at,
-        per_customer_limit: ask.per_customer_limit,
-        pay_within_ms: ask.pay_within_ms,
+        id: command.id,
+        product: command.product,
+        title: command.title.clone(),
+        opens_at: command.opens_at,
+        closes_at: command.closes_at,
+        per_customer_limit: command.per_customer_limit,
+        pay_within_ms: command.pay_within_ms,
         price,
-        disclosure: ask.disclosure,
+        disclosure: command.disclosure,
         paused: false,
-        waitlist: ask.waitlist,
+        waitlist: command.waitlist,
         closed: false,
         opened: false,
         due_at: None,
@@ -174,58 +175,59 @@ fn create<V: View>(draft: &mut Draft<'_, V>, ask: &SaleCreate) -> Result<Done, R
 }
 
 /// Changes a sale. Once it is open, what buyers rely on stays as it is.
-fn update<V: View>(draft: &mut Draft<'_, V>, ask: &SaleUpdate) -> Result<Done, Refusal> {
-    field::text_if_any("/title", ask.title.as_ref(), TITLE_CHARS_MAX)?;
-    require_price(ask.price)?;
-    ask.opens_at.map_or(Ok(()), |at| field::instant("/opens_at", at))?;
-    ask.closes_at.flatten().map_or(Ok(()), |at| field::instant("/closes_at", at))?;
-    ask.per_customer_limit.map_or(Ok(()), require_limit)?;
-    require_pay_within(ask.pay_within_ms.flatten())?;
-    let mut sale = named(draft, ask.id)?;
-    field::version(sale.row, Some(ask.if_version))?;
+fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Done, Refusal> {
+    field::text_if_any("/title", command.title.as_ref(), TITLE_CHARS_MAX)?;
+    require_price(command.price)?;
+    command.opens_at.map_or(Ok(()), |at| field::instant("/opens_at", at))?;
+    command.closes_at.flatten().map_or(Ok(()), |at| field::instant("/closes_at", at))?;
+    command.per_customer_limit.map_or(Ok(()), require_limit)?;
+    require_pay_within(command.pay_within_ms.flatten())?;
+    let mut sale = load(draft, command.id)?;
+    field::version(sale.row, Some(command.if_version))?;
     require_not_over(&sale, draft.now())?;
-    let fixed = ask.price.is_some() || ask.opens_at.is_some() || ask.pay_within_ms.is_some();
+    let fixed =
+        command.price.is_some() || command.opens_at.is_some() || command.pay_within_ms.is_some();
     if fixed && sale.opens_at <= draft.now() {
         return Err(Refusal::SaleOpen);
     }
-    let price = ask.price.unwrap_or(sale.price);
+    let price = command.price.unwrap_or(sale.price);
     require_currency(price, sale.price)?;
-    let opens_at = ask.opens_at.unwrap_or(sale.opens_at);
-    let closes_at = ask.closes_at.unwrap_or(sale.closes_at);
+    let opens_at = command.opens_at.unwrap_or(sale.opens_at);
+    let closes_at = command.closes_at.unwrap_or(sale.closes_at);
     require_window(opens_at, closes_at)?;
     let closes_later = closes_at.is_none_or(|end| draft.now() < end);
     field::require(closes_later, "/closes_at", "out_of_range")?;
-    if let Some(title) = &ask.title {
+    if let Some(title) = &command.title {
         sale.title.clone_from(title);
     }
     sale.price = price;
     sale.opens_at = opens_at;
     sale.closes_at = closes_at;
-    sale.per_customer_limit = ask.per_customer_limit.unwrap_or(sale.per_customer_limit);
-    sale.pay_within_ms = ask.pay_within_ms.unwrap_or(sale.pay_within_ms);
-    sale.disclosure = ask.disclosure.unwrap_or(sale.disclosure);
-    sale.waitlist = ask.waitlist.unwrap_or(sale.waitlist);
+    sale.per_customer_limit = command.per_customer_limit.unwrap_or(sale.per_customer_limit);
+    sale.pay_within_ms = command.pay_within_ms.unwrap_or(sale.pay_within_ms);
+    sale.disclosure = command.disclosure.unwrap_or(sale.disclosure);
+    sale.waitlist = command.waitlist.unwrap_or(sale.waitlist);
     Ok(store_and_publish(draft, sale, SaleFact::Updated))
 }
 
 /// Moves units between a sale and its product's general stock, or brings new ones in.
-fn allot<V: View>(draft: &mut Draft<'_, V>, ask: &SaleAllot) -> Result<Done, Refusal> {
-    require_stock_quantity("/quantity", ask.quantity)?;
-    field::text_if_any("/note", ask.note.as_ref(), NOTE_CHARS_MAX)?;
-    let sale = named(draft, ask.id)?;
+fn allot<V: View>(draft: &mut Draft<'_, V>, command: &SaleAllot) -> Result<Done, Refusal> {
+    require_stock_quantity("/quantity", command.quantity)?;
+    field::text_if_any("/note", command.note.as_ref(), NOTE_CHARS_MAX)?;
+    let sale = load(draft, command.id)?;
     require_not_over(&sale, draft.now())?;
     let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
-    let (from, to) = match ask.allotment {
+    let (from, to) = match command.allotment {
         Allotment::UpFromGeneral | Allotment::UpFromNew => (general, allotted),
         Allotment::Down => (allotted, general),
     };
-    let cause = Cause::note(ask.note.clone());
-    if ask.allotment == Allotment::UpFromNew {
-        shift(draft, general, Reason::StockIn, ask.quantity, cause.clone());
+    let cause = Cause::note(command.note.clone());
+    if command.allotment == Allotment::UpFromNew {
+        shift(draft, general, Reason::StockIn, command.quantity, cause.clone());
     } else {
-        require_units(&pool_of(draft, from), Account::Available, ask.quantity)?;
+        require_units(&pool_of(draft, from), Account::Available, command.quantity)?;
     }
-    transfer(draft, (from, to), Reason::Allot, ask.quantity, cause);
+    transfer(draft, (from, to), Reason::Allot, command.quantity, cause);
     Ok(done(draft, &sale))
 }
 
@@ -236,7 +238,7 @@ fn set_paused<V: View>(
     if_version: Option<u64>,
     paused: bool,
 ) -> Result<Done, Refusal> {
-    let mut sale = named(draft, id)?;
+    let mut sale = load(draft, id)?;
     field::version(sale.row, if_version)?;
     require_not_over(&sale, draft.now())?;
     if sale.paused == paused {
@@ -248,9 +250,9 @@ fn set_paused<V: View>(
 }
 
 /// Ends a sale now, as if `closes_at` were now.
-fn close<V: View>(draft: &mut Draft<'_, V>, ask: &SaleClose) -> Result<Done, Refusal> {
-    let mut sale = named(draft, ask.id)?;
-    field::version(sale.row, ask.if_version)?;
+fn close<V: View>(draft: &mut Draft<'_, V>, command: &SaleClose) -> Result<Done, Refusal> {
+    let mut sale = load(draft, command.id)?;
+    field::version(sale.row, command.if_version)?;
     require_not_over(&sale, draft.now())?;
     sale.closes_at = Some(draft.now());
     let sale = end(draft, sale);
@@ -280,7 +282,7 @@ fn end<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale) -> Sale {
     sale.due_at = (!is_line_empty).then_some(draft.now());
     let sale = (*draft.put(sale)).clone();
     if !was_closed {
-        hand_on(draft, &sale, None);
+        return_leftover(draft, &sale, None);
         publish(draft, &sale, SaleFact::Closed);
     }
     sale
@@ -300,7 +302,7 @@ fn store_and_publish<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale, what: Sa
     done(draft, &sale)
 }
 
-fn named<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Sale, Refusal> {
+fn load<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Sale, Refusal> {
     draft.get::<Sale>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Sale))
 }
 
@@ -344,11 +346,11 @@ fn require_window(opens_at: Millis, closes_at: Option<Millis>) -> Result<(), Ref
 }
 
 /// Refuses a window that is over, or an opening so far away that it is most likely a typo.
-fn require_likely(ask: &SaleCreate, now: Millis) -> Result<(), Refusal> {
-    let is_over = ask.closes_at.is_some_and(|end| end <= now);
+fn require_likely(command: &SaleCreate, now: Millis) -> Result<(), Refusal> {
+    let is_over = command.closes_at.is_some_and(|end| end <= now);
     field::require(!is_over, "/closes_at", NEEDS_ALLOW_PAST)?;
     let likely = now.plus(OPENED_AGO_MAX_MS.saturating_neg())..=now.plus(OPENS_AHEAD_MAX_MS);
-    field::require(likely.contains(&ask.opens_at), "/opens_at", NEEDS_ALLOW_PAST)
+    field::require(likely.contains(&command.opens_at), "/opens_at", NEEDS_ALLOW_PAST)
 }
 
 fn require_limit(limit: u32) -> Result<(), Refusal> {

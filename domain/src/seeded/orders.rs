@@ -69,9 +69,9 @@ pub(crate) fn behind_the_fence(order: &Order) -> Option<Order> {
 }
 
 /// [`Bug::EventBeforeOrder`]: announces an order that may yet be refused.
-pub(crate) fn announce<V: View>(draft: &mut Draft<'_, V>, ask: &OrderCreate) {
+pub(crate) fn announce<V: View>(draft: &mut Draft<'_, V>, command: &OrderCreate) {
     if let (true, Some(currency)) = (armed(Bug::EventBeforeOrder), Currency::new("KRW")) {
-        let (order, pay_by, source) = (ask.id, draft.now(), Source::Direct);
+        let (order, pay_by, source) = (command.id, draft.now(), Source::Direct);
         let lines = Vec::new();
         draft.publish(Fact::OrderCreated { order, lines, total: 0, currency, pay_by, source });
     }

@@ -110,64 +110,68 @@ fn require_active(user: Option<&User>) -> Result<(), Refusal> {
 
 /// Opens a session. The password may have changed, and the user may have been blocked, since the
 /// node looked.
-fn open<V: View>(draft: &mut Draft<'_, V>, ask: &SessionOpen) -> Result<Done, Refusal> {
-    let fits = ask.rehashed.as_ref().is_none_or(|hash| hash.0.len() <= SEALED_BYTES_MAX);
+fn open<V: View>(draft: &mut Draft<'_, V>, command: &SessionOpen) -> Result<Done, Refusal> {
+    let fits = command.rehashed.as_ref().is_none_or(|hash| hash.0.len() <= SEALED_BYTES_MAX);
     field::require(fits, "", "too_long")?;
     let now = draft.now();
-    let user = draft.get::<User>(ask.user).filter(|user| user.is_active());
+    let user = draft.get::<User>(command.user).filter(|user| user.is_active());
     let user = user.ok_or(Refusal::LoginRefused)?;
     let account = user.account.as_ref();
-    let account = account.filter(|account| account.password_version == ask.password_version);
+    let account = account.filter(|account| account.password_version == command.password_version);
     let account = account.ok_or(Refusal::LoginRefused)?;
-    throttle::require_no_wait(draft, account.email_index, ask.device)?;
-    require_fresh(draft, ask.id)?;
-    make_room(draft, ask.user, SessionKind::Login);
-    throttle::clear(draft, account.email_index, ask.device);
-    if let Some(password) = &ask.rehashed {
+    throttle::require_no_wait(draft, account.email_index, command.device)?;
+    require_fresh(draft, command.id)?;
+    make_room(draft, command.user, SessionKind::Login);
+    throttle::clear(draft, account.email_index, command.device);
+    if let Some(password) = &command.rehashed {
         let account = Some(Account { password: password.clone(), ..account.clone() });
         draft.put(User { account, ..(*user).clone() });
     }
     let settings = draft.settings();
     let session = draft.put(Session {
-        id: ask.id,
-        user: ask.user,
+        id: command.id,
+        user: command.user,
         kind: SessionKind::Login,
         epoch: user.token_epoch,
-        refresh_key: ask.refresh_key,
+        refresh_key: command.refresh_key,
         generation: 0,
         rotated_at: now,
         idle_until: now.plus(settings.refresh_idle_ms),
         expires_at: now.plus(settings.refresh_absolute_ms),
         row: RowStamp::default(), // The draft sets it.
     });
-    draft.publish(Fact::Session { session: ask.id, user: ask.user, what: SessionFact::Opened });
+    draft.publish(Fact::Session {
+        session: command.id,
+        user: command.user,
+        what: SessionFact::Opened,
+    });
     Ok(Done::Session(session))
 }
 
 /// Renews a session. The token before the last one gives the same successor for a while, because
 /// two tabs may renew at once. Any other old token was copied: the session ends.
-fn rotate<V: View>(draft: &mut Draft<'_, V>, ask: SessionRotate) -> Result<Done, Refusal> {
+fn rotate<V: View>(draft: &mut Draft<'_, V>, command: SessionRotate) -> Result<Done, Refusal> {
     let now = draft.now();
-    let session = draft.get::<Session>(ask.id).filter(|it| it.kind == SessionKind::Login);
+    let session = draft.get::<Session>(command.id).filter(|it| it.kind == SessionKind::Login);
     let session = session.ok_or(Refusal::SessionClosed)?;
     let user = draft.get::<User>(session.user);
     if !user.as_ref().is_some_and(|user| user.is_active()) || !session.is_open(user.as_deref(), now)
     {
         return Err(Refusal::SessionClosed);
     }
-    if ask.generation == session.generation {
+    if command.generation == session.generation {
         let generation = session.generation.checked_add(1).ok_or(Refusal::SessionClosed)?;
         let idle_until = now.plus(draft.settings().refresh_idle_ms);
         let next = Session { generation, rotated_at: now, idle_until, ..(*session).clone() };
         return Ok(Done::Session(draft.put(next)));
     }
-    let is_previous = ask.generation.checked_add(1) == Some(session.generation);
+    let is_previous = command.generation.checked_add(1) == Some(session.generation);
     if is_previous && now < session.rotated_at.plus(seeded::grace_ms(ROTATION_GRACE_MS)) {
         return Ok(Done::Session(session));
     }
-    draft.delete::<Session>(ask.id);
+    draft.delete::<Session>(command.id);
     let user = session.user;
-    draft.publish(Fact::Session { session: ask.id, user, what: SessionFact::ReuseDetected });
+    draft.publish(Fact::Session { session: command.id, user, what: SessionFact::ReuseDetected });
     effect::notify(draft, user, Notice::SessionReuse);
     Err(Refusal::SessionReuse)
 }
@@ -177,35 +181,35 @@ fn rotate<V: View>(draft: &mut Draft<'_, V>, ask: SessionRotate) -> Result<Done,
 fn close<V: View>(
     draft: &mut Draft<'_, V>,
     actor: Actor,
-    ask: SessionClose,
+    command: SessionClose,
 ) -> Result<Done, Refusal> {
-    let session = draft.get::<Session>(ask.id).filter(|session| session.user == ask.user);
+    let session = draft.get::<Session>(command.id).filter(|session| session.user == command.user);
     if let Actor::User { id, .. } = actor
-        && (session.is_none() || (id != ask.user && !may(actor, Permission::UsersManage)))
+        && (session.is_none() || (id != command.user && !may(actor, Permission::UsersManage)))
     {
         return Err(Refusal::NotFound(Kind::Session));
     }
     let Some(session) = session else { return Ok(Done::Accepted) };
-    end(draft, ask.id, ask.user);
+    end(draft, command.id, command.user);
     Ok(Done::Session(session))
 }
 
 /// Opens a session for one access token of a shop's server.
-fn issue<V: View>(draft: &mut Draft<'_, V>, ask: &SessionIssue) -> Result<Done, Refusal> {
+fn issue<V: View>(draft: &mut Draft<'_, V>, command: &SessionIssue) -> Result<Done, Refusal> {
     let lifecycle = 1..=ISSUED_LIFE_MAX_MS;
-    field::require(lifecycle.contains(&ask.life_ms), "/ttl_seconds", "out_of_range")?;
-    let user = draft.get::<User>(ask.user);
+    field::require(lifecycle.contains(&command.life_ms), "/ttl_seconds", "out_of_range")?;
+    let user = draft.get::<User>(command.user);
     field::require(user.as_ref().is_none_or(|user| user.is_active()), "/user_id", "blocked")?;
     // A shop's server must not be able to act as staff.
     let is_customer = user.as_ref().is_none_or(|user| user.role == Role::Customer);
     field::require(is_customer, "/user_id", "not_a_customer")?;
-    require_fresh(draft, ask.id)?;
-    make_room(draft, ask.user, SessionKind::Issued);
+    require_fresh(draft, command.id)?;
+    make_room(draft, command.user, SessionKind::Issued);
     let now = draft.now();
-    let end: Millis = now.plus(ask.life_ms);
+    let end: Millis = now.plus(command.life_ms);
     let session = draft.put(Session {
-        id: ask.id,
-        user: ask.user,
+        id: command.id,
+        user: command.user,
         kind: SessionKind::Issued,
         epoch: user.map_or(0, |user| user.token_epoch),
         refresh_key: 0,
@@ -215,7 +219,11 @@ fn issue<V: View>(draft: &mut Draft<'_, V>, ask: &SessionIssue) -> Result<Done, 
         expires_at: end,
         row: RowStamp::default(), // The draft sets it.
     });
-    draft.publish(Fact::Session { session: ask.id, user: ask.user, what: SessionFact::Opened });
+    draft.publish(Fact::Session {
+        session: command.id,
+        user: command.user,
+        what: SessionFact::Opened,
+    });
     Ok(Done::Session(session))
 }
 

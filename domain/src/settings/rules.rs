@@ -21,12 +21,12 @@ impl Rule for SettingsUpdate {
 }
 
 /// Replaces all settings; statuses entered from now on follow them.
-fn update<V: View>(draft: &mut Draft<'_, V>, ask: &SettingsUpdate) -> Result<Done, Refusal> {
-    if let Some(wrong) = ask.settings.out_of_range() {
+fn update<V: View>(draft: &mut Draft<'_, V>, command: &SettingsUpdate) -> Result<Done, Refusal> {
+    if let Some(wrong) = command.settings.out_of_range() {
         return Err(field::invalid(format!("/{}", wrong.field), "out_of_range"));
     }
-    field::version(draft.settings().row, Some(ask.if_version))?;
-    let settings = draft.put(ask.settings);
+    field::version(draft.settings().row, Some(command.if_version))?;
+    let settings = draft.put(command.settings);
     draft.publish(Fact::SettingsChanged);
     Ok(Done::Settings(Box::new(*settings)))
 }

@@ -40,28 +40,28 @@ impl Rule for StockAdjust {
 }
 
 /// Adds, takes, scraps or unscraps units of a pool.
-fn adjust<V: View>(draft: &mut Draft<'_, V>, ask: &StockAdjust) -> Result<Done, Refusal> {
-    require_stock_quantity("/delta", ask.quantity)?;
-    field::text_if_any("/reason", ask.note.as_ref(), NOTE_CHARS_MAX)?;
-    let sale = match ask.pool {
+fn adjust<V: View>(draft: &mut Draft<'_, V>, command: &StockAdjust) -> Result<Done, Refusal> {
+    require_stock_quantity("/delta", command.quantity)?;
+    field::text_if_any("/reason", command.note.as_ref(), NOTE_CHARS_MAX)?;
+    let sale = match command.pool {
         PoolId::Product(id) => {
             draft.get::<Product>(id).ok_or(Refusal::NotFound(Kind::Product))?;
             None
         }
         PoolId::Sale(id) => Some(draft.get::<Sale>(id).ok_or(Refusal::NotFound(Kind::Sale))?),
     };
-    let reason = match ask.adjustment {
+    let reason = match command.adjustment {
         Adjustment::In => Reason::StockIn,
         Adjustment::Out => Reason::StockOut,
         Adjustment::Scrap => Reason::Scrap,
         Adjustment::Unscrap => Reason::Unscrap,
     };
-    if ask.adjustment == Adjustment::In {
+    if command.adjustment == Adjustment::In {
         sale.as_deref().map_or(Ok(()), |sale: &Sale| require_not_over(sale, draft.now()))?;
     } else {
         let (source, _) = reason.way();
-        require_units(&pool_of(draft, ask.pool), source, ask.quantity)?;
+        require_units(&pool_of(draft, command.pool), source, command.quantity)?;
     }
-    shift(draft, ask.pool, reason, ask.quantity, Cause::note(ask.note.clone()));
-    Ok(Done::Stock(*pool_of(draft, ask.pool)))
+    shift(draft, command.pool, reason, command.quantity, Cause::note(command.note.clone()));
+    Ok(Done::Stock(*pool_of(draft, command.pool)))
 }

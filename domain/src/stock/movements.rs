@@ -47,7 +47,7 @@ pub(crate) fn shift<V: View>(
         let sale =
             draft.get::<Sale>(id).expect("a sale's pool is created with its sale, and stays");
         if sale.closed {
-            hand_on(draft, &sale, order);
+            return_leftover(draft, &sale, order);
         }
     }
 }
@@ -81,7 +81,7 @@ fn write<V: View>(
     draft.put(pool);
     let Cause { order, note } = cause;
     // The draft says who moved them.
-    draft.enter(LedgerEntry { pool: id, movement, order, peer, by_node: false, note });
+    draft.record_movement(LedgerEntry { pool: id, movement, order, peer, by_node: false, note });
 }
 
 /// The pool of a product or sale that exists.
@@ -107,7 +107,11 @@ pub(crate) fn require_stock_quantity(pointer: &str, quantity: u64) -> Result<(),
 }
 
 /// Sends what is available in a closed sale on to its product (S12).
-pub(crate) fn hand_on<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, order: Option<OrderId>) {
+pub(crate) fn return_leftover<V: View>(
+    draft: &mut Draft<'_, V>,
+    sale: &Sale,
+    order: Option<OrderId>,
+) {
     let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
     let available = pool_of(draft, allotted).accounts.available;
     if available > 0 {

@@ -173,7 +173,7 @@ impl Memory {
 }
 
 /// Shorthands for tests.
-pub trait Look: View {
+pub trait Lookups: View {
     /// One product.
     fn product(&self, id: ProductId) -> Option<Arc<Product>> {
         self.get(id)
@@ -196,7 +196,7 @@ pub trait Look: View {
     }
 }
 
-impl<V: View> Look for V {}
+impl<V: View> Lookups for V {}
 
 impl View for Memory {
     fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {

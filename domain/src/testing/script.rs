@@ -19,7 +19,7 @@ use std::fmt::Write;
 
 use goldenscript::{ArgumentConsumer, Command as Line, Context};
 
-use super::memory::{Look as _, Memory, Step};
+use super::memory::{Lookups as _, Memory, Step};
 use crate::address::Address;
 use crate::command::{
     Action, Actor, AddressAdd, AddressRemove, AddressUpdate, Adjustment, Allotment, Command,

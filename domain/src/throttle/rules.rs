@@ -32,8 +32,8 @@ impl Rule for LoginFail {
 
 /// Counts a wrong password. What was tried at the same time as the one that began a wait is refused
 /// like everything during it, and does not count.
-fn fail<V: View>(draft: &mut Draft<'_, V>, ask: LoginFail) -> Result<Done, Refusal> {
-    let LoginFail { email, device } = ask;
+fn fail<V: View>(draft: &mut Draft<'_, V>, command: LoginFail) -> Result<Done, Refusal> {
+    let LoginFail { email, device } = command;
     require_no_wait(draft, email, device)?;
     let (now, slot) = (draft.now(), LoginFailures::slot_of(email, device));
     let before = draft.get::<LoginFailures>(slot).filter(|row| now < row.ends_at);

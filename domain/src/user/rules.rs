@@ -114,33 +114,33 @@ impl Rule for UserErase {
 }
 
 /// Creates a customer, if their proof of the e-mail address is still good and nobody has it.
-fn sign_up<V: View>(draft: &mut Draft<'_, V>, ask: &UserSignUp) -> Result<Done, Refusal> {
-    require_fits(&ask.data_key, &ask.account)?;
-    require_email_key(draft, &ask.account)?;
+fn sign_up<V: View>(draft: &mut Draft<'_, V>, command: &UserSignUp) -> Result<Done, Refusal> {
+    require_fits(&command.data_key, &command.account)?;
+    require_email_key(draft, &command.account)?;
     let now = draft.now();
-    let code = (CodePurpose::SignUp, ask.account.email_index);
+    let code = (CodePurpose::SignUp, command.account.email_index);
     let row = draft.get::<EmailCode>(EmailCode::key_of(code));
-    let is_proven = row.is_some_and(|row| row.proves(&ask.proof, now));
+    let is_proven = row.is_some_and(|row| row.proves(&command.proof, now));
     if !is_proven && !seeded::trusts_the_node() {
         return Err(Refusal::EmailUnverified);
     }
-    require_new(draft, ask.id, &ask.account)?;
-    if let Some(first) = &ask.address {
-        address::add(draft, ask.id, first)?;
+    require_new(draft, command.id, &command.account)?;
+    if let Some(first) = &command.address {
+        address::add(draft, command.id, first)?;
     }
     draft.delete::<EmailCode>(EmailCode::key_of(code));
-    Ok(create(draft, ask.id, Role::Customer, (&ask.data_key, &ask.account)))
+    Ok(create(draft, command.id, Role::Customer, (&command.data_key, &command.account)))
 }
 
 /// Creates the first admin. The caller has an admin token made with the master key.
-fn bootstrap<V: View>(draft: &mut Draft<'_, V>, ask: &AdminBootstrap) -> Result<Done, Refusal> {
-    require_fits(&ask.data_key, &ask.account)?;
-    require_email_key(draft, &ask.account)?;
+fn bootstrap<V: View>(draft: &mut Draft<'_, V>, command: &AdminBootstrap) -> Result<Done, Refusal> {
+    require_fits(&command.data_key, &command.account)?;
+    require_email_key(draft, &command.account)?;
     if !active_admins(draft).is_empty() {
         return Err(Refusal::AdminExists);
     }
-    require_new(draft, ask.id, &ask.account)?;
-    Ok(create(draft, ask.id, Role::Admin, (&ask.data_key, &ask.account)))
+    require_new(draft, command.id, &command.account)?;
+    Ok(create(draft, command.id, Role::Admin, (&command.data_key, &command.account)))
 }
 
 fn require_new<V: View>(
@@ -173,12 +173,12 @@ fn create<V: View>(
 fn update<V: View>(
     draft: &mut Draft<'_, V>,
     id: UserId,
-    ask: &UserUpdate,
+    command: &UserUpdate,
 ) -> Result<Done, Refusal> {
-    require_sealed(&ask.profile)?;
+    require_sealed(&command.profile)?;
     let (user, account) = with_account(draft, id)?;
-    field::version(user.row, Some(ask.if_version))?;
-    let account = Some(Account { profile: ask.profile.clone(), ..account });
+    field::version(user.row, Some(command.if_version))?;
+    let account = Some(Account { profile: command.profile.clone(), ..account });
     draft.put(User { account, ..(*user).clone() });
     draft.publish(Fact::User { user: id, what: UserFact::Updated });
     Ok(Done::User(id))
@@ -189,38 +189,41 @@ fn update<V: View>(
 fn change_password<V: View>(
     draft: &mut Draft<'_, V>,
     id: UserId,
-    ask: &PasswordChange,
+    command: &PasswordChange,
 ) -> Result<Done, Refusal> {
-    require_sealed(&ask.password)?;
+    require_sealed(&command.password)?;
     let (user, account) = with_account(draft, id)?;
-    if account.password_version != ask.password_version {
+    if account.password_version != command.password_version {
         return Err(Refusal::VersionMismatch { current: user.row.version });
     }
     throttle::require_no_wait(draft, account.email_index, Device::Known)?;
-    session::close_all(draft, id, ask.session);
-    let next = with_password(draft, &account, &ask.password);
+    session::close_all(draft, id, command.session);
+    let next = with_password(draft, &account, &command.password);
     draft.put(User { account: Some(next), ..(*user).clone() });
     password_changed(draft, id);
     Ok(Done::User(id))
 }
 
 /// Sets a new password with the token from the mail. Every session ends.
-fn reset_password<V: View>(draft: &mut Draft<'_, V>, ask: &PasswordReset) -> Result<Done, Refusal> {
-    require_sealed(&ask.password)?;
+fn reset_password<V: View>(
+    draft: &mut Draft<'_, V>,
+    command: &PasswordReset,
+) -> Result<Done, Refusal> {
+    require_sealed(&command.password)?;
     let now = draft.now();
-    let (user, account) = with_account(draft, ask.user).map_err(|_| Refusal::CodeInvalid)?;
+    let (user, account) = with_account(draft, command.user).map_err(|_| Refusal::CodeInvalid)?;
     let key = EmailCode::key_of((CodePurpose::PasswordReset, account.email_index));
     let code = draft.get::<EmailCode>(key);
-    let is_right = code.is_some_and(|row| row.is_live(now) && row.matches(&ask.secret));
+    let is_right = code.is_some_and(|row| row.is_live(now) && row.matches(&command.secret));
     if !is_right || !user.is_active() {
         return Err(Refusal::CodeInvalid);
     }
     draft.delete::<EmailCode>(key);
-    seeded::at_reset(|| session::close_all(draft, ask.user, None));
-    let next = with_password(draft, &account, &ask.password);
+    seeded::at_reset(|| session::close_all(draft, command.user, None));
+    let next = with_password(draft, &account, &command.password);
     draft.put(User { account: Some(next), ..seeded::after_reset(&user, next_epoch(&user, draft)) });
-    password_changed(draft, ask.user);
-    Ok(Done::User(ask.user))
+    password_changed(draft, command.user);
+    Ok(Done::User(command.user))
 }
 
 /// The account with a new password. Wrong tries of the old one no longer count.
@@ -242,19 +245,19 @@ fn password_changed<V: View>(draft: &mut Draft<'_, V>, user: UserId) {
 }
 
 /// Changes a user's role, or blocks or unblocks them. At least one admin who can log in must remain.
-fn manage<V: View>(draft: &mut Draft<'_, V>, ask: &UserManage) -> Result<Done, Refusal> {
-    let changes = ask.role.is_some() || ask.blocked.is_some();
+fn manage<V: View>(draft: &mut Draft<'_, V>, command: &UserManage) -> Result<Done, Refusal> {
+    let changes = command.role.is_some() || command.blocked.is_some();
     field::require(changes, "", "required")?;
-    let user = draft.get::<User>(ask.id).unwrap_or_else(|| Arc::new(User::unknown(ask.id)));
+    let user = draft.get::<User>(command.id).unwrap_or_else(|| Arc::new(User::unknown(command.id)));
     if user.status == UserStatus::Erased {
         return Err(Refusal::NotFound(Kind::User));
     }
-    field::version(user.row, Some(ask.if_version))?;
-    let role = ask.role.unwrap_or(user.role);
+    field::version(user.row, Some(command.if_version))?;
+    let role = command.role.unwrap_or(user.role);
     // Staff log in with a password, so they need an account.
     let is_staff = role != Role::Customer;
     field::require(!is_staff || user.account.is_some(), "/role", "account_required")?;
-    let status = match ask.blocked {
+    let status = match command.blocked {
         Some(true) => UserStatus::Blocked,
         Some(false) => UserStatus::Active,
         None => user.status,
@@ -265,20 +268,20 @@ fn manage<V: View>(draft: &mut Draft<'_, V>, ask: &UserManage) -> Result<Done, R
         return Err(Refusal::LastAdmin);
     }
     let next = if is_blocked_now {
-        session::close_all(draft, ask.id, None);
+        session::close_all(draft, command.id, None);
         User { role, status, ..next_epoch(&user, draft) }
     } else {
         next
     };
     if role != user.role {
-        draft.publish(Fact::User { user: ask.id, what: UserFact::RoleChanged });
+        draft.publish(Fact::User { user: command.id, what: UserFact::RoleChanged });
     }
     if status != user.status {
         let what = if is_blocked_now { UserFact::Blocked } else { UserFact::Unblocked };
-        draft.publish(Fact::User { user: ask.id, what });
+        draft.publish(Fact::User { user: command.id, what });
     }
     draft.put(next);
-    Ok(Done::User(ask.id))
+    Ok(Done::User(command.id))
 }
 
 /// Whether what is sealed for a newcomer can be opened later. Another of their commands may have been
@@ -298,20 +301,20 @@ pub(crate) fn keep<V: View>(draft: &mut Draft<'_, V>, new: &Newcomer) {
 
 /// Removes everything that identifies a person: without the key, what was sealed under it stays
 /// unreadable wherever a copy is left. The facts of their orders stay.
-fn erase<V: View>(draft: &mut Draft<'_, V>, ask: UserErase) -> Result<Done, Refusal> {
-    let user = draft.get::<User>(ask.id).filter(|user| user.status != UserStatus::Erased);
+fn erase<V: View>(draft: &mut Draft<'_, V>, command: UserErase) -> Result<Done, Refusal> {
+    let user = draft.get::<User>(command.id).filter(|user| user.status != UserStatus::Erased);
     let user = user.ok_or(Refusal::NotFound(Kind::User))?;
-    field::version(user.row, ask.if_version)?;
+    field::version(user.row, command.if_version)?;
     if user.is_active_admin() && active_admins(draft).len() < 2 {
         return Err(Refusal::LastAdmin);
     }
-    if unpaid::has_open(draft, ask.id) {
+    if unpaid::has_open(draft, command.id) {
         return Err(Refusal::OrdersOpen);
     }
-    session::close_all(draft, ask.id, None);
-    address::clear(draft, ask.id);
-    wishlist::clear(draft, ask.id);
-    waitlist::forget(draft, ask.id);
+    session::close_all(draft, command.id, None);
+    address::clear(draft, command.id);
+    wishlist::clear(draft, command.id);
+    waitlist::forget(draft, command.id);
     draft.put(User {
         role: Role::Customer,
         status: UserStatus::Erased,
@@ -320,8 +323,8 @@ fn erase<V: View>(draft: &mut Draft<'_, V>, ask: UserErase) -> Result<Done, Refu
         external: None,
         ..next_epoch(&user, draft)
     });
-    draft.publish(Fact::User { user: ask.id, what: UserFact::Erased });
-    Ok(Done::User(ask.id))
+    draft.publish(Fact::User { user: command.id, what: UserFact::Erased });
+    Ok(Done::User(command.id))
 }
 
 /// The same user in the next epoch: no session and no token from before counts.

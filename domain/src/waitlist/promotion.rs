@@ -110,17 +110,17 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
         queue::end(draft, entry, EntryEnd::UserBlocked);
         return;
     }
-    let ask = OrderCreate {
+    let command = OrderCreate {
         id: OrderId::new(draft.new_id()),
         lines: vec![WantedLine { target: entry.pool, quantity: entry.quantity }],
         address: entry.address.clone().map(ShipTo::Sent),
         expected_total: None,
     };
-    match create::create(draft, entry.customer, &ask, Source::Waitlist) {
+    match create::create(draft, entry.customer, &command, Source::Waitlist) {
         Ok(Done::Order(order)) => {
             queue::promote(draft, entry, &order);
             if user.is_some_and(|user| user.account.is_some()) {
-                tell(draft, &order);
+                notify(draft, &order);
             }
         }
         Ok(done) => panic!("an order was made, not {done:?}"),
@@ -128,7 +128,7 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
     }
 }
 
-fn tell<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+fn notify<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
     effect::notify(draft, order.customer, Notice::Promoted { order: order.id });
 }
 

@@ -53,9 +53,9 @@ impl Rule for WaitlistLeave {
 fn join<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &WaitlistJoin,
+    command: &WaitlistJoin,
 ) -> Result<Done, Refusal> {
-    let WaitlistJoin { id, target, quantity, address } = ask;
+    let WaitlistJoin { id, target, quantity, address } = command;
     let (target, quantity) = (*target, *quantity);
     field::require((1..=LINE_QUANTITY_MAX).contains(&quantity), "/quantity", "out_of_range")?;
     create::require_fits(address.as_ref())?;
@@ -113,9 +113,9 @@ fn join<V: View>(
 fn leave<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: WaitlistLeave,
+    command: WaitlistLeave,
 ) -> Result<Done, Refusal> {
-    let entry = draft.get::<WaitlistEntry>(ask.id).filter(|entry| entry.customer == customer);
+    let entry = draft.get::<WaitlistEntry>(command.id).filter(|entry| entry.customer == customer);
     let entry: Arc<WaitlistEntry> = entry.ok_or(Refusal::NotFound(Kind::WaitlistEntry))?;
     if entry.is_waiting() {
         queue::end(draft, &entry, EntryEnd::ByCustomer);

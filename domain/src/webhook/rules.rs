@@ -174,28 +174,28 @@ impl Rule for WebhookReport {
 
 /// Takes note of how far the leader came. What it says of a progress that has changed since, because
 /// staff had events sent again or another node was first, changes nothing.
-fn report<V: View>(draft: &mut Draft<'_, V>, ask: &WebhookReport) -> Result<Done, Refusal> {
-    field::require(ask.deliveries.len() <= DELIVERIES_MAX, "/deliveries", "too_many")?;
-    for code in ask.deliveries.iter().filter_map(|delivery| delivery.code.as_ref()) {
+fn report<V: View>(draft: &mut Draft<'_, V>, command: &WebhookReport) -> Result<Done, Refusal> {
+    field::require(command.deliveries.len() <= DELIVERIES_MAX, "/deliveries", "too_many")?;
+    for code in command.deliveries.iter().filter_map(|delivery| delivery.code.as_ref()) {
         field::text("/code", code, WORD_CHARS_MAX)?;
     }
-    if let RoundEnd::Failed { wait_ms } = ask.end {
+    if let RoundEnd::Failed { wait_ms } = command.end {
         field::require((0..=WAIT_MAX_MS).contains(&wait_ms), "/wait_ms", "out_of_range")?;
     }
-    let Ok((webhook, before)) = existing(draft, ask.id) else { return Ok(Done::Accepted) };
-    if before.row.version != ask.if_version {
+    let Ok((webhook, before)) = existing(draft, command.id) else { return Ok(Done::Accepted) };
+    if before.row.version != command.if_version {
         return Ok(Done::Accepted);
     }
-    field::require(ask.after >= before.after, "/after", "out_of_range")?;
+    field::require(command.after >= before.after, "/after", "out_of_range")?;
     let now = draft.now();
-    let has_success = ask.deliveries.iter().any(|delivery| delivery.code.is_none());
+    let has_success = command.deliveries.iter().any(|delivery| delivery.code.is_none());
     let (mut failures, mut failing_since) = (before.failures, before.failing_since);
     if has_success {
         (failures, failing_since) = (0, None);
     }
     let mut next_at = now;
     let mut disabled = None;
-    match ask.end {
+    match command.end {
         RoundEnd::Fine => {}
         RoundEnd::Failed { wait_ms } => {
             failures = failures.saturating_add(1);
@@ -205,15 +205,15 @@ fn report<V: View>(draft: &mut Draft<'_, V>, ask: &WebhookReport) -> Result<Done
         }
         RoundEnd::Gone => disabled = Some(DisabledBy::Gone),
     }
-    let missed = ask.missed_until.map(|until| Missed { after: before.after, until });
+    let missed = command.missed_until.map(|until| Missed { after: before.after, until });
     draft.put(WebhookProgress {
-        id: ask.id,
-        after: ask.after,
+        id: command.id,
+        after: command.after,
         failures,
         failing_since,
         next_at,
         missed: missed.or(before.missed),
-        deliveries: kept(&before.deliveries, &ask.deliveries),
+        deliveries: kept(&before.deliveries, &command.deliveries),
         row: before.row,
     });
     if disabled.is_some() && webhook.disabled.is_none() {

@@ -72,9 +72,9 @@ impl Rule for WishlistOrder {
 fn set<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &WishlistSet,
+    command: &WishlistSet,
 ) -> Result<Done, Refusal> {
-    let WishlistSet { target, quantity } = *ask;
+    let WishlistSet { target, quantity } = *command;
     field::require((1..=LINE_QUANTITY_MAX).contains(&quantity), "/quantity", "out_of_range")?;
     let (product, sale) = create::target(draft, target)?;
     if product.discontinued {
@@ -114,16 +114,16 @@ pub(crate) fn clear<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
 fn order<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
-    ask: &WishlistOrder,
+    command: &WishlistOrder,
 ) -> Result<Done, Refusal> {
     let lines = lines(draft, customer);
     if lines.is_empty() {
         return Err(Refusal::WishlistEmpty);
     }
     field::require(lines.len() <= LINES_MAX, "/wishlist", "too_long")?;
-    let WishlistOrder { id, address, expected_total } = ask.clone();
-    let ask = OrderCreate { id, lines, address, expected_total };
-    create::create(draft, customer, &ask, Source::Wishlist)
+    let WishlistOrder { id, address, expected_total } = command.clone();
+    let command = OrderCreate { id, lines, address, expected_total };
+    create::create(draft, customer, &command, Source::Wishlist)
 }
 
 /// What an order of the whole list asks for, in the order in which it was put there: at most one

@@ -10,7 +10,7 @@ use firstcome_domain::stock::{Accounts, Pool, PoolId, Usage};
 use firstcome_domain::sweep::{
     AHEAD_ROWS_MAX, BACKGROUND_CHANGES_MAX, HOUSEKEEPING_ROWS_MAX, TICK_ROWS_MAX,
 };
-use firstcome_domain::testing::memory::Look as _;
+use firstcome_domain::testing::memory::Lookups as _;
 use firstcome_domain::value::Revision;
 use firstcome_domain::{
     Millis, ProductId, Refusal, SaleId, Stamp, UserId, View as _, decide, early_refusal,

@@ -5,7 +5,7 @@ use firstcome_domain::command::*;
 use firstcome_domain::order::Status;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::memory::{Look as _, Memory, Step as Decided};
+use firstcome_domain::testing::memory::{Lookups as _, Memory, Step as Decided};
 use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::{Millis, OrderId, SaleId, UserId, View as _, WaitlistEntryId};
 use proptest::prelude::*;

@@ -9,7 +9,7 @@ use firstcome_domain::order::{Order, PaymentStatus, Refund, Status};
 use firstcome_domain::payment::{Call, Method, Provider};
 use firstcome_domain::session::Session;
 use firstcome_domain::stock::{Account, Accounts, Movement, Pool, PoolId, Reason, Usage};
-use firstcome_domain::testing::memory::{Look as _, Memory};
+use firstcome_domain::testing::memory::{Lookups as _, Memory};
 use firstcome_domain::user::User;
 use firstcome_domain::value::{Revision, RowStamp};
 use firstcome_domain::waitlist::WaitlistEntry;

@@ -10,7 +10,7 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{IndexKind, TableId};
 use firstcome_domain::order::{Source, Status};
 use firstcome_domain::registry::{INDEXES, TABLES, visit_kind};
-use firstcome_domain::testing::memory::{Look as _, Memory};
+use firstcome_domain::testing::memory::{Lookups as _, Memory};
 use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::wishlist::WishlistItem;
 use firstcome_domain::{

@@ -11,7 +11,7 @@ use firstcome_domain::order::{Order, PaymentStatus, Refund, Status};
 use firstcome_domain::outcome::{Done, Kind};
 use firstcome_domain::sale::Phase;
 use firstcome_domain::settings::Settings;
-use firstcome_domain::testing::memory::{Look as _, Memory};
+use firstcome_domain::testing::memory::{Lookups as _, Memory};
 use firstcome_domain::value::Revision;
 use firstcome_domain::wishlist::WishlistItem;
 use firstcome_domain::{Millis, Outcome, ProductId, Refusal, SaleId, Stamp, decide};

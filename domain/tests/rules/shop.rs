@@ -19,7 +19,7 @@ use firstcome_domain::registry::Declared;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::{Accounts, PoolId};
 use firstcome_domain::testing::fixture;
-use firstcome_domain::testing::memory::{Look as _, Memory, Step};
+use firstcome_domain::testing::memory::{Lookups as _, Memory, Step};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
 use firstcome_domain::value::{Currency, EmailIndex, Language, Money, Sealed};

@@ -7,7 +7,7 @@ use firstcome_domain::order::{Source, Status};
 use firstcome_domain::outcome::Done;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::memory::Look as _;
+use firstcome_domain::testing::memory::Lookups as _;
 use firstcome_domain::value::{Revision, Sealed, WAITLIST_ENTRIES_MAX};
 use firstcome_domain::waitlist::position::position;
 use firstcome_domain::waitlist::{EntryEnd, EntryStatus, WaitlistEntry};

@@ -7,13 +7,13 @@ use super::locked;
 
 /// How wrong, and since when it drifts.
 #[derive(Clone, Copy)]
-struct Wrong {
+struct Skew {
     offset_ms: i64,
     drift_ppm: i64,
     since: Instant,
 }
 
-static CLOCK: Mutex<Option<Wrong>> = Mutex::new(None);
+static CLOCK: Mutex<Option<Skew>> = Mutex::new(None);
 /// Read instead of the machine's clock.
 static SOURCE: Mutex<Option<fn() -> i64>> = Mutex::new(None);
 
@@ -42,5 +42,5 @@ pub fn clock_from(source: fn() -> i64) {
 
 /// From now on the clock is off by this much, and runs fast by this many parts in a million.
 pub(super) fn set(offset_ms: i64, drift_ppm: i64) {
-    *locked(&CLOCK) = Some(Wrong { offset_ms, drift_ppm, since: Instant::now() });
+    *locked(&CLOCK) = Some(Skew { offset_ms, drift_ppm, since: Instant::now() });
 }

@@ -46,7 +46,7 @@ pub fn listen() -> Result<(), String> {
     let spawned = std::thread::Builder::new().name("fault".into()).spawn(move || {
         for stream in listener.incoming().flatten() {
             // A client that stays must not keep the next one waiting.
-            drop(std::thread::Builder::new().name("fault".into()).spawn(|| converse(stream)));
+            drop(std::thread::Builder::new().name("fault".into()).spawn(|| serve_client(stream)));
         }
     });
     spawned.map(drop).map_err(|error| format!("cannot start the control thread: {error}"))
@@ -63,7 +63,7 @@ fn bind(path: &Path) -> io::Result<UnixListener> {
 }
 
 /// Answers one client until it leaves.
-fn converse(stream: UnixStream) {
+fn serve_client(stream: UnixStream) {
     let Ok(mut out) = stream.try_clone() else { return };
     let mut lines = BufReader::new(stream);
     loop {
@@ -72,7 +72,7 @@ fn converse(stream: UnixStream) {
             Ok(1..) => {}
             Ok(0) | Err(_) => return,
         }
-        let reply = answer(&line).unwrap_or_else(|error| json!({ "error": error }));
+        let reply = handle_request(&line).unwrap_or_else(|error| json!({ "error": error }));
         // In one write: what was asked for may end the process while it is answered.
         if out.write_all(format!("{reply}\n").as_bytes()).is_err() {
             return;
@@ -81,14 +81,14 @@ fn converse(stream: UnixStream) {
 }
 
 /// Does what one line asks for.
-fn answer(line: &str) -> Result<Value, String> {
+fn handle_request(line: &str) -> Result<Value, String> {
     let request: Value =
         serde_json::from_str(line).map_err(|error| format!("not a JSON object: {error}"))?;
     match text(&request, "do")? {
         "status" => {}
         "clock" => {
-            let drift_ppm = whole(&request, "drift_ppm")?.unwrap_or(0);
-            clock::set(whole(&request, "offset_ms")?.ok_or("offset_ms is missing")?, drift_ppm);
+            let drift_ppm = integer(&request, "drift_ppm")?.unwrap_or(0);
+            clock::set(integer(&request, "offset_ms")?.ok_or("offset_ms is missing")?, drift_ppm);
         }
         "failpoint" => failpoint(&request)?,
         "disk" => disk_fault(&request)?,
@@ -171,7 +171,7 @@ fn text<'a>(request: &'a Value, field: &str) -> Result<&'a str, String> {
     request.get(field).and_then(Value::as_str).ok_or_else(|| format!("{field} must be a string"))
 }
 
-fn whole(request: &Value, field: &str) -> Result<Option<i64>, String> {
+fn integer(request: &Value, field: &str) -> Result<Option<i64>, String> {
     let Some(value) = request.get(field) else { return Ok(None) };
     value.as_i64().map(Some).ok_or_else(|| format!("{field} must be a whole number"))
 }
@@ -205,7 +205,7 @@ mod tests {
             (r#"{"do":"bug","name":"no_receipt"}"#, "true or false"),
             (r#"{"do":"elect"}"#, "not started"),
         ] {
-            let told = answer(line).unwrap_err();
+            let told = handle_request(line).unwrap_err();
             assert!(told.contains(part), "{line}: {told}");
         }
     }
@@ -219,7 +219,7 @@ mod tests {
         drop(listener);
         let listener = bind(&path).unwrap();
         assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
-        let server = std::thread::spawn(move || converse(listener.accept().unwrap().0));
+        let server = std::thread::spawn(move || serve_client(listener.accept().unwrap().0));
         let mut client = UnixStream::connect(&path).unwrap();
         let mut replies = BufReader::new(client.try_clone().unwrap());
         let mut ask = |line: &str| -> Value {

@@ -11,7 +11,7 @@ use firstcome_domain::invariant::check;
 use firstcome_domain::order::Status;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::memory::{self, Look as _, Memory};
+use firstcome_domain::testing::memory::{self, Lookups as _, Memory};
 use firstcome_domain::{
     Action, Actor, Answer, Command, Done, Millis, Outcome, Refusal, Revision, Stamp, decide,
     early_refusal,

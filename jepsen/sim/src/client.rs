@@ -21,9 +21,9 @@ use serde_json::Value;
 use tokio::sync::oneshot;
 use tower::ServiceExt as _;
 
-use crate::cluster::{Door, Doors};
-use crate::rng::Dice;
-use crate::time::Axis;
+use crate::cluster::{Endpoint, Endpoints};
+use crate::rng::Rng;
+use crate::time::VirtualTime;
 
 /// Longer than a commit's own deadline would hide it.
 const DEADLINE: Duration = Duration::from_secs(2);
@@ -36,11 +36,11 @@ const SENDS_MAX: usize = 50;
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// What all clients share.
-pub struct Stage {
+pub struct ClientContext {
     /// Virtual time.
-    pub axis: Axis,
+    pub time: VirtualTime,
     /// The doors of the nodes.
-    pub doors: Doors,
+    pub endpoints: Endpoints,
     /// The history.
     pub recorder: Recorder,
     /// What they do.
@@ -53,14 +53,14 @@ pub struct Stage {
 
 /// One client.
 pub struct Client {
-    stage: Arc<Stage>,
-    dice: Dice,
+    context: Arc<ClientContext>,
+    rng: Rng,
     process: u64,
     home: Option<usize>,
     last: usize,
 }
 
-async fn serve(door: Door, request: Request) -> anyhow::Result<Response> {
+async fn serve(endpoint: Endpoint, request: Request) -> anyhow::Result<Response> {
     let mut builder = http::Request::builder().method(request.method).uri(&request.path);
     if let Some(token) = &request.token {
         builder = builder.header("authorization", format!("Bearer {token}"));
@@ -78,7 +78,7 @@ async fn serve(door: Door, request: Request) -> anyhow::Result<Response> {
         }
         None => Body::empty(),
     };
-    let answer = door.router.oneshot(builder.body(body)?).await?;
+    let answer = endpoint.router.oneshot(builder.body(body)?).await?;
     let (head, body) = answer.into_parts();
     let body = body.collect().await?.to_bytes();
     let headers: BTreeMap<String, String> = head
@@ -92,38 +92,38 @@ async fn serve(door: Door, request: Request) -> anyhow::Result<Response> {
 
 impl Client {
     /// A client pinned to a node, or roaming.
-    pub fn new(stage: &Arc<Stage>, dice: Dice, home: Option<usize>) -> Self {
-        let process = stage.recorder.process();
-        Self { stage: Arc::clone(stage), dice, process, home, last: 0 }
+    pub fn new(context: &Arc<ClientContext>, rng: Rng, home: Option<usize>) -> Self {
+        let process = context.recorder.process();
+        Self { context: Arc::clone(context), rng, process, home, last: 0 }
     }
 
     /// The client of this number of the workload.
-    pub fn numbered(stage: &Arc<Stage>, seed: u64, number: usize) -> Self {
-        let dice = Dice::of(seed, 10_000 + number as u64);
-        Self::new(stage, dice, home(number, stage.doors.len()))
+    pub fn numbered(context: &Arc<ClientContext>, seed: u64, number: usize) -> Self {
+        let rng = Rng::of(seed, 10_000 + number as u64);
+        Self::new(context, rng, home(number, context.endpoints.len()))
     }
 
     /// Sends once; answers what came back.
     async fn send(&mut self, at: usize, request: &Request) -> Result<Response, Lost> {
-        let ms = |dice: &mut Dice| Duration::from_millis(dice.between(0, 3));
-        tokio::time::sleep(ms(&mut self.dice)).await;
-        let door = self.stage.doors.get(at).and_then(|door| door.lock().clone());
-        let door = door.ok_or_else(|| Lost::BeforeFirstByte("refused".into()))?;
+        let ms = |rng: &mut Rng| Duration::from_millis(rng.between(0, 3));
+        tokio::time::sleep(ms(&mut self.rng)).await;
+        let endpoint = self.context.endpoints.get(at).and_then(|endpoint| endpoint.lock().clone());
+        let endpoint = endpoint.ok_or_else(|| Lost::BeforeFirstByte("refused".into()))?;
         let (answer, answered) = oneshot::channel();
-        let (handle, request) = (door.handle.clone(), request.clone());
+        let (handle, request) = (endpoint.handle.clone(), request.clone());
         let job = handle.spawn(async move {
-            let served = serve(door, request).await;
+            let served = serve(endpoint, request).await;
             drop(answer.send(served));
         });
         let lost = |why: &str| Lost::AfterFirstByte(why.into());
         match tokio::time::timeout(DEADLINE, answered).await {
             Ok(Ok(served)) => {
-                tokio::time::sleep(ms(&mut self.dice)).await;
+                tokio::time::sleep(ms(&mut self.rng)).await;
                 served.map_err(|error| Lost::AfterFirstByte(format!("{error:#}")))
             }
             Ok(Err(_)) => Err(lost("the connection was reset")),
             Err(_) => {
-                if self.dice.per_mille(500) {
+                if self.rng.per_mille(500) {
                     job.abort();
                 }
                 Err(lost("no answer in time"))
@@ -132,8 +132,8 @@ impl Client {
     }
 
     fn place(&mut self, at: Route) -> usize {
-        let count = self.stage.doors.len();
-        let drawn = self.dice.index(count);
+        let count = self.context.endpoints.len();
+        let drawn = self.rng.index(count);
         match at {
             Route::Home => self.home.unwrap_or(drawn),
             Route::Node(place) => place,
@@ -146,11 +146,11 @@ impl Client {
     async fn invoke(&mut self, invocation: &Invocation, at: Route) -> Reply {
         self.last = self.place(at);
         let node = format!("n{}", self.last + 1);
-        let invoke = self.stage.recorder.invoke(self.process, invocation, &node);
+        let invoke = self.context.recorder.invoke(self.process, invocation, &node);
         let seen = self.send(self.last, &invocation.request).await;
-        let completed = self.stage.recorder.complete(invoke, invocation, seen.as_ref());
+        let completed = self.context.recorder.complete(invoke, invocation, seen.as_ref());
         if completed.retired {
-            self.process = self.stage.recorder.process();
+            self.process = self.context.recorder.process();
         }
         if completed.reply == Reply::Never {
             tokio::time::sleep(FAIL_PAUSE).await;
@@ -175,16 +175,16 @@ impl Client {
 
     /// Does what the workload says until it is done.
     pub async fn work(mut self, number: usize) {
-        while !self.stage.over.load(Ordering::Relaxed) {
-            let now = Duration::from_nanos(self.stage.axis.now());
-            let step = self.stage.workload.lock().as_mut().map(|w| w.next(number, now));
+        while !self.context.over.load(Ordering::Relaxed) {
+            let now = Duration::from_nanos(self.context.time.now());
+            let step = self.context.workload.lock().as_mut().map(|w| w.next(number, now));
             match step {
                 Some(Step::Invoke(invocation, at)) => {
                     let reply = self.invoke(&invocation, at).await;
-                    if let Some(workload) = self.stage.workload.lock().as_mut() {
+                    if let Some(workload) = self.context.workload.lock().as_mut() {
                         workload.on_reply(number, &invocation, &reply);
                     }
-                    let pause = self.dice.below(self.stage.think_ms);
+                    let pause = self.rng.below(self.context.think_ms);
                     tokio::time::sleep(Duration::from_millis(pause)).await;
                 }
                 Some(Step::Wait(time)) => tokio::time::sleep(time).await,
@@ -194,7 +194,11 @@ impl Client {
     }
 
     /// A request outside the history that must be answered, sooner or later.
-    pub async fn insist(&mut self, at: usize, request: &Request) -> anyhow::Result<Value> {
+    pub async fn retry_until_done(
+        &mut self,
+        at: usize,
+        request: &Request,
+    ) -> anyhow::Result<Value> {
         let mut last = String::new();
         for _ in 0..SENDS_MAX {
             match self.send(at, request).await {
@@ -225,7 +229,7 @@ impl Client {
         loop {
             let mark = if path.contains('?') { '&' } else { '?' };
             let request = Request::get(format!("{path}{mark}limit=100{cursor}"), staff);
-            let page = self.insist(at, &request).await?;
+            let page = self.retry_until_done(at, &request).await?;
             let data = page.get("data").and_then(Value::as_array).context("a list without data")?;
             rows.extend(data.iter().cloned());
             match page.get("next_cursor").and_then(Value::as_str) {

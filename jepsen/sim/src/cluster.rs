@@ -23,15 +23,15 @@ use tokio::runtime::{Builder, Handle, RngSeed, Runtime};
 
 use crate::config::Config;
 use crate::lying_disk::LyingDisk;
-use crate::machine::{Knobs, SimMachine};
+use crate::machine::{FaultControls, SimMachine};
 use crate::net::Net;
-use crate::rng::Dice;
-use crate::time::{Axis, ns};
+use crate::rng::Rng;
+use crate::time::{VirtualTime, ns};
 use crate::trace::Trace;
 
 /// Where a running node takes requests.
 #[derive(Clone)]
-pub struct Door {
+pub struct Endpoint {
     /// Its runtime.
     pub handle: Handle,
     /// Its routes.
@@ -41,7 +41,7 @@ pub struct Door {
 }
 
 /// The doors of all nodes; `None`: refused.
-pub type Doors = Arc<Vec<Mutex<Option<Door>>>>;
+pub type Endpoints = Arc<Vec<Mutex<Option<Endpoint>>>>;
 
 /// What a node's own tasks report.
 #[derive(Default)]
@@ -75,7 +75,7 @@ pub struct Host {
     /// Its disk.
     pub disk: SimDisk,
     /// The knobs of its clock and disk.
-    pub knobs: Arc<Knobs>,
+    pub controls: Arc<FaultControls>,
     /// Its node, if it runs.
     pub node: Option<Node>,
     /// Counts starts.
@@ -103,7 +103,7 @@ impl Host {
 /// All machines.
 pub struct Cluster {
     /// Virtual time.
-    pub axis: Axis,
+    pub time: VirtualTime,
     /// What happened.
     pub trace: Arc<Trace>,
     /// The network.
@@ -111,34 +111,34 @@ pub struct Cluster {
     /// The machines.
     pub hosts: Vec<Host>,
     /// Where clients knock.
-    pub doors: Doors,
+    pub endpoints: Endpoints,
     /// Whether disks only say that they sync; to see the harness fail.
     pub disks_lie: Arc<AtomicBool>,
     config: Config,
     keys: Arc<Keys>,
-    dice: Dice,
+    rng: Rng,
 }
 
 impl Cluster {
     /// Machines without power.
-    pub fn new(config: &Config, axis: Axis, trace: Arc<Trace>, keys: Arc<Keys>) -> Self {
+    pub fn new(config: &Config, time: VirtualTime, trace: Arc<Trace>, keys: Arc<Keys>) -> Self {
         let seed = config.seed;
         let net = Net::new(
-            axis.clone(),
+            time.clone(),
             Arc::clone(&trace),
-            Dice::of(seed, 2),
+            Rng::of(seed, 2),
             config.nodes,
             config.latency_ms,
         );
         let host = |at: usize| {
-            let knobs = Arc::new(Knobs::new(config.sync_us));
-            let dice = Dice::of(seed, 1_000 + at as u64);
+            let controls = Arc::new(FaultControls::new(config.sync_us));
+            let rng = Rng::of(seed, 1_000 + at as u64);
             let machine =
-                SimMachine::new(axis.clone(), Arc::clone(&net), at, Arc::clone(&knobs), dice);
+                SimMachine::new(time.clone(), Arc::clone(&net), at, Arc::clone(&controls), rng);
             Host {
                 name: format!("n{}", at + 1),
                 disk: SimDisk::new().running(),
-                knobs,
+                controls,
                 node: None,
                 incarnation: 0,
                 start_at: None,
@@ -151,10 +151,10 @@ impl Cluster {
             }
         };
         let hosts = (0..config.nodes).map(host).collect();
-        let doors = Arc::new((0..config.nodes).map(|_| Mutex::new(None)).collect());
-        let (config, dice) = (config.clone(), Dice::of(seed, 3));
+        let endpoints = Arc::new((0..config.nodes).map(|_| Mutex::new(None)).collect());
+        let (config, rng) = (config.clone(), Rng::of(seed, 3));
         let disks_lie = Arc::default();
-        Self { axis, trace, net, hosts, doors, disks_lie, config, keys, dice }
+        Self { time, trace, net, hosts, endpoints, disks_lie, config, keys, rng }
     }
 
     /// Where the node of a machine listens for its peers.
@@ -207,8 +207,8 @@ impl Cluster {
     /// Switches a machine on and starts its node.
     pub fn start(&mut self, at: usize) -> anyhow::Result<()> {
         let options = self.options(at);
-        let now = self.axis.now();
-        let seed = RngSeed::from_bytes(&self.dice.draw().to_le_bytes());
+        let now = self.time.now();
+        let seed = RngSeed::from_bytes(&self.rng.draw().to_le_bytes());
         let runtime = Builder::new_current_thread()
             .enable_time()
             .start_paused(true)
@@ -255,8 +255,8 @@ impl Cluster {
             None => host.disk.hand_over(),
         };
         self.net.set_dark(at, lost.is_some());
-        if let Some(door) = self.doors.get(at) {
-            *door.lock() = None;
+        if let Some(endpoint) = self.endpoints.get(at) {
+            *endpoint.lock() = None;
         }
         host.node = None;
         host.paused_until = 0;
@@ -284,12 +284,12 @@ impl Cluster {
     pub fn damage_disk(&mut self, at: usize) -> anyhow::Result<()> {
         self.stop(at, None);
         let Some(host) = self.hosts.get_mut(at) else { return Ok(()) };
-        let flips = self.dice.magnitude(1, 64);
+        let flips = self.rng.magnitude(1, 64);
         host.disk.damage(&Self::data_dir().join("state.redb"), |bytes| {
             for _ in 0..flips {
-                let place = self.dice.index(bytes.len());
+                let place = self.rng.index(bytes.len());
                 if let Some(byte) = bytes.get_mut(place) {
-                    *byte ^= 1 << self.dice.below(8);
+                    *byte ^= 1 << self.rng.below(8);
                 }
             }
         })?;
@@ -309,19 +309,19 @@ impl Cluster {
 
     /// Gives every machine its turn of one tick, in an order that changes.
     pub fn tick(&mut self) {
-        let end = self.axis.now() + ns(crate::time::TICK);
-        let first = self.dice.index(self.hosts.len());
+        let end = self.time.now() + ns(crate::time::TICK);
+        let first = self.rng.index(self.hosts.len());
         for turn in 0..self.hosts.len() {
             let at = (first + turn) % self.hosts.len().max(1);
             let Some(host) = self.hosts.get_mut(at) else { continue };
-            host.knobs.drift(crate::time::TICK);
+            host.controls.drift(crate::time::TICK);
             let Some(runtime) = &host.runtime else { continue };
             if host.paused_until >= end {
                 continue;
             }
             enter(Some(Arc::clone(&host.machine)));
             let missed = end.saturating_sub(host.at).saturating_sub(ns(crate::time::TICK));
-            let until = self.axis.instant(end);
+            let until = self.time.instant(end);
             runtime.block_on(async move {
                 if missed > 0 {
                     // It stood still: its clock jumps, and every timer fires at once.
@@ -350,9 +350,9 @@ impl Cluster {
                         runtime.spawn(async move { runner.run().await });
                     }
                     host.node = Some(node.clone());
-                    let door = Door { handle: runtime.handle().clone(), router, node };
-                    if let Some(slot) = self.doors.get(at) {
-                        *slot.lock() = Some(door);
+                    let endpoint = Endpoint { handle: runtime.handle().clone(), router, node };
+                    if let Some(slot) = self.endpoints.get(at) {
+                        *slot.lock() = Some(endpoint);
                     }
                     self.trace.event(&host.name, "is up");
                 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use firstcome_jepsen::drive::workload::Kind;
 
-use crate::rng::Dice;
+use crate::rng::Rng;
 
 /// A kind of fault.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -109,8 +109,8 @@ pub struct Config {
 }
 
 /// The hot path most often, and what needs time to pass more often than the rest.
-fn workload(dice: &mut Dice) -> Kind {
-    match dice.below(100) {
+fn workload(rng: &mut Rng) -> Kind {
+    match rng.below(100) {
         0..30 => Kind::FlashSale,
         30..50 => Kind::Deadline,
         50..70 => Kind::Conservation,
@@ -132,36 +132,36 @@ impl Config {
 
     /// Draws the plan of a seed.
     pub fn draw(seed: u64) -> Self {
-        let mut dice = Dice::of(seed, 1);
-        let latency = dice.between(1, 3);
-        let latency_ms = (latency, latency + dice.between(0, 5));
+        let mut rng = Rng::of(seed, 1);
+        let latency = rng.between(1, 3);
+        let latency_ms = (latency, latency + rng.between(0, 5));
         // openraft gives up a heartbeat after one interval. A first one on a new connection takes
         // six ways (connect, greeting, append); below that the cluster cannot keep a leader.
-        let heartbeat = dice.pick(&[20, 50, 100]).unwrap_or(50).max((latency_ms.1 + 2) * 8);
-        let shortest = heartbeat * dice.between(4, 8);
+        let heartbeat = rng.pick(&[20, 50, 100]).unwrap_or(50).max((latency_ms.1 + 2) * 8);
+        let shortest = heartbeat * rng.between(4, 8);
         let ms = Duration::from_millis;
-        let faults = FAULTS.into_iter().filter(|_| dice.per_mille(600)).collect();
-        let sync = dice.magnitude(200, 8_000);
+        let faults = FAULTS.into_iter().filter(|_| rng.per_mille(600)).collect();
+        let sync = rng.magnitude(200, 8_000);
         Self {
             seed,
-            nodes: if dice.per_mille(650) { 3 } else { 5 },
-            chaos: ms(dice.between(20_000, 60_000)),
-            gap_ms: dice.magnitude(300, 6_000),
+            nodes: if rng.per_mille(650) { 3 } else { 5 },
+            chaos: ms(rng.between(20_000, 60_000)),
+            gap_ms: rng.magnitude(300, 6_000),
             faults,
             latency_ms,
             sync_us: (sync / 4, sync),
             heartbeat: ms(heartbeat),
             election: (ms(shortest), ms(shortest * 2)),
-            rpc_timeout: ms(dice.between(200, 1_000)),
-            snapshot_entries: dice.magnitude(20, 200),
-            retain_entries: dice.magnitude(5, 2_000),
-            checkpoint_interval: ms(dice.magnitude(20, 1_000)),
-            checkpoint_bytes: usize::try_from(dice.magnitude(4 << 10, 1 << 20)).unwrap_or(1 << 20),
-            log_cache_bytes: usize::try_from(dice.magnitude(1 << 10, 1 << 20)).unwrap_or(1 << 20),
-            admission_queue: usize::try_from(dice.magnitude(4, 4_096)).unwrap_or(4_096),
-            think_ms: dice.magnitude(10, 300),
-            workload: workload(&mut dice),
-            log_segment_bytes: dice.magnitude(4 << 10, 1 << 20),
+            rpc_timeout: ms(rng.between(200, 1_000)),
+            snapshot_entries: rng.magnitude(20, 200),
+            retain_entries: rng.magnitude(5, 2_000),
+            checkpoint_interval: ms(rng.magnitude(20, 1_000)),
+            checkpoint_bytes: usize::try_from(rng.magnitude(4 << 10, 1 << 20)).unwrap_or(1 << 20),
+            log_cache_bytes: usize::try_from(rng.magnitude(1 << 10, 1 << 20)).unwrap_or(1 << 20),
+            admission_queue: usize::try_from(rng.magnitude(4, 4_096)).unwrap_or(4_096),
+            think_ms: rng.magnitude(10, 300),
+            workload: workload(&mut rng),
+            log_segment_bytes: rng.magnitude(4 << 10, 1 << 20),
         }
     }
 }

@@ -25,12 +25,12 @@ const STOCK: u64 = 1_000_000;
 
 /// Creates the product; answers its id and an instant at which its sales have opened.
 pub async fn set_up(client: &mut Client, staff: &str) -> anyhow::Result<(String, String)> {
-    let time = client.insist(0, &Request::get("/v1/time", staff)).await?;
+    let time = client.retry_until_done(0, &Request::get("/v1/time", staff)).await?;
     let now = time.get("now").and_then(Value::as_str).context("no now in /v1/time")?;
     let body = json!({"name": "simulated", "price": {"amount": 1000, "currency": "KRW"},
         "stock": STOCK, "no_shipping": true});
     let request = Request::post("/v1/admin/products", staff, "set-up", body);
-    let product = client.insist(0, &request).await?;
+    let product = client.retry_until_done(0, &request).await?;
     let id = product.get("id").and_then(Value::as_str).context("a product without id")?;
     Ok((id.to_owned(), now.to_owned()))
 }
@@ -104,15 +104,16 @@ pub async fn dump(
         let mut pools = BTreeMap::new();
         for sale in sales {
             let request = Request::get(format!("/v1/sales/{}/stock", sale.id), staff);
-            let body = client.insist(at, &request).await?;
+            let body = client.retry_until_done(at, &request).await?;
             let read =
                 invocation::accounts(&body).with_context(|| format!("no accounts in {body}"))?;
             pools.insert(sale.id.clone(), serde_json::from_value(read)?);
         }
         let mut goods = BTreeMap::new();
         for product in products {
-            let body =
-                client.insist(at, &Request::get(format!("/v1/products/{product}"), staff)).await?;
+            let body = client
+                .retry_until_done(at, &Request::get(format!("/v1/products/{product}"), staff))
+                .await?;
             let row = product_row(&body).with_context(|| format!("no product in {body}"))?;
             goods.insert(product.clone(), row);
         }
@@ -143,7 +144,7 @@ async fn hashes(
     nodes: usize,
 ) -> anyhow::Result<(u64, BTreeMap<String, String>)> {
     for _ in 0..40 {
-        let body = client.insist(0, &Request::get("/v1/cluster/hash", staff)).await?;
+        let body = client.retry_until_done(0, &Request::get("/v1/cluster/hash", staff)).await?;
         let revision = body.get("revision").and_then(Value::as_u64).context("no revision")?;
         let rows = body.get("nodes").and_then(Value::as_array).context("no nodes")?;
         let reply: BTreeMap<String, String> = rows

@@ -10,15 +10,15 @@ use firstcome_raft::simulation::{Duplex, Listener, Machine};
 use parking_lot::Mutex;
 
 use crate::net::{Net, Sockets};
-use crate::rng::Dice;
-use crate::time::Axis;
+use crate::rng::Rng;
+use crate::time::VirtualTime;
 
 /// When every run begins: 2026-01-01T00:00:00Z.
 const EPOCH_MS: i64 = 1_767_225_600_000;
 
 /// The knobs the nemesis turns.
 #[derive(Debug)]
-pub struct Knobs {
+pub struct FaultControls {
     /// By how much the time itself was moved, in microseconds; the same on all machines.
     pub clock_base_us: AtomicI64,
     /// The clock's error, in microseconds.
@@ -29,7 +29,7 @@ pub struct Knobs {
     pub sync_us: (AtomicU64, AtomicU64),
 }
 
-impl Knobs {
+impl FaultControls {
     /// A good clock, and a disk of this pace.
     pub const fn new(sync_us: (u64, u64)) -> Self {
         Self {
@@ -58,31 +58,37 @@ impl Knobs {
 
 /// One machine.
 pub struct SimMachine {
-    axis: Axis,
+    time: VirtualTime,
     sockets: Sockets,
-    knobs: Arc<Knobs>,
-    dice: Mutex<Dice>,
+    controls: Arc<FaultControls>,
+    rng: Mutex<Rng>,
 }
 
 impl SimMachine {
     /// The machine of this number.
-    pub fn new(axis: Axis, net: Arc<Net>, machine: usize, knobs: Arc<Knobs>, dice: Dice) -> Self {
-        Self { axis, sockets: Sockets { net, machine }, knobs, dice: Mutex::new(dice) }
+    pub fn new(
+        time: VirtualTime,
+        net: Arc<Net>,
+        machine: usize,
+        controls: Arc<FaultControls>,
+        rng: Rng,
+    ) -> Self {
+        Self { time, sockets: Sockets { net, machine }, controls, rng: Mutex::new(rng) }
     }
 }
 
 impl Machine for SimMachine {
     fn wall_ms(&self) -> i64 {
-        let us = i64::try_from(self.axis.here() / 1000).unwrap_or(i64::MAX);
-        let base = self.knobs.clock_base_us.load(Ordering::Relaxed);
-        let error = self.knobs.clock_error_us.load(Ordering::Relaxed);
+        let us = i64::try_from(self.time.here() / 1000).unwrap_or(i64::MAX);
+        let base = self.controls.clock_base_us.load(Ordering::Relaxed);
+        let error = self.controls.clock_error_us.load(Ordering::Relaxed);
         EPOCH_MS + us.saturating_add(base).saturating_add(error) / 1000
     }
 
     fn disk_delay(&self) -> Duration {
-        let (low, high) = &self.knobs.sync_us;
+        let (low, high) = &self.controls.sync_us;
         let (low, high) = (low.load(Ordering::Relaxed), high.load(Ordering::Relaxed));
-        Duration::from_micros(self.dice.lock().between(low, high))
+        Duration::from_micros(self.rng.lock().between(low, high))
     }
 
     fn listen(&self, address: SocketAddr) -> io::Result<Box<dyn Listener>> {

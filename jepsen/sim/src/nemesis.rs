@@ -12,8 +12,8 @@ use firstcome_storage::disk::sim::Policy;
 
 use crate::cluster::Cluster;
 use crate::config::{Config, Fault};
-use crate::operator::{Office, Operator};
-use crate::rng::Dice;
+use crate::operator::{Operator, ReplacementState};
+use crate::rng::Rng;
 use crate::time::{TICK, ns};
 
 /// Input/output error.
@@ -35,7 +35,7 @@ enum Undo {
 /// Breaks things.
 pub struct Nemesis {
     config: Config,
-    dice: Dice,
+    rng: Rng,
     next_at: u64,
     undo: Vec<(u64, Undo)>,
     /// Stands still now and then.
@@ -48,7 +48,7 @@ pub struct Nemesis {
     /// Machines that lose power soon, while their disk is behind.
     doomed: Vec<(u64, usize)>,
     /// Whom to ask for another member.
-    office: Arc<Office>,
+    replacement: Arc<ReplacementState>,
     /// Machines with a disk call that was told to fail.
     failing: Vec<usize>,
     /// How often each fault happened.
@@ -57,10 +57,10 @@ pub struct Nemesis {
 
 impl Nemesis {
     /// Begins after the first gap.
-    pub fn new(config: &Config, office: Arc<Office>) -> Self {
+    pub fn new(config: &Config, replacement: Arc<ReplacementState>) -> Self {
         Self {
             config: config.clone(),
-            dice: Dice::of(config.seed, 4),
+            rng: Rng::of(config.seed, 4),
             next_at: 0,
             undo: Vec::new(),
             slow: Vec::new(),
@@ -68,7 +68,7 @@ impl Nemesis {
             ballot_until: 0,
             votes: Vec::new(),
             doomed: Vec::new(),
-            office,
+            replacement,
             failing: Vec::new(),
             counts: BTreeMap::new(),
         }
@@ -81,7 +81,7 @@ impl Nemesis {
 
     /// One tick of chaos.
     pub fn tick(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
-        let now = cluster.axis.now();
+        let now = cluster.time.now();
         self.undo_due(cluster, now);
         Self::restart_due(cluster, now)?;
         self.stand_still(cluster, now);
@@ -89,9 +89,9 @@ impl Nemesis {
         self.watch_votes(cluster, now);
         self.doom(cluster, now);
         if now >= self.next_at {
-            let gap = self.dice.magnitude(self.config.gap_ms / 4 + 1, self.config.gap_ms * 2);
+            let gap = self.rng.magnitude(self.config.gap_ms / 4 + 1, self.config.gap_ms * 2);
             self.next_at = now + ns(Duration::from_millis(gap));
-            if let Some(fault) = self.dice.pick(&self.config.faults.clone()) {
+            if let Some(fault) = self.rng.pick(&self.config.faults.clone()) {
                 self.strike(cluster, fault, now);
             }
         }
@@ -112,7 +112,7 @@ impl Nemesis {
     /// Undoes every fault and starts every machine; nothing is broken afterwards.
     pub fn heal(&mut self, cluster: &mut Cluster) {
         cluster.trace.event("nemesis", "heals everything");
-        let now = cluster.axis.now();
+        let now = cluster.time.now();
         for (_, undo) in std::mem::take(&mut self.undo) {
             self.undo_one(cluster, undo);
         }
@@ -131,8 +131,8 @@ impl Nemesis {
 
     /// Draws when a node that ended is started again.
     pub fn restart_later(&mut self, cluster: &mut Cluster, at: usize) {
-        let delay = self.dice.time(20, 8_000);
-        let now = cluster.axis.now();
+        let delay = self.rng.time(20, 8_000);
+        let now = cluster.time.now();
         if let Some(host) = cluster.hosts.get_mut(at) {
             host.start_at = Some(now + ns(delay));
         }
@@ -148,8 +148,8 @@ impl Nemesis {
 
     /// How much a power loss takes.
     pub fn policy(&mut self) -> Policy {
-        let seed = self.dice.draw();
-        match self.dice.below(6) {
+        let seed = self.rng.draw();
+        match self.rng.below(6) {
             0 => Policy::KeepAll,
             1 => Policy::DropUnsynced,
             2 => Policy::KeepPrefix(seed),
@@ -183,13 +183,13 @@ impl Nemesis {
             }
             Undo::Pace(at) => {
                 if let Some(host) = cluster.hosts.get(at) {
-                    host.knobs.set_sync(self.config.sync_us);
+                    host.controls.set_sync(self.config.sync_us);
                 }
             }
             Undo::Clock(at) => {
                 if let Some(host) = cluster.hosts.get(at) {
-                    host.knobs.drift_ppm.store(0, Ordering::Relaxed);
-                    host.knobs.clock_error_us.store(0, Ordering::Relaxed);
+                    host.controls.drift_ppm.store(0, Ordering::Relaxed);
+                    host.controls.clock_error_us.store(0, Ordering::Relaxed);
                 }
             }
             Undo::SlowNode(at) => self.slow.retain(|slow| *slow != at),
@@ -199,10 +199,10 @@ impl Nemesis {
 
     fn stand_still(&mut self, cluster: &mut Cluster, now: u64) {
         for at in self.slow.clone() {
-            if self.dice.per_mille(30)
+            if self.rng.per_mille(30)
                 && let Some(host) = cluster.hosts.get_mut(at)
             {
-                host.paused_until = now + ns(TICK) * self.dice.between(5, 60);
+                host.paused_until = now + ns(TICK) * self.rng.between(5, 60);
             }
         }
     }
@@ -212,7 +212,7 @@ impl Nemesis {
             return;
         }
         for at in 0..cluster.hosts.len() {
-            if cluster.receives_snapshot(at) && self.dice.per_mille(100) {
+            if cluster.receives_snapshot(at) && self.rng.per_mille(100) {
                 self.trap_until = 0;
                 self.count("power loss in a snapshot");
                 self.lose_power(cluster, at);
@@ -229,7 +229,7 @@ impl Nemesis {
         let before = std::mem::replace(&mut self.votes, votes.clone());
         for (at, (before, vote)) in before.into_iter().zip(votes).enumerate() {
             let changed = before.is_some() && vote.is_some() && before != vote;
-            if changed && self.dice.per_mille(400) {
+            if changed && self.rng.per_mille(400) {
                 self.count("power loss in an election");
                 self.lose_power(cluster, at);
             }
@@ -260,8 +260,8 @@ impl Nemesis {
         };
         let leader = cluster.hosts.iter().position(leads);
         match leader {
-            Some(leader) if self.dice.per_mille(400) => leader,
-            _ => self.dice.index(cluster.hosts.len()),
+            Some(leader) if self.rng.per_mille(400) => leader,
+            _ => self.rng.index(cluster.hosts.len()),
         }
     }
 
@@ -274,9 +274,9 @@ impl Nemesis {
         match fault {
             Fault::Partition => self.partition(cluster, victim, now),
             Fault::Latency => {
-                let extra = self.dice.time(2, 400);
-                let until = later(self.dice.time(200, 8_000));
-                let everywhere = self.dice.per_mille(300);
+                let extra = self.rng.time(2, 400);
+                let until = later(self.rng.time(200, 8_000));
+                let everywhere = self.rng.per_mille(300);
                 cluster.trace.event("nemesis", &format!("latency of {name} grows by {extra:?}"));
                 for (from, to) in (0..count).flat_map(|a| (0..count).map(move |b| (a, b))) {
                     if everywhere || from == victim || to == victim {
@@ -285,17 +285,17 @@ impl Nemesis {
                     }
                 }
             }
-            Fault::Reset if self.dice.per_mille(500) => {
+            Fault::Reset if self.rng.per_mille(500) => {
                 cluster.trace.event("nemesis", &format!("connections of {name} break"));
                 cluster.net.reset_all(Some(victim));
             }
             Fault::Reset => {
-                let often = self.dice.magnitude(1, 50);
+                let often = self.rng.magnitude(1, 50);
                 cluster.trace.event("nemesis", &format!("{often} of 1000 writes break"));
                 for (from, to) in (0..count).flat_map(|a| (0..count).map(move |b| (a, b))) {
                     cluster.net.change(from, to, |link| link.resets_per_mille = often);
                 }
-                self.undo.push((later(self.dice.time(100, 5_000)), Undo::Resets));
+                self.undo.push((later(self.rng.time(100, 5_000)), Undo::Resets));
             }
             Fault::Kill => {
                 if cluster.hosts.get(victim).is_some_and(crate::cluster::Host::runs) {
@@ -304,7 +304,7 @@ impl Nemesis {
                 }
             }
             Fault::Power => {
-                let many = if self.dice.per_mille(300) { self.dice.index(count) + 1 } else { 1 };
+                let many = if self.rng.per_mille(300) { self.rng.index(count) + 1 } else { 1 };
                 for at in (victim..victim + many).map(|at| at % count) {
                     self.lose_power(cluster, at);
                 }
@@ -316,9 +316,9 @@ impl Nemesis {
                 Self::ask(cluster, victim, Fault::Transfer);
             }
             Fault::DiskError => {
-                let error = if self.dice.per_mille(500) { EIO } else { ENOSPC };
+                let error = if self.rng.per_mille(500) { EIO } else { ENOSPC };
                 if let Some(host) = cluster.hosts.get(victim) {
-                    let call = host.disk.calls() + self.dice.magnitude(1, 300);
+                    let call = host.disk.calls() + self.rng.magnitude(1, 300);
                     host.disk.fail_call(call, error);
                     self.failing.push(victim);
                     let text = format!("disk call {call} of {name} is going to fail with {error}");
@@ -326,21 +326,21 @@ impl Nemesis {
                 }
             }
             Fault::SlowDisk => {
-                let pace = self.dice.magnitude(5_000, 600_000);
+                let pace = self.rng.magnitude(5_000, 600_000);
                 if let Some(host) = cluster.hosts.get(victim) {
-                    host.knobs.set_sync((pace / 2, pace));
+                    host.controls.set_sync((pace / 2, pace));
                     cluster.trace.event("nemesis", &format!("disk of {name} takes {pace} us"));
                 }
-                let span = self.dice.time(200, 8_000);
+                let span = self.rng.time(200, 8_000);
                 self.undo.push((later(span), Undo::Pace(victim)));
                 // What a log owes is most when its disk is slow.
-                if self.dice.per_mille(500) {
-                    let soon = self.dice.time(50, 2_000).min(span);
+                if self.rng.per_mille(500) {
+                    let soon = self.rng.time(50, 2_000).min(span);
                     self.doomed.push((later(soon), victim));
                 }
             }
             Fault::Pause => {
-                let time = self.dice.time(50, 6_000);
+                let time = self.rng.time(50, 6_000);
                 if let Some(host) = cluster.hosts.get_mut(victim) {
                     host.paused_until = later(time);
                     cluster.trace.event("nemesis", &format!("{name} stands still for {time:?}"));
@@ -349,29 +349,29 @@ impl Nemesis {
             Fault::SlowNode => {
                 cluster.trace.event("nemesis", &format!("{name} is slow"));
                 self.slow.push(victim);
-                self.undo.push((later(self.dice.time(500, 8_000)), Undo::SlowNode(victim)));
+                self.undo.push((later(self.rng.time(500, 8_000)), Undo::SlowNode(victim)));
             }
-            Fault::Clock => self.bend_clock(cluster, victim, now),
+            Fault::Clock => self.skew_clock(cluster, victim, now),
             Fault::ClockStep => {
                 // Holds last a minute at least: this is how they end within a run.
-                let ms = i64::try_from(self.dice.between(20_000, 90_000)).unwrap_or(0);
+                let ms = i64::try_from(self.rng.between(20_000, 90_000)).unwrap_or(0);
                 for host in &cluster.hosts {
-                    host.knobs.clock_base_us.fetch_add(ms * 1000, Ordering::Relaxed);
+                    host.controls.clock_base_us.fetch_add(ms * 1000, Ordering::Relaxed);
                 }
                 cluster.trace.event("nemesis", &format!("all clocks are set forward by {ms} ms"));
             }
             Fault::Transfer | Fault::Snapshot => Self::ask(cluster, victim, fault),
-            Fault::Membership => Operator::wish(&self.office, victim),
+            Fault::Membership => Operator::wish(&self.replacement, victim),
         }
     }
 
     fn partition(&mut self, cluster: &Cluster, victim: usize, now: u64) {
         let count = cluster.hosts.len();
-        let (mut here, mut one_way) = (vec![victim], self.dice.per_mille(300));
-        let kind = match self.dice.below(4) {
+        let (mut here, mut one_way) = (vec![victim], self.rng.per_mille(300));
+        let kind = match self.rng.below(4) {
             0 => {
-                let other = (victim + 1 + self.dice.index(count - 1)) % count;
-                let until = now + ns(self.dice.time(50, 10_000));
+                let other = (victim + 1 + self.rng.index(count - 1)) % count;
+                let until = now + ns(self.rng.time(50, 10_000));
                 for (from, to) in [(victim, other), (other, victim)] {
                     cluster.net.change(from, to, |link| link.cut = true);
                     self.undo.push((until, Undo::Cut(from, to)));
@@ -383,7 +383,7 @@ impl Nemesis {
                 return cluster.trace.event("nemesis", &text);
             }
             1 => {
-                here = (0..count).filter(|_| self.dice.per_mille(500)).collect();
+                here = (0..count).filter(|_| self.rng.per_mille(500)).collect();
                 "splits"
             }
             2 => {
@@ -392,8 +392,8 @@ impl Nemesis {
             }
             _ => "isolates",
         };
-        let inward = self.dice.per_mille(500);
-        let until = now + ns(self.dice.time(50, 12_000));
+        let inward = self.rng.per_mille(500);
+        let until = now + ns(self.rng.time(50, 12_000));
         for (from, to) in (0..count).flat_map(|a| (0..count).map(move |b| (a, b))) {
             let (from_here, to_here) = (here.contains(&from), here.contains(&to));
             let crosses = from_here != to_here && (!one_way || to_here == inward);
@@ -407,33 +407,33 @@ impl Nemesis {
         cluster.trace.event("nemesis", &text);
     }
 
-    fn bend_clock(&mut self, cluster: &Cluster, victim: usize, now: u64) {
+    fn skew_clock(&mut self, cluster: &Cluster, victim: usize, now: u64) {
         let Some(host) = cluster.hosts.get(victim) else { return };
-        let sign = if self.dice.per_mille(500) { 1 } else { -1 };
-        if self.dice.per_mille(700) {
+        let sign = if self.rng.per_mille(500) { 1 } else { -1 };
+        if self.rng.per_mille(700) {
             // Small ones are believed, large ones are refused.
-            let most = if self.dice.per_mille(500) { 400 } else { 60_000 };
-            let ms = i64::try_from(self.dice.magnitude(20, most)).unwrap_or(0) * sign;
-            host.knobs.clock_error_us.fetch_add(ms * 1000, Ordering::Relaxed);
+            let most = if self.rng.per_mille(500) { 400 } else { 60_000 };
+            let ms = i64::try_from(self.rng.magnitude(20, most)).unwrap_or(0) * sign;
+            host.controls.clock_error_us.fetch_add(ms * 1000, Ordering::Relaxed);
             cluster.trace.event("nemesis", &format!("clock of {} jumps by {ms} ms", host.name));
         } else {
-            let ppm = i64::try_from(self.dice.magnitude(500, 200_000)).unwrap_or(0) * sign;
-            host.knobs.drift_ppm.store(ppm, Ordering::Relaxed);
+            let ppm = i64::try_from(self.rng.magnitude(500, 200_000)).unwrap_or(0) * sign;
+            host.controls.drift_ppm.store(ppm, Ordering::Relaxed);
             cluster.trace.event("nemesis", &format!("clock of {} drifts by {ppm} ppm", host.name));
         }
-        self.undo.push((now + ns(self.dice.time(200, 15_000)), Undo::Clock(victim)));
+        self.undo.push((now + ns(self.rng.time(200, 15_000)), Undo::Clock(victim)));
     }
 
     /// Asks a node for a leader transfer or a snapshot mark; what comes of it is its business.
     fn ask(cluster: &Cluster, victim: usize, fault: Fault) {
-        let door = cluster.doors.get(victim).and_then(|door| door.lock().clone());
-        let Some(door) = door else { return };
+        let endpoint = cluster.endpoints.get(victim).and_then(|endpoint| endpoint.lock().clone());
+        let Some(endpoint) = endpoint else { return };
         let trace = Arc::clone(&cluster.trace);
         let name = format!("n{}", victim + 1);
-        drop(door.handle.clone().spawn(async move {
+        drop(endpoint.handle.clone().spawn(async move {
             let done = match fault {
-                Fault::Transfer => format!("{:?}", door.node.transfer_leader(None).await),
-                _ => format!("{:?}", door.node.snapshot().await),
+                Fault::Transfer => format!("{:?}", endpoint.node.transfer_leader(None).await),
+                _ => format!("{:?}", endpoint.node.snapshot().await),
             };
             trace.event(&name, &format!("was asked for a {fault:?}: {done}"));
         }));

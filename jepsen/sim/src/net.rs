@@ -20,8 +20,8 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
-use crate::rng::Dice;
-use crate::time::{Axis, TICK, ns};
+use crate::rng::Rng;
+use crate::time::{TICK, VirtualTime, ns};
 use crate::trace::Trace;
 
 /// Bytes a stream holds before its writer waits: like a socket's two buffers.
@@ -98,7 +98,7 @@ struct Port {
 }
 
 struct Inner {
-    dice: Dice,
+    rng: Rng,
     /// `links[from][to]`
     links: Vec<Vec<Link>>,
     ports: Vec<Option<Arc<Port>>>,
@@ -112,7 +112,7 @@ struct Inner {
 
 /// The network of a run.
 pub struct Net {
-    axis: Axis,
+    time: VirtualTime,
     trace: Arc<Trace>,
     inner: Mutex<Inner>,
 }
@@ -120,33 +120,33 @@ pub struct Net {
 impl Net {
     /// A network without faults.
     pub fn new(
-        axis: Axis,
+        time: VirtualTime,
         trace: Arc<Trace>,
-        dice: Dice,
+        rng: Rng,
         machines: usize,
         latency_ms: (u64, u64),
     ) -> Arc<Self> {
         let inner = Inner {
-            dice,
+            rng,
             links: vec![vec![Link::default(); machines]; machines],
             ports: vec![const { None }; machines],
             dark: vec![false; machines],
             pipes: Vec::new(),
             latency_ms,
         };
-        Arc::new(Self { axis, trace, inner: Mutex::new(inner) })
+        Arc::new(Self { time, trace, inner: Mutex::new(inner) })
     }
 
     /// Changes one direction; what a healed link held back arrives a little later.
     pub fn change(&self, from: usize, to: usize, change: impl FnOnce(&mut Link)) {
         let mut inner = self.inner.lock();
         let inner = &mut *inner;
-        let pause = inner.dice.magnitude(RETRY_MS.0, RETRY_MS.1);
+        let pause = inner.rng.magnitude(RETRY_MS.0, RETRY_MS.1);
         let Some(link) = inner.links.get_mut(from).and_then(|row| row.get_mut(to)) else { return };
         let was_cut = link.cut;
         change(link);
         if was_cut && !link.cut {
-            link.open_from = self.axis.now() + ns(Duration::from_millis(pause));
+            link.open_from = self.time.now() + ns(Duration::from_millis(pause));
             inner.pipes.retain(|pipe| pipe.strong_count() > 0);
             for pipe in inner.pipes.iter().filter_map(Weak::upgrade) {
                 let mut pipe = pipe.lock();
@@ -192,8 +192,8 @@ impl Net {
     /// When a message sent now arrives, in ns: never within the tick it is sent in.
     fn arrival(inner: &mut Inner, from: usize, to: usize, now: u64) -> u64 {
         let (low, high) = inner.latency_ms;
-        let mut delay = Duration::from_millis(inner.dice.magnitude(low, high));
-        delay += Duration::from_micros(inner.dice.below(1000));
+        let mut delay = Duration::from_millis(inner.rng.magnitude(low, high));
+        delay += Duration::from_micros(inner.rng.below(1000));
         if let Some(link) = inner.links.get(from).and_then(|row| row.get(to)) {
             delay += link.extra;
         }
@@ -211,9 +211,9 @@ impl Net {
                 let mut inner = self.inner.lock();
                 let cut = Self::link(&inner, from, to).cut || Self::link(&inner, to, from).cut;
                 let dark = inner.dark.get(to).copied().unwrap_or(true);
-                (Self::arrival(&mut inner, from, to, self.axis.here()), !cut && !dark)
+                (Self::arrival(&mut inner, from, to, self.time.here()), !cut && !dark)
             };
-            tokio::time::sleep_until(self.axis.instant(arrives)).await;
+            tokio::time::sleep_until(self.time.instant(arrives)).await;
             if passes {
                 break;
             }
@@ -221,11 +221,11 @@ impl Net {
         }
         let (stream, back) = {
             let mut inner = self.inner.lock();
-            let back = Self::arrival(&mut inner, to, from, self.axis.here());
+            let back = Self::arrival(&mut inner, to, from, self.time.here());
             let port = inner.ports.get(to).cloned().flatten();
             (port.map(|port| self.open(&mut inner, from, to, &port)), back)
         };
-        tokio::time::sleep_until(self.axis.instant(back)).await;
+        tokio::time::sleep_until(self.time.instant(back)).await;
         match stream {
             Some(stream) => Ok(Box::new(stream)),
             None => Err(io::ErrorKind::ConnectionRefused.into()),
@@ -316,8 +316,8 @@ impl AsyncRead for Stream {
         pipe.reader = Some(cx.waker().clone());
         let Some(at) = head.or(pipe.fin).filter(|_| !link.cut) else { return Poll::Pending };
         let at = at.max(link.open_from);
-        if at > this.net.axis.here() {
-            let at = this.net.axis.instant(at);
+        if at > this.net.time.here() {
+            let at = this.net.time.instant(at);
             let timer = this.timer.get_or_insert_with(|| Box::pin(tokio::time::sleep_until(at)));
             timer.as_mut().reset(at);
             if timer.as_mut().poll(cx).is_pending() {
@@ -347,14 +347,14 @@ impl AsyncWrite for Stream {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let now = self.net.axis.here();
+        let now = self.net.time.here();
         let mut inner = self.net.inner.lock();
         let mut pipe = self.outgoing.lock();
         let (from, to) = (pipe.from, pipe.to);
         let (link, back) = (Net::link(&inner, from, to), Net::link(&inner, to, from));
         let unreachable = link.cut || back.cut || inner.dark.get(to).copied().unwrap_or(true);
         let breaks = (pipe.orphaned && !unreachable)
-            || (link.resets_per_mille > 0 && inner.dice.per_mille(link.resets_per_mille));
+            || (link.resets_per_mille > 0 && inner.rng.per_mille(link.resets_per_mille));
         if pipe.reset || breaks {
             pipe.break_off();
             drop(pipe);
@@ -396,7 +396,7 @@ impl Stream {
         let mut inner = self.net.inner.lock();
         let mut pipe = self.outgoing.lock();
         if pipe.fin.is_none() {
-            let now = self.net.axis.now();
+            let now = self.net.time.now();
             let at = Net::arrival(&mut inner, pipe.from, pipe.to, now).max(pipe.last_at);
             pipe.fin = Some(at);
             if let Some(reader) = pipe.reader.take() {

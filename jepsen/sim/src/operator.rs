@@ -14,24 +14,24 @@ use firstcome_raft::{Change, ClusterStatus, Failure, FailureReason, MemberRole, 
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use crate::cluster::{Cluster, Door, Doors};
-use crate::rng::Dice;
+use crate::cluster::{Cluster, Endpoint, Endpoints};
+use crate::rng::Rng;
 use crate::trace::Trace;
 
 /// How long one verb may take before the operator looks again.
-const VERB_MAX: Duration = Duration::from_secs(12);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(12);
 /// Pause between two verbs.
 const PAUSE: Duration = Duration::from_millis(300);
 /// How often a removal is tried before the operator lets it be.
 const REMOVALS_MAX: usize = 12;
 /// How often the operator looks at a member that did not take its identity.
-const LOOKS_MAX: usize = 20;
+const POLLS_MAX: usize = 20;
 /// How long, in ms, nobody notices that a disk was lost.
 const LOST_MS: (u64, u64) = (500, 4_000);
 
 /// What driver, nemesis and operator tell each other.
 #[derive(Default)]
-pub struct Office {
+pub struct ReplacementState {
     /// The machine whose member is to be replaced.
     pub wish: Mutex<Option<usize>>,
     /// The machine that loses its disk, now, while its member is still one.
@@ -54,16 +54,21 @@ pub struct Office {
 
 /// Works until the run ends.
 pub struct Operator {
-    office: Arc<Office>,
-    doors: Doors,
+    replacement: Arc<ReplacementState>,
+    endpoints: Endpoints,
     trace: Arc<Trace>,
-    dice: Dice,
+    rng: Rng,
 }
 
 impl Operator {
     /// Nothing to do yet.
-    pub fn new(office: Arc<Office>, doors: Doors, trace: Arc<Trace>, dice: Dice) -> Self {
-        Self { office, doors, trace, dice }
+    pub fn new(
+        replacement: Arc<ReplacementState>,
+        endpoints: Endpoints,
+        trace: Arc<Trace>,
+        rng: Rng,
+    ) -> Self {
+        Self { replacement, endpoints, trace, rng }
     }
 
     /// Fulfils one wish after the other.
@@ -71,28 +76,28 @@ impl Operator {
         loop {
             tokio::time::sleep(PAUSE).await;
             // A removal that was given up may be done late: whoever is gone is replaced, too.
-            let gone = self.office.gone.lock().first().copied();
-            let wish = self.office.wish.lock().take().or(gone);
+            let gone = self.replacement.gone.lock().first().copied();
+            let wish = self.replacement.wish.lock().take().or(gone);
             if let Some(at) = wish {
-                *self.office.busy.lock() = Some(at);
+                *self.replacement.busy.lock() = Some(at);
                 if self.replace(at).await {
-                    *self.office.replaced.lock() += 1;
+                    *self.replacement.replaced.lock() += 1;
                 }
-                *self.office.busy.lock() = None;
+                *self.replacement.busy.lock() = None;
             }
         }
     }
 
     /// Any running node but this one.
-    fn door(&mut self, but: usize) -> Option<Door> {
-        let open: Vec<Door> = self
-            .doors
+    fn endpoint(&mut self, but: usize) -> Option<Endpoint> {
+        let open: Vec<Endpoint> = self
+            .endpoints
             .iter()
             .enumerate()
             .filter(|(at, _)| *at != but)
-            .filter_map(|(_, door)| door.lock().clone())
+            .filter_map(|(_, endpoint)| endpoint.lock().clone())
             .collect();
-        let index = self.dice.index(open.len());
+        let index = self.rng.index(open.len());
         open.get(index).cloned()
     }
 
@@ -105,33 +110,36 @@ impl Operator {
     where
         F: Future<Output = T> + Send + 'static,
     {
-        let door = self.door(but)?;
+        let endpoint = self.endpoint(but)?;
         let (answer, answered) = oneshot::channel();
-        let asked = verb(door.node.clone());
-        drop(door.handle.spawn(async move { drop(answer.send(asked.await)) }));
-        tokio::time::timeout(VERB_MAX, answered).await.ok()?.ok()
+        let asked = verb(endpoint.node.clone());
+        drop(endpoint.handle.spawn(async move { drop(answer.send(asked.await)) }));
+        tokio::time::timeout(REQUEST_TIMEOUT, answered).await.ok()?.ok()
     }
 
     fn is_gone(&self, at: usize) -> bool {
-        self.office.gone.lock().contains(&at)
+        self.replacement.gone.lock().contains(&at)
     }
 
     fn id_of(&self, at: usize) -> Option<u64> {
-        let door = self.doors.get(at)?.lock().clone()?;
-        Some(door.node.observe().id)
+        let endpoint = self.endpoints.get(at)?.lock().clone()?;
+        Some(endpoint.node.observe().id)
     }
 
     async fn replace(&mut self, at: usize) -> bool {
         if !self.is_gone(at) {
             let Some(id) = self.id_of(at) else { return false };
             // Not more than the cluster says that it can lose: its last change may not be done.
-            let wished = self.dice.per_mille(400);
+            let wished = self.rng.per_mille(400);
             let lost = wished && self.can_lose_one(at).await;
             if lost {
-                let how =
-                    if self.dice.per_mille(500) { &self.office.lose } else { &self.office.damage };
+                let how = if self.rng.per_mille(500) {
+                    &self.replacement.lose
+                } else {
+                    &self.replacement.damage
+                };
                 *how.lock() = Some(at);
-                let unnoticed = self.dice.between(LOST_MS.0, LOST_MS.1);
+                let unnoticed = self.rng.between(LOST_MS.0, LOST_MS.1);
                 tokio::time::sleep(Duration::from_millis(unnoticed)).await;
             }
             self.trace.event("operator", &format!("removes n{}, member {id}", at + 1));
@@ -152,7 +160,10 @@ impl Operator {
 
     /// Whether a leader has begun to take this member's vote, or has done so.
     fn is_half_removed(&self, id: u64) -> bool {
-        let seen = self.doors.iter().filter_map(|door| Some(door.lock().as_ref()?.node.observe()));
+        let seen = self
+            .endpoints
+            .iter()
+            .filter_map(|endpoint| Some(endpoint.lock().as_ref()?.node.observe()));
         seen.filter(|node| node.leads)
             .any(|node| node.voters.iter().any(|half| !half.contains(&id)))
     }
@@ -186,8 +197,8 @@ impl Operator {
 
     /// Has the driver wipe the disk and start an empty node.
     async fn wipe(&self, at: usize) {
-        *self.office.wipe.lock() = Some(at);
-        while self.office.wipe.lock().is_some() {
+        *self.replacement.wipe.lock() = Some(at);
+        while self.replacement.wipe.lock().is_some() {
             tokio::time::sleep(PAUSE).await;
         }
     }
@@ -234,7 +245,7 @@ impl Operator {
                 continue;
             }
             looks += 1;
-            if looks > LOOKS_MAX {
+            if looks > POLLS_MAX {
                 // It was added and never learned its id: as the error says, remove and add again.
                 looks = 0;
                 self.trace.event("operator", &format!("takes member {id} back"));
@@ -247,16 +258,16 @@ impl Operator {
     }
 
     /// Whether a replacement is under way or wished for.
-    pub fn is_needed(office: &Office) -> bool {
-        office.busy.lock().is_some()
-            || office.wish.lock().is_some()
-            || !office.gone.lock().is_empty()
+    pub fn is_needed(replacement: &ReplacementState) -> bool {
+        replacement.busy.lock().is_some()
+            || replacement.wish.lock().is_some()
+            || !replacement.gone.lock().is_empty()
     }
 
     /// Wishes for a replacement, unless one is under way or the office is closed.
-    pub fn wish(office: &Office, at: usize) {
-        if !office.closed.load(Ordering::Relaxed) && !Self::is_needed(office) {
-            *office.wish.lock() = Some(at);
+    pub fn wish(replacement: &ReplacementState, at: usize) {
+        if !replacement.closed.load(Ordering::Relaxed) && !Self::is_needed(replacement) {
+            *replacement.wish.lock() = Some(at);
         }
     }
 }

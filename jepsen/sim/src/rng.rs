@@ -5,14 +5,14 @@ use std::time::Duration;
 
 /// A stream of random numbers: `SplitMix64`, as published by Steele, Lea and Flood.
 #[derive(Clone, Debug)]
-pub struct Dice(u64);
+pub struct Rng(u64);
 
-impl Dice {
+impl Rng {
     /// The stream of one part of a run.
     pub const fn of(seed: u64, part: u64) -> Self {
-        let mut dice = Self(seed ^ part.wrapping_mul(0xd6e8_feb8_6659_fd93));
-        dice.draw();
-        dice
+        let mut rng = Self(seed ^ part.wrapping_mul(0xd6e8_feb8_6659_fd93));
+        rng.draw();
+        rng
     }
 
     /// Draws 64 bits.
@@ -74,17 +74,17 @@ mod tests {
 
     #[test]
     fn draws_stay_in_their_range_and_reach_its_ends() {
-        let mut dice = Dice::of(1, 1);
-        let drawn: Vec<u64> = (0..20_000).map(|_| dice.magnitude(20, 200)).collect();
+        let mut rng = Rng::of(1, 1);
+        let drawn: Vec<u64> = (0..20_000).map(|_| rng.magnitude(20, 200)).collect();
         assert!(drawn.iter().all(|n| (20..=200).contains(n)));
         assert!(drawn.contains(&20) && drawn.contains(&200));
-        let few: Vec<u64> = (0..100).map(|_| dice.between(1, 3)).collect();
+        let few: Vec<u64> = (0..100).map(|_| rng.between(1, 3)).collect();
         assert!([1, 2, 3].iter().all(|n| few.contains(n)));
     }
 
     #[test]
     fn parts_of_a_run_draw_apart() {
-        assert_ne!(Dice::of(7, 1).draw(), Dice::of(7, 2).draw());
-        assert_ne!(Dice::of(7, 1).draw(), Dice::of(8, 1).draw());
+        assert_ne!(Rng::of(7, 1).draw(), Rng::of(7, 2).draw());
+        assert_ne!(Rng::of(7, 1).draw(), Rng::of(8, 1).draw());
     }
 }

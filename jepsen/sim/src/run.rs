@@ -27,15 +27,15 @@ use serde_json::{Value, json};
 use tokio::runtime::{Builder, RngSeed, Runtime};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::client::{Client, Stage};
+use crate::client::{Client, ClientContext};
 use crate::cluster::{Cluster, Ended};
 use crate::config::Config;
 use crate::final_phase;
 use crate::nemesis::Nemesis;
 use crate::observer::Observer;
-use crate::operator::{Office, Operator};
-use crate::rng::Dice;
-use crate::time::{Axis, TICK, ns};
+use crate::operator::{Operator, ReplacementState};
+use crate::rng::Rng;
+use crate::time::{TICK, VirtualTime, ns};
 use crate::trace::{Trace, Violation};
 
 /// Forming a cluster without faults.
@@ -77,20 +77,20 @@ pub struct Outcome {
 /// The clients' machine.
 struct ClientRuntime {
     runtime: Runtime,
-    axis: Axis,
+    time: VirtualTime,
 }
 
 impl ClientRuntime {
-    fn new(axis: Axis, seed: u64) -> anyhow::Result<Self> {
+    fn new(time: VirtualTime, seed: u64) -> anyhow::Result<Self> {
         let seed = RngSeed::from_bytes(&seed.to_le_bytes());
         let mut builder = Builder::new_current_thread();
         let runtime = builder.enable_time().start_paused(true).rng_seed(seed).build()?;
-        Ok(Self { runtime, axis })
+        Ok(Self { runtime, time })
     }
 
     fn tick(&self) {
-        let end = self.axis.now() + ns(TICK);
-        let until = self.axis.instant(end);
+        let end = self.time.now() + ns(TICK);
+        let until = self.time.instant(end);
         self.runtime.block_on(async move { tokio::time::sleep_until(until).await });
     }
 }
@@ -102,9 +102,9 @@ struct Run {
     observer: Observer,
     nemesis: Nemesis,
     client_runtime: ClientRuntime,
-    office: Arc<Office>,
+    replacement: Arc<ReplacementState>,
     trace: Arc<Trace>,
-    dice: Dice,
+    rng: Rng,
     inspect_at: u64,
     inspected: u64,
 }
@@ -116,10 +116,10 @@ pub fn run(
     verbose: bool,
     lying_disks: bool,
 ) -> anyhow::Result<Outcome> {
-    let axis = Axis::begin();
-    let trace = Arc::new(Trace::new(axis.clone(), verbose));
+    let time = VirtualTime::begin();
+    let trace = Arc::new(Trace::new(time.clone(), verbose));
     crate::panics::report_to(&trace);
-    let mut run = Run::new(config, &axis, &trace)?;
+    let mut run = Run::new(config, &time, &trace)?;
     let story = run.story(dir, lying_disks);
     let history = std::fs::read(dir.join("history.jsonl")).unwrap_or_default();
     trace.note(&[xxh3_64(&history)], &[]);
@@ -131,8 +131,8 @@ pub fn run(
         }
         (None, Ok(())) => None,
     };
-    let Run { observer, nemesis, inspected, office, .. } = &run;
-    let replaced = *office.replaced.lock();
+    let Run { observer, nemesis, inspected, replacement, .. } = &run;
+    let replaced = *replacement.replaced.lock();
     let faults: Vec<String> =
         nemesis.counts.iter().map(|(what, n)| format!("{what} {n}")).collect();
     let summary = format!(
@@ -140,7 +140,7 @@ pub fn run(
          {replaced} members replaced, {inspected} inspections, {} history lines; {}",
         config.workload.name(),
         config.nodes,
-        axis.now() / 1_000_000_000,
+        time.now() / 1_000_000_000,
         events,
         observer.decided(),
         observer.elections,
@@ -152,19 +152,19 @@ pub fn run(
 }
 
 impl Run {
-    fn new(config: &Config, axis: &Axis, trace: &Arc<Trace>) -> anyhow::Result<Self> {
+    fn new(config: &Config, time: &VirtualTime, trace: &Arc<Trace>) -> anyhow::Result<Self> {
         let keys = Arc::new(Keys::new(&MasterKey::parse(MASTER_KEY)?)?);
-        let mut dice = Dice::of(config.seed, 5);
-        let office = Arc::new(Office::default());
+        let mut rng = Rng::of(config.seed, 5);
+        let replacement = Arc::new(ReplacementState::default());
         Ok(Self {
             config: config.clone(),
-            cluster: Cluster::new(config, axis.clone(), Arc::clone(trace), keys),
+            cluster: Cluster::new(config, time.clone(), Arc::clone(trace), keys),
             observer: Observer::new(Arc::clone(trace), config.nodes),
-            nemesis: Nemesis::new(config, Arc::clone(&office)),
-            office,
-            client_runtime: ClientRuntime::new(axis.clone(), dice.draw())?,
+            nemesis: Nemesis::new(config, Arc::clone(&replacement)),
+            replacement,
+            client_runtime: ClientRuntime::new(time.clone(), rng.draw())?,
             trace: Arc::clone(trace),
-            dice,
+            rng,
             inspect_at: 0,
             inspected: 0,
         })
@@ -181,18 +181,18 @@ impl Run {
 
         let (staff, mut customers) = people(&self.config)?;
         let fresh = customers.split_off(customers.len().saturating_sub(FRESH));
-        let clock = self.cluster.axis.clone();
+        let clock = self.cluster.time.clone();
         let history = BufWriter::new(File::create(dir.join("history.jsonl"))?);
         let recorder = Recorder::with_clock(history, &format!("sim-{seed}"), move || clock.now())?;
-        let stage = Arc::new(Stage {
-            axis: self.cluster.axis.clone(),
-            doors: Arc::clone(&self.cluster.doors),
+        let context = Arc::new(ClientContext {
+            time: self.cluster.time.clone(),
+            endpoints: Arc::clone(&self.cluster.endpoints),
             recorder,
             workload: Mutex::new(None),
             over: AtomicBool::new(false),
             think_ms: self.config.think_ms,
         });
-        let client = |number| Client::new(&stage, Dice::of(seed, number), None);
+        let client = |number| Client::new(&context, Rng::of(seed, number), None);
         let mut first = client(20_000);
         let for_staff = staff.clone();
         let (product, opens_at) = self.job("the shop is set up", CLOSE_LIMIT, async move {
@@ -211,46 +211,48 @@ impl Run {
         };
         let workload = self.config.workload.workload(setting);
         let clients = workload.clients();
-        *stage.workload.lock() = Some(workload);
+        *context.workload.lock() = Some(workload);
         let mut working = Vec::new();
         for number in 0..clients {
-            let client = Client::numbered(&stage, seed, number);
+            let client = Client::numbered(&context, seed, number);
             working.push(self.client_runtime.runtime.spawn(client.work(number)));
         }
 
         let operator = Operator::new(
-            Arc::clone(&self.office),
-            Arc::clone(&self.cluster.doors),
+            Arc::clone(&self.replacement),
+            Arc::clone(&self.cluster.endpoints),
             Arc::clone(&self.trace),
-            Dice::of(seed, 6),
+            Rng::of(seed, 6),
         );
         drop(self.client_runtime.runtime.spawn(operator.work()));
 
         self.cluster.disks_lie.store(lying_disks, Ordering::Relaxed);
         self.chaos()?;
         self.nemesis.heal(&mut self.cluster);
-        stage.recorder.record_event("heal", Value::Null);
-        let healed = self.cluster.axis.now();
+        context.recorder.record_event("heal", Value::Null);
+        let healed = self.cluster.time.now();
         self.until("the healed cluster is ready", RECOVERY_LIMIT, Self::is_ready)?;
-        let took = (self.cluster.axis.now() - healed) / 1_000_000;
-        stage.recorder.record_event(RECOVERED, json!({"ms": took.to_string()}));
-        self.until("the operator is done", CLOSE_LIMIT, |run| !Operator::is_needed(&run.office))?;
-        self.office.closed.store(true, Ordering::Relaxed);
+        let took = (self.cluster.time.now() - healed) / 1_000_000;
+        context.recorder.record_event(RECOVERED, json!({"ms": took.to_string()}));
+        self.until("the operator is done", CLOSE_LIMIT, |run| {
+            !Operator::is_needed(&run.replacement)
+        })?;
+        self.replacement.closed.store(true, Ordering::Relaxed);
         self.until("every member is ready", RECOVERY_LIMIT, Self::is_ready)?;
 
-        if let Some(workload) = stage.workload.lock().as_mut() {
+        if let Some(workload) = context.workload.lock().as_mut() {
             workload.close();
         }
         self.until("every client ends what it began", CLOSE_LIMIT, |_| {
             working.iter().all(tokio::task::JoinHandle::is_finished)
         })?;
         // What its client gave up may still be done.
-        let calm = self.cluster.axis.now() + ns(CALM);
+        let calm = self.cluster.time.now() + ns(CALM);
         self.until("nothing is on its way any more", CLOSE_LIMIT, |run| {
-            run.cluster.axis.now() >= calm
+            run.cluster.time.now() >= calm
         })?;
-        stage.over.store(true, Ordering::Relaxed);
-        let made = stage.workload.lock().as_ref().map(|w| (w.sales(), w.products()));
+        context.over.store(true, Ordering::Relaxed);
+        let made = context.workload.lock().as_ref().map(|w| (w.sales(), w.products()));
         let (sales, products) = made.unwrap_or_default();
         let (mut last, for_staff) = (client(20_001), staff.clone());
         self.job("what is unpaid is settled", CLOSE_LIMIT, async move {
@@ -277,12 +279,12 @@ impl Run {
             }
             Ok(())
         })?;
-        stage.recorder.record_event(SOLD_OUT_PHASE, Value::Null);
+        context.recorder.record_event(SOLD_OUT_PHASE, Value::Null);
         let (mut last, to) = (client(20_002), dir.to_owned());
         self.job("every node is dumped", CLOSE_LIMIT, async move {
             final_phase::dump(&mut last, &staff, nodes, &sales, &products, &to).await
         })?;
-        stage.recorder.close()?;
+        context.recorder.close()?;
         for at in 0..nodes {
             self.inspect(at);
         }
@@ -292,38 +294,38 @@ impl Run {
     /// One tick of everything, then a look at it.
     fn tick(&mut self) -> anyhow::Result<()> {
         self.client_runtime.tick();
-        let lost = self.office.lose.lock().take();
+        let lost = self.replacement.lose.lock().take();
         if let Some(at) = lost {
             self.cluster.lose_disk(at);
             self.observer.lose(at);
             self.cluster.start(at)?;
         }
-        let damaged = self.office.damage.lock().take();
+        let damaged = self.replacement.damage.lock().take();
         if let Some(at) = damaged {
-            *self.office.damaged.lock() = damaged;
+            *self.replacement.damaged.lock() = damaged;
             self.nemesis.count("damaged disk");
             self.cluster.damage_disk(at)?;
         }
-        if let Some(at) = *self.office.wipe.lock() {
-            *self.office.damaged.lock() = None;
+        if let Some(at) = *self.replacement.wipe.lock() {
+            *self.replacement.damaged.lock() = None;
             self.cluster.wipe(at);
             self.observer.forget(at);
-            self.office.gone.lock().retain(|gone| *gone != at);
+            self.replacement.gone.lock().retain(|gone| *gone != at);
             self.cluster.start(at)?;
         }
-        *self.office.wipe.lock() = None;
+        *self.replacement.wipe.lock() = None;
         self.cluster.tick();
-        self.cluster.axis.advance();
+        self.cluster.time.advance();
         let ended = self.cluster.tend();
         // A node may have acknowledged entries in the very tick in which it stopped.
         self.observer.look(&self.cluster);
         for (at, ended) in ended {
             self.take_end(at, &ended);
         }
-        let now = self.cluster.axis.now();
+        let now = self.cluster.time.now();
         if now >= self.inspect_at {
             self.inspect_at = now + ns(INSPECT_EVERY);
-            let at = self.dice.index(self.config.nodes);
+            let at = self.rng.index(self.config.nodes);
             self.inspect(at);
         }
         match self.trace.violation() {
@@ -343,7 +345,7 @@ impl Run {
             ) => reply,
             Ended::NotStarted(StartError::Storage(firstcome_storage::Error::Corrupt {
                 ..
-            })) => *self.office.damaged.lock() == Some(at),
+            })) => *self.replacement.damaged.lock() == Some(at),
             Ended::NotStarted(StartError::Bootstrap(_) | StartError::Removed) => true,
             Ended::NotStarted(_) => false,
             Ended::Failed(code, _) => (reply && *code == EXIT_IO) || *code == EXIT_REMOVED,
@@ -362,11 +364,11 @@ impl Run {
         );
         if removed {
             self.cluster.stop(at, None);
-            self.office.gone.lock().push(at);
+            self.replacement.gone.lock().push(at);
             return;
         }
         // After a failed sync nobody knows what is on the disk.
-        let lost = self.dice.per_mille(300).then(|| Policy::KeepSome(self.dice.draw()));
+        let lost = self.rng.per_mille(300).then(|| Policy::KeepSome(self.rng.draw()));
         self.cluster.stop(at, lost);
         self.nemesis.restart_later(&mut self.cluster, at);
     }
@@ -378,13 +380,13 @@ impl Run {
         limit: Duration,
         done: impl Fn(&Self) -> bool,
     ) -> anyhow::Result<()> {
-        let end = self.cluster.axis.now() + ns(limit);
+        let end = self.cluster.time.now() + ns(limit);
         while !done(self) {
-            if self.cluster.axis.now() >= end {
+            if self.cluster.time.now() >= end {
                 let why = self.not_ready().join("; ");
                 self.trace.violated("recovery", format!("not within {limit:?}: {what}; {why}"));
             }
-            let now = self.cluster.axis.now();
+            let now = self.cluster.time.now();
             Nemesis::restart_due(&mut self.cluster, now)?;
             self.tick()?;
         }
@@ -405,8 +407,8 @@ impl Run {
     }
 
     fn chaos(&mut self) -> anyhow::Result<()> {
-        let end = self.cluster.axis.now() + ns(self.config.chaos);
-        while self.cluster.axis.now() < end {
+        let end = self.cluster.time.now() + ns(self.config.chaos);
+        while self.cluster.time.now() < end {
             self.nemesis.tick(&mut self.cluster)?;
             self.tick()?;
         }
@@ -426,7 +428,7 @@ impl Run {
         let voters = observed.filter(|node| node.leads).max_by_key(|node| node.term);
         let voters = voters.map(|leader| leader.voters).unwrap_or_default();
         let decided = self.observer.decided();
-        let replaced = *self.office.busy.lock();
+        let replaced = *self.replacement.busy.lock();
         for (at, host) in self.cluster.hosts.iter().enumerate() {
             if replaced == Some(at) {
                 continue;

@@ -14,13 +14,13 @@ pub const TICK: Duration = Duration::from_millis(1);
 
 /// The axis.
 #[derive(Clone, Debug)]
-pub struct Axis {
+pub struct VirtualTime {
     origin: Instant,
     /// Nanoseconds; up to where every machine has come.
     now: Arc<AtomicU64>,
 }
 
-impl Axis {
+impl VirtualTime {
     /// Begins now; to be called outside of any runtime.
     pub fn begin() -> Self {
         Self { origin: Instant::now(), now: Arc::new(AtomicU64::new(0)) }

@@ -7,7 +7,7 @@ use std::fmt::{self, Write as _};
 use parking_lot::Mutex;
 use xxhash_rust::xxh3::Xxh3;
 
-use crate::time::Axis;
+use crate::time::VirtualTime;
 
 /// Events kept for a failure report.
 const KEPT: usize = 200;
@@ -38,7 +38,7 @@ impl fmt::Display for Violation {
 
 /// The record of a run.
 pub struct Trace {
-    axis: Axis,
+    time: VirtualTime,
     /// Prints every event as it happens.
     verbose: bool,
     inner: Mutex<Inner>,
@@ -46,14 +46,14 @@ pub struct Trace {
 
 impl Trace {
     /// An empty record.
-    pub fn new(axis: Axis, verbose: bool) -> Self {
+    pub fn new(time: VirtualTime, verbose: bool) -> Self {
         let inner = Inner { last: VecDeque::new(), hash: Xxh3::new(), events: 0, violation: None };
-        Self { axis, verbose, inner: Mutex::new(inner) }
+        Self { time, verbose, inner: Mutex::new(inner) }
     }
 
     /// An event that people want to read: who, what, and on a node its term and index.
     pub fn event(&self, who: &str, what: &str) {
-        let now = self.axis.now();
+        let now = self.time.now();
         let mut line = String::new();
         _ = write!(line, "{:>10.3} {who:<8} {what}", to_seconds(now));
         let mut inner = self.inner.lock();

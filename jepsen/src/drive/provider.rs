@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use self::toss::{Ask, Toss};
+use self::toss::{ProviderRequest, Toss};
 use crate::record::payment::Charge;
 use crate::seed::Seed;
 
@@ -24,11 +24,11 @@ const LATE: Duration = Duration::from_millis(500);
 #[derive(Debug)]
 pub struct Provider {
     address: SocketAddr,
-    books: Arc<Mutex<Books>>,
+    state: Arc<Mutex<ProviderState>>,
 }
 
 #[derive(Debug)]
-struct Books {
+struct ProviderState {
     toss: Toss,
     seed: Seed,
 }
@@ -48,16 +48,17 @@ impl Provider {
     pub fn start(seed: Seed, has_late_outcomes: bool) -> anyhow::Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let address = listener.local_addr()?;
-        let books = Arc::new(Mutex::new(Books { toss: Toss::new(has_late_outcomes), seed }));
-        let shared = Arc::clone(&books);
+        let state =
+            Arc::new(Mutex::new(ProviderState { toss: Toss::new(has_late_outcomes), seed }));
+        let shared = Arc::clone(&state);
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let books = Arc::clone(&shared);
+                let state = Arc::clone(&shared);
                 // A node that dies leaves its connection; there is nobody to tell.
-                thread::spawn(move || serve(stream, &books).unwrap_or_default());
+                thread::spawn(move || serve(stream, &state).unwrap_or_default());
             }
         });
-        Ok(Self { address, books })
+        Ok(Self { address, state })
     }
 
     /// The settings of a node that takes payments with it. The secret is written to `dir`.
@@ -75,13 +76,13 @@ impl Provider {
 
     /// Waits until no confirmation and no refund is in progress.
     pub fn wait_until_idle(&self) {
-        let until = locked(&self.books).toss.busy_until();
+        let until = locked(&self.state).toss.busy_until();
         thread::sleep(until.map(time_until).unwrap_or_default());
     }
 
     /// What became of each confirmation.
     pub fn charges(&self) -> Vec<Charge> {
-        locked(&self.books).toss.charges(Instant::now())
+        locked(&self.state).toss.charges(Instant::now())
     }
 }
 
@@ -89,18 +90,18 @@ fn time_until(at: Instant) -> Duration {
     at.saturating_duration_since(Instant::now())
 }
 
-fn locked(books: &Mutex<Books>) -> MutexGuard<'_, Books> {
-    books.lock().unwrap_or_else(PoisonError::into_inner)
+fn locked(state: &Mutex<ProviderState>) -> MutexGuard<'_, ProviderState> {
+    state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn serve(stream: TcpStream, books: &Mutex<Books>) -> std::io::Result<()> {
+fn serve(stream: TcpStream, state: &Mutex<ProviderState>) -> std::io::Result<()> {
     let mut reader = BufReader::new(stream);
-    let Some(ask) = read(&mut reader)? else { return Ok(()) };
-    let fault = locked(books).fault();
+    let Some(request) = read(&mut reader)? else { return Ok(()) };
+    let fault = locked(state).fault();
     if fault == Some(Fault::LostRequest) {
         return Ok(());
     }
-    let answered = locked(books).toss.answer(&ask, Instant::now());
+    let answered = locked(state).toss.answer(&request, Instant::now());
     let (status, body) = match fault {
         Some(Fault::LostAnswer) => return Ok(()),
         Some(Fault::Error) => (500, json!({"code": "FAILED_INTERNAL_SYSTEM_PROCESSING"})),
@@ -116,7 +117,7 @@ fn serve(stream: TcpStream, books: &Mutex<Books>) -> std::io::Result<()> {
     write!(reader.get_mut(), "{head}\r\n\r\n{body}")
 }
 
-fn read(reader: &mut BufReader<TcpStream>) -> std::io::Result<Option<Ask>> {
+fn read(reader: &mut BufReader<TcpStream>) -> std::io::Result<Option<ProviderRequest>> {
     let mut line = String::new();
     reader.read_line(&mut line)?;
     let mut words = line.split(' ').map(str::to_owned);
@@ -135,10 +136,10 @@ fn read(reader: &mut BufReader<TcpStream>) -> std::io::Result<Option<Ask>> {
     let mut body = Vec::new();
     reader.take(length).read_to_end(&mut body)?;
     let body = serde_json::from_slice(&body).unwrap_or_default();
-    Ok(Some(Ask { method, path, key, body }))
+    Ok(Some(ProviderRequest { method, path, key, body }))
 }
 
-impl Books {
+impl ProviderState {
     fn fault(&mut self) -> Option<Fault> {
         match self.seed.below(20) {
             0 => Some(Fault::LostRequest),

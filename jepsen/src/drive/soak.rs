@@ -29,7 +29,7 @@ pub struct Soak {
 
 /// `soak-<utc>.json`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Soaked {
+pub struct SoakResult {
     /// When it started.
     pub started: String,
     /// The commit it ran at.
@@ -42,7 +42,7 @@ pub struct Soaked {
     pub segments: Vec<FinishedRun>,
 }
 
-impl Soaked {
+impl SoakResult {
     /// The worst result of all segments; unknown if some were not run.
     pub fn worst(&self) -> RunVerdict {
         let missing = (self.segments.len() as u64) < self.wanted;
@@ -53,10 +53,10 @@ impl Soaked {
 
 /// Runs the segments until one is false or fails; returns the results and the file they were
 /// written to.
-pub fn run(soak: &Soak, out: &mut impl Write) -> anyhow::Result<(Soaked, PathBuf)> {
+pub fn run(soak: &Soak, out: &mut impl Write) -> anyhow::Result<(SoakResult, PathBuf)> {
     let started = run_metadata::utc_now()?;
     let place = soak.store.join(format!("soak-{started}.json"));
-    let mut soaked = Soaked {
+    let mut soaked = SoakResult {
         started,
         commit: run_metadata::commit(),
         machine: run_metadata::machine(),
@@ -103,7 +103,7 @@ fn arguments(soak: &Soak, seed: u64, last: Option<&str>) -> Vec<String> {
 }
 
 /// One line for each segment.
-pub fn table(soaked: &Soaked, out: &mut impl Write) -> io::Result<()> {
+pub fn table(soaked: &SoakResult, out: &mut impl Write) -> io::Result<()> {
     for (number, ran) in (1..).zip(&soaked.segments) {
         let dir = ran.dir.as_deref().unwrap_or("no directory");
         writeln!(out, "{number:>3}  {:<14} {:>5} s  {dir}", ran.verdict.text(), ran.took_seconds)?;
@@ -139,7 +139,7 @@ mod tests {
             arguments: Vec::new(),
             output: Vec::new(),
         };
-        let mut soaked = Soaked {
+        let mut soaked = SoakResult {
             started: String::new(),
             commit: String::new(),
             machine: String::new(),

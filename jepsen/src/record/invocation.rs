@@ -253,7 +253,7 @@ pub fn cancel(customer: &Customer, key: &str, sale: &str, order: &str) -> Invoca
 }
 
 /// A customer returns an order.
-pub fn give_back(customer: &Customer, key: &str, sale: &str, order: &str) -> Invocation {
+pub fn request_return(customer: &Customer, key: &str, sale: &str, order: &str) -> Invocation {
     let path = format!("/v1/orders/{order}/returns");
     step("return", path, &customer.token, key, sale, order)
 }

@@ -44,7 +44,7 @@ struct Code {
 
 /// Everybody, and where their mail goes.
 #[derive(Default)]
-pub(crate) struct People {
+pub(crate) struct AccountService {
     folder: PathBuf,
     users: BTreeMap<String, User>,
     sessions: BTreeMap<String, Session>,
@@ -57,7 +57,7 @@ pub(crate) struct People {
 /// What is answered, or by which rule it is refused.
 type Answer = Result<(u16, Value), &'static str>;
 
-impl People {
+impl AccountService {
     pub(crate) fn mailing_to(folder: PathBuf) -> Self {
         Self { folder, ..Self::default() }
     }

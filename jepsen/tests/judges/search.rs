@@ -15,7 +15,7 @@ use todc_utils::specifications::Specification;
 const STEPS_MAX: u64 = 1_000_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Ask {
+enum Call {
     Write(u8),
     Read,
 }
@@ -25,17 +25,17 @@ struct Cell8;
 
 impl Sequential for Cell8 {
     type State = u8;
-    type Call = Ask;
+    type Call = Call;
     type Answer = u8;
 
     fn start(&self) -> u8 {
         0
     }
 
-    fn step(&self, state: &u8, call: &Ask, answer: Option<&u8>) -> Option<u8> {
+    fn step(&self, state: &u8, call: &Call, answer: Option<&u8>) -> Option<u8> {
         let next = match call {
-            Ask::Write(value) => *value,
-            Ask::Read => *state,
+            Call::Write(value) => *value,
+            Call::Read => *state,
         };
         match answer {
             Some(answer) => (*answer == next).then_some(next),
@@ -44,22 +44,22 @@ impl Sequential for Cell8 {
     }
 }
 
-type Asked = Span<Ask, u8>;
+type Invocation = Span<Call, u8>;
 
-fn read(value: u8, called: u64, returned: u64) -> Asked {
-    Span { call: Ask::Read, answer: Some(value), called, returned: Some(returned) }
+fn read(value: u8, called: u64, returned: u64) -> Invocation {
+    Span { call: Call::Read, answer: Some(value), called, returned: Some(returned) }
 }
 
-fn write(value: u8, called: u64, returned: u64) -> Asked {
-    let call = Ask::Write(value);
+fn write(value: u8, called: u64, returned: u64) -> Invocation {
+    let call = Call::Write(value);
     Span { call, answer: Some(value), called, returned: Some(returned) }
 }
 
-fn lost_write(value: u8, called: u64) -> Asked {
-    Span { call: Ask::Write(value), answer: None, called, returned: None }
+fn lost_write(value: u8, called: u64) -> Invocation {
+    Span { call: Call::Write(value), answer: None, called, returned: None }
 }
 
-fn is_linearizable(spans: &[Asked]) -> bool {
+fn is_linearizable(spans: &[Invocation]) -> bool {
     match search(&Cell8, spans, STEPS_MAX).outcome {
         Outcome::Linearizable(order) => {
             assert!(holds(spans, &order), "{order:?} of {spans:?}");
@@ -71,7 +71,7 @@ fn is_linearizable(spans: &[Asked]) -> bool {
 }
 
 /// Whether this order of all answered and some lost operations is a linearization.
-fn holds(spans: &[Asked], order: &[usize]) -> bool {
+fn holds(spans: &[Invocation], order: &[usize]) -> bool {
     let missing = (0..spans.len()).any(|at| spans[at].returned.is_some() && !order.contains(&at));
     let backwards = order.iter().enumerate().any(|(place, at)| {
         let late = |later: &usize| spans[*later].returned.is_some_and(|r| r < spans[*at].called);
@@ -79,17 +79,17 @@ fn holds(spans: &[Asked], order: &[usize]) -> bool {
     });
     let mut state = 0;
     let right = order.iter().all(|at| match (spans[*at].call, spans[*at].answer) {
-        (Ask::Write(value), answer) => {
+        (Call::Write(value), answer) => {
             state = value;
             answer.is_none_or(|answer| answer == value)
         }
-        (Ask::Read, answer) => answer.is_none_or(|answer| answer == state),
+        (Call::Read, answer) => answer.is_none_or(|answer| answer == state),
     });
     !missing && !backwards && right
 }
 
 /// Tries every permutation of every subset of the lost operations.
-fn any_permutation_holds(spans: &[Asked]) -> bool {
+fn any_permutation_holds(spans: &[Invocation]) -> bool {
     let (lost, answered): (Vec<usize>, Vec<usize>) =
         (0..spans.len()).partition(|at| spans[*at].returned.is_none());
     (0..1_usize << lost.len()).any(|choice| {
@@ -113,8 +113,8 @@ fn permutations(order: &mut [usize], from: usize, holds: &mut dyn FnMut(&[usize]
 }
 
 /// Up to seven operations of three processes; one in eight has no response.
-fn histories() -> impl Strategy<Value = Vec<Asked>> {
-    let ask = prop_oneof![(1..3_u8).prop_map(Ask::Write), Just(Ask::Read)];
+fn histories() -> impl Strategy<Value = Vec<Invocation>> {
+    let ask = prop_oneof![(1..3_u8).prop_map(Call::Write), Just(Call::Read)];
     let operation = (0..3_usize, ask, 0..3_u8, 0..3_u64, 0..5_u64, 0..8_u8);
     prop::collection::vec(operation, 1..8).prop_map(|drawn| {
         let mut clocks = [0; 3];
@@ -122,7 +122,7 @@ fn histories() -> impl Strategy<Value = Vec<Asked>> {
         for (process, ask, answer, gap, length, luck) in drawn {
             let called = clocks[process] + gap;
             clocks[process] = called + length + 1;
-            let answer = if let Ask::Write(value) = ask { value } else { answer };
+            let answer = if let Call::Write(value) = ask { value } else { answer };
             let is_lost = luck == 0;
             spans.push(Span {
                 call: ask,
@@ -137,7 +137,7 @@ fn histories() -> impl Strategy<Value = Vec<Asked>> {
 
 /// Compares many histories, and checks that both outcomes were common.
 #[track_caller]
-fn compare(agrees: impl Fn(&[Asked], bool) -> Result<bool, TestCaseError>) {
+fn compare(agrees: impl Fn(&[Invocation], bool) -> Result<bool, TestCaseError>) {
     let (yes, no) = (Cell::new(0_u32), Cell::new(0_u32));
     let mut runner = TestRunner::new(Config { failure_persistence: None, ..Config::default() });
     let ran = runner.run(&histories(), |spans| {
@@ -162,7 +162,7 @@ fn search_equals_brute_force_up_to_seven_operations() {
 }
 
 /// Calls and returns by time; at the same time calls come first.
-fn edges(spans: &[Asked]) -> Vec<(u64, bool, usize)> {
+fn edges(spans: &[Invocation]) -> Vec<(u64, bool, usize)> {
     let calls = spans.iter().enumerate().map(|(at, span)| (span.called, false, at));
     let returns =
         spans.iter().enumerate().filter_map(|(at, span)| Some((span.returned?, true, at)));
@@ -178,10 +178,10 @@ fn search_equals_the_tester_of_stateright() {
         for (_, returns, at) in edges(spans) {
             // Every operation has a thread of its own, so that only the times order them.
             let told = match (returns, spans[at].call) {
-                (false, Ask::Write(value)) => tester.on_invoke(at, RegisterOp::Write(value)),
-                (false, Ask::Read) => tester.on_invoke(at, RegisterOp::Read),
-                (true, Ask::Write(_)) => tester.on_return(at, RegisterRet::WriteOk),
-                (true, Ask::Read) => {
+                (false, Call::Write(value)) => tester.on_invoke(at, RegisterOp::Write(value)),
+                (false, Call::Read) => tester.on_invoke(at, RegisterOp::Read),
+                (true, Call::Write(_)) => tester.on_return(at, RegisterRet::WriteOk),
+                (true, Call::Read) => {
                     tester.on_return(at, RegisterRet::ReadOk(spans[at].answer.unwrap_or_default()))
                 }
             };
@@ -193,7 +193,7 @@ fn search_equals_the_tester_of_stateright() {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Exchange(Ask, Option<u8>);
+struct Exchange(Call, Option<u8>);
 
 struct Spec;
 
@@ -207,8 +207,8 @@ impl Specification for Spec {
 
     fn apply(Exchange(ask, answer): &Exchange, state: &u8) -> (bool, u8) {
         match ask {
-            Ask::Write(value) => (true, *value),
-            Ask::Read => (*answer == Some(*state), *state),
+            Call::Write(value) => (true, *value),
+            Call::Read => (*answer == Some(*state), *state),
         }
     }
 }
@@ -268,7 +268,7 @@ fn a_search_without_steps_left_gives_up() {
 
 #[test]
 fn four_hundred_operations_by_eight_processes_are_searched_in_few_steps() {
-    let spans: Vec<Asked> = (0..400_u64)
+    let spans: Vec<Invocation> = (0..400_u64)
         .map(|at| {
             let value = u8::try_from(at / 8 % 200).unwrap() + 1;
             // Eight at a time: one writes, the others read that value before the next eight begin.

@@ -14,7 +14,7 @@ use firstcome_jepsen::record::http::Response;
 use firstcome_jepsen::record::invocation::{Invocation, TIME};
 use serde_json::{Value, json};
 
-use crate::people::People;
+use crate::people::AccountService;
 
 /// How long every hold lasts.
 const PAY_WITHIN_MS: u64 = 60_000;
@@ -25,7 +25,7 @@ type Receipt = (Value, Response);
 /// The shop.
 #[derive(Default)]
 pub(crate) struct Shop {
-    people: People,
+    people: AccountService,
     stock: stock::Model,
     register: register::Model,
     revision: u64,
@@ -73,7 +73,7 @@ pub(crate) fn refusal(code: &str, revision: u64) -> Response {
 impl Shop {
     /// A shop that mails to a folder.
     pub(crate) fn mailing_to(folder: PathBuf) -> Self {
-        Self { people: People::mailing_to(folder), ..Self::default() }
+        Self { people: AccountService::mailing_to(folder), ..Self::default() }
     }
 
     /// Serves a request at this log time.

@@ -1,4 +1,5 @@
-//! A stopped node's log and state, changed without Raft: what restore and recover have in common.
+//! Offline replay: changes the log and state of a stopped node without Raft, for restore and
+//! recover.
 //!
 //! Both end in a new incarnation of the cluster, with this node as its only member. Nodes of earlier
 //! ones are turned away. Incarnations and revisions follow the clock, so that no two restores have
@@ -88,7 +89,7 @@ impl OfflineNode {
     /// The log does not carry files of the order archive, so replay makes them again from the rows
     /// that are about to be removed.
     fn rebuild_file(&self, commit: &ArchiveCommit) -> Result<(), Error> {
-        let Some(contents) = self.state.read(|rows| Contents::named(rows, commit))? else {
+        let Some(contents) = self.state.read(|rows| Contents::load(rows, commit))? else {
             return Ok(());
         };
         let packed = repack(commit.file, &contents, self.state.level())?;

@@ -18,7 +18,7 @@ const VERY_SLOW: Duration = Duration::from_secs(30);
 const CANCEL_TIME: Duration = Duration::from_secs(3);
 
 /// A request of a node.
-pub(super) struct Ask {
+pub(super) struct ProviderRequest {
     pub(super) method: String,
     pub(super) path: String,
     pub(super) key: Option<String>,
@@ -81,13 +81,13 @@ impl Toss {
         Self { has_late_outcomes, payments: BTreeMap::new(), cancels: 0, replies: BTreeMap::new() }
     }
 
-    pub(super) fn answer(&mut self, ask: &Ask, now: Instant) -> Reply {
-        let key = ask.key.as_ref().map(|key| format!("{key} {}", ask.path));
+    pub(super) fn answer(&mut self, request: &ProviderRequest, now: Instant) -> Reply {
+        let key = request.key.as_ref().map(|key| format!("{key} {}", request.path));
         match key.as_ref().and_then(|key| self.replies.get(key)) {
             Some(first) if now < first.at => refused(409, "IDEMPOTENT_REQUEST_PROCESSING", now),
             Some(first) => first.clone(),
             None => {
-                let reply = self.carry_out(ask, now);
+                let reply = self.execute(request, now);
                 self.replies.extend(key.map(|key| (key, reply.clone())));
                 reply
             }
@@ -115,12 +115,12 @@ impl Toss {
         self.payments.values().map(charge).collect()
     }
 
-    fn carry_out(&mut self, ask: &Ask, now: Instant) -> Reply {
-        let path = ask.path.trim_start_matches("/v1/payments/");
+    fn execute(&mut self, request: &ProviderRequest, now: Instant) -> Reply {
+        let path = request.path.trim_start_matches("/v1/payments/");
         let names: Vec<&str> = path.split('/').collect();
-        match (ask.method.as_str(), names.as_slice()) {
-            ("POST", ["confirm"]) => self.confirm(&ask.body, now),
-            ("POST", [name, "cancel"]) => self.cancel(name, &ask.body, now),
+        match (request.method.as_str(), names.as_slice()) {
+            ("POST", ["confirm"]) => self.confirm(&request.body, now),
+            ("POST", [name, "cancel"]) => self.cancel(name, &request.body, now),
             ("GET", ["orders", attempt]) => self.shown(&format!("tk_{attempt}"), now),
             ("GET", [name]) => self.shown(name, now),
             _ => refused(404, "NOT_FOUND", now),

@@ -106,7 +106,7 @@ impl Order {
             ("paid", _) | ("shipping", 8) => ship(),
             ("shipping", _) | ("delivered", 8) => invocation::deliver(staff, key, sale, order),
             ("delivered", _) | ("return_requested", 8) => {
-                invocation::give_back(customer, key, sale, order)
+                invocation::request_return(customer, key, sale, order)
             }
             ("return_requested", _) => {
                 invocation::receive(staff, key, sale, order, seed.below(3) > 0)

@@ -24,7 +24,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-use self::accounts::Accounts;
+use self::accounts::AccountsWorkload;
 pub use self::accounts::mailbox::Mailbox;
 use self::conservation::Conservation;
 use self::deadline::Deadline;
@@ -111,7 +111,7 @@ impl Kind {
             Self::Conservation => Box::new(SaleDriver::new(config, Conservation::new())),
             Self::Deadline => Box::new(SaleDriver::new(config, Deadline::default())),
             Self::ColdStart => Box::new(SaleDriver::new(config, OrderSet::Slow)),
-            Self::Accounts => Box::new(Accounts::new(config)),
+            Self::Accounts => Box::new(AccountsWorkload::new(config)),
             Self::Payments => Box::new(SaleDriver::new(config, Payments)),
             Self::Waitlist => Box::new(SaleDriver::new(config, Waitlist)),
         }

@@ -12,7 +12,7 @@ use crate::record::waitlist;
 
 /// A place: who joined at which revision, and when that was over.
 #[derive(Clone, Copy, Debug)]
-struct Place<'a> {
+struct WaitlistEntry<'a> {
     entry: &'a str,
     pool: &'a str,
     joined: u64,
@@ -22,7 +22,7 @@ struct Place<'a> {
     ended: Option<u64>,
 }
 
-impl Place<'_> {
+impl WaitlistEntry<'_> {
     /// Whether it could have had this many units of the pool.
     fn wants(&self, pool: &str, units: u64, revision: u64) -> bool {
         let is_over = self.ended.is_some_and(|ended| ended <= revision);
@@ -47,12 +47,12 @@ pub fn check(evidence: &Evidence) -> Finding {
         let join = joins.iter().find(|(known, ..)| *known == entry);
         join.map_or(u64::MAX, |(_, quantity, _)| *quantity)
     };
-    let mut places: BTreeMap<&str, Place<'_>> = BTreeMap::new();
+    let mut places: BTreeMap<&str, WaitlistEntry<'_>> = BTreeMap::new();
     for row in &rows {
         let (entry, pool, joined) = (row.entry.as_str(), row.pool.as_str(), row.revision);
         if row.name == "waitlist.joined" {
             let quantity = quantity(entry);
-            places.insert(entry, Place { entry, pool, joined, quantity, ended: None });
+            places.insert(entry, WaitlistEntry { entry, pool, joined, quantity, ended: None });
         } else if let Some(place) = places.get_mut(entry) {
             place.ended = Some(row.revision);
         }
@@ -64,7 +64,7 @@ pub fn check(evidence: &Evidence) -> Finding {
         else {
             continue;
         };
-        let is_ahead = |it: &&Place<'_>| {
+        let is_ahead = |it: &&WaitlistEntry<'_>| {
             it.joined < served.joined && it.wants(&row.pool, served.quantity, row.revision)
         };
         if let Some(ahead) = places.values().find(is_ahead) {

@@ -18,9 +18,9 @@ pub fn check(evidence: &Evidence) -> Finding {
         finding.count();
     }
     check_units(evidence, &mut finding);
-    check_told_paid(evidence, &mut finding);
+    check_reported_paid(evidence, &mut finding);
     if let Some(charges) = &evidence.charges {
-        check_books(evidence, charges, &mut finding);
+        check_transactions(evidence, charges, &mut finding);
         if payment::has_late_outcomes(&evidence.metadata.nemesis) {
             check_declines(evidence, charges, &mut finding);
             let declined = charges.iter().filter(|charge| charge.declined).count();
@@ -58,7 +58,7 @@ fn check_units(evidence: &Evidence, finding: &mut Finding) {
     }
 }
 
-fn check_told_paid(evidence: &Evidence, finding: &mut Finding) {
+fn check_reported_paid(evidence: &Evidence, finding: &mut Finding) {
     for attempt in evidence.history.attempts.iter().filter(|it| payment::covers(&it.f)) {
         let End::Ok { value, .. } = &attempt.end else { continue };
         let payment = attempt.asked.get("payment").and_then(Value::as_str).unwrap_or_default();
@@ -72,7 +72,7 @@ fn check_told_paid(evidence: &Evidence, finding: &mut Finding) {
     }
 }
 
-fn check_books(evidence: &Evidence, charges: &[Charge], finding: &mut Finding) {
+fn check_transactions(evidence: &Evidence, charges: &[Charge], finding: &mut Finding) {
     let mut by_order: BTreeMap<String, Vec<&Charge>> = BTreeMap::new();
     for charge in charges {
         by_order.entry(charge.order()).or_default().push(charge);

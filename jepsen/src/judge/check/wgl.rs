@@ -18,7 +18,7 @@ use super::witness::Resolved;
 use super::{Evidence, Finding, Judgement, Verdict};
 use crate::judge::model::{register, stock};
 use crate::judge::operation::{Ended, OperationOf};
-use object::{Asked, Object, Searchable};
+use object::{Object, ObjectCall, Searchable};
 use search::{Outcome, Sequential as _, Span, Stuck, search};
 
 /// The most operations of one object.
@@ -38,7 +38,7 @@ const RELEASE_EVENTS: &[&str] = &["order.expired", "order.payment_failed"];
 const TAIL: usize = 12;
 
 type Spans<S> = Vec<SpanOf<S>>;
-type SpanOf<S> = Span<Asked<S>, <S as crate::judge::model::Specification>::Answer>;
+type SpanOf<S> = Span<ObjectCall<S>, <S as crate::judge::model::Specification>::Answer>;
 
 /// A sale or product without any valid order, as shown in a report.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -315,7 +315,7 @@ fn span<S: Searchable>(
         Ended::Unknown => (lost.map(|(_, answer)| answer.clone()), None),
     };
     let revision = operation.decided().map(|(rev, _)| rev).or(lost.map(|(revision, _)| revision));
-    let call = Asked { call: operation.call.clone(), unseen: S::unseen(at), revision };
+    let call = ObjectCall { call: operation.call.clone(), unseen: S::unseen(at), revision };
     Some(Span { call, answer, called: operation.called, returned })
 }
 
@@ -366,7 +366,7 @@ mod tests {
     use register::{Answer, Call, Model};
 
     fn asked(call: Call, answer: Option<Answer>, time: (u64, Option<u64>)) -> SpanOf<Model> {
-        let call = Asked { call, unseen: Model::unseen(0), revision: None };
+        let call = ObjectCall { call, unseen: Model::unseen(0), revision: None };
         Span { call, answer, called: time.0, returned: time.1 }
     }
 

@@ -11,11 +11,11 @@ pub(super) const CHECKERS: [&str; 5] =
     ["revocation", "renewal", "one_account", "tries", "last_admin"];
 
 /// One access: what, asked, answered, and when it began and ended.
-type Access = (&'static str, Value, Told, (u64, u64));
+type Access = (&'static str, Value, Response, (u64, u64));
 
 /// What came back.
 #[derive(Clone)]
-enum Told {
+enum Response {
     /// At a revision.
     Ok(Value, u64),
     Refused(&'static str),
@@ -23,7 +23,7 @@ enum Told {
     Never,
 }
 
-use Told::{Lost, Never, Ok as Done, Refused};
+use Response::{Lost, Never, Ok as Done, Refused};
 
 fn finding(checker: &str, accesses: &[Access], faults: &[&str]) -> Finding {
     let mut lines = Vec::new();
@@ -75,7 +75,7 @@ fn of(session: &str) -> Value {
     json!({"user": "usr_a", "session": session})
 }
 
-fn done() -> Told {
+fn done() -> Response {
     Done(json!({}), 1)
 }
 
@@ -84,7 +84,7 @@ fn opened(at: (u64, u64)) -> Access {
     ("login", asked, Done(json!({"user": "usr_a", "session": "ses_1"}), 1), at)
 }
 
-fn me(told: Told, at: (u64, u64)) -> Access {
+fn me(told: Response, at: (u64, u64)) -> Access {
     ("me", of("ses_1"), told, at)
 }
 
@@ -123,7 +123,7 @@ fn a_refusal_can_be_what_ends_a_session() {
     says("revocation", &[blocked, me(done(), (31, 32))], Unknown, "nothing was revoked");
 }
 
-fn manage(change: &Value, version: u64, told: Told, at: (u64, u64)) -> Access {
+fn manage(change: &Value, version: u64, told: Response, at: (u64, u64)) -> Access {
     let mut asked = change.clone();
     (asked["user"], asked["version"]) = (json!("usr_a"), json!(version));
     let told = match told {
@@ -196,13 +196,13 @@ fn a_new_password_ends_what_the_old_one_opened() {
     says("revocation", &[set, new, ("me", of("ses_3"), done(), (33, 34))], True, "");
 }
 
-fn renew(generation: u64, told: Told, at: (u64, u64)) -> Access {
+fn renew(generation: u64, told: Response, at: (u64, u64)) -> Access {
     let mut asked = of("ses_1");
     asked["generation"] = json!(generation);
     ("refresh", asked, told, at)
 }
 
-fn next(generation: u64, refresh: &str) -> Told {
+fn next(generation: u64, refresh: &str) -> Response {
     Done(json!({"generation": generation, "refresh": refresh}), 1)
 }
 
@@ -293,17 +293,17 @@ fn a_user_who_signed_up_can_log_in() {
     says("one_account", &after(&[block, refused(0, (11, 12))]), True, "");
 }
 
-fn verify(told: Told) -> Access {
+fn verify(told: Response) -> Access {
     ("verify", json!({"email": "a@x"}), told, (1, 2))
 }
 
-fn guess(is_right: bool, told: Told, at: (u64, u64)) -> Access {
+fn guess(is_right: bool, told: Response, at: (u64, u64)) -> Access {
     ("guess", json!({"email": "a@x", "right": is_right}), told, at)
 }
 
 #[test]
 fn a_sixth_try_is_not_judged() {
-    let tried = |last: Told, at| {
+    let tried = |last: Response, at| {
         let mut all = vec![verify(done())];
         all.extend((0..4).map(|at| guess(false, Refused("code_invalid"), (3 + at, 10))));
         all.push(guess(false, last, (4, 10)));
@@ -334,7 +334,7 @@ fn a_code_is_exchanged_once() {
 #[test]
 fn an_admin_stays() {
     let first = [("bootstrap", json!({"email": "a@x"}), Lost, (1, 2)), opened((3, 4))];
-    let change = |user: &str, role: &str, version: u64, told: Told, at: (u64, u64)| {
+    let change = |user: &str, role: &str, version: u64, told: Response, at: (u64, u64)| {
         let asked = json!({"user": user, "version": version, "role": role});
         ("manage", asked, told, at)
     };

@@ -1,8 +1,8 @@
 //! Two admins, the only ones, demote each other at once; then a tool promotes the loser again.
 
-use super::context::{Cast, login_of};
-use super::registration::{Arrival, Progress};
-use super::{Next, Story};
+use super::context::{ScenarioContext, login_of};
+use super::registration::{Progress, Registration};
+use super::{Next, Scenario};
 use crate::record::account::{self, Change, Login, Person};
 use crate::record::invocation::Reply;
 
@@ -27,18 +27,18 @@ enum Step {
 
 /// The two of them.
 #[derive(Debug)]
-pub(super) struct Duel {
+pub(super) struct AdminRace {
     step: Step,
     root: Person,
     logins: [Login; 2],
-    rival: Arrival,
+    rival: Registration,
 }
 
-impl Duel {
-    pub(super) fn new(cast: &mut Cast) -> Self {
+impl AdminRace {
+    pub(super) fn new(context: &mut ScenarioContext) -> Self {
         let logins = [Login::default(), Login::default()];
-        let root = cast.person();
-        Self { step: Step::Begin, root, logins, rival: Arrival::careful(cast) }
+        let root = context.person();
+        Self { step: Step::Begin, root, logins, rival: Registration::careful(context) }
     }
 
     fn send(&mut self, step: Step, batch: super::Batch) -> Next {
@@ -46,46 +46,46 @@ impl Duel {
         Next::Send(batch)
     }
 
-    fn log_in(&mut self, cast: &mut Cast) -> Next {
-        let batch = cast.send(account::login(&self.root));
+    fn log_in(&mut self, context: &mut ScenarioContext) -> Next {
+        let batch = context.send(account::login(&self.root));
         self.send(Step::LogIn, batch)
     }
 
-    fn arrive(&mut self, cast: &mut Cast, replies: &[Reply]) -> Next {
-        match self.rival.next(cast, replies) {
+    fn arrive(&mut self, context: &mut ScenarioContext, replies: &[Reply]) -> Next {
+        match self.rival.next(context, replies) {
             // Another rival.
             Progress::Next(Next::Over) => {
-                self.rival = Arrival::careful(cast);
+                self.rival = Registration::careful(context);
                 Next::Wait
             }
             Progress::Next(next) => next,
             Progress::In(login) => {
                 self.logins[1] = login;
-                self.look(cast)
+                self.look(context)
             }
         }
     }
 
-    fn look(&mut self, cast: &mut Cast) -> Next {
-        let users = self.logins.each_ref().map(|login| account::user(&cast.staff, &login.user));
-        let batch = cast.spread(users);
+    fn look(&mut self, context: &mut ScenarioContext) -> Next {
+        let users = self.logins.each_ref().map(|login| account::user(&context.staff, &login.user));
+        let batch = context.spread(users);
         self.send(Step::Look, batch)
     }
 
-    fn fight(&mut self, cast: &mut Cast, replies: &[Reply]) -> Next {
+    fn fight(&mut self, context: &mut ScenarioContext, replies: &[Reply]) -> Next {
         let known =
             |reply: &Reply| Some((reply.number("version")?, reply.text("role")? == "admin"));
         let [Some(root), Some(rival)] = [0, 1].map(|at| replies.get(at).and_then(known)) else {
-            return self.look(cast);
+            return self.look(context);
         };
         let [a, b] = &self.logins;
         let lost = [(a, root), (b, rival)].into_iter().find(|(_, (_, is_admin))| !is_admin);
         if let Some((login, (version, _))) = lost {
-            let manage = account::manage(Ok(&cast.staff), &login.user, version, ADMIN);
-            let batch = cast.send(manage);
+            let manage = account::manage(Ok(&context.staff), &login.user, version, ADMIN);
+            let batch = context.send(manage);
             return self.send(Step::Tried, batch);
         }
-        let batch = cast.spread([
+        let batch = context.spread([
             account::manage(Err(b), &a.user, root.0, CUSTOMER),
             account::manage(Err(a), &b.user, rival.0, CUSTOMER),
         ]);
@@ -93,45 +93,45 @@ impl Duel {
     }
 }
 
-impl Story for Duel {
-    fn next(&mut self, cast: &mut Cast, replies: &[Reply]) -> Next {
+impl Scenario for AdminRace {
+    fn next(&mut self, context: &mut ScenarioContext, replies: &[Reply]) -> Next {
         match (self.step, replies) {
             (Step::Begin, _) | (Step::Bootstrap, [Reply::Never | Reply::Unknown]) => {
-                let batch = cast.send(account::bootstrap(&cast.staff, &self.root));
+                let batch = context.send(account::bootstrap(&context.staff, &self.root));
                 self.send(Step::Bootstrap, batch)
             }
-            (Step::Bootstrap, _) => self.log_in(cast),
+            (Step::Bootstrap, _) => self.log_in(context),
             (Step::LogIn, _) => match login_of(replies) {
                 Some(login) => {
                     self.logins[0] = login;
                     self.step = Step::Arrive;
-                    self.arrive(cast, &[])
+                    self.arrive(context, &[])
                 }
                 // Somebody else was the first admin: this cluster is older than the run.
                 None if replies.iter().any(Reply::is_known) => Next::Over,
-                None => self.log_in(cast),
+                None => self.log_in(context),
             },
-            (Step::Arrive, _) => self.arrive(cast, replies),
-            (Step::Look, _) => self.fight(cast, replies),
+            (Step::Arrive, _) => self.arrive(context, replies),
+            (Step::Look, _) => self.fight(context, replies),
             (Step::Demote, _) => {
                 let is_over = |code: &str| code.starts_with("token");
                 if replies.iter().filter_map(Reply::refused).any(is_over) {
                     let both = [&self.root, &self.rival.person].map(account::login);
-                    let batch = cast.spread(both);
+                    let batch = context.spread(both);
                     return self.send(Step::LogInAgain, batch);
                 }
                 let [a, b] = self.logins.clone();
-                let mut batch = cast.staff_uses(&a);
-                batch.extend(cast.staff_uses(&b));
+                let mut batch = context.staff_uses(&a);
+                batch.extend(context.staff_uses(&b));
                 self.send(Step::Tried, batch)
             }
             (Step::LogInAgain, _) => {
                 for (login, reply) in self.logins.iter_mut().zip(replies.chunks(1)) {
                     *login = login_of(reply).unwrap_or_else(|| login.clone());
                 }
-                self.look(cast)
+                self.look(context)
             }
-            (Step::Tried, _) => self.look(cast),
+            (Step::Tried, _) => self.look(context),
         }
     }
 }

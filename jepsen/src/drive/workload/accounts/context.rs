@@ -14,7 +14,7 @@ const TAIL: usize = 12;
 
 /// The same for all stories.
 #[derive(Debug)]
-pub(super) struct Cast {
+pub(super) struct ScenarioContext {
     pub(super) seed: Seed,
     pub(super) staff: String,
     pub(super) mail: Mailbox,
@@ -25,7 +25,7 @@ pub(super) struct Cast {
     named: u64,
 }
 
-impl Cast {
+impl ScenarioContext {
     pub(super) fn new(config: WorkloadConfig) -> Self {
         // A run that continues with the data of another one meets nobody from it.
         let id = config.product.to_lowercase();
@@ -71,11 +71,11 @@ impl Cast {
 
     /// What a session can do, once on every node: read or write.
     pub(super) fn uses(&mut self, login: &Login) -> Batch {
-        let one = |cast: &mut Self| {
-            if cast.seed.below(2) == 0 {
+        let one = |context: &mut Self| {
+            if context.seed.below(2) == 0 {
                 account::me(login)
             } else {
-                account::rename(login, &cast.name("name"))
+                account::rename(login, &context.name("name"))
             }
         };
         self.everywhere(one)
@@ -83,11 +83,11 @@ impl Cast {
 
     /// What staff can do, once on every node: read or write.
     pub(super) fn staff_uses(&mut self, login: &Login) -> Batch {
-        let one = |cast: &mut Self| {
-            if cast.seed.below(2) == 0 {
+        let one = |context: &mut Self| {
+            if context.seed.below(2) == 0 {
                 account::staff_read(login)
             } else {
-                account::staff_write(login, &cast.name("item"))
+                account::staff_write(login, &context.name("item"))
             }
         };
         self.everywhere(one)

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use super::context::{Cast, all_never, login_of};
-use super::registration::{Arrival, Progress, TRIES, mail_until};
-use super::{Batch, Next, Story};
+use super::context::{ScenarioContext, all_never, login_of};
+use super::registration::{Progress, Registration, TRIES, mail_until};
+use super::{Batch, Next, Scenario};
 use crate::record::account::{self, Change, Login, Person};
 use crate::record::invocation::Reply;
 
@@ -60,8 +60,8 @@ impl AdminAction {
 
 /// One life.
 #[derive(Debug)]
-pub(super) struct Life {
-    arrival: Arrival,
+pub(super) struct Lifecycle {
+    registration: Registration,
     step: Step,
     login: Login,
     /// Before it was renewed.
@@ -75,10 +75,10 @@ pub(super) struct Life {
     mail_until: Duration,
 }
 
-impl Life {
-    pub(super) fn new(cast: &mut Cast) -> Self {
+impl Lifecycle {
+    pub(super) fn new(context: &mut ScenarioContext) -> Self {
         Self {
-            arrival: Arrival::new(cast),
+            registration: Registration::new(context),
             step: Step::Arrive,
             login: Login::default(),
             old: Login::default(),
@@ -92,7 +92,7 @@ impl Life {
     }
 
     const fn person(&self) -> &Person {
-        &self.arrival.person
+        &self.registration.person
     }
 
     fn send(&mut self, step: Step, batch: Batch) -> Next {
@@ -106,133 +106,138 @@ impl Life {
         if self.tries < TRIES { self.send(step, batch) } else { Next::Over }
     }
 
-    fn log_in(&mut self, cast: &mut Cast) -> Next {
-        let batch = cast.send(account::login(self.person()));
+    fn log_in(&mut self, context: &mut ScenarioContext) -> Next {
+        let batch = context.send(account::login(self.person()));
         self.retry(Step::LogIn, batch)
     }
 
     /// The next action.
-    fn act(&mut self, cast: &mut Cast) -> Next {
+    fn act(&mut self, context: &mut ScenarioContext) -> Next {
         (self.actions, self.tries) = (self.actions + 1, 0);
         if self.actions > ACTIONS {
             return Next::Over;
         }
-        match cast.seed.below(6) {
-            0 | 1 => self.renew(cast),
-            2 => self.log_out(cast),
-            3 => self.look(cast, AdminAction::Block),
+        match context.seed.below(6) {
+            0 | 1 => self.renew(context),
+            2 => self.log_out(context),
+            3 => self.look(context, AdminAction::Block),
             4 if !self.was_reset => {
                 self.was_reset = true;
                 self.issued = Login {
                     user: self.login.user.clone(),
-                    session: cast.name("issued"),
+                    session: context.name("issued"),
                     ..Login::default()
                 };
-                let ask = account::issue(&cast.staff, &self.issued.user, &self.issued.session);
-                self.send(Step::Issue, cast.send(ask))
+                let ask = account::issue(&context.staff, &self.issued.user, &self.issued.session);
+                self.send(Step::Issue, context.send(ask))
             }
-            _ => self.look(cast, AdminAction::Promote),
+            _ => self.look(context, AdminAction::Promote),
         }
     }
 
-    fn renew(&mut self, cast: &mut Cast) -> Next {
-        let batch = cast.at_all(&account::refresh(&self.login));
+    fn renew(&mut self, context: &mut ScenarioContext) -> Next {
+        let batch = context.at_all(&account::refresh(&self.login));
         self.retry(Step::Renew, batch)
     }
 
-    fn log_out(&mut self, cast: &mut Cast) -> Next {
-        let mut batch = cast.send(account::logout(&self.login));
-        batch.extend(cast.uses(&self.login));
+    fn log_out(&mut self, context: &mut ScenarioContext) -> Next {
+        let mut batch = context.send(account::logout(&self.login));
+        batch.extend(context.uses(&self.login));
         self.retry(Step::Logout, batch)
     }
 
-    fn look(&mut self, cast: &mut Cast, action: AdminAction) -> Next {
-        let batch = cast.send(account::user(&cast.staff, &self.login.user));
+    fn look(&mut self, context: &mut ScenarioContext, action: AdminAction) -> Next {
+        let batch = context.send(account::user(&context.staff, &self.login.user));
         self.retry(Step::Look(action), batch)
     }
 
     /// Everything that a session can do.
-    fn attempts(&self, cast: &mut Cast) -> Batch {
-        let mut batch = cast.uses(&self.login);
-        batch.extend(cast.send(account::refresh(&self.login)));
+    fn attempts(&self, context: &mut ScenarioContext) -> Batch {
+        let mut batch = context.uses(&self.login);
+        batch.extend(context.send(account::refresh(&self.login)));
         batch
     }
 
     /// Tries what must not work any more.
-    fn end(&mut self, cast: &mut Cast) -> Next {
-        let batch = self.attempts(cast);
+    fn end(&mut self, context: &mut ScenarioContext) -> Next {
+        let batch = self.attempts(context);
         self.send(Step::Ended, batch)
     }
 
-    fn change(&mut self, cast: &mut Cast, action: AdminAction, version: u64) -> Next {
+    fn change(&mut self, context: &mut ScenarioContext, action: AdminAction, version: u64) -> Next {
         let change = action.change();
-        let manage = account::manage(Ok(&cast.staff), &self.login.user, version, change);
-        let mut batch = cast.send(manage);
+        let manage = account::manage(Ok(&context.staff), &self.login.user, version, change);
+        let mut batch = context.send(manage);
         // Meanwhile the user goes on.
         match action {
-            AdminAction::Block => batch.extend(cast.uses(&self.login)),
-            AdminAction::Demote => batch.extend(cast.staff_uses(&self.login)),
+            AdminAction::Block => batch.extend(context.uses(&self.login)),
+            AdminAction::Demote => batch.extend(context.staff_uses(&self.login)),
             AdminAction::Unblock | AdminAction::Promote => {}
         }
         self.send(Step::Change(action), batch)
     }
 
-    fn changed(&mut self, cast: &mut Cast, action: AdminAction, reply: Option<&Reply>) -> Next {
+    fn changed(
+        &mut self,
+        context: &mut ScenarioContext,
+        action: AdminAction,
+        reply: Option<&Reply>,
+    ) -> Next {
         match reply {
             Some(Reply::Done { .. } | Reply::Unknown) => {}
-            _ => return self.look(cast, action),
+            _ => return self.look(context, action),
         }
         match action {
             AdminAction::Block => {
-                let mut batch = self.attempts(cast);
-                batch.extend(cast.send(account::login(self.person())));
+                let mut batch = self.attempts(context);
+                batch.extend(context.send(account::login(self.person())));
                 self.send(Step::Unblock, batch)
             }
-            AdminAction::Unblock => self.end(cast),
+            AdminAction::Unblock => self.end(context),
             AdminAction::Promote => {
-                let batch = cast.staff_uses(&self.login);
+                let batch = context.staff_uses(&self.login);
                 self.send(Step::Demoted, batch)
             }
             AdminAction::Demote => {
                 self.tries = 0;
-                let batch = cast.staff_uses(&self.login);
+                let batch = context.staff_uses(&self.login);
                 self.send(Step::LogIn, batch)
             }
         }
     }
 
-    fn issued(&mut self, cast: &mut Cast, reply: Option<&Reply>) -> Next {
+    fn issued(&mut self, context: &mut ScenarioContext, reply: Option<&Reply>) -> Next {
         let Some(access) = reply.and_then(|reply| reply.text("access")) else {
-            return self.act(cast);
+            return self.act(context);
         };
         access.clone_into(&mut self.issued.access);
-        let mut batch = cast.send(account::reset(&self.person().email));
-        batch.extend(cast.uses(&self.issued));
+        let mut batch = context.send(account::reset(&self.person().email));
+        batch.extend(context.uses(&self.issued));
         self.send(Step::Reset, batch)
     }
 
-    fn mail(&mut self, cast: &mut Cast) -> Next {
-        match cast.mail.reset(&self.person().email) {
+    fn mail(&mut self, context: &mut ScenarioContext) -> Next {
+        match context.mail.reset(&self.person().email) {
             Some(token) => {
                 self.reset = token;
-                self.set_password(cast)
+                self.set_password(context)
             }
-            None if cast.now < self.mail_until => {
+            None if context.now < self.mail_until => {
                 self.step = Step::Mail;
                 Next::Wait
             }
-            None => self.act(cast),
+            None => self.act(context),
         }
     }
 
-    fn set_password(&mut self, cast: &mut Cast) -> Next {
+    fn set_password(&mut self, context: &mut ScenarioContext) -> Next {
         let set = account::set_password(&self.login.user, self.person(), &self.reset);
-        let mut batch = cast.send(set);
-        batch.extend(cast.uses(&self.login));
+        let mut batch = context.send(set);
+        batch.extend(context.uses(&self.login));
         self.retry(Step::SetPassword, batch)
     }
 
-    fn password_set(&mut self, cast: &mut Cast, reply: Option<&Reply>) -> Next {
+    fn password_set(&mut self, context: &mut ScenarioContext, reply: Option<&Reply>) -> Next {
         let is_set = match reply {
             Some(Reply::Done { .. }) => true,
             // The answer to an earlier one was lost.
@@ -240,79 +245,79 @@ impl Life {
             _ => false,
         };
         if !is_set {
-            return self.set_password(cast);
+            return self.set_password(context);
         }
-        let mut batch = self.attempts(cast);
-        batch.extend(cast.uses(&self.issued));
-        batch.extend(cast.send(account::login(self.person())));
-        self.arrival.person.password += 1;
+        let mut batch = self.attempts(context);
+        batch.extend(context.uses(&self.issued));
+        batch.extend(context.send(account::login(self.person())));
+        self.registration.person.password += 1;
         self.send(Step::Ended, batch)
     }
 }
 
-impl Story for Life {
-    fn next(&mut self, cast: &mut Cast, replies: &[Reply]) -> Next {
+impl Scenario for Lifecycle {
+    fn next(&mut self, context: &mut ScenarioContext, replies: &[Reply]) -> Next {
         let first = replies.first();
         match self.step {
-            Step::Arrive => match self.arrival.next(cast, replies) {
+            Step::Arrive => match self.registration.next(context, replies) {
                 Progress::Next(next) => next,
                 Progress::In(login) => {
                     self.login = login;
-                    self.act(cast)
+                    self.act(context)
                 }
             },
             Step::LogIn => match login_of(replies) {
                 Some(login) => {
                     self.login = login;
-                    self.act(cast)
+                    self.act(context)
                 }
-                None => self.log_in(cast),
+                None => self.log_in(context),
             },
             Step::Renew => match login_of(replies) {
                 Some(newer) => {
                     self.old = std::mem::replace(&mut self.login, newer);
-                    let batch = cast.send(account::refresh(&self.login));
+                    let batch = context.send(account::refresh(&self.login));
                     self.send(Step::RenewAgain, batch)
                 }
-                None if replies.iter().any(Reply::is_known) => self.log_in(cast),
-                None => self.renew(cast),
+                None if replies.iter().any(Reply::is_known) => self.log_in(context),
+                None => self.renew(context),
             },
             Step::RenewAgain => match login_of(replies) {
                 Some(newer) => {
                     self.login = newer;
-                    let batch = cast.send(account::refresh(&self.old));
+                    let batch = context.send(account::refresh(&self.old));
                     self.send(Step::Copied, batch)
                 }
-                None if replies.iter().any(Reply::is_known) => self.log_in(cast),
+                None if replies.iter().any(Reply::is_known) => self.log_in(context),
                 None => {
-                    let batch = cast.send(account::refresh(&self.login));
+                    let batch = context.send(account::refresh(&self.login));
                     self.retry(Step::RenewAgain, batch)
                 }
             },
             Step::Copied if all_never(replies) => {
-                let batch = cast.send(account::refresh(&self.old));
+                let batch = context.send(account::refresh(&self.old));
                 self.retry(Step::Copied, batch)
             }
-            Step::Logout if first == Some(&Reply::Never) => self.log_out(cast),
-            Step::Copied | Step::Logout => self.end(cast),
+            Step::Logout if first == Some(&Reply::Never) => self.log_out(context),
+            Step::Copied | Step::Logout => self.end(context),
             Step::Look(action) => match first.and_then(|reply| reply.number("version")) {
-                Some(version) => self.change(cast, action, version),
-                None => self.look(cast, action),
+                Some(version) => self.change(context, action, version),
+                None => self.look(context, action),
             },
-            Step::Change(action) => self.changed(cast, action, first),
-            Step::Unblock => self.look(cast, AdminAction::Unblock),
-            Step::Demoted => self.look(cast, AdminAction::Demote),
-            Step::Issue => self.issued(cast, first),
-            Step::Reset if first == Some(&Reply::Never) => self.act(cast),
+            Step::Change(action) => self.changed(context, action, first),
+            Step::Unblock => self.look(context, AdminAction::Unblock),
+            Step::Demoted => self.look(context, AdminAction::Demote),
+            Step::Issue => self.issued(context, first),
+            Step::Reset if first == Some(&Reply::Never) => self.act(context),
             Step::Reset => {
-                self.mail_until = mail_until(cast.now, first);
-                self.mail(cast)
+                self.mail_until = mail_until(context.now, first);
+                self.mail(context)
             }
-            Step::Mail => self.mail(cast),
-            Step::SetPassword => self.password_set(cast, first),
+            Step::Mail => self.mail(context),
+            Step::SetPassword => self.password_set(context, first),
             Step::Ended => {
                 self.tries = 0;
-                self.log_in(cast)
+                self.log_in(context)
             }
         }
     }

@@ -1,7 +1,7 @@
 //! `accounts`: people sign up, log in, renew their sessions and lose them again, on all nodes at
 //! once; and two admins demote each other.
 //!
-//! Each [`Story`] sends its requests in batches. All clients work on the batches of all stories, so
+//! Each [`Scenario`] sends its requests in batches. All clients work on the batches of all stories, so
 //! the requests of one batch run at the same time; when the last of them has its answer, the story
 //! goes on.
 
@@ -15,14 +15,14 @@ use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::time::Duration;
 
-use self::admin_race::Duel;
-use self::context::Cast;
-use self::lifecycle::Life;
+use self::admin_race::AdminRace;
+use self::context::ScenarioContext;
+use self::lifecycle::Lifecycle;
 use super::{IDLE, Route, Sale, Step, Workload, WorkloadConfig};
 use crate::record::invocation::{Invocation, Reply};
 
 /// Lives at the same time.
-const LIVES: usize = 4;
+const LIFECYCLES: usize = 4;
 
 /// Requests that are sent at once, each with the number of its node.
 type Batch = Vec<(Invocation, usize)>;
@@ -37,71 +37,72 @@ enum Next {
 }
 
 /// One after another, with all replies to the last batch in its order.
-trait Story: Debug + Send {
-    fn next(&mut self, cast: &mut Cast, replies: &[Reply]) -> Next;
+trait Scenario: Debug + Send {
+    fn next(&mut self, context: &mut ScenarioContext, replies: &[Reply]) -> Next;
 }
 
 /// A story, and its current batch.
 #[derive(Debug)]
-struct Stage {
-    story: Box<dyn Story>,
+struct RunningScenario {
+    scenario: Box<dyn Scenario>,
     replies: Vec<Option<Reply>>,
     waits_until: Duration,
 }
 
-impl Stage {
-    fn new(story: impl Story + 'static) -> Self {
-        Self { story: Box::new(story), replies: Vec::new(), waits_until: Duration::ZERO }
+impl RunningScenario {
+    fn new(scenario: impl Scenario + 'static) -> Self {
+        Self { scenario: Box::new(scenario), replies: Vec::new(), waits_until: Duration::ZERO }
     }
 }
 
 /// Whose request a client has sent: the stage, and the place in its batch.
-type Place = (usize, usize);
+type RequestSlot = (usize, usize);
 
 /// How long a story waits for mail before it looks again.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The workload.
 #[derive(Debug)]
-pub(super) struct Accounts {
-    cast: Cast,
-    stages: Vec<Stage>,
-    ready: VecDeque<(Place, Invocation, usize)>,
-    in_flight: Vec<Option<Place>>,
+pub(super) struct AccountsWorkload {
+    context: ScenarioContext,
+    scenarios: Vec<RunningScenario>,
+    ready: VecDeque<(RequestSlot, Invocation, usize)>,
+    in_flight: Vec<Option<RequestSlot>>,
     closing: bool,
 }
 
-impl Accounts {
+impl AccountsWorkload {
     pub(super) fn new(config: WorkloadConfig) -> Self {
         let in_flight = vec![None; config.buyers()];
-        let mut cast = Cast::new(config);
-        let mut stages = vec![Stage::new(Duel::new(&mut cast))];
-        stages.extend((0..LIVES).map(|_| Stage::new(Life::new(&mut cast))));
-        Self { cast, stages, ready: VecDeque::new(), in_flight, closing: false }
+        let mut context = ScenarioContext::new(config);
+        let mut scenarios = vec![RunningScenario::new(AdminRace::new(&mut context))];
+        scenarios
+            .extend((0..LIFECYCLES).map(|_| RunningScenario::new(Lifecycle::new(&mut context))));
+        Self { context, scenarios, ready: VecDeque::new(), in_flight, closing: false }
     }
 
     /// Lets every story go on that can.
     fn advance(&mut self) {
-        for (at, stage) in self.stages.iter_mut().enumerate() {
-            let is_open = stage.replies.iter().any(Option::is_none);
-            if is_open || self.cast.now < stage.waits_until {
+        for (at, running) in self.scenarios.iter_mut().enumerate() {
+            let is_open = running.replies.iter().any(Option::is_none);
+            if is_open || self.context.now < running.waits_until {
                 continue;
             }
-            let replies: Vec<Reply> = stage.replies.iter().flatten().cloned().collect();
-            match stage.story.next(&mut self.cast, &replies) {
+            let replies: Vec<Reply> = running.replies.iter().flatten().cloned().collect();
+            match running.scenario.next(&mut self.context, &replies) {
                 Next::Send(batch) => {
-                    stage.replies = vec![None; batch.len()];
+                    running.replies = vec![None; batch.len()];
                     let places = batch.into_iter().enumerate();
                     self.ready.extend(places.map(|(place, (it, node))| ((at, place), it, node)));
                 }
-                Next::Wait => stage.waits_until = self.cast.now + LOOK_EVERY,
-                Next::Over => *stage = Stage::new(Life::new(&mut self.cast)),
+                Next::Wait => running.waits_until = self.context.now + POLL_INTERVAL,
+                Next::Over => *running = RunningScenario::new(Lifecycle::new(&mut self.context)),
             }
         }
     }
 }
 
-impl Workload for Accounts {
+impl Workload for AccountsWorkload {
     fn clients(&self) -> usize {
         self.in_flight.len()
     }
@@ -110,7 +111,7 @@ impl Workload for Accounts {
         if self.closing {
             return Step::Done;
         }
-        self.cast.now = now;
+        self.context.now = now;
         if self.ready.is_empty() {
             self.advance();
         }
@@ -124,10 +125,10 @@ impl Workload for Accounts {
     }
 
     fn on_reply(&mut self, client: usize, _: &Invocation, reply: &Reply) {
-        let Some((stage, place)) = self.in_flight.get_mut(client).and_then(Option::take) else {
+        let Some((running, place)) = self.in_flight.get_mut(client).and_then(Option::take) else {
             return;
         };
-        let replies = self.stages.get_mut(stage).map(|stage| &mut stage.replies);
+        let replies = self.scenarios.get_mut(running).map(|running| &mut running.replies);
         if let Some(slot) = replies.and_then(|replies| replies.get_mut(place)) {
             *slot = Some(reply.clone());
         }

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::context::{Cast, all_never, login_of};
+use super::context::{ScenarioContext, all_never, login_of};
 use super::{Batch, Next};
 use crate::record::account::{self, Login, Person};
 use crate::record::invocation::{Invocation, Reply};
@@ -48,7 +48,7 @@ pub(super) enum Progress {
 
 /// Somebody on the way in.
 #[derive(Debug)]
-pub(super) struct Arrival {
+pub(super) struct Registration {
     pub(super) person: Person,
     wrong: u64,
     step: Step,
@@ -58,17 +58,18 @@ pub(super) struct Arrival {
     token: String,
 }
 
-impl Arrival {
+impl Registration {
     /// Somebody who may try a code too often, and then never arrives.
-    pub(super) fn new(cast: &mut Cast) -> Self {
-        let wrong = if cast.seed.below(3) == 0 { TOO_MANY } else { cast.seed.between(0, FEW) };
-        Self { wrong, ..Self::careful(cast) }
+    pub(super) fn new(context: &mut ScenarioContext) -> Self {
+        let wrong =
+            if context.seed.below(3) == 0 { TOO_MANY } else { context.seed.between(0, FEW) };
+        Self { wrong, ..Self::careful(context) }
     }
 
     /// Somebody who types the right code.
-    pub(super) fn careful(cast: &mut Cast) -> Self {
+    pub(super) fn careful(context: &mut ScenarioContext) -> Self {
         let (code, token) = (String::new(), String::new());
-        let person = cast.person();
+        let person = context.person();
         Self {
             person,
             wrong: 0,
@@ -80,40 +81,42 @@ impl Arrival {
         }
     }
 
-    pub(super) fn next(&mut self, cast: &mut Cast, replies: &[Reply]) -> Progress {
+    pub(super) fn next(&mut self, context: &mut ScenarioContext, replies: &[Reply]) -> Progress {
         Progress::Next(match self.step {
-            Step::Begin => self.send(Step::Verify, cast.send(account::verify(&self.person.email))),
+            Step::Begin => {
+                self.send(Step::Verify, context.send(account::verify(&self.person.email)))
+            }
             Step::Verify if all_never(replies) => self.again(Step::Begin),
             // A request without an answer is not repeated: a second code would void the first.
             Step::Verify => {
                 self.step = Step::Mail;
-                self.mail_until = mail_until(cast.now, replies.first());
+                self.mail_until = mail_until(context.now, replies.first());
                 Next::Wait
             }
-            Step::Mail => self.mail(cast),
+            Step::Mail => self.mail(context),
             Step::Guess => {
                 let right = account::guess(&self.person.email, &self.code, true);
-                self.send(Step::Confirm, cast.spread([right.clone(), right]))
+                self.send(Step::Confirm, context.spread([right.clone(), right]))
             }
             Step::Confirm if all_never(replies) => self.again(Step::Guess),
             Step::Confirm => match replies.iter().find_map(|reply| reply.text("token")) {
                 Some(token) => {
                     token.clone_into(&mut self.token);
-                    self.sign_up(cast)
+                    self.sign_up(context)
                 }
                 None => Next::Over,
             },
             Step::SignUp if all_never(replies) && self.tries < TRIES => {
                 self.tries += 1;
-                self.sign_up(cast)
+                self.sign_up(context)
             }
-            Step::SignUp => self.send(Step::Login, cast.send(account::login(&self.person))),
+            Step::SignUp => self.send(Step::Login, context.send(account::login(&self.person))),
             Step::Login => match (login_of(replies), replies) {
                 (Some(login), _) => return Progress::In(login),
                 (None, [Reply::Refused { .. }]) => Next::Over,
                 (None, _) if self.tries < TRIES => {
                     self.tries += 1;
-                    self.send(Step::Login, cast.send(account::login(&self.person)))
+                    self.send(Step::Login, context.send(account::login(&self.person)))
                 }
                 (None, _) => Next::Over,
             },
@@ -132,9 +135,9 @@ impl Arrival {
         if self.tries < TRIES { Next::Wait } else { Next::Over }
     }
 
-    fn mail(&mut self, cast: &mut Cast) -> Next {
-        let Some(code) = cast.mail.code(&self.person.email) else {
-            return if cast.now < self.mail_until { Next::Wait } else { Next::Over };
+    fn mail(&mut self, context: &mut ScenarioContext) -> Next {
+        let Some(code) = context.mail.code(&self.person.email) else {
+            return if context.now < self.mail_until { Next::Wait } else { Next::Over };
         };
         let right: u64 = code.parse().unwrap_or_default();
         self.code = code;
@@ -144,11 +147,11 @@ impl Arrival {
         };
         let guesses: Vec<Invocation> = (1..=self.wrong).map(wrong).collect();
         self.step = Step::Guess;
-        if guesses.is_empty() { Next::Wait } else { Next::Send(cast.spread(guesses)) }
+        if guesses.is_empty() { Next::Wait } else { Next::Send(context.spread(guesses)) }
     }
 
-    fn sign_up(&mut self, cast: &mut Cast) -> Next {
+    fn sign_up(&mut self, context: &mut ScenarioContext) -> Next {
         let one = account::sign_up(&self.person, &self.token);
-        self.send(Step::SignUp, cast.spread(vec![one; RACE]))
+        self.send(Step::SignUp, context.spread(vec![one; RACE]))
     }
 }

@@ -83,7 +83,7 @@ pub(super) struct Object<S> {
 
 /// A call, and a made-up answer in case it ran and its response was lost.
 #[derive(Clone)]
-pub(super) struct Asked<S: Specification> {
+pub(super) struct ObjectCall<S: Specification> {
     pub(super) call: S::Call,
     pub(super) unseen: S::Answer,
     /// Its revision, for the order that is tried when the search gives up.
@@ -99,7 +99,7 @@ impl<S: Searchable> Object<S> {
     pub(super) fn expected(
         &self,
         state: &S,
-        asked: &Asked<S>,
+        asked: &ObjectCall<S>,
         given: Option<&S::Answer>,
     ) -> S::Answer {
         state.predict(&self.id, &asked.call, given.unwrap_or(&asked.unseen))
@@ -108,14 +108,14 @@ impl<S: Searchable> Object<S> {
 
 impl<S: Searchable> Sequential for Object<S> {
     type State = S;
-    type Call = Asked<S>;
+    type Call = ObjectCall<S>;
     type Answer = S::Answer;
 
     fn start(&self) -> S {
         S::default()
     }
 
-    fn step(&self, state: &S, asked: &Asked<S>, given: Option<&S::Answer>) -> Option<S> {
+    fn step(&self, state: &S, asked: &ObjectCall<S>, given: Option<&S::Answer>) -> Option<S> {
         match given {
             Some(given) if S::is_read(&asked.call) => {
                 (state.predict(&self.id, &asked.call, given) == *given).then(|| state.clone())

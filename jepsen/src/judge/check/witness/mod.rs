@@ -42,7 +42,7 @@ enum Rank {
 /// Changes the state, or says why that is not allowed.
 type Change<'a, S> = Box<dyn Fn(&mut S) -> Result<(), String> + 'a>;
 
-enum What<'a, S: Specification> {
+enum EntryKind<'a, S: Specification> {
     /// Requested by nobody.
     Given(Change<'a, S>),
     Asked {
@@ -54,7 +54,7 @@ enum What<'a, S: Specification> {
 struct Entry<'a, S: Specification> {
     revision: u64,
     rank: Rank,
-    what: What<'a, S>,
+    what: EntryKind<'a, S>,
     /// When it was called and returned. An expiry has neither; a lost response never returned.
     span: Option<(u64, u64)>,
 }
@@ -83,7 +83,7 @@ fn entries<'a, S: Specification>(
             entries.push(Entry {
                 revision: *rev,
                 rank: if read { Rank::Read } else { Rank::Write },
-                what: What::Asked { operation, answer },
+                what: EntryKind::Asked { operation, answer },
                 span: Some((operation.called, *at)),
             });
         }
@@ -93,7 +93,7 @@ fn entries<'a, S: Specification>(
             entries.push(Entry {
                 revision: resolved.revision,
                 rank: Rank::Write,
-                what: What::Asked { operation, answer: &resolved.answer },
+                what: EntryKind::Asked { operation, answer: &resolved.answer },
                 span: Some((operation.called, u64::MAX)),
             });
         }
@@ -130,13 +130,13 @@ fn replay<S: Specification>(entries: &[Entry<'_, S>], finding: &mut Finding) -> 
     let mut model = S::default();
     for entry in entries {
         match &entry.what {
-            What::Given(change) => {
+            EntryKind::Given(change) => {
                 if let Err(why) = change(&mut model) {
                     finding.wrong(format!("revision {}: {why}", entry.revision));
                     return None;
                 }
             }
-            What::Asked { operation, answer } => {
+            EntryKind::Asked { operation, answer } => {
                 let pool = operation.pool.as_deref().unwrap_or_default();
                 let expected = match entry.rank {
                     Rank::Read => model.predict(pool, &operation.call, answer),
@@ -169,7 +169,8 @@ fn real_time<S: Specification>(entries: &[Entry<'_, S>], finding: &mut Finding) 
         *revision = highest;
     }
     for entry in entries {
-        let (Some((called, _)), What::Asked { operation, .. }) = (entry.span, &entry.what) else {
+        let (Some((called, _)), EntryKind::Asked { operation, .. }) = (entry.span, &entry.what)
+        else {
             continue;
         };
         if operation.local {

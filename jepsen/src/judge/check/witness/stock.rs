@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Entry, Rank, What, entries, replayed};
+use super::{Entry, EntryKind, Rank, entries, replayed};
 use crate::judge::check::{Evidence, Finding};
 use crate::judge::model::stock::{Call, Model};
 use crate::judge::operation::{Ended, Operation};
@@ -35,7 +35,7 @@ fn expiry(event: &EventRow) -> Entry<'_, Model> {
     Entry {
         revision: event.revision,
         rank: Rank::Sweep,
-        what: What::Given(Box::new(|model: &mut Model| {
+        what: EntryKind::Given(Box::new(|model: &mut Model| {
             model.expire(&event.order, event.at.as_deref())
         })),
         span: None,
