@@ -1,6 +1,6 @@
-//! Checks of each decision before it leaves. A broken invariant here is a bug in a rule: it panics,
-//! and the node stops before the bug spreads. Also the events that follow from written rows: one
-//! `stock.changed` per touched pool, sold out, available again.
+//! Assertions on each decision. A broken invariant here is a bug in a rule: it panics, and the node
+//! stops before the bug spreads. Also derives the stock events from the written rows: one
+//! `stock.changed` for each pool, sold out, available again.
 
 use crate::draft::Draft;
 use crate::journal::event::{Fact, SaleFact};

@@ -1,6 +1,6 @@
-//! One log entry in, one decision out.
+//! The state machine: one command in, one decision out.
 //!
-//! Inside one entry: sweep due rows, settle what the command touches, then decide, seeing the
+//! Inside one entry: sweep due rows, catch up what the command touches, then decide, seeing the
 //! writes of both. Those writes stay even when the command is refused or replayed. A rule checks
 //! everything before it writes anything, so a refusal leaves no trace but its receipt.
 
@@ -155,7 +155,7 @@ pub fn decide(view: &impl View, command: &Command, stamp: Stamp) -> Decision {
         return refuse(draft, Refusal::DataKeyDiffers);
     }
     if !is_current {
-        // What was settled stays, so a repeat gets further.
+        // The catch-up so far stays, so a repeat gets further.
         return refuse(draft, Refusal::Backlog);
     }
     let background = draft.changes();

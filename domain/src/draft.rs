@@ -1,4 +1,4 @@
-//! Draft: one decision being made, over the rows before it and its own writes so far.
+//! Draft: the write buffer of one decision, over the rows before it.
 //!
 //! A row is read from the view at most once, because each read may cost a disk lookup, and is
 //! written at most once in the final list of changes, however often rules touched it; its version

@@ -1,5 +1,5 @@
-//! Expiry: sessions, API keys, e-mail codes, wrong passwords, failed effects and places in lines that
-//! no longer count are dropped by a Tick.
+//! Garbage collection: a Tick drops expired sessions, API keys, e-mail codes, login failures,
+//! failed effects and ended waitlist entries.
 //!
 //! This only saves space: rules compare expiry times with log time themselves.
 

@@ -1,4 +1,5 @@
-//! Fields: the limits of a command's fields, checked once more because `decide` trusts no sender.
+//! Field validation: the limits of a command's fields, checked again because `decide` trusts no
+//! sender.
 //!
 //! The edge checked the same limits to answer early; a command that fails here was built by a
 //! broken or a hostile node. The pointer is the JSON pointer into the client's request.

@@ -1,4 +1,4 @@
-//! What a command needs of its sender.
+//! Authorization: what a command requires of its sender.
 //!
 //! The edge asks the same question for its routes; the answer here counts, because `decide`
 //! trusts no sender. Whose rows an actor may touch is not here: another user's row is

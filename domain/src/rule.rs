@@ -1,5 +1,4 @@
-//! Rule: what a command must declare besides its fields: who may send it, what it touches, and
-//! what it does.
+//! The trait that each command implements: who may send it, what it touches, and what it does.
 
 use crate::draft::Draft;
 use crate::kernel::actor::Actor;

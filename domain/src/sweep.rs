@@ -1,8 +1,8 @@
-//! Sweep and settle: what time has made due is done before a command is decided.
+//! Timers: whatever is due is done before a command is decided.
 //!
-//! A command sees the rows as they are at its own `now`: every entry first handles a bounded
-//! number of due rows (*sweep*), then whatever due row the command itself touches (*settle*), so
-//! that no backlog ever changes an answer. What stays due is done by later entries.
+//! A command sees the rows as they are at its own `now`. Every entry first handles a bounded number
+//! of due rows (*sweep*), then any due row that the command itself touches (*catch up*), so that a
+//! backlog never changes an answer. Later entries handle what stays due.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,12 +1,12 @@
-//! Faults on demand inside a node, for tests that must see it break.
+//! Fault injection inside a node: seeded bugs, failpoints, clock skew and disk errors.
 //!
-//! The crates of the product ask here: is this bug armed, shall I stop at this point, how wrong is
-//! the clock, does the disk fail now? In a plain build every answer is a constant "no" that the
-//! compiler folds away: no state, no thread, no socket, no text. A fault build (feature `armed`,
-//! turned on by `cargo build --features fault` of the root package, and by the simulation) keeps the
-//! answers in this process, changes them over a Unix socket, and begins with the bugs that
-//! `FIRSTCOME_FAULT_BUG` names. It stands at the bottom of the order of crates, so that every
-//! crate may ask. `README.md` beside this crate has the shapes of all requests.
+//! The product's crates call this one to learn whether a bug is armed, whether to stop at a
+//! failpoint, how far the clock is off, and whether a disk call fails. In a plain build every call
+//! is a no-op that the compiler removes: no state, no thread, no socket, no text. A fault build
+//! (feature `armed`, turned on by `cargo build --features fault` of the root package, and by the
+//! simulation) keeps the settings in this process, changes them over a Unix socket, and starts with
+//! the bugs that `FIRSTCOME_FAULT_BUG` names. This crate is below all others, so that each can call
+//! it. `README.md` beside it documents the requests.
 
 #[cfg(feature = "armed")]
 mod armed;

@@ -1,4 +1,4 @@
-//! The answers of a plain build: "no", known when it is compiled.
+//! The no-op hooks of a plain build.
 
 use std::io;
 

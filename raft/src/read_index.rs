@@ -1,4 +1,4 @@
-//! Reads that see everything decided before them, on any node.
+//! Linearizable reads on any node.
 //!
 //! One request is in flight at a time; readers that arrive meanwhile share the next one, so a
 //! thousand readers cost one round of heartbeats. See section 6.4 of the Raft thesis

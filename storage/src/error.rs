@@ -1,4 +1,4 @@
-//! Why storage cannot go on.
+//! Storage errors. Each one stops the node.
 
 use std::io;
 use std::path::{Path, PathBuf};

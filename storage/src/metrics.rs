@@ -1,4 +1,4 @@
-//! What monitoring is told of durations.
+//! A lock-free histogram of durations.
 
 use std::fmt;
 use std::sync::Arc;

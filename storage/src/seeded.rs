@@ -1,4 +1,5 @@
-//! Seeded bugs: the wrong code that a fault build can be asked to run, and the tests must notice.
+//! The seeded bugs of this crate: wrong code that a fault build can run, and that the tests must
+//! catch.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! What a customer does with their own addresses.
+//! Adding, updating and removing a customer's addresses.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! API keys: how a program asks on behalf of a member of staff.
+//! API keys: credentials with which a program acts for a member of staff.
 //!
 //! A key has an owner and some of the owner's permissions, and a row from its creation until it is
 //! revoked. Only the hash of its secret is stored. A key never has more than its owner has at that

@@ -1,4 +1,4 @@
-//! How API keys are made and revoked, and what one may do at a moment.
+//! Creating and revoking API keys, and the permissions that a key has now.
 
 use super::command::{ApiKeyCreate, ApiKeyRevoke};
 use super::row::{ApiKey, ApiKeysByTicket};

@@ -1,4 +1,4 @@
-//! An entry of the audit log, and the end of its chain.
+//! An entry of the audit log, and the head of its hash chain.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};

@@ -1,4 +1,4 @@
-//! The attempts at an effect, and their results.
+//! Commands that report attempts at an effect, or resend a mail.
 
 use serde::{Deserialize, Serialize};
 

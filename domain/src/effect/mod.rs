@@ -1,5 +1,5 @@
-//! Effects: what a decision asks of the outside world, performed by the leader: mail, and what
-//! payment providers have to be asked.
+//! Effects, a transactional outbox: the mails and payment calls that a decision requests and the
+//! leader performs.
 //!
 //! The leader does an effect at least once and reports what became of it; a second report of
 //! the same attempt changes nothing. The id of a mail fixes its `Message-ID`, and a payment its

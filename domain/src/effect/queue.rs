@@ -1,4 +1,4 @@
-//! The queue of mail: which mail goes first, and which is held through no fault of its own.
+//! The mail queue: priorities, and the failures that are not about any one mail.
 //!
 //! The codes below decide the keys of an index. Changing them takes an index with a new id.
 

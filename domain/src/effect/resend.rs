@@ -1,4 +1,4 @@
-//! Staff send a failed mail again.
+//! Resending a failed mail.
 
 use super::command::MailResend;
 use super::row::{Effect, Mail, Notice, Work};

@@ -1,5 +1,5 @@
-//! E-mail codes: a person proves that they read the mail of an address, before they sign up or when
-//! they forgot their password.
+//! E-mail verification codes: a person proves that an address is theirs, to sign up or to reset a
+//! password.
 //!
 //! A code is compared by its MAC, so the log never has it. Wrong tries are counted in the log: there
 //! is one count, whatever node is asked.

@@ -1,4 +1,4 @@
-//! Commands that give more time to pay.
+//! Commands that extend payment deadlines.
 
 use serde::{Deserialize, Serialize};
 

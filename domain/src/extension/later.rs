@@ -1,4 +1,4 @@
-//! What an order gets of the time that was given to many.
+//! Lazy extension: an order picks up the bulk extensions that it has missed.
 
 use super::row::Extension;
 use crate::draft::Draft;

@@ -1,4 +1,5 @@
-//! More time to pay: for one order, for a sale, and for everybody after an outage.
+//! Extensions of the payment deadline: for one order, for a sale, and for all orders after an
+//! outage.
 //!
 //! A sale may have more unpaid orders than one log entry can write. So more time for many is one
 //! row, and each order gets it when it is next met: before it can expire, and before anything else

@@ -1,4 +1,4 @@
-//! More time for many orders at once.
+//! A bulk extension, for many orders at once.
 
 use serde::{Deserialize, Serialize};
 

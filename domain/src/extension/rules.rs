@@ -1,4 +1,4 @@
-//! Giving more time to pay.
+//! Extending payment deadlines.
 
 use super::command::{Extended, OrderExtend, OutageEnd};
 use super::later::{self, catch_up};

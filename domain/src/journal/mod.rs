@@ -1,4 +1,4 @@
-//! The journal: what each decision left behind, in the order of the log.
+//! The journal: the ledger entries, events and receipt of each decision, in log order.
 //!
 //! One row per deciding log entry holds the units that moved, the facts to publish and the receipt
 //! of the request. Rows are appended. Receipts and facts are dropped when their time is over, and

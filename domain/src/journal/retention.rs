@@ -1,4 +1,4 @@
-//! Retention: receipts and facts leave the journal when their time is over.
+//! Retention: removes expired receipts and events from the journal.
 //!
 //! Two marks say how far it has gone through the journal, one for receipts and one for facts; rows
 //! behind a mark are not looked at again. A row that has movements keeps them.

@@ -1,4 +1,4 @@
-//! Who asks, and what they may do at most.
+//! Actors, roles and permissions.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! What every aggregate is built from: values, ids, keys, and what a row is.
+//! The shared kernel of all aggregates: values, ids, keys, and the traits of rows and indexes.
 //!
 //! Nothing here knows a product from an order. [`row`] says what a row kind and an index must
 //! declare, [`key`] how their keys become bytes; the list of all row kinds is

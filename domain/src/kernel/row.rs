@@ -1,4 +1,4 @@
-//! What a kind of row must declare, once: everything else follows from it.
+//! The traits of rows and indexes. Storage derives everything else from them.
 //!
 //! An aggregate implements [`Row`] for its type and names its [`Index`]es; the list of all kinds is
 //! [`crate::registry`]. From these follow the view, the draft, the changes, the tables on disk,

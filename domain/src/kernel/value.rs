@@ -1,4 +1,4 @@
-//! The small values that rows and commands are made of: time, money, quantities, text.
+//! Value types: time, money, quantities, text.
 //!
 //! Limits live here once. The edge checks them to answer early and with a pointer; `decide`
 //! checks them again, because it trusts no sender.

@@ -1,4 +1,4 @@
-//! Versions: how a type's bytes may change between releases.
+//! Schema versions and feature levels: how a type's bytes may change between releases.
 //!
 //! A stored value begins with the version of its type. A release reads every version that was ever
 //! written, and writes the version that the cluster's feature level allows, so that nodes of two

@@ -1,4 +1,5 @@
-//! A version of the master key is first known, then active, then known again, then retired.
+//! Key rotation. A version of the master key is first known, then active, then known again, then
+//! retired.
 
 use super::command::{
     ClusterKeyAdd, ClusterKeysStep, KeyringCreate, MasterCheck, MasterVersionActivate,

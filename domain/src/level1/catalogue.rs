@@ -1,4 +1,4 @@
-//! Products, sales, their stock, and what customers wait for or wish for.
+//! Products, sales, stock, waitlist entries and wishlist items.
 
 use serde::{Deserialize, Serialize};
 

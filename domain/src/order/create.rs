@@ -1,4 +1,4 @@
-//! Placing an order: every check in its order, then units are set aside.
+//! Placing an order: runs every check in order, then holds the units.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What customers and staff do with an order that was placed.
+//! Fulfillment: cancelling, refunding, shipping, delivering and returning an order.
 
 use super::command::{
     OrderCancel, OrderConfirm, OrderDeliver, OrderRefund, OrderReturn, OrderShip, ReturnReceive,

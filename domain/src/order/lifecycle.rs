@@ -1,4 +1,4 @@
-//! How an order goes from one status to the next, by its timer or because something was done.
+//! The order lifecycle: status transitions, by timer or by command.
 
 use std::sync::Arc;
 

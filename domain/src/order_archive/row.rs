@@ -1,4 +1,4 @@
-//! What stays in the state when rows are archived.
+//! The rows that remain after archiving: files, order stubs and carried-forward sums.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Which rows may be archived, and how many go into one file.
+//! Selects the rows for the next archive file.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The effects of payments: one for each payment whose provider has to be asked something.
+//! Provider calls: keeps one effect for each payment that needs a call to its provider.
 
 use crate::draft::Draft;
 use crate::effect::row::PaymentCall;

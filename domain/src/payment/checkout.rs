@@ -1,4 +1,4 @@
-//! What a buyer does before money moves: saying how they pay, and confirming.
+//! Checkout: the buyer selects a payment method, and confirms the payment.
 
 use super::command::{PaymentBegin, PaymentSelect};
 use super::row::{Method, PaymentStatus, Provider};

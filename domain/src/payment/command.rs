@@ -1,4 +1,4 @@
-//! Commands that move a payment: what the buyer wants, what a provider did, what staff say.
+//! Commands about payments, from the buyer, from providers and from staff.
 
 use serde::{Deserialize, Serialize};
 
@@ -104,14 +104,14 @@ pub struct PaymentLook {
 /// How staff close what nobody can tell.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Resolution {
-    /// The provider's books show that it took the money.
+    /// The provider's transaction list shows that it took the money.
     Captured {
         /// What the provider calls it; 1..=200 characters.
         provider_ref: String,
         /// Minor units.
         amount: i64,
     },
-    /// They show that it did not.
+    /// It shows that it did not.
     NotCaptured,
     /// All money that was to go back went back.
     Refunded,

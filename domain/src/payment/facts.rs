@@ -1,4 +1,4 @@
-//! What became of money after it was taken: refunds, disputes, and what staff have to look at.
+//! Refunds, disputes, reviews, and charges as a provider reports them.
 
 use serde::{Deserialize, Serialize};
 

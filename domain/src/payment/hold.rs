@@ -1,8 +1,8 @@
-//! Holds that wait for a provider, from level 2 on.
+//! Extends the hold of an order that waits for its provider, from level 2 on.
 //!
 //! A buyer who confirmed in time keeps the units until the provider has answered, for
-//! [`ANSWER_WAIT_MS`] at most. A buyer who may have authorised the payment and never came back gets one
-//! last look. Both move `pay_by` by a short step, so that it never has to move back.
+//! [`ANSWER_WAIT_MS`] at most. A buyer who may have authorised the payment and never came back gets
+//! one final lookup. Both move `pay_by` by a short step, so that it never has to move back.
 
 use super::row::PaymentStatus;
 use crate::draft::Draft;

@@ -1,9 +1,9 @@
-//! Payments: what became of the money of an order.
+//! Payments: checkout, capture, refunds and disputes.
 //!
-//! A buyer says how they pay ([`begin`]), and confirms: from then on the order waits for the
+//! A buyer says how they pay ([`checkout`]), and confirms: from then on the order waits for the
 //! provider, and the leader asks it to take the money. Every report of a provider (browser return,
-//! callback, lookup) and every word of staff ends in [`settle`], so there is one path and one winner.
-//! Money that arrives without units to sell for it is given back, and the payment says so:
+//! callback, lookup) and every word of staff ends in [`settle`], so there is one path and one
+//! winner. Money that arrives without units to sell for it is given back, and the payment says so:
 //! `refund_pending`. Reports may come twice, late, or in any order; a report that was heard before
 //! changes nothing.
 //!

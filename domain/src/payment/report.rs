@@ -1,5 +1,5 @@
-//! What the leader learned from a provider, from level 2 on. Reports may come twice, late or in any
-//! order: facts only move forward, and a report that was heard before writes nothing.
+//! Provider reports, from level 2 on. They may arrive twice, late or in any order: facts only move
+//! forward, and a duplicate writes nothing.
 
 use super::checkout::start_attempt;
 use super::command::{PaymentReport, ProviderReport};

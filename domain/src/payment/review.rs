@@ -1,4 +1,4 @@
-//! What staff decide about a payment that needs a look: retry its refund, or let the order go on.
+//! Manual review of a payment: staff retry its refund, or let the order go on.
 
 use super::command::{PaymentReview, RefundRetry};
 use super::refunds::{self, REFUNDS_MAX};

@@ -1,4 +1,5 @@
-//! Reports about payments, from staff and from providers: all take one path, and the first one wins.
+//! Settlement: captures, declines and refunds, reported by staff or by providers. All take one
+//! path, and the first one wins.
 
 use std::sync::Arc;
 
@@ -114,7 +115,7 @@ impl Rule for PaymentResolve {
 /// A provider's code for a decline or a failure.
 pub(super) const CODE_CHARS_MAX: usize = 64;
 
-/// What a decline is called that staff found in the provider's books.
+/// What a decline is called that staff found in the provider's transaction list.
 const RESOLVED: &str = "resolved_by_staff";
 
 /// Records what became of a payment.

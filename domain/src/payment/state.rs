@@ -1,4 +1,4 @@
-//! What becomes of a payment when its order ends.
+//! Cancels, voids or refunds a payment when its order ends.
 
 use crate::draft::Draft;
 use crate::journal::event::{Fact, PaymentFact};

@@ -1,4 +1,4 @@
-//! What staff do with products.
+//! Creating, updating and discontinuing products.
 
 use super::command::{ProductCreate, ProductSetStatus, ProductUpdate};
 use super::row::Product;

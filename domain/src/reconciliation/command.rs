@@ -11,7 +11,7 @@ use crate::payment::row::Provider;
 pub struct ReconciliationRequest {
     /// Days since 1970, in UTC; not a later one than today.
     pub day: u32,
-    /// Whose books; not the sandbox, which keeps none.
+    /// Which provider; not the sandbox, which has no transaction list.
     pub provider: Provider,
 }
 
@@ -20,7 +20,7 @@ pub struct ReconciliationRequest {
 pub struct ReconciliationReport {
     /// Days since 1970, in UTC.
     pub day: u32,
-    /// Whose books.
+    /// Which provider.
     pub provider: Provider,
     /// What came out.
     pub report: Report,

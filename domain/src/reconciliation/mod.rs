@@ -1,4 +1,4 @@
-//! Reconciliations: what the books of a payment provider say about one day, against the orders.
+//! Reconciliation: compares a provider's transaction list for one day with the orders.
 //!
 //! The leader compares, and corrects by the same commands as always what only one side knows. What
 //! is left for people to see is in the report.

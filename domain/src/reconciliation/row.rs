@@ -1,4 +1,4 @@
-//! One day of one provider.
+//! The reconciliation of one day with one provider.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +12,7 @@ pub const FINDINGS_MAX: usize = 100;
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
-/// How the books of a provider differ from an order.
+/// How the transaction list of a provider differs from an order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Difference {
     /// The provider took money that the order did not know of. It does now: it is paid, or the money
@@ -75,7 +75,7 @@ pub struct Report {
 pub struct Reconciliation {
     /// Days since 1970, in UTC.
     pub day: u32,
-    /// Whose books.
+    /// Which provider.
     pub provider: Provider,
     /// When staff last asked for a report that is not there yet.
     pub wanted_at: Option<Millis>,

@@ -1,4 +1,4 @@
-//! Asking for a report, and keeping it.
+//! Requesting a reconciliation, and storing its report.
 
 use super::command::{ReconciliationReport, ReconciliationRequest};
 use super::row::{FINDINGS_MAX, Reconciliation};

@@ -1,4 +1,4 @@
-//! Both commands can be repeated.
+//! Holding and releasing effects. Both commands are idempotent.
 
 use super::command::{EffectsHold, EffectsRelease, RestoreSource};
 use super::row::Restored;

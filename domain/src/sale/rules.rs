@@ -1,4 +1,4 @@
-//! What staff do with sales, and what their timers do.
+//! Creating, updating, pausing and closing sales, and their timers.
 
 use std::sync::Arc;
 

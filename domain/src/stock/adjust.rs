@@ -1,4 +1,4 @@
-//! Corrections of stock by staff.
+//! Stock adjustments by staff.
 
 use super::command::{Adjustment, StockAdjust};
 use super::movements::{Cause, pool_of, require_stock_quantity, require_units, shift};

@@ -1,4 +1,4 @@
-//! Stock: where every unit of a pool stands, and the ledger of how it came there.
+//! Stock: the balances of each pool, and the ledger that explains them.
 //!
 //! Each product has one pool, each sale has one. Every change of an account is a movement with a
 //! reason in the ledger, which is never edited, so that any account can be rebuilt from it

@@ -1,4 +1,4 @@
-//! Where every unit of a pool stands, and how units move.
+//! The balances of a pool, and the movements between them.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The wrong password.
+//! The command that records a failed login.
 
 use serde::{Deserialize, Serialize};
 

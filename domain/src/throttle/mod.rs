@@ -1,4 +1,5 @@
-//! Wrong passwords by e-mail address: from the sixth on, the next try has to wait.
+//! Login throttling: from the sixth wrong password for an e-mail address on, the next attempt has
+//! to wait.
 //!
 //! They are counted in the log, so all nodes have one count, and the same way whether or not the
 //! address has an account, so that nobody learns which ones do.

@@ -1,4 +1,4 @@
-//! How often a password was wrong.
+//! The count of failed logins.
 
 use serde::{Deserialize, Serialize};
 

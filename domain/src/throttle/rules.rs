@@ -1,4 +1,4 @@
-//! Counting wrong passwords, and clearing the count.
+//! Counting failed logins, and clearing the count.
 
 use super::command::LoginFail;
 use super::row::{Device, LoginFailures};

@@ -1,4 +1,4 @@
-//! Commands about the actor's own place in a line.
+//! Commands about the actor's own waitlist entries.
 
 use serde::{Deserialize, Serialize};
 

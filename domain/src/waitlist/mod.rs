@@ -1,4 +1,4 @@
-//! Waitlists: the line behind a sold-out pool.
+//! Waitlists: the queue behind a sold-out pool.
 //!
 //! An entry is one customer's place. Entries are served in the order of the log, and only size may
 //! be passed over: units must not idle while somebody is waiting for fewer. The decision that frees

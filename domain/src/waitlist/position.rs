@@ -1,4 +1,4 @@
-//! Positions: how many are before an entry.
+//! The position of an entry in its queue.
 //!
 //! A position never grows: whoever joins gets a later ticket, and nobody moves.
 

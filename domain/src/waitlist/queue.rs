@@ -1,4 +1,4 @@
-//! The line of one pool: who is next, and how a place ends.
+//! The queue of one pool: which entry is next, and how an entry ends.
 //!
 //! `Pool::waiting` counts the entries, so that nobody looks for a line that is not there.
 

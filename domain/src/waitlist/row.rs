@@ -1,4 +1,4 @@
-//! A place in the line behind a sold-out pool.
+//! A waitlist entry.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! What customers do with their own places in a line.
+//! Joining and leaving a waitlist.
 
 use std::iter::once;
 use std::sync::Arc;

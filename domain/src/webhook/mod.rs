@@ -1,4 +1,4 @@
-//! Webhooks: endpoints of a shop's own server that are told of events, in order, by the leader.
+//! Webhooks: the leader delivers events, in order, to endpoints of the shop's own server.
 //!
 //! An endpoint has a position in the events instead of a row per event that is to be sent. The leader
 //! sends what is behind the position and reports how far it came. After a crash, the next leader sends

@@ -1,4 +1,4 @@
-//! The rows of a webhook: what staff say of it, and how far its deliveries are.
+//! The rows of a webhook: its configuration, and its delivery progress.
 //!
 //! They are apart because the second one changes all the time, and staff edit versions of the first.
 

@@ -1,4 +1,4 @@
-//! How webhooks are made, changed and ended, and what becomes of their deliveries.
+//! Creating, updating and removing webhooks, and recording their deliveries.
 
 use std::sync::Arc;
 

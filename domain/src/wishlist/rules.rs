@@ -1,4 +1,4 @@
-//! What a customer does with their own wishlist. Nobody else reaches it: commands name targets,
+//! Editing and ordering a customer's own wishlist. Nobody else reaches it: commands name targets,
 //! never whose list.
 
 use super::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};

@@ -1,4 +1,4 @@
-//! A clock that is wrong by as much as was asked for.
+//! Clock skew: an offset and a drift, set on request.
 
 use std::sync::Mutex;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};

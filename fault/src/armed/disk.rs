@@ -1,4 +1,4 @@
-//! A disk that fails, fills up or dawdles on demand.
+//! Disk faults: I/O errors, a full disk and latency.
 
 use std::io;
 use std::sync::Mutex;

@@ -1,4 +1,4 @@
-//! The answers of a fault build, kept in this process.
+//! The hooks of a fault build.
 //!
 //! All state is of the process, not of a node: a fault build runs one node per process. What was
 //! asked for and did happen is counted, because a fault that never fired proves nothing.

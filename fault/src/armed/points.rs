@@ -1,4 +1,4 @@
-//! Failpoints: places where the process dies or dawdles.
+//! Failpoints: named points at which the process dies or sleeps.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;

@@ -1,8 +1,8 @@
 //! Clients: the live harness's workloads, sent through each node's real router.
 //!
 //! A request crosses no socket: it is handed to the router in the node's own runtime, after a
-//! latency, and lost with that runtime. A closed door is a refused connection. A client that gives
-//! up waiting sometimes hangs up, which ends the handler as hyper would end it.
+//! latency, and lost with that runtime. A closed endpoint is a refused connection. A client that
+//! gives up waiting sometimes hangs up, which ends the handler as hyper would end it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,7 +39,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 pub struct ClientContext {
     /// Virtual time.
     pub time: VirtualTime,
-    /// The doors of the nodes.
+    /// The endpoints of the nodes.
     pub endpoints: Endpoints,
     /// The history.
     pub recorder: Recorder,

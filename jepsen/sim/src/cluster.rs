@@ -40,7 +40,7 @@ pub struct Endpoint {
     pub node: Node,
 }
 
-/// The doors of all nodes; `None`: refused.
+/// The endpoints of all nodes; `None`: refused.
 pub type Endpoints = Arc<Vec<Mutex<Option<Endpoint>>>>;
 
 /// What a node's own tasks report.
@@ -74,7 +74,7 @@ pub struct Host {
     pub name: String,
     /// Its disk.
     pub disk: SimDisk,
-    /// The knobs of its clock and disk.
+    /// The fault controls of its clock and disk.
     pub controls: Arc<FaultControls>,
     /// Its node, if it runs.
     pub node: Option<Node>,

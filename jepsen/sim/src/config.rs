@@ -1,4 +1,4 @@
-//! What a seed decides before the run begins: the cluster, its settings, and which faults it meets.
+//! The configuration that a seed determines: the cluster, its settings, and the kinds of faults.
 //!
 //! Not every run has every fault: a run that leaves some out gets further with the others.
 
@@ -136,7 +136,7 @@ impl Config {
         let latency = rng.between(1, 3);
         let latency_ms = (latency, latency + rng.between(0, 5));
         // openraft gives up a heartbeat after one interval. A first one on a new connection takes
-        // six ways (connect, greeting, append); below that the cluster cannot keep a leader.
+        // six ways (connect, handshake, append); below that the cluster cannot keep a leader.
         let heartbeat = rng.pick(&[20, 50, 100]).unwrap_or(50).max((latency_ms.1 + 2) * 8);
         let shortest = heartbeat * rng.between(4, 8);
         let ms = Duration::from_millis;

@@ -1,5 +1,5 @@
-//! How a run ends: what is open is settled, every sale is sold out to fresh buyers, every node is
-//! dumped for the judge. The same as a live run's end, over the simulated clients.
+//! The final phase of a run, as on live nodes: open orders are settled, every sale is sold out to
+//! fresh buyers, and every node is dumped for the checkers.
 
 use std::collections::BTreeMap;
 use std::path::Path;

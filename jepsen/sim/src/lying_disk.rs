@@ -1,5 +1,5 @@
-//! A disk that lies: it says that everything is synced and syncs nothing. Only for seeing the
-//! harness fail: with it the product cannot keep its word, and a run must say so.
+//! A lying disk: it acknowledges every sync and syncs nothing. It tests the harness: the product
+//! cannot keep its guarantees on it, so a run must fail.
 
 use std::ffi::OsString;
 use std::io;

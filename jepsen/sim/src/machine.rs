@@ -1,4 +1,4 @@
-//! A machine as its node sees it: sockets, a wall clock that may be wrong, a disk that takes time.
+//! A simulated machine: sockets, a wall clock that may be skewed, and a disk with latency.
 
 use std::io;
 use std::net::SocketAddr;
@@ -16,7 +16,7 @@ use crate::time::VirtualTime;
 /// When every run begins: 2026-01-01T00:00:00Z.
 const EPOCH_MS: i64 = 1_767_225_600_000;
 
-/// The knobs the nemesis turns.
+/// What the nemesis can change on a machine.
 #[derive(Debug)]
 pub struct FaultControls {
     /// By how much the time itself was moved, in microseconds; the same on all machines.

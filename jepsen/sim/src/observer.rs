@@ -1,4 +1,4 @@
-//! What must hold at every instant, looked at after every tick.
+//! Invariant checks, run after every tick.
 //!
 //! The observer sees all nodes at once, which no node does. It keeps what was ever true (who led a
 //! term, what was decided, which hash a revision has) and compares. What a dead node last showed

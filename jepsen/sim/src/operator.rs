@@ -1,10 +1,10 @@
-//! The operator: replaces a member, as `operations.md` says it is done after a disk was lost. Remove
+//! The simulated operator: replaces a member as the runbook says to after a disk was lost. Remove
 //! the old member, start an empty node, add it, promote it when it is in sync.
 //!
-//! A disk is wiped only once its member is known to be removed: the verb said so, or the node itself
-//! was told. Anything else would destroy what the cluster may still rely on. But for the disk that is
-//! lost or damaged first, sometimes: one at a time, and an empty node must not come back before it
-//! was replaced.
+//! A disk is wiped only once its member is known to be removed: the request said so, or the node
+//! itself was told. Anything else would destroy what the cluster may still rely on. But for the
+//! disk that is lost or damaged first, sometimes: one at a time, and an empty node must not come
+//! back before it was replaced.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,9 +18,9 @@ use crate::cluster::{Cluster, Endpoint, Endpoints};
 use crate::rng::Rng;
 use crate::trace::Trace;
 
-/// How long one verb may take before the operator looks again.
+/// How long one request may take before the operator looks again.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(12);
-/// Pause between two verbs.
+/// Pause between two requests.
 const PAUSE: Duration = Duration::from_millis(300);
 /// How often a removal is tried before the operator lets it be.
 const REMOVALS_MAX: usize = 12;
@@ -264,7 +264,7 @@ impl Operator {
             || !replacement.gone.lock().is_empty()
     }
 
-    /// Wishes for a replacement, unless one is under way or the office is closed.
+    /// Wishes for a replacement, unless one is under way or replacements are closed.
     pub fn wish(replacement: &ReplacementState, at: usize) {
         if !replacement.closed.load(Ordering::Relaxed) && !Self::is_needed(replacement) {
             *replacement.wish.lock() = Some(at);

@@ -1,5 +1,5 @@
-//! Randomness of a run, all from its seed; each part of the run draws from a stream of its own, so
-//! that one more draw in one part does not change the others.
+//! Seeded random numbers. Each part of a run has its own stream, so that one more draw in one part
+//! does not change the others.
 
 use std::time::Duration;
 

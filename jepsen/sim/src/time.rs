@@ -12,7 +12,7 @@ use tokio::time::Instant;
 /// One step of the driver; no message is faster, so machines may take their turns one by one.
 pub const TICK: Duration = Duration::from_millis(1);
 
-/// The axis.
+/// The shared virtual time.
 #[derive(Clone, Debug)]
 pub struct VirtualTime {
     origin: Instant,
@@ -43,7 +43,7 @@ impl VirtualTime {
         u64::try_from(here.as_nanos()).unwrap_or(u64::MAX)
     }
 
-    /// A time of the axis, for timers.
+    /// An instant of virtual time, for timers.
     pub fn instant(&self, ns: u64) -> Instant {
         self.origin + Duration::from_nanos(ns)
     }

@@ -1,5 +1,5 @@
-//! What happened in a run: the last events for people, a hash of all of them for the meta-test, and
-//! the first violation.
+//! The trace of a run: its last events, a hash of all of them for the determinism test, and the
+//! first violation.
 
 use std::collections::VecDeque;
 use std::fmt::{self, Write as _};

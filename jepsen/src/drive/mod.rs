@@ -1,4 +1,4 @@
-//! Doing a run: real nodes, clients that send requests, and a nemesis that breaks things.
+//! The driver of a run: real nodes, clients that send requests, and a nemesis that injects faults.
 //!
 //! Reading order: [`workload`] (what clients do, without sockets or clocks), [`http_client`],
 //! [`client_loop`] and [`admin_client`] (doing it), [`cluster`] (the nodes), [`nemesis`] (the

@@ -1,5 +1,5 @@
-//! A payment provider for the nodes of a run, with the API of Toss Payments. A fifth of its answers
-//! is late, an error or none at all.
+//! A mock payment provider with the API of Toss Payments. A fifth of its answers is late, an error
+//! or none at all.
 
 mod toss;
 

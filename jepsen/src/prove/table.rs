@@ -1,4 +1,4 @@
-//! Which bug must be noticed by which test or checker: only data.
+//! The table of seeded bugs, and the test or checker that must catch each.
 //!
 //! A row of L1 or L2 names one test, which must fail with the bug armed. A row of L3 or L4 names
 //! the checker that must say false, in the simulation or on real nodes. A bug may have rows on

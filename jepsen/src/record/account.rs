@@ -1,4 +1,4 @@
-//! What a client of the workload `accounts` may ask for, and the part of the answer that counts.
+//! The requests of the workload `accounts`, and the part of each response that is recorded.
 //!
 //! Users, sessions and addresses are recorded by name, so that checkers know what an access was
 //! about. Tokens are recorded too: the master key of a run lies beside its history.

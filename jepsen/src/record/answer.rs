@@ -1,4 +1,4 @@
-//! Which part of a response is written into the history.
+//! Extracts the part of a response that goes into the history.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! How a response, or the lack of one, becomes an event of the history.
+//! Classifies a response, or its absence, as an event of the history.
 //!
 //! What matters is whether the first byte of a request was sent. Before it nothing can have
 //! happened; after it anything may have.

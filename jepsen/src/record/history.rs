@@ -1,4 +1,4 @@
-//! The history: one JSON object per line, with what each process asked and what it was told.
+//! The history: one JSON object per line, with the requests and responses of each process.
 //!
 //! ```text
 //! {"i":0,"type":"header","format":1,"run":"..."}

@@ -1,4 +1,5 @@
-//! What `firstcome inspect` says of each data directory after its node has stopped: `inspect.json`.
+//! `inspect.json`: the output of `firstcome inspect` for each data directory after its node has
+//! stopped.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! What a client may ask for: the request, and how it is recorded.
+//! Invocations: the requests that a client can send, and how each is recorded.
 //!
 //! The value of an invocation holds exactly what the model needs to predict the answer; the request
 //! holds what the node needs.

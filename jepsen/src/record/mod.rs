@@ -1,4 +1,4 @@
-//! What a run leaves behind, and how it is written down and read back.
+//! The records of a run: their types, and how they are written and read back.
 //!
 //! Reading order: [`run_metadata`] (what was run: `test.json`), [`http`] (requests and responses),
 //! [`invocation`] and [`account`] (what a client may ask for), [`classify`] (how a response becomes

@@ -1,4 +1,4 @@
-//! What a client of the workload `payments` may ask for, and what the provider had in its books.
+//! The requests of the workload `payments`, and the provider's transaction list.
 
 use std::fs;
 use std::path::Path;
@@ -12,7 +12,7 @@ use super::invocation::{Customer, Invocation};
 
 /// The price of a unit, in KRW.
 pub const UNIT_PRICE: u64 = 1000;
-/// Where a run directory has the books.
+/// Where a run directory has the transaction list.
 pub const BOOKS: &str = "provider.json";
 
 const CHOOSE: &str = "choose";
@@ -37,7 +37,7 @@ pub struct Checkout {
 pub enum Provider {
     /// The one that the harness runs, with the API of Toss Payments.
     Toss,
-    /// The one in the product; it keeps no books.
+    /// The one in the product; it keeps no transaction list.
     Sandbox,
 }
 
@@ -109,7 +109,7 @@ pub fn has_late_outcomes(nemesis: &str) -> bool {
     nemesis != "upgrade"
 }
 
-/// The books in a run directory, if a provider kept some.
+/// The transaction list in a run directory, if a provider kept one.
 pub fn read(dir: &Path) -> anyhow::Result<Option<Vec<Charge>>> {
     let place = dir.join(BOOKS);
     if !place.exists() {

@@ -1,4 +1,4 @@
-//! What a client of the workload `waitlist` may ask for besides orders.
+//! The requests of the workload `waitlist`, besides orders.
 
 use serde_json::{Value, json};
 

@@ -1,5 +1,5 @@
-//! The words of a report: the verdict in one sentence, the meaning of each checker, the claims,
-//! what was requested, and what was not tested.
+//! The text of a report: the verdict in one sentence, the meaning of each checker, the claims, what
+//! was requested, and what was not tested.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! How text, times and numbers are written on the page.
+//! Formats text, times and numbers for the page.
 
 /// Escapes text for HTML.
 pub(super) fn escape(text: &str) -> String {

@@ -1,4 +1,4 @@
-//! What each process did: one row per process, one bar per request.
+//! The timeline: one row per process, one bar per request.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! How many commands this node takes at once, and whether it takes any.
+//! Admission control: limits the commands in flight on this node, and drains them at shutdown.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};

@@ -1,4 +1,4 @@
-//! Hands proposals to openraft in batches.
+//! Proposal batching.
 //!
 //! Much of a command's cost is per batch: a sync on each node, frames, acknowledgements, wake-ups. With
 //! fast disks, batches that form by themselves stay small and use up the CPU. So while a batch is

@@ -1,4 +1,5 @@
-//! How full the disks are. [`crate::election::disk_space`] keeps it up to date.
+//! The free disk space of this node and its peers. [`crate::election::disk_space`] keeps it up to
+//! date.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 

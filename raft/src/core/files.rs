@@ -1,4 +1,4 @@
-//! The log and the state of a node, and where their blocking work runs.
+//! Opens the log and the state, and runs their blocking I/O.
 //!
 //! The product writes on threads of its own. Under simulation there is one thread for the whole
 //! cluster, so everything runs inline, when the simulated machine says that the disk is ready.

@@ -1,4 +1,4 @@
-//! What a node remembers about its own condition, for its [`crate::Report`].
+//! The health of this node, for its [`crate::Report`].
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! Keys of commands that this node has proposed, and whose receipts its rows may not show yet.
+//! In-flight idempotency keys: commands that this node has proposed, and whose receipts its rows
+//! may not show yet.
 //!
 //! A repeat of such a command must not be refused early: its first copy may be about to win.
 

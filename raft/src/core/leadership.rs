@@ -1,4 +1,4 @@
-//! Who leads, as far as this node can tell.
+//! Leader tracking: which node leads, and whether it has a quorum, as seen from this node.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! What all parts of a running node share. Each part keeps its own state behind its own methods.
+//! The state that the tasks of a running node share. Each part keeps its own behind its methods.
 
 pub(crate) mod admission;
 pub(crate) mod batcher;

@@ -1,4 +1,4 @@
-//! What a node needs to know before it starts.
+//! The options of a node.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -84,7 +84,7 @@ pub struct Options {
     pub peer: String,
     /// Where the peer protocol listens; `None`: a lone development node without a peer port.
     pub peer_listen: Option<SocketAddr>,
-    /// By what the nodes of the cluster know each other; needed for a peer port.
+    /// How the nodes authenticate each other; needed for a peer port.
     pub peer_keys: PeerKeys,
     /// Its certificates, for reports and reloads.
     pub certificates: Option<Arc<dyn CertificateStore>>,

@@ -1,4 +1,5 @@
-//! Which files of the order archive this node has. [`crate::recovery::order_archive`] fetches the others.
+//! This node's inventory of the order archive. [`crate::recovery::order_archive`] fetches what is
+//! missing.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! When this node last knew of a majority. [`crate::write::outage`] keeps it up to date.
+//! When this node last saw a quorum. [`crate::write::outage`] keeps it up to date.
 
 use std::time::{Duration, Instant};
 

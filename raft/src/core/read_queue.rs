@@ -1,4 +1,4 @@
-//! Readers that wait for a read index, and how fresh the rows here are known to be.
+//! The queue of reads that wait for a read index, and how fresh the local rows are known to be.
 
 use std::time::Instant;
 

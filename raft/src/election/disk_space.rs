@@ -1,8 +1,8 @@
-//! Room on the disks.
+//! Disk space monitoring.
 //!
-//! A disk that is full ends its node, and two of three end the cluster. So a node whose disk is
-//! almost full gives leadership away, and once that is so for a majority of the voters, no node takes
-//! commands that add something to keep. What is left is for payments, cancellations and deadlines.
+//! A full disk stops its node, and two of three stop the cluster. So a leader whose disk is almost
+//! full transfers leadership, and once that is true of a majority of the voters, no node accepts
+//! commands that add rows. The remaining space is for payments, cancellations and expiries.
 
 use std::sync::Arc;
 use std::time::Duration;

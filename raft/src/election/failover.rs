@@ -1,4 +1,4 @@
-//! Elects a new leader early when the old one's process is gone.
+//! Fast failover: starts an election early when the leader's process is gone.
 //!
 //! Followers normally wait out the leader's lease and an election timeout, because silence may be a
 //! pause or a slow network. A connection that ends and a redial that is refused say more: nothing

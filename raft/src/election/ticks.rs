@@ -1,4 +1,4 @@
-//! Keeps openraft's timer off while it has nothing to do.
+//! Heartbeat and election timer: keeps openraft's tick off while it has nothing to do.
 //!
 //! It ticks five times per heartbeat, which is half the CPU time of an idle node. A tick makes a leader
 //! send heartbeats when they are due, and any other node stand for election once its vote has not been

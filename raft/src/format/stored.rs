@@ -1,4 +1,4 @@
-//! What Raft keeps on disk beside entries: log ids, votes, the membership, and its row in the state.
+//! The stable forms of log ids, votes, the membership, and Raft's metadata row in the state.
 //!
 //! openraft's types may change with any release. These change only with a new version byte
 //! (`storage::codec`), so nothing of openraft's is stored. Entries: see [`crate::format::entry`]. Peers

@@ -1,4 +1,4 @@
-//! The wrong code of the seeded bugs of this crate. None of it runs unless a test arms its bug.
+//! The seeded bugs of this crate. None of this code runs unless a test arms its bug.
 //!
 //! Each function stands where the right code calls it, and does nothing otherwise.
 

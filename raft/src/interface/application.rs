@@ -1,7 +1,7 @@
-//! What agreement asks of the application whose commands it agrees on.
+//! The application hooks that Raft calls.
 //!
-//! This crate does not know what a command means. It asks here when an answer needs no log entry,
-//! and what the leader should propose by itself.
+//! This crate does not know what a command means. The application says which commands can be
+//! answered without a log entry, and what the leader should propose by itself.
 
 use firstcome_domain::command::AutomaticChange;
 use firstcome_domain::kernel::version::Level;

@@ -1,5 +1,5 @@
-//! The first reason why this node cannot go on; the caller of [`crate::Node::failed`] ends the
-//! process with it.
+//! Fatal errors: keeps the first one, with which the caller of [`crate::Node::failed`] ends the
+//! process.
 
 use std::sync::Arc;
 

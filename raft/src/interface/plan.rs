@@ -1,5 +1,5 @@
-//! Whether the cluster can afford a change of a member. A dry run and the leader do the same
-//! arithmetic, each on the status that it has just asked for.
+//! The safety check of a membership change: whether a quorum remains. A dry run and the leader run
+//! the same check, each on a status that it has just collected.
 
 use std::fmt;
 

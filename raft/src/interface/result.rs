@@ -1,4 +1,4 @@
-//! What callers of a node get: replies, failures, and why a node did not start.
+//! Replies, request failures and startup errors.
 
 use firstcome_domain::{Outcome, Stamp};
 

@@ -1,4 +1,4 @@
-//! What a node knows about its cluster.
+//! The status of a cluster and of its members.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

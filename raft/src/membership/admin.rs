@@ -1,4 +1,4 @@
-//! Membership and leadership verbs, carried out by the leader.
+//! Membership changes and leadership transfer, executed by the leader.
 //!
 //! Every change is conditional on the membership that the leader saw, so two operators cannot
 //! overwrite each other's changes. A node id is never reused.
@@ -28,7 +28,7 @@ use crate::network::protocol::{
 use crate::network::rpc::CallError;
 use crate::write::propose;
 
-/// How long a verb is retried while leadership moves.
+/// How long a request is retried while leadership moves.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The one refusal that passes by itself.
@@ -38,7 +38,7 @@ fn rejected(reason: impl Into<String>) -> PeerError {
     PeerError::Rejected(reason.into())
 }
 
-/// Has the leader carry out a verb, wherever it is, even if the caller goes away: removing the
+/// Has the leader execute a request, wherever it is, even if the caller goes away: removing the
 /// leader takes one step on it and another one on its successor.
 pub(crate) async fn send_to_leader(
     core: &Arc<Core>,
@@ -90,7 +90,7 @@ async fn forward(core: &Core, leader: u64, request: AdminRequest) -> Result<u64,
     }
 }
 
-/// Carries a verb out; only the leader can.
+/// Executes a request; only the leader can.
 pub(crate) async fn execute(core: &Arc<Core>, request: AdminRequest) -> Result<u64, PeerError> {
     if !core.leadership.is_leader() {
         return Err(PeerError::NotLeader);
@@ -98,8 +98,8 @@ pub(crate) async fn execute(core: &Arc<Core>, request: AdminRequest) -> Result<u
     if !core.leadership.has_quorum() {
         return Err(PeerError::NoQuorum);
     }
-    // Most verbs have several steps, and stopping between two would leave a member without its
-    // identity, or a transfer that stops all writes. So a verb outlives the peer that sent it.
+    // Most requests have several steps, and stopping between two would leave a member without its
+    // identity, or a transfer that stops all writes. So a request outlives the peer that sent it.
     let task = Arc::clone(core);
     let executed = core.pool.spawn(async move {
         match request {
@@ -118,7 +118,7 @@ pub(crate) async fn execute(core: &Arc<Core>, request: AdminRequest) -> Result<u
     executed.await.unwrap_or(Err(PeerError::Unknown))
 }
 
-/// Who asks for a change. What staff ask is in the audit log already.
+/// Who requests a change. Requests of staff are in the audit log already.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Initiator {
     Staff,
@@ -341,7 +341,7 @@ pub(crate) async fn announce(core: Arc<Core>) {
     }
 }
 
-/// Has the leader carry out a verb when this node does not know who leads.
+/// Has the leader execute a request when this node does not know who leads.
 async fn try_each_member(
     core: &Arc<Core>,
     seen: &StoredMembership,

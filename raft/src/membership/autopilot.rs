@@ -1,5 +1,6 @@
-//! What the cluster does without an operator: a leader that is drained or has a slow disk hands
-//! over, a node that joined becomes a voter, and dead learners are removed. Dead voters never are.
+//! Autopilot: the changes that need no operator. A leader that is drained or has a slow disk
+//! transfers leadership, a node that joined is promoted, an interrupted joint change is finished,
+//! and dead learners are removed. Dead voters never are.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The first start of a configured cluster, and how an empty node becomes a member.
+//! Bootstrap and join: how a new cluster forms, and how an empty node becomes a member.
 //!
 //! Nothing is inferred from the state of a disk alone. With `--bootstrap` the first node of the
 //! list waits until *every* configured node answers that it is empty, gives each its id, takes its
@@ -191,7 +191,7 @@ async fn form_cluster(options: &Options) -> Result<DataDir, StartError> {
     create(options, &identity(&uuid, 0, 1, &options.name))
 }
 
-/// One question to a node whose identity is not known yet.
+/// One request to a node whose identity is not known yet.
 pub(crate) async fn contact(
     options: &Options,
     peer: &Peer,
@@ -223,7 +223,7 @@ pub(crate) async fn contact_certified(
     Ok((reader.expect(HELLO_MAX).await?, reader.certified))
 }
 
-/// Takes one question of first contact and answers with what `reply` says.
+/// Serves one bootstrap request and answers with what `reply` says.
 async fn serve_one_request(
     listener: &mut Listener,
     reply: impl FnOnce(BootstrapRequest) -> BootstrapReply,
@@ -238,7 +238,7 @@ async fn serve_one_request(
     writer.write_within(&reply(contact), HELLO_MAX).await
 }
 
-/// The founder answers probes of others while it waits for them.
+/// The first node answers probes of others while it waits for them.
 async fn serve_probes(options: &Options, listener: &mut Listener) -> Result<DataDir, StartError> {
     loop {
         let vacant =
@@ -256,7 +256,7 @@ async fn serve_probes(options: &Options, listener: &mut Listener) -> Result<Data
     }
 }
 
-/// Every other node: waits until the founder, or a running cluster, gives it an identity.
+/// Every other node: waits until the first node, or a running cluster, gives it an identity.
 async fn wait_for_adoption(
     options: &Options,
     listener: &mut Listener,

@@ -1,9 +1,10 @@
-//! A new cluster begins at the highest feature level that all its founders know.
+//! The initial feature level: a new cluster starts at the highest one that all its members support.
 //!
 //! The level is raised by ordinary log entries, so a node of an earlier release that is added later
-//! stops at them. `node.json` of each founder names the level to reach, so whichever of them leads
-//! after a crash finishes the job; until then it lets no other command into the log. Directories
-//! that an earlier release or a restore made name no level, and only an operator raises theirs.
+//! stops at them. `node.json` of each initial member names the level to reach, so whichever of them
+//! leads after a crash finishes the job; until then it lets no other command into the log.
+//! Directories that an earlier release or a restore made name no level, and only an operator raises
+//! theirs.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -1,4 +1,5 @@
-//! Compares the state hashes of members, on request and every few seconds.
+//! Divergence detection: compares the state hashes of the members, on request and every few
+//! seconds.
 //!
 //! Hashes differ only after a bug or undetected damage. A node that differs from a majority of the
 //! voters stops, so that no client reads its rows. Without such a majority nobody knows who is right,

@@ -1,4 +1,4 @@
-//! What monitoring is told of agreement and of the files below it.
+//! Prometheus metrics of consensus and storage.
 
 use std::time::Duration;
 

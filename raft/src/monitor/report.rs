@@ -1,4 +1,4 @@
-//! Asks the members how they are, and puts the status of the cluster together.
+//! Cluster status: collects a report from each member.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,5 +1,5 @@
-//! Where members are reached now. Connections ask here each time they are opened, because a member may
-//! have moved.
+//! The address book of the members. Each new connection looks here, because a member may have
+//! moved.
 
 use std::collections::BTreeMap;
 use std::io;

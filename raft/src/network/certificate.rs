@@ -1,8 +1,8 @@
-//! Mutual TLS with certificates of the cluster's own authority, which tell one node from another.
+//! Mutual TLS with node certificates, issued by the cluster's own authority.
 //!
 //! A node's certificate has two DNS names: [`NodeCertificate::DOMAIN`], which the dialler asks for
-//! because it does not always know whom it calls, and `ID.DOMAIN`. Both ends compare that id with the
-//! greeting. Ids are never used again, so removing a member also revokes its certificate.
+//! because it does not always know whom it calls, and `ID.DOMAIN`. Both ends compare that id with
+//! the handshake. Ids are never used again, so removing a member also revokes its certificate.
 
 #[cfg(test)]
 mod tests;

@@ -1,5 +1,5 @@
-//! openraft's network towards one member: votes over the control connection, appends pipelined
-//! over a connection of their own, snapshots streamed over another.
+//! openraft's network client for one member: votes use the control connection, appends are
+//! pipelined over a second one, and snapshots are streamed over a third.
 
 use std::collections::VecDeque;
 use std::future::Future;

@@ -1,4 +1,4 @@
-//! What a frame's body is, for each thing that peers send.
+//! The wire format: the body of each kind of frame.
 //!
 //! ```text
 //! most        one encoded value

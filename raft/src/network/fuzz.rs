@@ -1,4 +1,4 @@
-//! A door for fuzz targets: bytes as a peer or a damaged file would hand them in. No API.
+//! Entry points for fuzz targets: decodes bytes as from a peer or a damaged file. Not a public API.
 
 use std::io;
 

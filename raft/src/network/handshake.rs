@@ -1,4 +1,4 @@
-//! The first frame each way: which release speaks, and which protocols it knows.
+//! The version handshake: the first frame each way names the release and the protocols it supports.
 //!
 //! ```text
 //! oldest protocol u16 | newest protocol u16 | length u8 | release | encoded `Hello` or `Welcome`
@@ -50,7 +50,7 @@ impl fmt::Display for PeerVersion {
     }
 }
 
-/// A release speaks, and says something that only those who share a protocol read.
+/// A version, and a payload that only a peer with a common protocol decodes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Handshake<T> {
     version: PeerVersion,

@@ -1,4 +1,4 @@
-//! Peers with which this node can never take part, as both are.
+//! Incompatible peers: those with another protocol, master key or certificate authority.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -46,7 +46,7 @@ impl Incompatibility {
     }
 }
 
-/// The members that are strangers, by id.
+/// The members that are incompatible, by id.
 #[derive(Clone, Default)]
 pub(crate) struct IncompatiblePeers(Arc<Inner>);
 
@@ -70,7 +70,7 @@ impl IncompatiblePeers {
         self.0.members.lock().remove(&id);
     }
 
-    /// Why this node cannot take part: if it is a stranger to a majority of the voters.
+    /// Why this node cannot take part: if it is incompatible with a majority of the voters.
     pub(crate) fn majority(&self, voters: &[u64]) -> Option<(Incompatibility, String)> {
         let incompatible_peers = self.0.members.lock();
         let among: Vec<&Incompatibility> =

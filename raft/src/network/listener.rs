@@ -1,4 +1,4 @@
-//! The peer port: hands out the connections of callers that have proved who they are.
+//! The peer listener: accepts connections and runs their TLS handshakes.
 
 use std::collections::BTreeMap;
 use std::io;

@@ -1,7 +1,9 @@
-//! How nodes talk: standing TLS connections, one per purpose, so that none waits behind another.
+//! The peer transport: persistent TLS connections, one for each channel, to avoid head-of-line
+//! blocking.
 //!
-//! Only who has the master key, or a certificate, gets a connection. It opens with a [`crate::network::protocol::Hello`]. A peer of another cluster, incarnation or
-//! protocol, or one that was removed, is turned away before any other frame is decoded.
+//! A connection needs the master key or a node certificate, and opens with a [`protocol::Hello`]. A
+//! peer of another cluster, incarnation or protocol, or one that was removed, is rejected before
+//! any other frame is decoded.
 
 pub(crate) mod addresses;
 pub(crate) mod certificate;

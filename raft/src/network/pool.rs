@@ -1,4 +1,4 @@
-//! The standing control and forward connections to the other members.
+//! The connection pool: a control and a forward connection to each other member.
 
 use std::collections::BTreeMap;
 

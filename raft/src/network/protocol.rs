@@ -1,4 +1,4 @@
-//! What peers say to each other: the handshake, requests and responses, appends, snapshots.
+//! The messages of the peer protocol: handshake, requests and responses, appends, snapshots.
 //!
 //! A change here needs a new [`PROTOCOL`]. Entries, log ids and votes travel as they are stored:
 //! see [`crate::format::stored`].
@@ -46,7 +46,7 @@ pub(crate) struct Hello {
     pub(crate) channel: Channel,
 }
 
-/// Answer to [`Hello`], in a greeting as well.
+/// Answer to [`Hello`], in a handshake as well.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Welcome {
     Yes,
@@ -130,7 +130,7 @@ pub(crate) struct SnapshotHeader {
     pub(crate) meta: Meta,
 }
 
-/// A question on a control or forward connection.
+/// A request on a control or forward connection.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Request {
     Vote(VoteRequest),
@@ -156,7 +156,7 @@ pub(crate) enum Request {
     Propose(Bytes),
 }
 
-/// Membership and leadership verbs, carried to the leader.
+/// Membership and leadership requests, carried to the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum AdminRequest {
     Add(Address),
@@ -199,7 +199,7 @@ pub(crate) enum Response {
     Decided(Decided),
 }
 
-/// Why a peer did not do it.
+/// Why a peer did not execute a request.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum PeerError {
     /// Not executed: it does not lead.
@@ -216,7 +216,7 @@ pub(crate) enum PeerError {
     Unknown,
 }
 
-/// Questions of first contact.
+/// Requests of bootstrap and join, before the caller has an identity.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum BootstrapRequest {
     /// Who are you, and do you hold data?

@@ -1,4 +1,4 @@
-//! Requests and responses over one standing connection, out of order.
+//! Multiplexed RPC: requests and responses share one persistent connection, in any order.
 //!
 //! Everything in the queue goes out in one frame, so forwarded commands travel in batches without
 //! added delay. Callers learn the difference that matters: a request that never left this node

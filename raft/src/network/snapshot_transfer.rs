@@ -1,4 +1,4 @@
-//! Snapshots being sent to members, and the log that their receivers read next.
+//! Snapshot transfers in progress, which hold back log compaction until their receivers catch up.
 //!
 //! While a large snapshot is sent, a busy leader may write more than it retains. If it purged the
 //! log behind the snapshot, the receiver would need another snapshot, and so on without end. So

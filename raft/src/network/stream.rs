@@ -1,4 +1,4 @@
-//! Connections, and the frames that they carry.
+//! Length-prefixed framing over a TLS connection.
 //!
 //! A frame is `length u32 LE | body`, within TLS: see [`super::tls`].
 

@@ -40,8 +40,8 @@ const PKCS8_HEAD: [u8; 16] =
 /// A connection, and the node id in the certificate of its other end, if that showed one.
 pub(super) type Authenticated = (TlsStream<TcpStream>, Option<u64>);
 
-/// By what the nodes of a cluster know each other: a key for each version of the master key, a
-/// certificate, or both.
+/// The credentials with which nodes authenticate each other: a key for each version of the master
+/// key, a certificate, or both.
 #[derive(Clone)]
 pub struct PeerKeys {
     /// To dial with, the newest version first.

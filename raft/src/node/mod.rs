@@ -1,4 +1,4 @@
-//! One node: proposes, forwards, reads, and tells what it knows.
+//! The public handle of a node: starts its tasks, and proposes, reads and reports through them.
 
 mod compaction;
 #[cfg(simulation)]

@@ -1,4 +1,4 @@
-//! What the judge of a simulation may see of a node. Compiled only with `--cfg simulation`.
+//! A node's internal state, for the checker of a simulation. Compiled only with `--cfg simulation`.
 
 use firstcome_storage::codec;
 use openraft::async_runtime::WatchReceiver;

@@ -1,4 +1,4 @@
-//! The peer port: accepts connections, checks who calls, and serves each kind of connection.
+//! The peer server: accepts connections, authenticates the caller, and serves each channel.
 
 use std::io;
 use std::sync::Arc;

@@ -1,7 +1,7 @@
-//! A peer for tests: it agrees to everything it is asked, and does nothing.
+//! A stub peer for tests: it accepts every request and does nothing.
 //!
-//! It takes part in a first start, gives every candidate its vote, acknowledges every append, says
-//! that it is well, and accepts leadership without taking it.
+//! It takes part in bootstrap, grants every vote, acknowledges every append, reports that it is
+//! healthy, and accepts a leadership transfer without starting an election.
 
 use std::io;
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! A node whose Raft ends under it, whose peers are gone, or do not do what they accepted.
+//! A node whose Raft task stops, whose peers are gone, or whose peers accept a request and ignore
+//! it.
 
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,6 +1,7 @@
-//! Copies the committed log to `backup.archive_dir`, and holds back the purge until it is there.
+//! Log archiving: copies the committed log to `backup.archive_dir`, and holds back compaction until
+//! it is there.
 //!
-//! The shop matters more than its archive. An archive that fails never stops the node, and the purge
+//! The shop matters more than its archive. A failing archive never stops the node, and compaction
 //! waits only while there is room for the log. After that, the archive has a gap.
 
 use std::error::Error as _;

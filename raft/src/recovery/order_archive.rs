@@ -1,4 +1,4 @@
-//! Keeps a copy of every file of the order archive on every member.
+//! Replication of the order archive: keeps a copy of each of its files on every member.
 //!
 //! The rows say which files there are, but neither the log nor a snapshot carries them. The leader
 //! sends a new file to all members. Each node compares its files with the rows, and fetches what is

@@ -1,4 +1,4 @@
-//! The last resort when a majority is lost for good: one survivor goes on alone.
+//! Recovery from a permanent loss of quorum: one survivor becomes the only member.
 //!
 //! It keeps every entry of its log, committed or not, because the lost nodes may have confirmed any
 //! of them. The directory is changed in place. After a crash it refuses to serve, and [`recover`]

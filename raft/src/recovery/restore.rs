@@ -1,4 +1,4 @@
-//! A backup, and the archived log after it, become the directory of a node that goes on alone.
+//! Point-in-time restore: makes a single-node cluster from a backup and the archived log after it.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! How far this node has applied, and who waits for more.
+//! The applied index, and the tasks that wait for it to reach a value.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,7 +17,7 @@ pub(crate) struct AppliedIndex {
     waiting: Mutex<BTreeMap<(u64, u64), oneshot::Sender<()>>>,
 }
 
-/// A place among those who wait; given up when dropped.
+/// A registered waiter; removed when dropped.
 struct Waiter<'a> {
     applied: &'a AppliedIndex,
     key: (u64, u64),

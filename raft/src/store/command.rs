@@ -1,4 +1,5 @@
-//! Commands as agreement sees them: bytes that begin with a header, and whether they have a key.
+//! Command encoding. To consensus, a command is opaque bytes with a header and an optional
+//! idempotency key.
 //!
 //! The one file of this crate that encodes or decodes a command. A command is encoded once, by the
 //! node that took the request, and decoded once per node, when it is applied; both are counted.

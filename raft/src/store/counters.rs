@@ -1,4 +1,4 @@
-//! What a node has counted since it started, for monitoring.
+//! The counters of a node, since it started.
 
 use prometheus_client::metrics::counter::Counter;
 

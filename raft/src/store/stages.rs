@@ -1,4 +1,4 @@
-//! How long commands take from one stage to the next.
+//! Latency of each stage of a command.
 //!
 //! | stage | ends when | counted from |
 //! |---|---|---|

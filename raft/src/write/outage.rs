@@ -1,10 +1,10 @@
-//! Time without a majority. Nobody can do anything then, so what has a deadline should get that time
-//! back: the application is told how long it was before anything else is decided.
+//! Quorum outages. Nobody can pay during one, so the application is told how long it lasted, and
+//! can extend deadlines before anything else is decided.
 //!
-//! Every node remembers when it last knew of a majority, also on disk while that may matter, because
-//! all nodes may have been down. When a majority is back, the leader lets no other command into the
-//! log until the application's own is decided. While a node runs, its monotonic clock measures the
-//! time, so that a machine whose clock is set has no outage.
+//! Every node records when it last saw a quorum, on disk too while that may matter, because all
+//! nodes may have been down. When the quorum is back, the leader admits no other command until the
+//! application's own is decided. A running node measures with its monotonic clock, so setting the
+//! wall clock causes no outage.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! From a command to its decision: admission, early answer, the leader's log or forwarding to it.
+//! Proposing a command: admission, early answer, then an append on the leader or forwarding to it.
 //!
 //! Failures say whether the command may have run. One that was refused before it entered a log is
 //! `executed: no`, and the client may retry it anywhere. One that may be in a log is `executed:

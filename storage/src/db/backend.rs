@@ -1,4 +1,4 @@
-//! A [`DiskFile`] as redb wants it, with write coalescing.
+//! Write coalescing: redb's storage backend on a [`DiskFile`].
 //!
 //! redb writes the pages of a commit one by one, in no order. Most of them are neighbours, and the
 //! kernel takes and syncs a few long writes much faster; see decision record 18. So writes wait here

@@ -1,4 +1,4 @@
-//! One redb file on a [`Disk`](crate::disk::Disk): opening, and what its errors mean.
+//! Opens and creates a redb file, and translates its errors.
 //!
 //! redb trusts a cleanly closed file and may panic on one that was damaged from outside, so every
 //! page is compared with its checksum before a node opens its directory, and panics while redb

@@ -1,4 +1,4 @@
-//! A file to look at: reads come from it, writes stay in memory.
+//! A copy-on-write overlay: reads come from the file, and writes stay in memory.
 
 use std::collections::BTreeMap;
 use std::io;

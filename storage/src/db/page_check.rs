@@ -1,4 +1,4 @@
-//! The check of every page of `state.redb`.
+//! Checksum verification of every page of `state.redb`.
 //!
 //! redb does not compare a page with its checksum when it reads one, so a start does that for the
 //! whole file: before the node works if the file was not closed in order, and otherwise beside its

@@ -1,4 +1,4 @@
-//! Panics that become errors: redb's on a damaged file, a rule's on a broken invariant.
+//! Turns panics into errors: redb's on a damaged file, and a rule's on a broken invariant.
 //!
 //! A program whose panic hook ends the process asks [`is_caught`] first, so that a damaged file
 //! is reported as one.

@@ -1,4 +1,4 @@
-//! What `state.redb` holds: how far it is, and its tables, written in bulk.
+//! The metadata row of `state.redb`, and bulk writes to its tables.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;

@@ -1,4 +1,4 @@
-//! The tables of `state.redb`: what the registry says of each, by its number.
+//! The table catalogue of `state.redb`, derived from the registry of the domain.
 //!
 //! Rows of the first kind are *primary*: they alone make up the state hash and the row counts.
 //! Index rows follow from them and can be made again. In redb a table has its name; its number is in

@@ -73,7 +73,8 @@ pub struct Identity {
     pub name: String,
     /// Whether the node may run.
     pub state: IdentityState,
-    /// The feature level at which its cluster should begin, if this node was among the founders.
+    /// The feature level at which its cluster should begin, if this node was among the initial
+    /// members.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_level: Option<u16>,
 }

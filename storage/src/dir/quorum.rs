@@ -1,4 +1,4 @@
-//! When a node last knew of a majority: the file `quorum`.
+//! The file `quorum`: when this node last saw a quorum.
 //!
 //! It holds an instant in ms since 1970 and its complement, 8 bytes each, big endian. It is written
 //! in place; what a crash leaves of it either fits together or counts as nothing.

@@ -1,4 +1,4 @@
-//! A file that only takes room, so that a node whose disk is full can start again.
+//! Reserved disk space: a ballast file that lets a node with a full disk start again.
 //!
 //! A start writes: it repairs the end of the log and saves a checkpoint. When there is no room for
 //! that, the reserve is given up first. It comes back when there is room again.

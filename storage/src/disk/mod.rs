@@ -1,4 +1,4 @@
-//! The seam between storage and the operating system.
+//! The file system abstraction.
 //!
 //! Everything that touches a directory goes through [`Disk`]: both redb files, `node.json`,
 //! renames, directory syncs and the lock. [`RealDisk`] is the operating system. `SimDisk` (cargo

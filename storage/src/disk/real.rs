@@ -1,4 +1,4 @@
-//! The operating system's files.
+//! The real file system.
 
 use std::ffi::OsString;
 use std::fs::{DirBuilder, File, OpenOptions, TryLockError};

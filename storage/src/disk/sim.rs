@@ -1,4 +1,4 @@
-//! A disk in memory that loses what was not synced.
+//! A simulated disk for crash tests: it is in memory, and loses what was not synced.
 //!
 //! Every call that changes something is written to a journal. [`SimDisk::crash_points`] replays
 //! the journal call by call; at each point, [`CrashPoint::crash`] gives the disk that a machine

@@ -1,4 +1,5 @@
-//! A disk that forgets what was not synced: in a fault build, killing the process is losing power.
+//! A volatile disk for fault builds: killing the process loses what was not synced, like a power
+//! cut.
 //!
 //! It stands over the machine's disk. Writes and lengths stay in this process until
 //! [`DiskFile::sync`]; then they go through in small pieces, in an order drawn from a seed, so

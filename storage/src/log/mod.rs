@@ -1,4 +1,5 @@
-//! The Raft log on disk: one thread, one frame, one fsync for everything queued.
+//! The Raft log, with group commit: one thread writes everything queued as one frame with one
+//! fsync.
 //!
 //! The thread drains the queue (append, vote, truncate, purge, strictly in order) into one frame,
 //! writes it behind the last one, syncs the file, then runs the callbacks in order.

@@ -1,4 +1,4 @@
-//! What callers of the log see at once: the queue, the entries in memory, and the marks.
+//! The write queue and the entry cache of the log, which callers see before anything is durable.
 //!
 //! An entry that is not durable yet exists only here, so it is never dropped; older ones go when
 //! the cache is full.

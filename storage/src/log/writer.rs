@@ -1,4 +1,5 @@
-//! The one writer of the log: a batch of ops in, one frame, one sync, callbacks out.
+//! The log writer: turns a batch of operations into one frame and one sync, then runs their
+//! callbacks.
 
 use std::time::Instant;
 

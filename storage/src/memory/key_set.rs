@@ -1,4 +1,4 @@
-//! A sorted set of keys of one width, mostly in fewer bytes than they have.
+//! A compressed, sorted set of fixed-width keys.
 //!
 //! Keys lie side by side in chunks. Most keys ascend with the log, and for those a `BTreeSet` is at its
 //! worst: it compares each with some thirty others, and leaves its nodes half empty.

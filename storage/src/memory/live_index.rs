@@ -1,8 +1,8 @@
-//! Indexes that live in memory: keys of rows that do not stay long, found again at a start.
+//! Live indexes: kept in memory only, for short-lived rows, and rebuilt at startup.
 //!
-//! A million unpaid orders have six keys each, so keys are kept compressed.
-//! Besides the current keys there is a note of each key that was added or removed since the oldest open
-//! view began; such a view sees the keys as they were.
+//! A million unpaid orders have six keys each, so keys are compressed. Beside the current keys, an
+//! undo log records each key that was added or removed since the oldest open view began, so that
+//! such a view sees the keys as they were.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Bound, RangeBounds};
@@ -66,7 +66,7 @@ impl LiveIndexes {
         }
     }
 
-    /// Notes kept for open views.
+    /// Undo records kept for open views.
     #[cfg(test)]
     pub(crate) fn undo_records(&self) -> usize {
         self.0.iter().map(|(_, index)| index.undo_log.len()).sum()
@@ -86,8 +86,8 @@ impl LiveIndexes {
     }
 }
 
-/// Spare capacity for notes that an index keeps: what the entries of one call need. While a view
-/// stays open for long it grows beyond that, and shrinks again afterwards.
+/// Spare capacity for undo records that an index keeps: what the entries of one call need. While a
+/// view stays open for long it grows beyond that, and shrinks again afterwards.
 const UNDO_CAPACITY_MAX: usize = 8 * 1024;
 
 /// The keys of one index.
@@ -96,7 +96,7 @@ struct LiveIndex {
     now: KeySet,
     /// Keys that were added or removed since the oldest view began, in that order.
     undo_log: VecDeque<UndoRecord>,
-    /// How many notes were dropped before these.
+    /// How many undo records were dropped before these.
     pruned: usize,
 }
 
@@ -116,9 +116,9 @@ impl LiveIndex {
 
 /// A walk over the keys of an index between two bounds, as a reader at some revision sees them.
 ///
-/// Each step looks at a bounded number of notes and keys under the lock. Notes later than the reader
-/// are read first, and each only once: a key that is not in one of them was there then if it is
-/// there now.
+/// Each step looks at a bounded number of undo records and keys under the lock. Undo records later
+/// than the reader are read first, and each only once: a key that is not in one of them was there
+/// then if it is there now.
 pub(crate) struct IndexCursor {
     table: TableId,
     low: Bound<Key>,
@@ -127,7 +127,7 @@ pub(crate) struct IndexCursor {
     revision: u64,
     /// Keys that were added or removed since the reader began: whether they were there.
     was_there: BTreeMap<Key, bool>,
-    /// How many notes were read or are not later than the reader, of all there ever were.
+    /// How many undo records were read or are not later than the reader, of all there ever were.
     undo_read: Option<usize>,
     ended: bool,
 }
@@ -216,7 +216,7 @@ impl IndexCursor {
         last
     }
 
-    /// Continues to read the notes; `false` if some are left.
+    /// Continues to read the undo records; `false` if some are left.
     fn read_undo_log(&mut self, index: &LiveIndex) -> bool {
         let first = self.undo_read.map_or_else(
             || index.undo_log.partition_point(|record| record.revision <= self.revision),

@@ -1,4 +1,4 @@
-//! Row writes in memory that are not in `state.redb` yet.
+//! The memtable: multi-version row writes that are not in `state.redb` yet.
 //!
 //! Each write keeps its revision, so that a reader goes on seeing the rows as they were when it
 //! began while apply writes the next ones. Of a row only those earlier versions are kept that

@@ -1,4 +1,4 @@
-//! Ranges of keys: which way they are walked, and how much is looked at under one lock.
+//! Key ranges: scan direction, and the limits on the work done under one lock.
 
 use std::ops::Bound;
 

@@ -1,4 +1,4 @@
-//! The rows that nearly every decision reads, decoded.
+//! The row cache: the decoded rows that nearly every decision reads.
 //!
 //! Apply keeps them, with each one's hash and the revision from which on it stands, so that neither
 //! it nor a reader decodes a product, a sale or a pool again and again. A reader at an earlier

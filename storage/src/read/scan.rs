@@ -1,4 +1,5 @@
-//! Reads through three layers: active memtable, frozen memtable, last checkpoint in redb.
+//! Lookups and merging scans over three layers: active memtable, frozen memtable, last checkpoint
+//! in redb.
 //!
 //! A newer layer hides the same key of an older one. Ranges come in key order, either way. The
 //! locks of the memtables are held for one look-up or for a few rows at a time, so no reader
@@ -199,7 +200,7 @@ enum MemorySource {
     Live(Arc<RwLock<LiveIndexes>>, IndexCursor),
 }
 
-/// One memtable's place in a scan: a few rows, taken out under the lock.
+/// One memtable's position in a scan: a few rows, taken out under the lock.
 struct MemoryScan {
     source: MemorySource,
     table: TableId,
@@ -286,7 +287,7 @@ impl MemoryScan {
     }
 }
 
-/// The file's place in a scan.
+/// The file's position in a scan.
 struct DiskScan {
     path: PathBuf,
     table: Table,

@@ -1,5 +1,5 @@
-//! The typed view of rules, over the layers: for apply at the newest revision, and for readers at
-//! the revision at which they began.
+//! Typed views of the rows: for apply at the newest revision, and for readers at the revision at
+//! which they began (snapshot isolation).
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;

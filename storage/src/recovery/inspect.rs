@@ -1,7 +1,7 @@
-//! Looking into a stopped directory without changing it.
+//! Offline inspection: reads the directory of a stopped node without changing it.
 //!
-//! The directory is locked while it is looked at, so a node cannot start meanwhile. The state is
-//! opened through a scratch layer: what redb writes when it opens a file stays in memory.
+//! The directory is locked during the inspection, so a node cannot start meanwhile. The state is
+//! opened through an overlay: what redb writes when it opens a file stays in memory.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range};

@@ -1,4 +1,5 @@
-//! The files of the log: `log.00000001`, `log.00000002`, and so on.
+//! The chain of segments (`log.00000001`, `log.00000002`, ...): appending, rotation and crash
+//! recovery.
 //!
 //! A segment begins with a frame that says whose log it is and repeats the marks, so that older
 //! segments can be removed, and which entries are in those, so that it is noticed if one of them

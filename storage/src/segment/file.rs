@@ -1,4 +1,4 @@
-//! One open file of the log, read and written as plain bytes.
+//! One open segment file, read and written as plain bytes.
 
 use std::path::PathBuf;
 use std::sync::Arc;

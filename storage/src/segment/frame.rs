@@ -1,4 +1,4 @@
-//! A frame: the records of one commit, as they lie in a segment.
+//! The frame format: the records of one commit in a segment.
 //!
 //! ```text
 //! frame    header (32 bytes), payload, zeros up to a multiple of 32

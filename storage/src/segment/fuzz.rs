@@ -1,4 +1,4 @@
-//! A door for fuzz targets: frames of the log as a damaged file would hold them. No API.
+//! Entry points for fuzz targets: decodes log frames as from a damaged file. Not a public API.
 
 use crate::segment::frame::{self, FrameBuilder, Record};
 use crate::segment::{Entry, Mark};

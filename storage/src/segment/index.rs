@@ -1,4 +1,4 @@
-//! Where entries are: one row per run of entries in a frame, in memory.
+//! The log index, in memory: one extent for each run of entries in a frame.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -1,7 +1,7 @@
-//! The files of the log, below the queue and the thread of [`crate::log`].
+//! Log segments: the files below the queue and the writer thread of [`crate::log`].
 //!
 //! [`chain`] reads and writes the files, [`frame`] is what one commit adds to one, and [`index`]
-//! remembers where which entry is.
+//! maps each entry to its frame.
 
 pub(crate) mod chain;
 mod file;

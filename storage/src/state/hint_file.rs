@@ -1,4 +1,4 @@
-//! `live-indexes`: the indexes in memory, kept from an orderly stop until the next start.
+//! The hint file `live-indexes`: keeps the live indexes from a clean shutdown until the next start.
 //!
 //! Rebuilding them reads every open order and receipt, which takes seconds per million. Like the hint
 //! files of Bitcask, this file only saves that time. It is not synced, and it is ignored unless it is

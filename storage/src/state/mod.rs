@@ -1,4 +1,5 @@
-//! The rows: applied in memory, checkpointed to `state.redb` behind the log barrier.
+//! The state: rows that are applied in memory, and checkpointed to `state.redb` behind the log
+//! barrier.
 //!
 //! The log is the write-ahead log, so apply touches no file. Each decision's changes go to the
 //! active memtable. A checkpoint freezes it, waits until the log is durable (the barrier: a state

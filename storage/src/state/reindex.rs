@@ -1,5 +1,5 @@
-//! Indexes made from rows: those in memory at a start, those on disk when a release has one that
-//! the file has not.
+//! Index builds: the live indexes at startup, and a stored index that this release has and the file
+//! lacks.
 
 use std::collections::BinaryHeap;
 use std::ops::Bound;

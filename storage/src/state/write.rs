@@ -1,4 +1,4 @@
-//! Writing changes: rows, the index rows that follow from them, hash and counts.
+//! The write path of apply: rows, their index rows, the state hash and the row counts.
 //!
 //! Every index row is derived here from the row before and the row after, so a rule cannot forget
 //! one. The state hash is the wrapping sum of one 128-bit hash per row: a write takes the old

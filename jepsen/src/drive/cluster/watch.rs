@@ -1,4 +1,4 @@
-//! What each node reports about the cluster, read from outside.
+//! Polls the status and metrics of each node.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};

@@ -1,5 +1,5 @@
-//! What can be broken with this binary on this machine. What cannot be broken is reported, never
-//! skipped silently.
+//! Capability detection: which faults this binary and this machine support. An unsupported fault is
+//! reported, never skipped silently.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! What every fault may touch: the nodes, the links between them, and the history.
+//! The context of a fault: the nodes, the links between them, and the history.
 //!
 //! A node whose process ends by itself is an error, unless an active fault explains its exit code.
 

@@ -1,5 +1,6 @@
-//! What all workloads with sales share: buyers with customers of their own, staff that opens one
-//! sale after another, and at most one request in flight per client.
+//! The base of the workloads with sales. What all workloads with sales share: buyers with customers
+//! of their own, staff that opens one sale after another, and at most one request in flight per
+//! client.
 //!
 //! What differs is in [`SaleWorkload`]: what buyers do, and what they make of the replies.
 

@@ -1,5 +1,5 @@
-//! Units are neither made nor lost: checked over every read and every dump, from rows alone,
-//! without the model.
+//! Conservation: units are neither made nor lost. Checked over every read and every dump, from rows
+//! alone, without the model.
 
 use std::collections::{BTreeMap, BTreeSet};
 

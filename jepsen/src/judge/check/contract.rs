@@ -1,4 +1,5 @@
-//! Every response is one that the contract allows. The recorder marks those that are not.
+//! The API contract: every response is one that the contract allows. The recorder marks those that
+//! are not.
 
 use super::{Evidence, Finding};
 use crate::record::classify::BREACH;

@@ -1,5 +1,5 @@
-//! All nodes hold the same state: nodes at one revision report the same hash and the same rows, and
-//! the files they leave behind have that hash and keep every invariant.
+//! Convergence: nodes at one revision report the same hash and the same rows, and the files they
+//! leave behind have that hash and keep every invariant.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What the nemesis did to a node, from start to end.
+//! The injected faults of a run, each from start to end.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! Somebody always stays who can sign in as an admin.
+//! At least one admin can always sign in.
 //!
 //! Changes of roles are replayed in the order of their revisions. Whoever may have become an admin
 //! by a request without a response counts as one, until a later change of the same user settles it.

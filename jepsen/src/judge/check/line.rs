@@ -1,5 +1,5 @@
-//! Units that come back go to the customers in line, in the order in which they joined, and nobody
-//! else gets any before them. Only who waits for more units than that may be passed over.
+//! Waitlist fairness: units that come back go to waiting customers in the order in which they
+//! joined, before anybody else. Only an entry that wants more units than there are may be skipped.
 
 use std::collections::{BTreeMap, BTreeSet};
 

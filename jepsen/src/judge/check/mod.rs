@@ -146,7 +146,7 @@ pub struct Evidence {
     pub dumps: Vec<Dump>,
     /// What took effect, according to the dumps.
     pub effects: Effects,
-    /// What the payment provider took, if it kept books.
+    /// What the payment provider took, if it kept a transaction list.
     pub charges: Option<Vec<Charge>>,
     /// Backups and surviving disks, with what was restored from them.
     pub copies: Vec<DataCopy>,

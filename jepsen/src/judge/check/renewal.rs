@@ -1,5 +1,5 @@
-//! Renewing a session: the same token gives everybody the same successor, no older one is taken,
-//! and a renewal within the grace period does not count as reuse.
+//! Refresh token rotation: the same token gives everybody the same successor, no older one is
+//! accepted, and a renewal within the grace period does not count as reuse.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! What was revoked stays revoked: no access that begins after the acknowledged end of its session,
-//! its role, its password or its user is carried out, on any node.
+//! Revocation. What was revoked stays revoked: no access that begins after the acknowledged end of
+//! its session, its role, its password or its user is carried out, on any node.
 
 use super::{Evidence, Finding};
 use crate::judge::model::account::{Revocations, accesses};

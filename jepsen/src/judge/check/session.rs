@@ -1,5 +1,5 @@
-//! Sessions: a process sees its own writes, never goes back in time, and gets at least the
-//! `Min-Revision` it asks for.
+//! Session guarantees: a process reads its own writes, its reads are monotonic, and it gets at
+//! least the `Min-Revision` that it requests.
 //!
 //! A process is a session. Its revision is the highest one it was told. Replays and early refusals
 //! are left out, because they may carry an older revision.

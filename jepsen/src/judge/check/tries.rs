@@ -1,5 +1,5 @@
-//! A code from a mail: after five wrong tries, on whatever nodes, the right one is worthless; and it
-//! is exchanged once.
+//! The attempt limit of an e-mail code: after five wrong attempts, on any nodes, the right one is
+//! refused; and it is exchanged only once.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! The second opinion: is there any order at all, for each sale and each product, in which every
-//! answer is right?
+//! Linearizability by search (Wing, Gong and Lowe): is there any order of the operations on each
+//! sale and each product in which every response is right?
 //!
 //! The search ignores revisions, so a wrong revision cannot mislead it. Where the witness fails, it
 //! tells a wrong result from a wrong revision. An object that is too hard to search is accepted

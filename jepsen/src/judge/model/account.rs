@@ -1,4 +1,5 @@
-//! Accounts: what each access asked and was told, and what a revocation forbids afterwards.
+//! The account model: the request and response of each access, and what a revocation forbids
+//! afterwards.
 //!
 //! This is no sequential specification: most accesses of a session only say whether it counts. So
 //! the model is about time. A revocation holds from its acknowledgement on, and whatever begins

@@ -1,4 +1,4 @@
-//! What should have happened: independent sequential specifications.
+//! Models: independent sequential specifications.
 //!
 //! A specification is one state and two questions: what would the answer be now ([`predict`]), and
 //! what is the state afterwards ([`step`]). Both get the answer that was given, and take only new

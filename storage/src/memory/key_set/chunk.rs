@@ -1,4 +1,4 @@
-//! Neighbouring keys of one width, side by side.
+//! A chunk of neighbouring keys, compressed by column.
 //!
 //! Keys that ascend with the log share most of their bytes with their neighbours: the pool, the status,
 //! the high bytes of times and tickets. Seen as a table of one key per line, most columns are constant.

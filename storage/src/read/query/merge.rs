@@ -99,7 +99,7 @@ impl ReadView {
     }
 }
 
-/// A place as a heap sorts it: what a list shows first is the greatest.
+/// A cursor as a heap sorts it: what a list shows first is the greatest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum HeapKey<I> {
     Up(Reverse<Place<I>>),

@@ -24,11 +24,11 @@ use crate::read::view::ReadView;
 /// product with more, all orders are searched.
 const POOLS_MAX: usize = 64;
 
-/// Where an order stands in lists.
+/// The position of an order in a list.
 pub type OrderPlace = Place<OrderId>;
 
 impl OrderPlace {
-    /// The place of an order.
+    /// The cursor of an order.
     pub fn of(order: &Order) -> Self {
         Self { ticket: order.ticket.revision, id: order.id }
     }

@@ -5,7 +5,7 @@ use firstcome_domain::value::Revision;
 /// Rows that one call of a filtered list looks at: about a millisecond.
 pub(super) const EXAMINED_MAX: usize = 1000;
 
-/// Where a row stands in lists: by the log entry that created it.
+/// The position of a row in a list, which is ordered by the log entry that created it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Place<I> {
     /// The log entry; an order's ticket.

@@ -13,8 +13,8 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// A customer's places in lines, by the entry that put them there; only those that have ended or
-    /// only others if `ended` says so.
+    /// A customer's waitlist entries, by the entry that put them there; only those that have ended
+    /// or only others if `ended` says so.
     pub fn waitlist_entries(
         &self,
         customer: UserId,

@@ -1,4 +1,4 @@
-//! What will be broken, and when: data, drawn from the seed before anything starts.
+//! The fault plan: which fault starts when, drawn from the seed before the run.
 //!
 //! A plan names a [`Target`] instead of a node where the node depends on the run, such as the
 //! leader. Faults of one track start 5 to 10 s apart and never overlap; `chaos` has three tracks.

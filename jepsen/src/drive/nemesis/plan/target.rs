@@ -1,4 +1,4 @@
-//! Which nodes a fault hits, decided before it is known which node leads.
+//! Fault targets: which nodes a fault hits, chosen before the leader is known.
 
 use serde::{Deserialize, Serialize};
 

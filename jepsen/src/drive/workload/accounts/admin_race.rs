@@ -1,4 +1,5 @@
-//! Two admins, the only ones, demote each other at once; then a tool promotes the loser again.
+//! The admin race: the only two admins demote each other at once; then a tool promotes the loser
+//! again.
 
 use super::context::{ScenarioContext, login_of};
 use super::registration::{Progress, Registration};
@@ -9,7 +10,7 @@ use crate::record::invocation::Reply;
 const ADMIN: Change = Change::Role("admin");
 const CUSTOMER: Change = Change::Role("customer");
 
-/// What the duel waits for.
+/// What the race waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Step {
     Begin,

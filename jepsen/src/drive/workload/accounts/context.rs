@@ -1,4 +1,4 @@
-//! What all stories share: names nobody else has, nodes, staff and the mail.
+//! The context that all scenarios share: unique names, nodes, staff and the mailbox.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::seed::Seed;
 /// How many characters of an id make a run's addresses its own.
 const TAIL: usize = 12;
 
-/// The same for all stories.
+/// The same for all scenarios.
 #[derive(Debug)]
 pub(super) struct ScenarioContext {
     pub(super) seed: Seed,

@@ -1,5 +1,5 @@
-//! What somebody does with an account: actions, each of which ends a session in another way and then
-//! tries it on every node.
+//! The lifecycle of an account: each action ends a session in another way, and then tries it on
+//! every node.
 
 use std::time::Duration;
 
@@ -58,7 +58,7 @@ impl AdminAction {
     }
 }
 
-/// One life.
+/// One lifecycle.
 #[derive(Debug)]
 pub(super) struct Lifecycle {
     registration: Registration,

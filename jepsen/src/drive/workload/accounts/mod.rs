@@ -1,9 +1,9 @@
 //! `accounts`: people sign up, log in, renew their sessions and lose them again, on all nodes at
 //! once; and two admins demote each other.
 //!
-//! Each [`Scenario`] sends its requests in batches. All clients work on the batches of all stories, so
-//! the requests of one batch run at the same time; when the last of them has its answer, the story
-//! goes on.
+//! Each [`Scenario`] sends its requests in batches. All clients work on the batches of all
+//! scenarios, so the requests of one batch run at the same time; when the last of them has its
+//! answer, the scenario goes on.
 
 mod admin_race;
 mod context;
@@ -21,13 +21,13 @@ use self::lifecycle::Lifecycle;
 use super::{IDLE, Route, Sale, Step, Workload, WorkloadConfig};
 use crate::record::invocation::{Invocation, Reply};
 
-/// Lives at the same time.
+/// Lifecycles that run at the same time.
 const LIFECYCLES: usize = 4;
 
 /// Requests that are sent at once, each with the number of its node.
 type Batch = Vec<(Invocation, usize)>;
 
-/// What a story does next.
+/// What a scenario does next.
 #[derive(Debug)]
 enum Next {
     Send(Batch),
@@ -41,7 +41,7 @@ trait Scenario: Debug + Send {
     fn next(&mut self, context: &mut ScenarioContext, replies: &[Reply]) -> Next;
 }
 
-/// A story, and its current batch.
+/// A scenario, and its current batch.
 #[derive(Debug)]
 struct RunningScenario {
     scenario: Box<dyn Scenario>,
@@ -55,10 +55,10 @@ impl RunningScenario {
     }
 }
 
-/// Whose request a client has sent: the stage, and the place in its batch.
+/// Whose request a client has sent: the scenario, and the index in its batch.
 type RequestSlot = (usize, usize);
 
-/// How long a story waits for mail before it looks again.
+/// How long a scenario waits for mail before it looks again.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The workload.
@@ -81,7 +81,7 @@ impl AccountsWorkload {
         Self { context, scenarios, ready: VecDeque::new(), in_flight, closing: false }
     }
 
-    /// Lets every story go on that can.
+    /// Lets every scenario go on that can.
     fn advance(&mut self) {
         for (at, running) in self.scenarios.iter_mut().enumerate() {
             let is_open = running.replies.iter().any(Option::is_none);

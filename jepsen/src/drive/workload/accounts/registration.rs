@@ -1,5 +1,5 @@
-//! How somebody gets an account: a code by mail, wrong tries of it, the right one on two nodes at
-//! once, three sign-ups for one address, and a first login.
+//! Registration: a code by mail, wrong attempts at it, the right one on two nodes at once, three
+//! sign-ups for one address, and a first login.
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ pub(super) fn mail_until(now: Duration, asked: Option<&Reply>) -> Duration {
     now + if is_sure { MAIL_LIMIT } else { DOUBTFUL_MAIL_LIMIT }
 }
 
-/// What an arrival waits for.
+/// What a registration waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Step {
     Begin,
@@ -46,7 +46,7 @@ pub(super) enum Progress {
     In(Login),
 }
 
-/// Somebody on the way in.
+/// One registration.
 #[derive(Debug)]
 pub(super) struct Registration {
     pub(super) person: Person,

@@ -1,4 +1,5 @@
-//! Did the faults happen and take effect? Only what was observed counts, not what was planned.
+//! Fault coverage: did the faults happen and take effect? Only what was observed counts, not what
+//! was planned.
 
 use std::collections::BTreeSet;
 

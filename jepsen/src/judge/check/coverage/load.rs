@@ -1,4 +1,4 @@
-//! Did the clients do enough, and did it matter?
+//! Load coverage: did the clients do enough, and did it matter?
 
 use std::collections::{BTreeMap, BTreeSet};
 

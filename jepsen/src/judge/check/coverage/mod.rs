@@ -1,4 +1,4 @@
-//! Did the run exercise what it claims to test? Unknown if it did not; never false.
+//! Coverage: did the run exercise what it claims to test? Unknown if it did not; never false.
 //!
 //! The floors are low on purpose. They tell a run that did nothing from one that did something on a
 //! slow, shared machine, and change only in review.

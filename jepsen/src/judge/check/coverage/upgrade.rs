@@ -1,4 +1,4 @@
-//! Was the upgrade finalized, and did clients write on both sides of that?
+//! Upgrade coverage: was the upgrade finalized, and did clients write on both sides of that?
 
 use super::{Evidence, Finding, floor};
 use crate::record::history::{Attempt, End};

@@ -1,4 +1,4 @@
-//! The witness: the order of the revisions is a linearization.
+//! Linearizability by witness: the order of the revisions must be a linearization.
 //!
 //! 1. Attempts are merged by key.
 //! 2. Writes without a response take their revision from the final dump, or are dropped when no
