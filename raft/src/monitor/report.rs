@@ -138,7 +138,7 @@ pub(crate) async fn survey(core: &Core, is_local: bool) -> ClusterStatus {
         term,
         revision,
         level: core.state.level().0,
-        is_local: is_local,
+        is_local,
         restored_to: core.read(|rows| core.application.restored_to(rows)).ok().flatten(),
         warnings: warnings(core),
         can_lose: if leader_id.is_some() { can_lose(halves, &reachable) } else { 0 },

@@ -469,9 +469,9 @@ impl State {
         *shared.published.write() = Published::of(&applier);
         shared.unsaved_bytes.store(0, Ordering::Relaxed);
         *shared.checkpointed.lock() = meta.applied();
-        let applied = meta.applied();
+        let position = meta.applied();
         *saved = StateFile { db, meta, pages: PageState::Checked };
-        Ok(applied)
+        Ok(position)
     }
 
     /// Ends the thread and saves a last checkpoint. The next start finds the file in order.
