@@ -106,7 +106,7 @@ pub async fn dump(
             let request = Request::get(format!("/v1/sales/{}/stock", sale.id), staff);
             let body = client.retry_until_done(at, &request).await?;
             let read =
-                invocation::accounts(&body).with_context(|| format!("no accounts in {body}"))?;
+                invocation::balances(&body).with_context(|| format!("no balances in {body}"))?;
             pools.insert(sale.id.clone(), serde_json::from_value(read)?);
         }
         let mut goods = BTreeMap::new();

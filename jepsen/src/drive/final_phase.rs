@@ -149,7 +149,7 @@ fn node_dump(
         let Some(body) = admin.find(api, &format!("/v1/sales/{}/stock", sale.id))? else {
             continue;
         };
-        let read = invocation::accounts(&body).with_context(|| format!("no accounts in {body}"))?;
+        let read = invocation::balances(&body).with_context(|| format!("no balances in {body}"))?;
         pools.insert(sale.id.clone(), serde_json::from_value(read)?);
     }
     let mut product_rows = BTreeMap::new();

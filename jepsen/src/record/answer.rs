@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::invocation::{TIME, accounts};
+use super::invocation::{TIME, balances};
 use super::{account, payment, waitlist};
 
 /// The part of an answer that the model predicts; `None` if it is missing.
@@ -19,8 +19,8 @@ pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
         "order" => {
             json!({"order": text("id")?, "status": text("status")?, "pay_by": text("pay_by")?})
         }
-        "stock" | "adjust" => accounts(body)?,
-        "allot" | "close" => accounts(body.get("stock")?)?,
+        "stock" | "adjust" => balances(body)?,
+        "allot" | "close" => balances(body.get("stock")?)?,
         "orders" => {
             let whole = body.get("next_cursor").is_some_and(Value::is_null);
             let rows = body.get("data").and_then(Value::as_array).filter(|_| whole)?;

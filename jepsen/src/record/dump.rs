@@ -11,9 +11,9 @@ use std::path::Path;
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
 
-/// The accounts of a pool, as read.
+/// The balances of a pool, as read.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-pub struct Accounts {
+pub struct Balances {
     /// All units.
     pub stocked: u64,
     /// Free to be ordered.
@@ -115,7 +115,8 @@ pub struct ProductRow {
     /// Its version.
     pub version: u64,
     /// Its general stock.
-    pub accounts: Accounts,
+    #[serde(rename = "accounts")]
+    pub balances: Balances,
 }
 
 /// One change of a product as a node showed it.
@@ -156,7 +157,7 @@ pub struct Dump {
     /// All orders.
     pub orders: Vec<OrderRow>,
     /// All sales of the run.
-    pub pools: BTreeMap<String, Accounts>,
+    pub pools: BTreeMap<String, Balances>,
     /// All order events; `None` when the node could not list them.
     pub events: Option<Vec<EventRow>>,
     /// All movements of units; `None` when the node could not list them.

@@ -312,7 +312,7 @@ pub fn close(staff: &str, key: &str, sale: &str) -> Invocation {
     }
 }
 
-/// Staff reads the accounts of a sale.
+/// Staff reads the balances of a sale.
 pub fn stock(staff: &str, sale: &str) -> Invocation {
     Invocation {
         f: "stock",
@@ -322,7 +322,7 @@ pub fn stock(staff: &str, sale: &str) -> Invocation {
     }
 }
 
-/// Staff reads the accounts of a product.
+/// Staff reads the balances of a product.
 pub fn general_stock(staff: &str, product: &str) -> Invocation {
     let request = Request::get(format!("/v1/products/{product}/stock"), staff);
     Invocation { request, ..stock(staff, product) }
@@ -371,8 +371,8 @@ impl Invocation {
     }
 }
 
-/// The accounts of a stock answer.
-pub fn accounts(body: &Value) -> Option<Value> {
+/// The balances of a stock answer.
+pub fn balances(body: &Value) -> Option<Value> {
     let number = |name: &str| body.get(name).and_then(Value::as_u64);
     Some(json!({
         "stocked": number("stocked")?, "available": number("available")?, "held": number("held")?,

@@ -85,6 +85,6 @@ pub fn product_row(body: &Value) -> Option<ProductRow> {
     Some(ProductRow {
         price: number(body.get("price")?, "amount")?,
         version: number(body, "version")?,
-        accounts: serde_json::from_value(invocation::accounts(body.get("stock")?)?).ok()?,
+        balances: serde_json::from_value(invocation::balances(body.get("stock")?)?).ok()?,
     })
 }

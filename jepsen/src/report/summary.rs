@@ -77,7 +77,7 @@ pub(super) fn meaning(checker: &str) -> &'static str {
         "undersell" => {
             "Nobody was refused as sold out while units were left, and in the end every unit is sold."
         }
-        "conservation" => "The accounts of every read and of every node add up.",
+        "conservation" => "The balances of every read and of every node add up.",
         "set_full" => "Every acknowledged order is listed, exactly once.",
         "session" => "A client sees its own writes, and never goes back in time.",
         "revocation" => {
@@ -113,7 +113,7 @@ pub fn unit(checker: &str) -> &'static str {
         "wgl" => "sales or products",
         "once" => "keys",
         "oversell" | "undersell" => "answers and sales",
-        "conservation" => "sets of accounts",
+        "conservation" => "sets of balances",
         "set_full" => "lists",
         "session" | "contract" => "requests",
         "revocation" => "accesses",

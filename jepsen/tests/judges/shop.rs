@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use firstcome_jepsen::judge::model::stock::{Accounts, Answer, Call, Status};
+use firstcome_jepsen::judge::model::stock::{Answer, Balances, Call, Status};
 use firstcome_jepsen::judge::model::{Specification, register, stock};
 use firstcome_jepsen::record::account::covers;
 use firstcome_jepsen::record::dump::{Dump, EditRow, EventRow, LedgerRow, OrderRow, ProductRow};
@@ -110,7 +110,7 @@ impl Shop {
             let (_, order) = self.holds.remove(0);
             let row = self.orders.iter().find(|row| row.id == order);
             let pools = self.touched(row.map_or("", |row| &row.pool), None);
-            let before = self.accounts(&pools);
+            let before = self.balances(&pools);
             let at = instant(now_ms);
             // Orders that were paid or canceled are no longer holds.
             if self.stock.expire(&order, Some(&at)).is_ok() {
@@ -133,7 +133,7 @@ impl Shop {
         let call = call.unwrap_or_else(|| panic!("nobody knows {}", invocation.f));
         let minted = self.mint(&call, now_ms);
         let pools = self.touched(&pool, Some(&call));
-        let before = self.accounts(&pools);
+        let before = self.balances(&pools);
         let was = call.order().and_then(|order| self.status(order));
         let reply = if is_write {
             self.stock.step(&pool, None, &call, &minted)
@@ -267,22 +267,22 @@ impl Shop {
             _ => self.sales.get(pool).and_then(Option::as_ref),
         };
         let pools = [Some(pool.to_owned()), product.cloned()];
-        pools.into_iter().flatten().filter(|id| self.stock.accounts(id).is_some()).collect()
+        pools.into_iter().flatten().filter(|id| self.stock.balances(id).is_some()).collect()
     }
 
-    fn accounts(&self, pools: &[String]) -> BTreeMap<String, Accounts> {
-        pools.iter().map(|id| (id.clone(), self.stock.accounts(id).unwrap())).collect()
+    fn balances(&self, pools: &[String]) -> BTreeMap<String, Balances> {
+        pools.iter().map(|id| (id.clone(), self.stock.balances(id).unwrap())).collect()
     }
 
     /// Adds the movements that explain the change.
     fn moved(
         &mut self,
         pools: &[String],
-        before: &BTreeMap<String, Accounts>,
+        before: &BTreeMap<String, Balances>,
         order: Option<&str>,
     ) {
         let mut offset = 0;
-        for (pool, after) in self.accounts(pools) {
+        for (pool, after) in self.balances(pools) {
             let before = before.get(&pool).copied().unwrap_or_default();
             let signed = |n: u64| i64::try_from(n).unwrap();
             let change = |a: u64, b: u64| signed(a) - signed(b);
@@ -321,10 +321,10 @@ impl Shop {
             OrderRow { status: status.into(), payment: Some(payment.into()), ..row.clone() }
         };
         let all: Vec<String> = self.sales.keys().chain(&self.products).cloned().collect();
-        let pools = self.accounts(&all);
+        let pools = self.balances(&all);
         let product = |id: &String| {
             let (price, version) = self.register.value(id).unwrap();
-            (id.clone(), ProductRow { price, version, accounts: pools[id] })
+            (id.clone(), ProductRow { price, version, balances: pools[id] })
         };
         Dump {
             node: node.to_owned(),

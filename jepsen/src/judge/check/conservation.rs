@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Evidence, Finding};
-use crate::judge::model::stock::{Accounts, Answer, Call};
+use crate::judge::model::stock::{Answer, Balances, Call};
 use crate::judge::operation::Ended;
 use crate::record::dump::{Dump, LedgerRow};
 
@@ -33,8 +33,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// Every unit is in exactly one account. A negative account would not parse as a number at all.
-fn adds_up(place: &str, read: &Accounts, at: Option<u64>, finding: &mut Finding) {
+/// Every unit is in exactly one bucket. A negative balance would not parse as a number at all.
+fn adds_up(place: &str, read: &Balances, at: Option<u64>, finding: &mut Finding) {
     finding.count();
     if read.available + read.held + read.sold + read.scrapped != read.stocked {
         finding.wrong_at(at, format!("{place} does not add up: {read:?}"));
@@ -43,14 +43,14 @@ fn adds_up(place: &str, read: &Accounts, at: Option<u64>, finding: &mut Finding)
 
 fn check_dump(evidence: &Evidence, dump: &Dump, closed: &BTreeSet<&str>, finding: &mut Finding) {
     let node = &dump.node;
-    let products = dump.products.iter().map(|(id, row)| (id, &row.accounts));
-    let pools: BTreeMap<&str, &Accounts> =
-        dump.pools.iter().chain(products).map(|(id, accounts)| (id.as_str(), accounts)).collect();
-    for (pool, accounts) in &pools {
-        adds_up(&format!("{node}: {pool}"), accounts, None, finding);
+    let products = dump.products.iter().map(|(id, row)| (id, &row.balances));
+    let pools: BTreeMap<&str, &Balances> =
+        dump.pools.iter().chain(products).map(|(id, balances)| (id.as_str(), balances)).collect();
+    for (pool, balances) in &pools {
+        adds_up(&format!("{node}: {pool}"), balances, None, finding);
         // A closed sale keeps nothing available.
-        if closed.contains(pool) && accounts.available > 0 {
-            finding.wrong(format!("{node}: {pool} is closed and has {accounts:?}"));
+        if closed.contains(pool) && balances.available > 0 {
+            finding.wrong(format!("{node}: {pool} is closed and has {balances:?}"));
         }
     }
     held_and_sold(dump, finding);
@@ -80,23 +80,23 @@ fn held_and_sold(dump: &Dump, finding: &mut Finding) {
             finding.wrong(format!("{node}: {} is {}, its payment {payment}", row.id, row.status));
         }
     }
-    for (pool, accounts) in &dump.pools {
+    for (pool, balances) in &dump.pools {
         finding.count();
         let (held, sold) = sums.get(pool.as_str()).copied().unwrap_or_default();
-        if (accounts.held, accounts.sold) != (held, sold) {
+        if (balances.held, balances.sold) != (held, sold) {
             finding.wrong(format!(
-                "{node}: orders hold {held} and own {sold} of {pool}, which has {accounts:?}"
+                "{node}: orders hold {held} and own {sold} of {pool}, which has {balances:?}"
             ));
         }
     }
 }
 
-/// The accounts are the sums of the ledger, and no account went negative on the way.
+/// The balances are the sums of the ledger, and no bucket went negative on the way.
 fn rebuilt(
     evidence: &Evidence,
     node: &str,
     ledger: &[LedgerRow],
-    pools: &BTreeMap<&str, &Accounts>,
+    pools: &BTreeMap<&str, &Balances>,
     finding: &mut Finding,
 ) {
     let mut rows: Vec<&LedgerRow> = ledger.iter().collect();
@@ -109,27 +109,27 @@ fn rebuilt(
         let from = sums.entry((&row.pool, &row.from)).or_default();
         *from -= quantity;
         if *from < 0 && row.from != "outside" {
-            let (pool, account, revision) = (&row.pool, &row.from, row.revision);
-            let what = format!("{node}: {account} of {pool} is {from} at revision {revision}");
+            let (pool, bucket, revision) = (&row.pool, &row.from, row.revision);
+            let what = format!("{node}: {bucket} of {pool} is {from} at revision {revision}");
             // Rows are sorted by revision, so only the first one found is the first error.
             finding.wrong_at(first.then(|| evidence.asked_at(revision)).flatten(), what);
             first = false;
         }
     }
-    for (pool, accounts) in pools {
+    for (pool, balances) in pools {
         finding.count();
-        let sum = |account| sums.get(&(*pool, account)).copied().unwrap_or(0);
+        let sum = |bucket| sums.get(&(*pool, bucket)).copied().unwrap_or(0);
         let given = [
-            ("available", accounts.available),
-            ("held", accounts.held),
-            ("sold", accounts.sold),
-            ("scrapped", accounts.scrapped),
+            ("available", balances.available),
+            ("held", balances.held),
+            ("sold", balances.sold),
+            ("scrapped", balances.scrapped),
         ];
-        for (account, shown) in given {
-            if i64::try_from(shown) != Ok(sum(account)) {
+        for (bucket, shown) in given {
+            if i64::try_from(shown) != Ok(sum(bucket)) {
                 finding.wrong(format!(
-                    "{node}: {account} of {pool} is {shown}, its ledger says {}",
-                    sum(account)
+                    "{node}: {bucket} of {pool} is {shown}, its ledger says {}",
+                    sum(bucket)
                 ));
             }
         }

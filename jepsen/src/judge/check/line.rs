@@ -83,8 +83,8 @@ pub fn check(evidence: &Evidence) -> Finding {
         }
     }
     for dump in &evidence.dumps {
-        for (pool, accounts) in &dump.pools {
-            let left = accounts.available;
+        for (pool, balances) in &dump.pools {
+            let left = balances.available;
             if let Some(waits) = places.values().find(|it| it.wants(pool, left, u64::MAX)) {
                 finding.wrong(format!("{pool} has {left} units left, and {} waits", waits.entry));
             }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Evidence, Finding, effects};
-use crate::judge::model::stock::{Accounts, Answer, Call};
+use crate::judge::model::stock::{Answer, Balances, Call};
 use crate::judge::operation::Ended;
 
 /// Judges the run.
@@ -33,21 +33,21 @@ pub fn check(evidence: &Evidence) -> Finding {
         }
     }
     for dump in &evidence.dumps {
-        for (sale, accounts) in &dump.pools {
-            balanced(sale, accounts, None, &dump.node, &mut finding);
+        for (sale, balances) in &dump.pools {
+            balanced(sale, balances, None, &dump.node, &mut finding);
         }
     }
     limits(evidence, &mut finding);
     finding
 }
 
-fn balanced(sale: &str, read: &Accounts, at: Option<u64>, place: &str, finding: &mut Finding) {
+fn balanced(sale: &str, read: &Balances, at: Option<u64>, place: &str, finding: &mut Finding) {
     finding.count();
     let sum = read.available + read.held + read.sold + read.scrapped;
     if read.held + read.sold + read.scrapped > read.stocked {
         finding.wrong_at(at, format!("{place}: {sale} is oversold: {read:?}"));
     } else if sum != read.stocked {
-        finding.wrong_at(at, format!("{place}: the accounts of {sale} do not add up: {read:?}"));
+        finding.wrong_at(at, format!("{place}: the balances of {sale} do not add up: {read:?}"));
     }
 }
 

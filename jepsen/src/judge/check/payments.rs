@@ -48,10 +48,10 @@ fn check_units(evidence: &Evidence, finding: &mut Finding) {
         *sold.entry(&row.pool).or_default() += row.quantity;
     }
     for dump in &evidence.dumps {
-        for (pool, accounts) in &dump.pools {
+        for (pool, balances) in &dump.pools {
             let sold = sold.get(pool.as_str()).copied().unwrap_or_default();
-            if accounts.sold != sold {
-                let (node, shown) = (&dump.node, accounts.sold);
+            if balances.sold != sold {
+                let (node, shown) = (&dump.node, balances.sold);
                 finding.wrong(format!("{node}: {pool} has sold {shown}, but {sold} are paid"));
             }
         }

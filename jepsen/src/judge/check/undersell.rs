@@ -50,11 +50,11 @@ pub fn check(evidence: &Evidence) -> Finding {
 /// After the sell-out phase, `sold = stocked - scrapped` on every node.
 fn all_sold(evidence: &Evidence, finding: &mut Finding) {
     for dump in &evidence.dumps {
-        for (sale, accounts) in &dump.pools {
+        for (sale, balances) in &dump.pools {
             finding.count();
-            if accounts.sold + accounts.scrapped != accounts.stocked {
+            if balances.sold + balances.scrapped != balances.stocked {
                 finding.wrong(format!(
-                    "{}: {sale} is not completely sold after the sell-out: {accounts:?}",
+                    "{}: {sale} is not completely sold after the sell-out: {balances:?}",
                     dump.node
                 ));
             }

@@ -19,7 +19,7 @@ use firstcome_jepsen::judge::check::{CHECKERS, Checker, RunMetadata, Verdict};
 use serde_json::{Value, json};
 
 use Verdict::{False, True, Unknown};
-use fixture::{Run, stock as accounts};
+use fixture::{Run, stock as balances};
 
 /// What is changed, the verdict, and the facts that one note names. A fact that starts with `!`
 /// must not be named. A true finding without facts has no notes at all.
@@ -102,7 +102,7 @@ fn the_first_error_has_the_time_of_its_request() {
     // A read at the same revision, before it, is not the decision.
     run.lines[2]["f"] = json!("stock");
     run.lines[3]["f"] = json!("stock");
-    run.lines[3]["value"] = accounts(2, [2, 0, 0, 0]);
+    run.lines[3]["value"] = balances(2, [2, 0, 0, 0]);
     run.lines[3]["rev"] = json!(12);
     run.each_dump(|dump| {
         dump.orders[0].customer = "usr_b".into();

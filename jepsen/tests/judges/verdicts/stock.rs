@@ -140,8 +140,8 @@ const CONSERVATION: &[Case] = &[
     ),
 ];
 
-/// Adds a third unit, in an order with this status and in this account.
-fn half_bought(run: &mut Run, status: &str, account: &str) {
+/// Adds a third unit, in an order with this status and in this bucket.
+fn half_bought(run: &mut Run, status: &str, bucket: &str) {
     run.each_dump(|dump| {
         let row = order_row("ord_c", "usr_c", status, 21);
         dump.orders.push(serde_json::from_value(row).unwrap());
@@ -150,7 +150,7 @@ fn half_bought(run: &mut Run, status: &str, account: &str) {
         pool.held += 1;
         let ledger = dump.ledger.as_mut().unwrap();
         ledger.push(ledger_row(19, "outside", "available", None));
-        ledger.push(ledger_row(21, "available", account, Some("ord_c")));
+        ledger.push(ledger_row(21, "available", bucket, Some("ord_c")));
     });
 }
 

@@ -42,7 +42,7 @@ impl Searchable for stock::Model {
     }
 
     fn show(&self, id: &str) -> String {
-        self.accounts(id).map_or_else(
+        self.balances(id).map_or_else(
             || "no such sale".into(),
             |a| format!("available {}, held {}, sold {}", a.available, a.held, a.sold),
         )

@@ -1,4 +1,4 @@
-//! The witness for stock: expiries are taken from the events, and every order and account of every
+//! The witness for stock: expiries are taken from the events, and every order and balance of every
 //! dump must be the model's.
 //!
 //! Lost responses leave traces: an order in the list of orders, its later statuses in the events.
@@ -64,7 +64,7 @@ fn unplaced(evidence: &Evidence) -> Option<String> {
 }
 
 /// Every order of the model is on the node with the same status, no other order is there, and the
-/// accounts are equal.
+/// balances are equal.
 fn compare_dump(model: &Model, dump: &Dump, finding: &mut Finding) {
     let node = &dump.node;
     let rows: BTreeMap<&str, &str> =
@@ -82,12 +82,12 @@ fn compare_dump(model: &Model, dump: &Dump, finding: &mut Finding) {
     if finding.notes.is_empty() && known < rows.len() {
         finding.wrong(format!("{node} shows {} orders that nobody placed", rows.len() - known));
     }
-    for (pool, accounts) in model.pools() {
-        let product = || dump.products.get(pool).map(|row| &row.accounts);
+    for (pool, balances) in model.pools() {
+        let product = || dump.products.get(pool).map(|row| &row.balances);
         match dump.pools.get(pool).or_else(product) {
-            Some(shown) if accounts == *shown => {}
+            Some(shown) if balances == *shown => {}
             Some(shown) => {
-                finding.wrong(format!("{node} shows {pool} as {shown:?}, not {accounts:?}"));
+                finding.wrong(format!("{node} shows {pool} as {shown:?}, not {balances:?}"));
             }
             None => finding.wrong(format!("{node} has lost {pool}")),
         }

@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-pub use self::types::{Accounts, Answer, Call, Status};
+pub use self::types::{Answer, Balances, Call, Status};
 use super::Specification;
 
 /// Unpaid orders that a customer may have at once: the default setting.
@@ -32,7 +32,7 @@ struct Terms {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Pool {
-    accounts: Accounts,
+    balances: Balances,
     /// `None`: the general stock of a product.
     terms: Option<Terms>,
 }
@@ -46,9 +46,9 @@ struct Order {
     pay_by: Option<String>,
 }
 
-/// The account of its pool that a unit is in.
+/// The bucket of its pool that a unit is in.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Account {
+enum Bucket {
     Available,
     Held,
     Sold,
@@ -129,7 +129,7 @@ impl Model {
         match call {
             Call::Product { .. } | Call::Sale { .. } | Call::Order { .. } => minted.clone(),
             Call::Adjust { .. } | Call::Allot { .. } | Call::Close | Call::Stock => {
-                Answer::Stock(self.accounts(pool).unwrap_or_default())
+                Answer::Stock(self.balances(pool).unwrap_or_default())
             }
             Call::Orders => {
                 let ids = self.of_sale.get(pool).into_iter().flatten();
@@ -194,7 +194,7 @@ impl Model {
         minted: &Answer,
     ) -> Option<&'static str> {
         let product = from.and_then(|id| self.pools.get(id));
-        if product.is_some_and(|product| product.accounts.available < units) {
+        if product.is_some_and(|product| product.balances.available < units) {
             return Some("not_enough_units");
         }
         match minted {
@@ -204,7 +204,7 @@ impl Model {
     }
 
     fn order_refusal(&self, pool: &str, customer: &str, quantity: u64) -> Option<&'static str> {
-        let Some(Pool { accounts, terms: Some(terms) }) = self.pools.get(pool) else {
+        let Some(Pool { balances, terms: Some(terms) }) = self.pools.get(pool) else {
             return Some("not_found");
         };
         let pending = self.pending.get(customer);
@@ -219,7 +219,7 @@ impl Model {
             Some("too_many_pending_orders")
         } else if used + quantity > terms.limit {
             Some("limit_reached")
-        } else if accounts.available < quantity {
+        } else if balances.available < quantity {
             Some("sold_out")
         } else {
             None
@@ -228,19 +228,19 @@ impl Model {
 
     /// Corrections, allotments and closing.
     fn units_refusal(&self, pool: Option<&Pool>, call: &Call) -> Option<&'static str> {
-        let Some(Pool { accounts, terms }) = pool else { return Some("not_found") };
+        let Some(Pool { balances, terms }) = pool else { return Some("not_found") };
         let closed = terms.as_ref().is_some_and(|terms| terms.closed);
         let product = terms.as_ref().and_then(|terms| self.pools.get(terms.product.as_deref()?));
         let (closed, source) = match *call {
             Call::Adjust { delta: 1.., scrap: false } | Call::Allot { delta: 1.., fresh: true } => {
                 (closed, None)
             }
-            Call::Adjust { delta: 1.., scrap: true } => (false, Some(accounts.scrapped)),
-            Call::Adjust { .. } => (false, Some(accounts.available)),
+            Call::Adjust { delta: 1.., scrap: true } => (false, Some(balances.scrapped)),
+            Call::Adjust { .. } => (false, Some(balances.available)),
             Call::Allot { delta: 1.., fresh: false } => {
-                (closed, product.map(|product| product.accounts.available))
+                (closed, product.map(|product| product.balances.available))
             }
-            Call::Allot { .. } => (closed, Some(accounts.available)),
+            Call::Allot { .. } => (closed, Some(balances.available)),
             _ => (closed, None),
         };
         let wanted = match *call {
@@ -272,9 +272,9 @@ impl Model {
             (Call::Adjust { delta, scrap: false }, _) => self.supply(pool, *delta),
             (Call::Adjust { delta, scrap: true }, _) => {
                 let (from, to) = if *delta > 0 {
-                    (Account::Scrapped, Account::Available)
+                    (Bucket::Scrapped, Bucket::Available)
                 } else {
-                    (Account::Available, Account::Scrapped)
+                    (Bucket::Available, Bucket::Scrapped)
                 };
                 self.shift(pool, from, to, delta.unsigned_abs());
             }
@@ -295,12 +295,12 @@ impl Model {
     }
 
     fn add_pool(&mut self, id: &str, units: u64, terms: Option<Terms>) {
-        let accounts = Accounts { stocked: units, available: units, ..Accounts::default() };
-        self.pools.insert(id.to_owned(), Pool { accounts, terms });
+        let balances = Balances { stocked: units, available: units, ..Balances::default() };
+        self.pools.insert(id.to_owned(), Pool { balances, terms });
     }
 
     fn place(&mut self, pool: &str, customer: &str, quantity: u64, id: &str, by: Option<String>) {
-        self.shift(pool, Account::Available, Account::Held, quantity);
+        self.shift(pool, Bucket::Available, Bucket::Held, quantity);
         let pending = self.pending.entry(customer.to_owned()).or_default();
         pending.insert(id.to_owned(), pool.to_owned());
         *self.used.entry((pool.to_owned(), customer.to_owned())).or_default() += quantity;
@@ -329,26 +329,26 @@ impl Model {
             let used = self.used.entry((sale.clone(), customer)).or_default();
             *used = used.saturating_sub(quantity);
         }
-        let freed = if restock { Account::Available } else { Account::Scrapped };
+        let freed = if restock { Bucket::Available } else { Bucket::Scrapped };
         self.shift(&sale, from, to.unwrap_or(freed), quantity);
     }
 
     /// Moves units within a pool.
-    fn shift(&mut self, id: &str, from: Account, to: Account, quantity: u64) {
+    fn shift(&mut self, id: &str, from: Bucket, to: Bucket, quantity: u64) {
         let Some(pool) = self.pools.get_mut(id) else { return };
-        let source = account(&mut pool.accounts, from);
+        let source = balance_mut(&mut pool.balances, from);
         *source = source.saturating_sub(quantity);
-        *account(&mut pool.accounts, to) += quantity;
-        if to == Account::Available {
+        *balance_mut(&mut pool.balances, to) += quantity;
+        if to == Bucket::Available {
             self.hand_back(id);
         }
     }
 
     /// Adds units to a pool, or removes available ones.
     fn supply(&mut self, id: &str, delta: i64) {
-        let Some(Pool { accounts, .. }) = self.pools.get_mut(id) else { return };
-        accounts.available = accounts.available.saturating_add_signed(delta);
-        accounts.stocked = accounts.stocked.saturating_add_signed(delta);
+        let Some(Pool { balances, .. }) = self.pools.get_mut(id) else { return };
+        balances.available = balances.available.saturating_add_signed(delta);
+        balances.stocked = balances.stocked.saturating_add_signed(delta);
     }
 
     fn allot(&mut self, sale: &str, delta: i64, fresh: bool) {
@@ -361,11 +361,11 @@ impl Model {
 
     /// A closed sale keeps nothing available.
     fn hand_back(&mut self, sale: &str) {
-        let Some(Pool { accounts, terms: Some(Terms { closed: true, .. }) }) = self.pools.get(sale)
+        let Some(Pool { balances, terms: Some(Terms { closed: true, .. }) }) = self.pools.get(sale)
         else {
             return;
         };
-        let left = i64::try_from(accounts.available).unwrap_or(i64::MAX);
+        let left = i64::try_from(balances.available).unwrap_or(i64::MAX);
         self.allot(sale, left.saturating_neg(), false);
     }
 
@@ -384,14 +384,14 @@ impl Model {
         Ok(())
     }
 
-    /// The accounts of a pool.
-    pub fn accounts(&self, pool: &str) -> Option<Accounts> {
-        self.pools.get(pool).map(|pool| pool.accounts)
+    /// The balances of a pool.
+    pub fn balances(&self, pool: &str) -> Option<Balances> {
+        self.pools.get(pool).map(|pool| pool.balances)
     }
 
-    /// Every sale and product with its accounts.
-    pub fn pools(&self) -> impl Iterator<Item = (&str, Accounts)> {
-        self.pools.iter().map(|(id, pool)| (id.as_str(), pool.accounts))
+    /// Every sale and product with its balances.
+    pub fn pools(&self) -> impl Iterator<Item = (&str, Balances)> {
+        self.pools.iter().map(|(id, pool)| (id.as_str(), pool.balances))
     }
 
     fn status(&self, order: &str) -> Option<Status> {
@@ -404,22 +404,22 @@ impl Model {
     }
 }
 
-/// The account that holds the units of an order with this status; `None` if it released them.
-const fn holds(status: Status) -> Option<Account> {
+/// The bucket that holds the units of an order with this status; `None` if it released them.
+const fn holds(status: Status) -> Option<Bucket> {
     match status {
-        Status::Pending => Some(Account::Held),
+        Status::Pending => Some(Bucket::Held),
         Status::Paid | Status::Shipping | Status::Delivered | Status::ReturnRequested => {
-            Some(Account::Sold)
+            Some(Bucket::Sold)
         }
         Status::Returned | Status::Canceled | Status::Expired => None,
     }
 }
 
-const fn account(accounts: &mut Accounts, name: Account) -> &mut u64 {
+const fn balance_mut(balances: &mut Balances, name: Bucket) -> &mut u64 {
     match name {
-        Account::Available => &mut accounts.available,
-        Account::Held => &mut accounts.held,
-        Account::Sold => &mut accounts.sold,
-        Account::Scrapped => &mut accounts.scrapped,
+        Bucket::Available => &mut balances.available,
+        Bucket::Held => &mut balances.held,
+        Bucket::Sold => &mut balances.sold,
+        Bucket::Scrapped => &mut balances.scrapped,
     }
 }

@@ -34,7 +34,7 @@ fn refused(answer: &Answer, code: &str) {
 
 /// stocked, available, held, sold, scrapped.
 fn stands(model: &Model, pool: &str) -> [u64; 5] {
-    let read = model.accounts(pool).unwrap();
+    let read = model.balances(pool).unwrap();
     [read.stocked, read.available, read.held, read.sold, read.scrapped]
 }
 
@@ -77,7 +77,7 @@ fn a_used_key_answers_as_the_first_time_and_changes_nothing() {
     let given = Answer::Ordered { order: "o1".into(), pay_by: None };
     model.step("s", Some("k"), &call, &given);
     assert_eq!(model.step("s", Some("k"), &call, &given), given);
-    assert_eq!(model.accounts("s").unwrap().held, 1);
+    assert_eq!(model.balances("s").unwrap().held, 1);
     let other = Call::Order { customer: "a".into(), quantity: 2 };
     refused(&model.step("s", Some("k"), &other, &given), "idempotency_key_reused");
 }
@@ -125,7 +125,7 @@ fn a_closed_sale_hands_back_what_is_left_and_what_comes_free() {
     let mut model = shop();
     order(&mut model, "a", 3, "o1");
     let given = done(&mut model, &Call::Close);
-    let left = Accounts { stocked: 3, held: 3, ..Accounts::default() };
+    let left = Balances { stocked: 3, held: 3, ..Balances::default() };
     assert_eq!(given, Answer::Stock(left));
     refused(&done(&mut model, &Call::Close), "sale_closed");
     refused(&done(&mut model, &Call::Adjust { delta: 1, scrap: false }), "sale_closed");

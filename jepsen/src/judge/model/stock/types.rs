@@ -4,7 +4,7 @@ use anyhow::{Context, bail};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-pub use crate::record::dump::Accounts;
+pub use crate::record::dump::Balances;
 
 /// What is asked.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -78,7 +78,7 @@ pub enum Call {
     },
     /// Staff closes a sale; what is left goes back to the product.
     Close,
-    /// Read the accounts of a pool.
+    /// Read the balances of a pool.
     Stock,
     /// Read one order.
     Look {
@@ -111,8 +111,8 @@ pub enum Answer {
     },
     /// The order's status after the call.
     Status(String),
-    /// The accounts after the call.
-    Stock(Accounts),
+    /// The balances after the call.
+    Stock(Balances),
     /// Orders with their status, by id.
     Orders(Vec<(String, String)>),
     /// A rule said no.
