@@ -38,7 +38,7 @@ mod recovery;
 mod store;
 mod write;
 
-pub use self::core::options::{self, ArchiveOptions, Join, Options, Peer, Starting};
+pub use self::core::options::{self, ArchiveOptions, Join, Options, Peer, StartupProgress};
 #[cfg(simulation)]
 pub use injection::simulation;
 pub use interface::application::{Application, EarlyAnswer};
@@ -46,8 +46,8 @@ pub use interface::fatal::storage_exit_code;
 pub use interface::plan::{Change, Quorum};
 pub use interface::result::{Executed, Failure, FailureReason, Reply, StartError};
 pub use interface::status::{
-    self, CertificateInfo, CertificateStore, CertificateUsage, ClusterStatus, Copies, Member,
-    MemberRole, NodeHash, Notes, Report, TlsReport,
+    self, ApplicationStatus, CertificateInfo, CertificateStore, CertificateUsage, ClusterStatus,
+    Member, MemberRole, NodeHash, OrderArchiveStatus, Report, TlsReport,
 };
 pub use network::certificate::NodeCertificate;
 #[doc(hidden)]

@@ -59,7 +59,7 @@ fn adjust<V: View>(draft: &mut Draft<'_, V>, command: &StockAdjust) -> Result<Do
     if command.adjustment == Adjustment::In {
         sale.as_deref().map_or(Ok(()), |sale: &Sale| require_not_over(sale, draft.now()))?;
     } else {
-        let (source, _) = reason.way();
+        let (source, _) = reason.buckets();
         require_units(&pool_of(draft, command.pool), source, command.quantity)?;
     }
     shift(draft, command.pool, reason, command.quantity, Cause::note(command.note.clone()));

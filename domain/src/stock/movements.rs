@@ -40,7 +40,7 @@ pub(crate) fn shift<V: View>(
     quantity: u64,
     cause: Cause,
 ) {
-    let (from, to) = reason.way();
+    let (from, to) = reason.buckets();
     let order = cause.order;
     write(draft, pool, Movement { from, to, quantity, reason }, cause, None);
     if let (Account::Available, PoolId::Sale(id)) = (to, pool) {

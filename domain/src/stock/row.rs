@@ -133,7 +133,7 @@ pub enum Reason {
 impl Reason {
     /// Where units come from and go to; paired reasons have one way in each pool, and this is
     /// the way out of the giving one.
-    pub const fn way(self) -> (Account, Account) {
+    pub const fn buckets(self) -> (Account, Account) {
         match self {
             Self::StockIn => (Account::Outside, Account::Available),
             Self::StockOut | Self::Allot | Self::Leftover => (Account::Available, Account::Outside),

@@ -177,20 +177,20 @@ fn commands_read_the_addresses_of_one_customer_only() {
 
 /// What a customer does; `id` and `version` may be wrong.
 #[derive(Clone, Debug)]
-enum Deed {
+enum Operation {
     Save { id: u128 },
     Change { id: u128, stale: bool, make_default: bool },
     Discard { id: u128 },
 }
 
-fn deeds() -> impl Strategy<Value = Vec<(u128, Deed)>> {
-    let deed = prop_oneof![
-        3 => (0..25_u128).prop_map(|id| Deed::Save { id }),
+fn operations() -> impl Strategy<Value = Vec<(u128, Operation)>> {
+    let operation = prop_oneof![
+        3 => (0..25_u128).prop_map(|id| Operation::Save { id }),
         3 => (0..25_u128, prop::bool::weighted(0.2), any::<bool>())
-            .prop_map(|(id, stale, make_default)| Deed::Change { id, stale, make_default }),
-        1 => (0..25_u128).prop_map(|id| Deed::Discard { id }),
+            .prop_map(|(id, stale, make_default)| Operation::Change { id, stale, make_default }),
+        1 => (0..25_u128).prop_map(|id| Operation::Discard { id }),
     ];
-    prop::collection::vec((1..=2_u128, deed), 1..120)
+    prop::collection::vec((1..=2_u128, operation), 1..120)
 }
 
 /// The same rules, told by lists: per customer ids oldest first, and the id of the default.
@@ -201,25 +201,27 @@ struct Model {
 }
 
 impl Model {
-    fn apply(&mut self, who: usize, deed: &Deed) -> &'static str {
+    fn apply(&mut self, who: usize, operation: &Operation) -> &'static str {
         let (saved, default) = (&mut self.saved[who], &mut self.default[who]);
-        match *deed {
-            Deed::Save { .. } if saved.len() == ADDRESSES_MAX => "address_limit",
-            Deed::Save { id } if saved.contains(&id) => "id_in_use",
-            Deed::Save { id } => {
+        match *operation {
+            Operation::Save { .. } if saved.len() == ADDRESSES_MAX => "address_limit",
+            Operation::Save { id } if saved.contains(&id) => "id_in_use",
+            Operation::Save { id } => {
                 saved.push(id);
                 default.get_or_insert(id);
                 "done"
             }
-            Deed::Change { id, .. } | Deed::Discard { id } if !saved.contains(&id) => "not_found",
-            Deed::Change { stale: true, .. } => "version_mismatch",
-            Deed::Change { id, make_default, .. } => {
+            Operation::Change { id, .. } | Operation::Discard { id } if !saved.contains(&id) => {
+                "not_found"
+            }
+            Operation::Change { stale: true, .. } => "version_mismatch",
+            Operation::Change { id, make_default, .. } => {
                 if make_default {
                     *default = Some(id);
                 }
                 "done"
             }
-            Deed::Discard { id } => {
+            Operation::Discard { id } => {
                 saved.retain(|other| *other != id);
                 if *default == Some(id) {
                     *default = saved.first().copied();
@@ -235,22 +237,22 @@ impl Model {
 #[test]
 fn there_is_one_default_after_any_sequence() {
     let config = Config { failure_persistence: None, ..Config::default() };
-    let property = |deeds: Vec<(u128, Deed)>| {
+    let property = |operations: Vec<(u128, Operation)>| {
         let (mut shop, mut model) = (Shop::empty(), Model::default());
-        for (who, deed) in deeds {
-            let action = match deed {
-                Deed::Save { id } => save(id, 3),
-                Deed::Change { id, stale, make_default } => {
+        for (who, operation) in operations {
+            let action = match operation {
+                Operation::Save { id } => save(id, 3),
+                Operation::Change { id, stale, make_default } => {
                     let mut rows = shop.memory.all::<Address>();
                     let key = (UserId::new(who), AddressId::new(id));
                     let row = rows.find(|row| (row.customer, row.id) == key);
                     let version = row.map_or(1, |row| row.row.version);
                     change(id, version + u64::from(stale), 4, make_default)
                 }
-                Deed::Discard { id } => discard(id),
+                Operation::Discard { id } => discard(id),
             };
             let place = usize::try_from(who).unwrap();
-            prop_assert_eq!(shop.code(customer(who), action), model.apply(place, &deed));
+            prop_assert_eq!(shop.code(customer(who), action), model.apply(place, &operation));
             let ids: Vec<_> = list(&shop, who).into_iter().map(|(id, ..)| id).collect();
             prop_assert_eq!(&ids, &model.saved[place]);
             let default = list(&shop, who).into_iter().find(|(.., is_default)| *is_default);
@@ -258,7 +260,7 @@ fn there_is_one_default_after_any_sequence() {
         }
         Ok(())
     };
-    TestRunner::new(config).run(&deeds(), property).unwrap();
+    TestRunner::new(config).run(&operations(), property).unwrap();
 }
 
 /// All devices of a customer ask at once, each for another address and with the version it has

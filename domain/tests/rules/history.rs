@@ -20,7 +20,7 @@ pub(crate) const POOLS: [PoolId; 3] = [P, S, T];
 
 /// What somebody does next; numbers pick among what exists by then.
 #[derive(Clone, Debug)]
-pub(crate) enum Deed {
+pub(crate) enum Operation {
     Order {
         lines: Vec<(usize, u32)>,
     },
@@ -110,13 +110,13 @@ pub(crate) struct Step {
     /// Which of the orders made so far, counted from the newest.
     pub(crate) order: u128,
     pub(crate) key: Option<(u8, u8)>,
-    pub(crate) deed: Deed,
+    pub(crate) operation: Operation,
 }
 
-fn shop_deed() -> impl Strategy<Value = Deed> {
-    let lines =
-        prop::collection::vec((0..3usize, 0..=2u32), 1..=2).prop_map(|lines| Deed::Order { lines });
-    let one_unit = (0..3usize).prop_map(|pool| Deed::Order { lines: vec![(pool, 1)] });
+fn shop_operation() -> impl Strategy<Value = Operation> {
+    let lines = prop::collection::vec((0..3usize, 0..=2u32), 1..=2)
+        .prop_map(|lines| Operation::Order { lines });
+    let one_unit = (0..3usize).prop_map(|pool| Operation::Order { lines: vec![(pool, 1)] });
     let adjustment = prop_oneof![
         Just(Adjustment::In),
         Just(Adjustment::Out),
@@ -124,53 +124,53 @@ fn shop_deed() -> impl Strategy<Value = Deed> {
         Just(Adjustment::Unscrap),
     ];
     let adjust = (0..3usize, adjustment, 1..=2u64)
-        .prop_map(|(pool, adjustment, quantity)| Deed::Adjust { pool, adjustment, quantity });
+        .prop_map(|(pool, adjustment, quantity)| Operation::Adjust { pool, adjustment, quantity });
     let allotment = prop_oneof![
         Just(Allotment::UpFromGeneral),
         Just(Allotment::UpFromNew),
         Just(Allotment::Down),
     ];
     let allot = (1..3usize, allotment, 1..=2u64)
-        .prop_map(|(pool, allotment, quantity)| Deed::Allot { pool, allotment, quantity });
+        .prop_map(|(pool, allotment, quantity)| Operation::Allot { pool, allotment, quantity });
     let off = prop_oneof![8 => Just(0i64), 1 => Just(1), 1 => Just(-1)];
     prop_oneof![
         38 => one_unit,
         6 => lines,
-        12 => (0..3usize, 0..=2u32).prop_map(|(pool, quantity)| Deed::Wish { pool, quantity }),
-        1 => (0..3usize).prop_map(|pool| Deed::Unwish { pool }),
-        1 => Just(Deed::ClearWishes),
-        8 => Just(Deed::OrderWishes),
-        22 => (0..3usize, 0..=2u32).prop_map(|(pool, quantity)| Deed::Join { pool, quantity }),
-        3 => Just(Deed::JoinAgain),
-        2 => Just(Deed::Leave),
-        5 => Just(Deed::Cancel),
-        1 => Just(Deed::CancelByStaff),
-        10 => (0..2u8, off).prop_map(|(name, off)| Deed::Captured { name, off }),
-        6 => Just(Deed::Choose),
-        6 => prop_oneof![6 => Just(0i64), 1 => Just(1)].prop_map(|off| Deed::Begin { off }),
-        4 => any::<bool>().prop_map(|is_final| Deed::Declined { is_final }),
-        1 => Just(Deed::Unknown),
-        2 => (0..2u8).prop_map(|name| Deed::GaveBack { name }),
-        2 => any::<bool>().prop_map(|restock| Deed::Refund { restock }),
-        2 => Just(Deed::Outside),
-        2 => Just(Deed::Ship),
-        2 => Just(Deed::Deliver),
-        1 => Just(Deed::Confirm),
-        2 => Just(Deed::Return),
-        2 => any::<bool>().prop_map(|restock| Deed::Receive { restock }),
-        26 => any::<bool>().prop_map(|restock| Deed::Onward { restock }),
+        12 => (0..3usize, 0..=2u32).prop_map(|(pool, quantity)| Operation::Wish { pool, quantity }),
+        1 => (0..3usize).prop_map(|pool| Operation::Unwish { pool }),
+        1 => Just(Operation::ClearWishes),
+        8 => Just(Operation::OrderWishes),
+        22 => (0..3usize, 0..=2u32).prop_map(|(pool, quantity)| Operation::Join { pool, quantity }),
+        3 => Just(Operation::JoinAgain),
+        2 => Just(Operation::Leave),
+        5 => Just(Operation::Cancel),
+        1 => Just(Operation::CancelByStaff),
+        10 => (0..2u8, off).prop_map(|(name, off)| Operation::Captured { name, off }),
+        6 => Just(Operation::Choose),
+        6 => prop_oneof![6 => Just(0i64), 1 => Just(1)].prop_map(|off| Operation::Begin { off }),
+        4 => any::<bool>().prop_map(|is_final| Operation::Declined { is_final }),
+        1 => Just(Operation::Unknown),
+        2 => (0..2u8).prop_map(|name| Operation::GaveBack { name }),
+        2 => any::<bool>().prop_map(|restock| Operation::Refund { restock }),
+        2 => Just(Operation::Outside),
+        2 => Just(Operation::Ship),
+        2 => Just(Operation::Deliver),
+        1 => Just(Operation::Confirm),
+        2 => Just(Operation::Return),
+        2 => any::<bool>().prop_map(|restock| Operation::Receive { restock }),
+        26 => any::<bool>().prop_map(|restock| Operation::Onward { restock }),
         3 => adjust,
         2 => allot,
-        1 => (1..3usize).prop_map(|pool| Deed::Pause { pool }),
-        3 => (1..3usize).prop_map(|pool| Deed::Resume { pool }),
-        1 => (1..3usize).prop_map(|pool| Deed::Close { pool }),
-        1 => Just(Deed::SetStatus { discontinued: true }),
-        3 => Just(Deed::SetStatus { discontinued: false }),
-        3 => Just(Deed::Tick),
+        1 => (1..3usize).prop_map(|pool| Operation::Pause { pool }),
+        3 => (1..3usize).prop_map(|pool| Operation::Resume { pool }),
+        1 => (1..3usize).prop_map(|pool| Operation::Close { pool }),
+        1 => Just(Operation::SetStatus { discontinued: true }),
+        3 => Just(Operation::SetStatus { discontinued: false }),
+        3 => Just(Operation::Tick),
     ]
 }
 
-fn step(deed: impl Strategy<Value = Deed>) -> impl Strategy<Value = Step> {
+fn step(operation: impl Strategy<Value = Operation>) -> impl Strategy<Value = Step> {
     let wait_ms = prop_oneof![
         24 => Just(0i64),
         6 => Just(1_000),
@@ -182,19 +182,25 @@ fn step(deed: impl Strategy<Value = Deed>) -> impl Strategy<Value = Step> {
     let key = prop_oneof![2 => Just(None), 1 => (0..4u8, 0..8u8).prop_map(|(name, body)| {
         Some((name, u8::from(body == 0)))
     })];
-    (wait_ms, 1..=4u128, 0..4u128, key, deed).prop_map(|(wait_ms, customer, order, key, deed)| {
-        Step { wait_ms, customer, order, key, deed }
-    })
+    (wait_ms, 1..=4u128, 0..4u128, key, operation).prop_map(
+        |(wait_ms, customer, order, key, operation)| Step {
+            wait_ms,
+            customer,
+            order,
+            key,
+            operation,
+        },
+    )
 }
 
 /// Deeds of a shop whose users have no accounts.
 pub(crate) fn shop_steps() -> impl Strategy<Value = Vec<Step>> {
-    prop::collection::vec(step(shop_deed()), 1..60)
+    prop::collection::vec(step(shop_operation()), 1..60)
 }
 
 pub(crate) fn steps() -> impl Strategy<Value = Vec<Step>> {
-    let deed = prop_oneof![shop_deed(), personal().prop_map(Deed::Account)];
-    prop::collection::vec(step(deed), 1..60)
+    let operation = prop_oneof![shop_operation(), personal().prop_map(Operation::Account)];
+    prop::collection::vec(step(operation), 1..60)
 }
 
 /// A command of a history, when it was proposed, and what was decided.
@@ -271,27 +277,27 @@ impl Run {
         let buyer = acting(&self.memory, step.customer);
         // Now and then somebody else tries.
         let owner = if step.customer == 4 { buyer } else { owner };
-        let (actor, action) = match &self.onward(&step.deed, id) {
-            Deed::Order { lines } => {
+        let (actor, action) = match &self.onward(&step.operation, id) {
+            Operation::Order { lines } => {
                 self.orders += 1;
                 let lines: Vec<_> =
                     lines.iter().map(|(pool, quantity)| (POOLS[*pool], *quantity)).collect();
                 (buyer, order_of(self.orders, &lines))
             }
-            Deed::Wish { pool, quantity } => (buyer, wish(POOLS[*pool], *quantity)),
-            Deed::Unwish { pool } => {
+            Operation::Wish { pool, quantity } => (buyer, wish(POOLS[*pool], *quantity)),
+            Operation::Unwish { pool } => {
                 (buyer, Action::WishlistRemove(WishlistRemove { target: POOLS[*pool] }))
             }
-            Deed::ClearWishes => (buyer, Action::WishlistClear(WishlistClear)),
-            Deed::OrderWishes => {
+            Operation::ClearWishes => (buyer, Action::WishlistClear(WishlistClear)),
+            Operation::OrderWishes => {
                 self.orders += 1;
                 (buyer, order_wishes(self.orders))
             }
-            Deed::Join { pool, quantity } => {
+            Operation::Join { pool, quantity } => {
                 self.places += 1;
                 (buyer, join(self.places, POOLS[*pool], *quantity))
             }
-            Deed::JoinAgain => {
+            Operation::JoinAgain => {
                 let waiting = self.memory.all::<WaitlistEntry>().filter(|entry| entry.is_waiting());
                 let (owner, pool) = waiting.last().map_or((buyer, S), |entry| {
                     (acting(&self.memory, entry.customer.get()), entry.pool)
@@ -299,61 +305,61 @@ impl Run {
                 self.places += 1;
                 (owner, join(self.places, pool, 1))
             }
-            Deed::Leave => {
+            Operation::Leave => {
                 let place = self.places.saturating_sub(step.order).max(1);
                 let entry = self.memory.get::<WaitlistEntry>(WaitlistEntryId::new(place));
                 let owner = entry.map_or(buyer, |row| acting(&self.memory, row.customer.get()));
                 (if step.customer == 4 { buyer } else { owner }, leave(place))
             }
-            Deed::Cancel => (owner, Action::OrderCancel(OrderCancel { id })),
-            Deed::CancelByStaff => (SUPPORT, Action::OrderCancel(OrderCancel { id })),
-            Deed::Captured { name, off } => {
+            Operation::Cancel => (owner, Action::OrderCancel(OrderCancel { id })),
+            Operation::CancelByStaff => (SUPPORT, Action::OrderCancel(OrderCancel { id })),
+            Operation::Captured { name, off } => {
                 let total = self.memory.order(id).map_or(PRICE, |order| order.total);
                 (Actor::Node, captured(id.get(), &format!("cap_{name}"), total + off))
             }
-            Deed::Choose => (owner, pay_with(id.get(), Provider::Sandbox)),
-            Deed::Begin { off } => {
+            Operation::Choose => (owner, pay_with(id.get(), Provider::Sandbox)),
+            Operation::Begin { off } => {
                 let total = self.memory.order(id).map_or(PRICE, |order| order.total);
                 (owner, begin(id.get(), total + off))
             }
-            Deed::Declined { is_final } => {
+            Operation::Declined { is_final } => {
                 let attempt = self.memory.order(id).map_or(0, |order| order.payment.attempt);
                 let (code, is_final) = ("card_declined".into(), *is_final);
                 (Actor::Node, said(id.get(), Settlement::Declined { attempt, code, is_final }))
             }
-            Deed::Unknown => (Actor::Node, said(id.get(), Settlement::Unknown { attempt: 1 })),
-            Deed::GaveBack { name } => {
+            Operation::Unknown => (Actor::Node, said(id.get(), Settlement::Unknown { attempt: 1 })),
+            Operation::GaveBack { name } => {
                 let provider_ref = format!("cap_{name}");
                 (Actor::Node, said(id.get(), Settlement::Refunded { provider_ref }))
             }
-            Deed::Refund { restock } => (STAFF, refund(id.get(), *restock)),
-            Deed::Outside => (SUPPORT, paid_outside(id.get())),
-            Deed::Ship => (STAFF, Action::OrderShip(OrderShip { id, tracking_no: None })),
-            Deed::Deliver => (STAFF, Action::OrderDeliver(OrderDeliver { id })),
-            Deed::Confirm => (owner, Action::OrderConfirm(OrderConfirm { id })),
-            Deed::Return => (owner, Action::OrderReturn(OrderReturn { id })),
-            Deed::Receive { restock } => {
+            Operation::Refund { restock } => (STAFF, refund(id.get(), *restock)),
+            Operation::Outside => (SUPPORT, paid_outside(id.get())),
+            Operation::Ship => (STAFF, Action::OrderShip(OrderShip { id, tracking_no: None })),
+            Operation::Deliver => (STAFF, Action::OrderDeliver(OrderDeliver { id })),
+            Operation::Confirm => (owner, Action::OrderConfirm(OrderConfirm { id })),
+            Operation::Return => (owner, Action::OrderReturn(OrderReturn { id })),
+            Operation::Receive { restock } => {
                 (STAFF, Action::ReturnReceive(ReturnReceive { id, restock: *restock }))
             }
-            Deed::Adjust { pool, adjustment, quantity } => {
+            Operation::Adjust { pool, adjustment, quantity } => {
                 let (pool, adjustment, quantity) = (POOLS[*pool], *adjustment, *quantity);
                 let ask = StockAdjust { pool, adjustment, quantity, note: None };
                 (STAFF, Action::StockAdjust(ask))
             }
-            Deed::Allot { pool, allotment, quantity } => {
+            Operation::Allot { pool, allotment, quantity } => {
                 let (allotment, quantity) = (*allotment, *quantity);
                 let ask = SaleAllot { id: sale(*pool), allotment, quantity, note: None };
                 (STAFF, Action::SaleAllot(ask))
             }
-            Deed::Pause { pool } => (STAFF, pause(sale(*pool))),
-            Deed::Resume { pool } => (STAFF, resume(sale(*pool))),
-            Deed::Close { pool } => (STAFF, close(sale(*pool))),
-            Deed::SetStatus { discontinued } => (STAFF, self.set_status(*discontinued)),
-            Deed::Account(deed) => {
+            Operation::Pause { pool } => (STAFF, pause(sale(*pool))),
+            Operation::Resume { pool } => (STAFF, resume(sale(*pool))),
+            Operation::Close { pool } => (STAFF, close(sale(*pool))),
+            Operation::SetStatus { discontinued } => (STAFF, self.set_status(*discontinued)),
+            Operation::Account(operation) => {
                 self.mails += 1;
-                asked(&self.memory, *deed, self.mails)
+                asked(&self.memory, *operation, self.mails)
             }
-            Deed::Tick | Deed::Onward { .. } => (Actor::Node, Action::Tick(Tick)),
+            Operation::Tick | Operation::Onward { .. } => (Actor::Node, Action::Tick(Tick)),
         };
         let receipt = match (actor, step.key) {
             (Actor::User { .. } | Actor::Session { .. } | Actor::Anyone, Some((name, body))) => {
@@ -368,15 +374,15 @@ impl Run {
         Command { actor, receipt, newcomer: None, action }
     }
 
-    fn onward(&self, deed: &Deed, id: OrderId) -> Deed {
-        let Deed::Onward { restock } = deed else { return deed.clone() };
+    fn onward(&self, operation: &Operation, id: OrderId) -> Operation {
+        let Operation::Onward { restock } = operation else { return operation.clone() };
         match self.memory.order(id).map(|order| order.status) {
-            Some(Status::PaymentPending) => Deed::Captured { name: 0, off: 0 },
-            Some(Status::Paid) => Deed::Ship,
-            Some(Status::Shipping) => Deed::Deliver,
-            Some(Status::Delivered) => Deed::Return,
-            Some(Status::ReturnRequested) => Deed::Receive { restock: *restock },
-            _ => Deed::Tick,
+            Some(Status::PaymentPending) => Operation::Captured { name: 0, off: 0 },
+            Some(Status::Paid) => Operation::Ship,
+            Some(Status::Shipping) => Operation::Deliver,
+            Some(Status::Delivered) => Operation::Return,
+            Some(Status::ReturnRequested) => Operation::Receive { restock: *restock },
+            _ => Operation::Tick,
         }
     }
 

@@ -31,7 +31,7 @@ struct Sold {
 }
 
 /// A place in a line, in the order of the log.
-struct Place {
+struct Waiter {
     id: WaitlistEntryId,
     pool: PoolId,
     customer: UserId,
@@ -61,7 +61,7 @@ pub(crate) struct Model {
     orders: Vec<Sold>,
     /// Wanted units, in the order in which they were first wished for.
     wishes: BTreeMap<UserId, Vec<WantedLine>>,
-    places: Vec<Place>,
+    places: Vec<Waiter>,
     /// Log entries so far, and orders that the last one made for people in line.
     revision: u64,
     promoted: u16,
@@ -168,7 +168,7 @@ impl Model {
                 self.next_in_line(pool).filter(|_| is_open && !self.discontinued)
             {
                 self.places[place].waits = false;
-                let Place { customer, quantity, .. } = self.places[place];
+                let Waiter { customer, quantity, .. } = self.places[place];
                 if self.may_have(customer, &[(pool, quantity)]).is_err() {
                     continue;
                 }
@@ -206,7 +206,7 @@ impl Model {
         if self.available(pool) >= quantity && self.next_in_line(pool).is_none() {
             return Err("not_sold_out");
         }
-        self.places.push(Place { id: ask.id, pool, customer, quantity, waits: true });
+        self.places.push(Waiter { id: ask.id, pool, customer, quantity, waits: true });
         Ok(())
     }
 

@@ -1,4 +1,4 @@
-//! Random deeds about accounts. There are few users, codes and sessions, so that what is wrong, used
+//! Random operations about accounts. There are few users, codes and sessions, so that what is wrong, used
 //! or over is as common as what succeeds.
 
 use firstcome_domain::command::*;
@@ -82,8 +82,8 @@ pub(crate) fn acting(memory: &Memory, number: u128) -> Actor {
     })
 }
 
-pub(crate) fn asked(memory: &Memory, deed: Personal, fresh: u128) -> (Actor, Action) {
-    let Personal { user, pick, .. } = deed;
+pub(crate) fn asked(memory: &Memory, operation: Personal, fresh: u128) -> (Actor, Action) {
+    let Personal { user, pick, .. } = operation;
     let (id, session) = (UserId::new(user.into()), sid(user, pick));
     let row = memory.get::<User>(id);
     let if_version = row.as_ref().map_or(0, |row| row.row.version) + u64::from(pick == 2);
@@ -93,7 +93,7 @@ pub(crate) fn asked(memory: &Memory, deed: Personal, fresh: u128) -> (Actor, Act
     let secret = if pick == 2 { 99 } else { user };
     let password = Sealed(vec![6; 66]);
     let in_session = Actor::Session { user: id, session, role: Role::Customer };
-    let what = match deed.what {
+    let what = match operation.what {
         What::Next => next(memory, user),
         what => what,
     };

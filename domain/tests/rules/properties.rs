@@ -314,7 +314,7 @@ fn early_refusals_agree_with_the_rules_when_nothing_is_due() {
     let refused = RefCell::new(0u32);
     try_histories(|steps| {
         let mut run = Run::of(steps);
-        for step in steps.iter().filter(|step| matches!(step.deed, Deed::Order { .. })) {
+        for step in steps.iter().filter(|step| matches!(step.operation, Operation::Order { .. })) {
             let command = run.command(step);
             let now = Millis::new(run.now);
             run.memory.step(
@@ -392,7 +392,7 @@ fn index_rows_follow_from_the_rows() {
         let mut ever: BTreeMap<TableId, BTreeSet<Key>> = BTreeMap::new();
         let mut last: BTreeMap<TableId, BTreeSet<Key>> = BTreeMap::new();
         // By then, retention has something to drop.
-        let late = Step { wait_ms: 8 * DAY, deed: Deed::Tick, ..steps[0].clone() };
+        let late = Step { wait_ms: 8 * DAY, operation: Operation::Tick, ..steps[0].clone() };
         for step in steps.iter().chain([&late]) {
             run.step(step);
             let tables = TABLES.iter().map(|table| table.table);

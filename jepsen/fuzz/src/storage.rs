@@ -25,7 +25,7 @@ use firstcome_domain::{Action, Actor, Command, Millis, OrderId, Revision, Stamp,
 use firstcome_storage::dir::IdentityState;
 use firstcome_storage::disk::sim::{Policy, SimDisk};
 use firstcome_storage::inspect::Inspection;
-use firstcome_storage::log::{Done, Entry, Mark};
+use firstcome_storage::log::{Entry, Mark, OnDurable};
 use firstcome_storage::state::{Committed, ReadView, StateHash};
 use firstcome_storage::{DataDir, Identity, Log, LogOptions, State, StateOptions, codec};
 
@@ -129,7 +129,7 @@ impl World {
         &self.open.as_ref().expect("open").2
     }
 
-    fn done(&self) -> Done {
+    fn done(&self) -> OnDurable {
         let failed = Arc::clone(&self.failed);
         Box::new(move |result| {
             failed.fetch_or(result.is_err(), Ordering::Relaxed);

@@ -252,7 +252,7 @@ impl Cluster {
         // First the disk: what the dying process still does to it must not count.
         host.disk = match lost {
             Some(policy) => host.disk.crash_now(policy).running(),
-            None => host.disk.hand_over(),
+            None => host.disk.after_kill(),
         };
         self.net.set_dark(at, lost.is_some());
         if let Some(endpoint) = self.endpoints.get(at) {

@@ -23,7 +23,7 @@ fn index(position: Option<Position>) -> u64 {
 
 /// What is remembered of one machine's node.
 #[derive(Default)]
-struct Seen {
+struct NodeHistory {
     /// The directory's history; a wiped disk begins another.
     last: Option<Observed>,
     incarnation: u64,
@@ -38,7 +38,7 @@ struct Seen {
 /// Keeps what was ever true.
 pub struct Observer {
     trace: Arc<Trace>,
-    seen: Vec<Seen>,
+    seen: Vec<NodeHistory>,
     /// Who ever led.
     leaders: BTreeSet<Leader>,
     /// What a position holds, and who wrote the entry before; equal on all nodes (log matching).
@@ -64,7 +64,7 @@ impl Observer {
     pub fn new(trace: Arc<Trace>, machines: usize) -> Self {
         Self {
             trace,
-            seen: (0..machines).map(|_| Seen::default()).collect(),
+            seen: (0..machines).map(|_| NodeHistory::default()).collect(),
             leaders: BTreeSet::new(),
             written: BTreeMap::new(),
             decided: BTreeMap::new(),
@@ -94,7 +94,7 @@ impl Observer {
     pub fn forget(&mut self, at: usize) {
         self.lose(at);
         if let Some(seen) = self.seen.get_mut(at) {
-            *seen = Seen::default();
+            *seen = NodeHistory::default();
         }
     }
 
@@ -312,7 +312,7 @@ impl Observer {
             return;
         }
         for voters in &now.voters {
-            let have = |seen: &&Seen| {
+            let have = |seen: &&NodeHistory| {
                 let Some(last) = &seen.last else { return false };
                 let has = seen.log.get(&index) == Some(&written) || seen.compared > index;
                 voters.contains(&last.id) && has

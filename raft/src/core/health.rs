@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-use crate::interface::status::Notes;
+use crate::interface::status::ApplicationStatus;
 
 /// Kept in memory: a node that restarts is not drained, and measures again.
 #[derive(Default)]
@@ -14,7 +14,7 @@ pub(crate) struct Health {
     is_disputed: AtomicBool,
     sync_time: Mutex<Duration>,
     differs_at: Mutex<Option<u64>>,
-    pub(crate) notes: Mutex<Notes>,
+    pub(crate) notes: Mutex<ApplicationStatus>,
 }
 
 impl Health {

@@ -24,12 +24,12 @@ pub struct Join {
 
 /// What a node is waiting for while it starts, for its health checks.
 #[derive(Clone, Debug, Default)]
-pub struct Starting {
+pub struct StartupProgress {
     reason: Arc<Mutex<String>>,
     pub(crate) pages: PageCheck,
 }
 
-impl Starting {
+impl StartupProgress {
     pub(crate) fn waits_for(&self, what: impl Into<String>) {
         *self.reason.lock() = what.into();
     }
@@ -149,7 +149,7 @@ pub struct Options {
     /// Added to this node's clock, in ms; for tests of wrong clocks.
     pub clock_offset_ms: i64,
     /// Where the node says what its start is waiting for.
-    pub starting: Starting,
+    pub starting: StartupProgress,
 }
 
 impl Options {
@@ -196,7 +196,7 @@ impl Options {
             disk_slow: Duration::from_millis(50),
             clock_max: Duration::from_millis(500),
             clock_offset_ms: 0,
-            starting: Starting::default(),
+            starting: StartupProgress::default(),
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use firstcome_domain::Millis;
-use firstcome_storage::quorum::QuorumNote;
+use firstcome_storage::quorum::QuorumFile;
 use parking_lot::Mutex;
 
 /// Shorter interruptions are none: an election takes about as long.
@@ -18,7 +18,7 @@ const FOLLOWER_GRACE: Duration = Duration::from_secs(2);
 
 /// What a node knows about the last majority.
 pub(crate) struct Outage {
-    pub(crate) file: QuorumNote,
+    pub(crate) file: QuorumFile,
     known: Mutex<LastQuorum>,
 }
 
@@ -35,7 +35,7 @@ struct LastQuorum {
 
 impl Outage {
     /// As a node knows that starts: from its note, or from the last entry that it applied.
-    pub(crate) fn new(file: QuorumNote, applied: Millis, wall_ms: i64) -> Self {
+    pub(crate) fn new(file: QuorumFile, applied: Millis, wall_ms: i64) -> Self {
         let known = file.read().into_iter().chain([applied]).map(Millis::get).max().unwrap_or(0);
         let ago_ms = if known > 0 { wall_ms.saturating_sub(known) } else { 0 };
         let before = Duration::from_millis(u64::try_from(ago_ms).unwrap_or(0));

@@ -181,7 +181,7 @@ impl ClusterStatus {
 mod tests {
     use super::Change::{Demote, Drain, Promote, Remove, Replace, Undrain};
     use super::*;
-    use crate::interface::status::{Copies, Report};
+    use crate::interface::status::{OrderArchiveStatus, Report};
 
     /// Members from id 1 on, which leads: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
     /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive, `E` such a voter.
@@ -193,7 +193,7 @@ mod tests {
             role: if "Lbe".contains(kind) { MemberRole::Learner } else { MemberRole::Voter },
             report: (kind != 'x').then(|| Report {
                 last: if kind == 'b' { 0 } else { 1001 },
-                order_archive: Copies {
+                order_archive: OrderArchiveStatus {
                     listed: 7,
                     intact: if "eE".contains(kind) { 0 } else { 7 },
                     missing: 0,

@@ -99,9 +99,9 @@ pub struct Report {
     /// Why it cannot archive its log.
     pub archive_trouble: Option<String>,
     /// Its files of the order archive.
-    pub order_archive: Copies,
+    pub order_archive: OrderArchiveStatus,
     /// See [`crate::Node::note`].
-    pub notes: Notes,
+    pub notes: ApplicationStatus,
 }
 
 /// The certificates that a node uses.
@@ -179,7 +179,7 @@ pub trait CertificateStore: std::fmt::Debug + Send + Sync {
 
 /// The files of the order archive on a member, as far as it has checked them since it started.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Copies {
+pub struct OrderArchiveStatus {
     /// How many there should be.
     pub listed: u64,
     /// With the right checksum.
@@ -190,7 +190,7 @@ pub struct Copies {
 
 /// What the program around a node adds to its report.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Notes {
+pub struct ApplicationStatus {
     /// When it made its newest scheduled backup.
     pub backup_at: Option<Millis>,
     /// When it will have missed two backups; `None` if it has no schedule.

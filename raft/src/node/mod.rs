@@ -23,7 +23,7 @@ use firstcome_storage::backup::BackupWriter;
 use firstcome_storage::dir::IdentityState;
 use firstcome_storage::order_archive::OrderFiles;
 use firstcome_storage::query::ReadView;
-use firstcome_storage::quorum::QuorumNote;
+use firstcome_storage::quorum::QuorumFile;
 use firstcome_storage::{DataDir, Identity};
 use parking_lot::Mutex;
 use prometheus_client::registry::Registry;
@@ -49,7 +49,7 @@ use crate::interface::application::Application;
 use crate::interface::fatal::{FatalErrorSlot, exit};
 use crate::interface::plan::Change;
 use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
-use crate::interface::status::{ClusterStatus, NodeHash, Notes};
+use crate::interface::status::{ApplicationStatus, ClusterStatus, NodeHash};
 use crate::membership::{admin, autopilot, bootstrap, feature_level};
 use crate::monitor::{hash_check, report};
 use crate::network::Dialer;
@@ -93,7 +93,7 @@ impl Node {
             bootstrap::first_start(&options, listener.as_mut()).await?
         } else {
             let (disk, pages) = (Arc::clone(&options.disk), &options.starting.pages);
-            DataDir::open_soon(disk, &options.data_dir, pages, options.verify)?
+            DataDir::open_lazy(disk, &options.data_dir, pages, options.verify)?
         };
         let identity = check_identity(&dir, &options)?;
         let (log, state) = files::open(&dir, &options)?;
@@ -145,7 +145,7 @@ impl Node {
         let (proposals, proposed) = tokio::sync::mpsc::channel(batcher::QUEUE_MAX);
         let clock_max = i64::try_from(options.clock_max.as_millis()).unwrap_or(i64::MAX);
         let clock = Clock::new(options.clock_offset_ms, clock_max);
-        let outage = Outage::new(QuorumNote::of(&dir), state.applied().now, clock.wall());
+        let outage = Outage::new(QuorumFile::of(&dir), state.applied().now, clock.wall());
         let core = Arc::new(Core {
             leadership: Leadership::new(identity.node_id, &raft, options.election_max),
             clock,
@@ -410,7 +410,7 @@ impl Node {
     }
 
     /// Changes what this node reports on behalf of the program around it.
-    pub fn note(&self, change: impl FnOnce(&mut Notes)) {
+    pub fn note(&self, change: impl FnOnce(&mut ApplicationStatus)) {
         change(&mut self.core.health.notes.lock());
     }
 

@@ -18,7 +18,7 @@ use futures_util::stream::FuturesUnordered;
 
 use crate::core::Core;
 use crate::core::files;
-use crate::interface::status::Copies;
+use crate::interface::status::OrderArchiveStatus;
 use crate::network::protocol::{Request, Response};
 
 /// How often a node looks for new files, and checks an old one again.
@@ -31,11 +31,11 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(4);
 const CHECKED_AT_ONCE: usize = 100;
 
 /// What this node has of the files that its rows name.
-pub(crate) fn copies(core: &Core) -> Copies {
+pub(crate) fn copies(core: &Core) -> OrderArchiveStatus {
     let listed = core.read(|rows| rows.last_archive_file().map_or(0, |file| file.id.number));
     let inventory = core.order_archive.inventory.lock();
     let missing = inventory.missing.len() as u64;
-    Copies {
+    OrderArchiveStatus {
         listed: listed.unwrap_or(0),
         intact: inventory.checked.saturating_sub(missing),
         missing,

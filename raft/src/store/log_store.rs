@@ -35,7 +35,7 @@ pub(crate) struct LogStore {
     counters: Arc<Counters>,
 }
 
-async fn durable(queue: impl FnOnce(firstcome_storage::log::Done)) -> io::Result<()> {
+async fn durable(queue: impl FnOnce(firstcome_storage::log::OnDurable)) -> io::Result<()> {
     let (tx, rx) = oneshot::channel();
     queue(Box::new(move |result| drop(tx.send(result))));
     rx.await.unwrap_or_else(|_| Err(io::Error::other("the log thread is gone")))

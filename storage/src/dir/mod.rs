@@ -255,12 +255,12 @@ impl DataDir {
 
     /// [`DataDir::open`] on any disk.
     pub fn open_on(disk: Arc<dyn Disk>, path: &Path) -> Result<Self, Error> {
-        Self::open_soon(disk, path, &PageCheck::default(), true)
+        Self::open_lazy(disk, path, &PageCheck::default(), true)
     }
 
     /// [`DataDir::open`], but the pages of a state that was closed in order are left to its first
     /// checkpoint, unless `verify` is set. `check` shows how far they are.
-    pub fn open_soon(
+    pub fn open_lazy(
         disk: Arc<dyn Disk>,
         path: &Path,
         check: &PageCheck,
@@ -338,7 +338,7 @@ impl DataDir {
         &self.check
     }
 
-    /// The state file as [`DataDir::open_soon`] found it, once, if its pages are to be checked.
+    /// The state file as [`DataDir::open_lazy`] found it, once, if its pages are to be checked.
     pub(crate) fn take_unchecked(&self) -> Option<UncheckedFile> {
         self.unchecked.lock().take()
     }

@@ -14,11 +14,11 @@ const FILE: &str = "quorum";
 
 /// The file of one node.
 #[derive(Debug)]
-pub struct QuorumNote {
+pub struct QuorumFile {
     locked: Arc<LockedDir>,
 }
 
-impl QuorumNote {
+impl QuorumFile {
     /// The file in a directory; there may be none yet.
     pub fn of(dir: &DataDir) -> Self {
         Self { locked: Arc::clone(dir.locked()) }
@@ -74,7 +74,7 @@ mod tests {
             first_level: None,
         };
         let dir = DataDir::create(here.path(), &identity).unwrap();
-        let note = QuorumNote::of(&dir);
+        let note = QuorumFile::of(&dir);
         assert_eq!(note.read(), None);
         for at in [1_700_000_000_000, 5] {
             note.write(Millis::new(at));

@@ -210,7 +210,7 @@ impl SimDisk {
     /// The disk as the next process finds it when this one was killed: nothing is lost, and nothing
     /// more is durable. This one is off from now on.
     #[must_use]
-    pub fn hand_over(&self) -> Self {
+    pub fn after_kill(&self) -> Self {
         let mut inner = self.inner.lock();
         inner.off = true;
         let next = Inner {

@@ -43,7 +43,7 @@ use queue::{Op, Queue};
 use writer::Writer;
 
 /// Called by the log thread after the commit; `Err` stops the node.
-pub type Done = Box<dyn FnOnce(std::io::Result<()>) + Send>;
+pub type OnDurable = Box<dyn FnOnce(std::io::Result<()>) + Send>;
 
 /// Limits of the log.
 #[derive(Clone, Copy, Debug)]
@@ -240,7 +240,7 @@ impl Log {
     /// Queues entries; readable when this returns, durable when `done` is called. An index at or
     /// below the last one is a caller's bug: truncate first. So is a gap. Both are answered with
     /// an error and change nothing.
-    pub fn append(&self, entries: Vec<Entry>, done: Done) {
+    pub fn append(&self, entries: Vec<Entry>, done: OnDurable) {
         self.submit(|queue| {
             let begins = entries.first().map_or(0, |entry| entry.index);
             let expected = queue.last.map_or(begins, |last| last + 1);
@@ -256,7 +256,7 @@ impl Log {
     }
 
     /// Queues a vote; `done` after it is durable.
-    pub fn save_vote(&self, vote: Bytes, done: Done) {
+    pub fn save_vote(&self, vote: Bytes, done: OnDurable) {
         self.submit(|_| Ok(Op::Vote(vote, done)));
     }
 
@@ -268,7 +268,7 @@ impl Log {
     }
 
     /// Drops all entries after `last` (`None`: all). Takes effect for readers at once.
-    pub fn truncate_after(&self, last: Option<u64>, done: Done) {
+    pub fn truncate_after(&self, last: Option<u64>, done: OnDurable) {
         let first = last.map_or(0, |last| last.saturating_add(1));
         self.submit(|_| Ok(Op::Truncate(seeded::first_truncated(first), done)));
     }
@@ -276,7 +276,7 @@ impl Log {
     /// Drops all entries up to and including the mark. Durable in its effect when `done` is
     /// called; the space follows, a file at a time. A mark at or below the last one changes
     /// nothing.
-    pub fn purge(&self, mark: Mark, done: Done) {
+    pub fn purge(&self, mark: Mark, done: OnDurable) {
         self.submit(|queue| {
             if queue.purged_index().is_some_and(|purged| mark.index <= purged) {
                 return Ok(Op::Append(Vec::new(), done));
@@ -372,7 +372,7 @@ impl Log {
     }
 
     /// Queues one op, or gives its callback back with an error; does the work if inline.
-    fn submit(&self, make: impl FnOnce(&Queue) -> Result<Op, (Done, std::io::Error)>) {
+    fn submit(&self, make: impl FnOnce(&Queue) -> Result<Op, (OnDurable, std::io::Error)>) {
         let shared = self.shared();
         let refused = {
             let mut queue = shared.queue.lock();

@@ -7,16 +7,16 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use super::{Done, Entry, Mark, Marks};
+use super::{Entry, Mark, Marks, OnDurable};
 use crate::error::Error;
 
 /// One thing to make durable, in the order of the queue.
 pub(super) enum Op {
-    Append(Vec<Entry>, Done),
-    Vote(Bytes, Done),
+    Append(Vec<Entry>, OnDurable),
+    Vote(Bytes, OnDurable),
     /// Drops all entries from this index on.
-    Truncate(u64, Done),
-    Purge(Mark, Done),
+    Truncate(u64, OnDurable),
+    Purge(Mark, OnDurable),
 }
 
 impl Op {
@@ -28,7 +28,7 @@ impl Op {
         }
     }
 
-    pub(super) fn into_done(self) -> Done {
+    pub(super) fn into_done(self) -> OnDurable {
         match self {
             Self::Append(_, done)
             | Self::Vote(_, done)

@@ -8,7 +8,7 @@ use firstcome_fault::{Bug, Point, reach};
 use prometheus_client::metrics::counter::Counter;
 
 use super::queue::Op;
-use super::{Done, Entry, Marks, Shared};
+use super::{Entry, Marks, OnDurable, Shared};
 use crate::error::Error;
 use crate::seeded;
 use crate::segment::chain::Tail;
@@ -63,7 +63,7 @@ impl Writer {
         let batch = Self::drain(shared);
         let seq = batch.seq;
         reach(Point::LogAppendBefore);
-        let mut done: Vec<(Done, Option<Bytes>)> = Vec::with_capacity(batch.ops.len());
+        let mut done: Vec<(OnDurable, Option<Bytes>)> = Vec::with_capacity(batch.ops.len());
         let result = self.commit(shared, batch, &mut done);
         reach(Point::LogAppendAfter);
         let result = seeded::unless(Bug::IoErrorIgnored, || result);
@@ -120,7 +120,7 @@ impl Writer {
         &mut self,
         shared: &Shared,
         batch: Batch,
-        done: &mut Vec<(Done, Option<Bytes>)>,
+        done: &mut Vec<(OnDurable, Option<Bytes>)>,
     ) -> Result<(), Error> {
         let syncs = syncs(&batch.ops);
         let (frame, mut marks) = (&mut self.frame, self.marks.clone());

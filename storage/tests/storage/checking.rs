@@ -38,7 +38,7 @@ fn flip(bytes: &mut [u8]) {
 }
 
 fn open(disk: &SimDisk, verify: bool) -> Result<DataDir, Error> {
-    DataDir::open_soon(Arc::new(disk.clone()), &sim_path(), &PageCheck::default(), verify)
+    DataDir::open_lazy(Arc::new(disk.clone()), &sim_path(), &PageCheck::default(), verify)
 }
 
 fn start(dir: &DataDir) -> State {

@@ -93,7 +93,7 @@ impl Run {
     }
 
     /// A callback that writes down what it was told.
-    fn noting(&self, fact: Fact) -> firstcome_storage::log::Done {
+    fn noting(&self, fact: Fact) -> firstcome_storage::log::OnDurable {
         let (disk, facts) = (self.disk.clone(), Arc::clone(&self.facts));
         let failed = Arc::clone(&self.failed);
         let is_over = *failed.lock();

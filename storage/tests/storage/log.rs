@@ -289,7 +289,7 @@ fn what_a_start_shows_is_on_disk() {
             drop((log, dir));
             for goes_on in [false, true] {
                 let told = format!("call {call}, {is_sync_failed}, {goes_on}");
-                let disk = disk.hand_over();
+                let disk = disk.after_kill();
                 if is_sync_failed {
                     disk.lose_unsynced();
                 }

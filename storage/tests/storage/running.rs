@@ -40,7 +40,7 @@ fn power_loss_takes_what_was_not_synced_and_turns_the_old_disk_off() {
 #[test]
 fn a_killed_process_loses_nothing_and_makes_nothing_durable() {
     let disk = half_synced();
-    let next = disk.hand_over();
+    let next = disk.after_kill();
     assert_eq!(next.read(Path::new(FILE)).unwrap(), b"keptlost");
     let found = next.crash_now(Policy::DropUnsynced);
     assert_eq!(found.read(Path::new(FILE)).unwrap(), b"kept");

@@ -32,7 +32,7 @@ use firstcome_domain::value::{
 };
 use firstcome_domain::{Actor, Role};
 use firstcome_storage::dir::IdentityState;
-use firstcome_storage::log::{Done, Entry};
+use firstcome_storage::log::{Entry, OnDurable};
 use firstcome_storage::state::Committed;
 use firstcome_storage::{Identity, LogOptions, StateOptions};
 
@@ -76,9 +76,9 @@ pub(crate) fn entries(range: std::ops::Range<u64>, term: u64) -> Vec<Entry> {
 }
 
 /// A callback, and where its answer arrives.
-pub(crate) fn done() -> (Done, mpsc::Receiver<std::io::Result<()>>) {
+pub(crate) fn done() -> (OnDurable, mpsc::Receiver<std::io::Result<()>>) {
     let (sender, receiver) = mpsc::channel();
-    let done: Done = Box::new(move |result| {
+    let done: OnDurable = Box::new(move |result| {
         sender.send(result).unwrap_or_default();
     });
     (done, receiver)
