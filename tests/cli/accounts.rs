@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::thread;
 
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, until};
-use crate::http::{Request, Response};
-use crate::node::development_node;
-use crate::process::{OWN, code, firstcome, run, stderr, stdout};
+use crate::support::cluster::{Cluster, until};
+use crate::support::http::{Request, Response};
+use crate::support::process::{code, firstcome, run, stderr, stdout};
+use crate::support::serve::development_node;
 
 pub(crate) const PASSWORD: &str = "correct horse battery";
 
@@ -64,23 +64,6 @@ pub(crate) fn text<'v>(tokens: &'v Value, member: &str) -> &'v str {
 
 pub(crate) fn me(cluster: &Cluster, at: usize, token: &str) -> Response {
     Request::get("/v1/me").by(token).send(cluster.api(at)).expect("an answer")
-}
-
-#[test]
-fn the_scenario_from_sign_up_to_purchase_runs_as_it_is_written() {
-    let cluster = Cluster::start(&[]);
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/scenarios/sign-up-to-purchase.sh");
-    let nodes: Vec<_> = (0..3).map(|at| format!("http://{}", cluster.api(at))).collect();
-    let bin = Path::new(OWN).parent().expect("a directory").display().to_string();
-    let path = std::env::var("PATH").unwrap_or_default();
-    let mut command = Command::new("bash");
-    command.arg(script).current_dir(cluster.directory());
-    command.env("NODES", nodes.join(" ")).env("PATH", format!("{bin}:{path}"));
-    command.env("FIRSTCOME_MASTER_KEY_FILE", "master.key");
-    let ran = command.output().expect("bash");
-    assert_eq!(code(&ran), 0, "{}\n{}", stdout(&ran), stderr(&ran));
-    assert!(stdout(&ran).contains("payment_pending"), "{}", stdout(&ran));
-    assert!(stdout(&ran).contains("token_revoked\ndone: ord_"), "{}", stdout(&ran));
 }
 
 #[test]

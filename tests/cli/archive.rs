@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use crate::backup::backup;
-use crate::cluster::until;
-use crate::node::{SERVE, serving};
-use crate::process::{Running, code, firstcome, run, stderr, stdout};
+use crate::support::cluster::until;
+use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
+use crate::support::serve::{SERVE, serving};
 
 /// A node that archives and purges as soon as it can, with a backup from its start.
 struct Shop {

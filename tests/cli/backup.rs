@@ -5,9 +5,9 @@ use std::path::Path;
 use serde_json::json;
 
 use crate::accounts::{logged_in, me, text};
-use crate::cluster::{Cluster, one_unit, until};
-use crate::http::Request;
-use crate::process::{code, run, stderr, stdout};
+use crate::support::cluster::{Cluster, one_unit, until};
+use crate::support::http::Request;
+use crate::support::process::{code, run, stderr, stdout};
 
 const FILE: &str = "shop.backup";
 
@@ -92,7 +92,7 @@ fn a_cluster_that_lost_all_its_disks_goes_on_with_a_backup() {
 #[test]
 fn a_damaged_backup_is_refused_and_leaves_nothing_behind() {
     let here = tempfile::tempdir().expect("a directory");
-    let (node, address) = crate::node::development_node(here.path());
+    let (node, address) = crate::support::serve::development_node(here.path());
     let url = format!("http://{address}");
     let (exit, shown) = backup(here.path(), &["save", FILE, "--url", &url]);
     assert_eq!(exit, 0, "{shown}");

@@ -2,7 +2,7 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
-use crate::process::{code, run, stderr, stdout};
+use crate::support::process::{code, run, stderr, stdout};
 
 const COMMANDS: [&str; 20] = [
     "apikey",

@@ -3,13 +3,11 @@
 
 use std::os::unix::net::UnixDatagram;
 use std::path::Path;
-use std::process::Command;
 
-use crate::cluster::{Cluster, PATIENCE, until};
-use crate::http::Request;
-use crate::node::{SERVE, serving, terminate};
-use crate::process::{OWN, code, firstcome, run, stderr, stdout};
-use crate::tools::{not_run, succeeds};
+use crate::support::cluster::{Cluster, PATIENCE, until};
+use crate::support::http::Request;
+use crate::support::process::{OWN, code, firstcome, run, stderr, stdout};
+use crate::support::serve::{SERVE, serving, terminate};
 
 fn health(address: &str, more: &[&str]) -> (i32, String) {
     let url = format!("http://{address}");
@@ -81,45 +79,22 @@ fn settings_for_kubernetes_name_every_pod() {
 }
 
 #[test]
-fn files_for_kubernetes_and_compose_fit_their_schemas() {
-    let here = tempfile::tempdir().expect("a directory");
-    if !succeeds(here.path(), "python3", &["-m", "venv", "venv"]) {
-        return not_run("schemas of deploy files", "python3 with venv is missing");
+fn deployed_settings_are_valid_and_their_ports_match() {
+    let read = |path: &Path| std::fs::read_to_string(path).expect("the file");
+    let file = deploy().join("cluster.toml");
+    for node in ["n1", "n2", "n3"] {
+        let mut command = firstcome(deploy(), &["serve", "--print-config", "--node", node]);
+        let shown = command.arg("--config").arg(&file).output().expect("the program starts");
+        assert_eq!(code(&shown), 0, "{}", stderr(&shown));
     }
-    let tools = ["kubernetes-validate==1.37.0", "check-jsonschema==0.39.0"];
-    let install = [&["-m", "pip", "install", "--quiet", "--retries=0"], &tools[..]].concat();
-    if !succeeds(here.path(), "venv/bin/python", &install) {
-        return not_run("schemas of deploy files", "pip cannot install the validators");
+    let (settings, compose) = (read(&file), read(&deploy().join("compose.yaml")));
+    let image = read(&deploy().join("Containerfile"));
+    assert!(settings.contains("node.listen.api = \"0.0.0.0:8080\""), "{settings}");
+    for node in 1..=3 {
+        let entry = format!("name = \"n{node}\", api = \"n{node}:8080\", peer = \"n{node}:9090\"");
+        assert!(settings.contains(&entry), "{entry}");
+        let published = format!("127.0.0.1:808{node}:8080");
+        assert!(compose.contains(&published), "{published}");
     }
-    for (tool, arguments, file) in [
-        ("kubernetes-validate", &["--strict"][..], "kubernetes/firstcome.yaml"),
-        ("check-jsonschema", &["--builtin-schema", "vendor.compose-spec"], "compose.yaml"),
-    ] {
-        let mut command = Command::new(here.path().join("venv/bin").join(tool));
-        let checked = command.args(arguments).arg(deploy().join(file)).output().expect("it starts");
-        assert_eq!(code(&checked), 0, "{file}: {}{}", stdout(&checked), stderr(&checked));
-    }
-}
-
-#[test]
-fn systemd_accepts_the_unit_and_finds_it_confined() {
-    let here = tempfile::tempdir().expect("a directory");
-    if !succeeds(here.path(), "systemd-analyze", &["--offline=true", "--version"]) {
-        return not_run("the systemd unit", "there is no systemd-analyze of version 250 or later");
-    }
-    let unit = std::fs::read_to_string(deploy().join("firstcome@.service")).expect("the unit");
-    // It names the installed program, which is not there.
-    let unit = unit.replace("/usr/bin/firstcome", OWN);
-    std::fs::write(here.path().join("firstcome@.service"), unit).expect("written");
-    let analyze = |arguments: &[&str]| {
-        let mut command = Command::new("systemd-analyze");
-        command.args(arguments).arg("firstcome@.service").current_dir(here.path());
-        let analyzed = command.output().expect("it starts");
-        assert_eq!(code(&analyzed), 0, "{}{}", stdout(&analyzed), stderr(&analyzed));
-        stderr(&analyzed)
-    };
-    let complaints = analyze(&["verify"]);
-    assert!(!complaints.contains("firstcome@"), "{complaints}");
-    // Exposure in tenths, from 0 to 100: most services have 95.
-    analyze(&["security", "--offline=true", "--threshold=25"]);
+    assert!(image.contains("EXPOSE 8080 9090"), "{image}");
 }

@@ -6,11 +6,11 @@ use std::path::Path;
 
 use rcgen::{CertificateParams, KeyPair};
 
-use crate::cluster::{Cluster, until};
-use crate::http::Request;
-use crate::node::{SERVE, serving};
-use crate::process::{OWN, code, firstcome, program, run, stderr, stdout};
-use crate::tools::{not_run, pem, succeeds};
+use crate::support::certs::{certified, certify_nodes, peer_settings, pem};
+use crate::support::cluster::{Cluster, until};
+use crate::support::http::Request;
+use crate::support::process::{OWN, code, firstcome, ok, run, stderr, stdout};
+use crate::support::serve::{SERVE, serving};
 
 const TLS: [&str; 4] = ["--set", "tls.api.cert=node.pem", "--set", "tls.api.key=node.key"];
 
@@ -80,37 +80,10 @@ fn a_certificate_that_cannot_be_used_is_refused_with_the_reason() {
     }
 }
 
-/// Runs a command line that has to succeed.
-#[track_caller]
-fn ok(directory: &Path, line: &str) -> String {
-    let output = run(directory, &line.split(' ').collect::<Vec<_>>());
-    assert_eq!(code(&output), 0, "{line}: {}{}", stdout(&output), stderr(&output));
-    stdout(&output)
-}
-
 #[track_caller]
 fn refused(directory: &Path, line: &str, exit: i32, why: &str) {
     let output = run(directory, &line.split(' ').collect::<Vec<_>>());
     assert!(code(&output) == exit && stderr(&output).contains(why), "{line}: {output:?}");
-}
-
-fn peer_settings(ca: &str, own: &str) -> String {
-    format!("--set=tls.ca={ca}.pem --set=tls.cert={own}.pem --set=tls.key={own}.key")
-}
-
-/// Issues a certificate, and returns the arguments with which its node uses it.
-fn certified(here: &Path, dir: &str, id: usize) -> Vec<String> {
-    ok(here, &format!("certs issue --dir {dir} --node {id}"));
-    let settings = peer_settings(&format!("{dir}/ca"), &format!("{dir}/node-{id}"));
-    settings.split(' ').map(ToOwned::to_owned).collect()
-}
-
-/// Gives stopped nodes certificates of an authority that is valid for this long.
-pub(crate) fn certify_nodes(cluster: &mut Cluster, days: u16) {
-    ok(cluster.directory(), &format!("certs init --days {days}"));
-    for at in 0..cluster.nodes.len() {
-        cluster.nodes[at].extra = certified(cluster.directory(), "certs", at + 1);
-    }
 }
 
 #[test]
@@ -166,7 +139,7 @@ fn doctor_names_an_expiring_authority_a_clock_an_hour_off_and_a_foreign_node() {
 }
 
 #[test]
-fn clients_with_a_certificate_get_http2_and_hsts_and_others_nothing() {
+fn only_clients_with_a_certificate_are_served() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     ok(here, "certs init --dir .");
@@ -184,33 +157,6 @@ fn clients_with_a_certificate_get_http2_and_hsts_and_others_nothing() {
     assert!(shown.contains("client_ca"), "{shown}");
     refused(here, &status, 69, "wants a valid client certificate");
     refused(here, &format!("{status} --cert eve.pem --cert-key eve.key"), 69, "UnknownCA");
-
-    if !succeeds(here, "curl", &["--http2", "--version"]) {
-        return not_run("HTTP/2 with curl", "curl with HTTP/2 is missing");
-    }
-    std::fs::write(here.join("large"), vec![0; 3 << 20]).expect("a file");
-    for (version, status, path, part) in [
-        ("2", 200, "metrics", "firstcome_certificate_expiry_timestamp_seconds{usage=\"api\""),
-        ("2", 413, "v1/auth/login --data-binary @large", "body_too_large"),
-        ("2", 200, "login", "type=\"password\""),
-        ("1.1", 200, "login", "base-uri 'none'"),
-    ] {
-        let line = format!(
-            "-sSi --noproxy * --cacert ca.pem --cert client-ann.pem --key client-ann.key \
-             --http{version} https://{address}/{path}"
-        );
-        let output =
-            program("curl", here, &line.split(' ').collect::<Vec<_>>()).output().expect("curl");
-        for part in [
-            &format!("HTTP/{version} {status}"),
-            "strict-transport-security: max-age=31536000",
-            "frame-ancestors 'none'",
-            "referrer-policy: ",
-            part,
-        ] {
-            assert!(stdout(&output).contains(part), "{part}: {output:?}");
-        }
-    }
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! What a plain build must not contain. `tests/fault` tests the fault build.
 
-use crate::markers::{MARKERS, text_of};
-use crate::process::{run, stdout};
+use crate::support::markers::{MARKERS, text_of};
+use crate::support::process::{run, stdout};
 
 #[test]
 fn a_plain_binary_contains_nothing_of_the_fault_build() {

@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-use crate::cluster::{Cluster, free_ports, one_unit, until};
-use crate::http::{Request, Response};
-use crate::process::{OWN, code, run, stderr};
+use crate::support::cluster::{Cluster, free_ports, one_unit, until};
+use crate::support::http::{Request, Response};
+use crate::support::process::{OWN, code, run, stderr};
 
 pub(crate) const LONG_AGO: &str = "2026-01-01T00:00:00Z";
 

@@ -1,8 +1,8 @@
 //! Connections and streams follow the limit on open files.
 
-use crate::http::Request;
-use crate::node::{SERVE, serving};
-use crate::process::{OWN, program};
+use crate::support::http::Request;
+use crate::support::process::{OWN, program};
+use crate::support::serve::{SERVE, serving};
 
 #[test]
 fn a_node_raises_its_soft_file_limit_and_stays_below_the_hard_one() {

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::cluster::{Cluster, PATIENCE};
-use crate::http::{Reader, Request};
-use crate::node::development_node;
+use crate::support::cluster::{Cluster, PATIENCE};
+use crate::support::http::{Reader, Request};
+use crate::support::serve::development_node;
 
 /// Sends a head, and then a byte every half second until the node hangs up. Returns what it said,
 /// and how long that took.

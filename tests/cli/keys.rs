@@ -9,9 +9,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use serde_json::{Value, json};
 
 use crate::accounts::{PASSWORD, logged_in, me, text};
-use crate::cluster::{Cluster, one_unit, until};
-use crate::http::Request;
-use crate::process::{code, run, stderr, stdout};
+use crate::support::cluster::{Cluster, one_unit, until};
+use crate::support::http::Request;
+use crate::support::process::{code, run, stderr, stdout};
 
 /// Runs a `keys` verb against a node; its exit code and all it printed.
 fn keys(cluster: &Cluster, key_file: &str, verb: &[&str]) -> (i32, String) {

@@ -8,10 +8,10 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::accounts::PASSWORD;
-use crate::cluster::until;
-use crate::http::{Request, Response};
-use crate::node::{SERVE, development_node, serving, terminate};
-use crate::process::{Running, code, firstcome, run, stderr, stdout};
+use crate::support::cluster::until;
+use crate::support::http::{Request, Response};
+use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
+use crate::support::serve::{SERVE, development_node, serving, terminate};
 
 /// The unpacked files, and the node that runs on them.
 struct Shop {

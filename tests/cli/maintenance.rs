@@ -4,10 +4,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use serde_json::Value;
 
-use crate::cluster::{Cluster, one_unit, until};
-use crate::http::Request;
-use crate::node::{SERVE, serving, terminate};
-use crate::process::{code, firstcome, run, stderr, stdout};
+use crate::support::cluster::{Cluster, one_unit, until};
+use crate::support::http::Request;
+use crate::support::process::{code, firstcome, run, stderr, stdout};
+use crate::support::serve::{SERVE, serving, terminate};
 
 /// Buyers act like a load balancer that is one check behind: a node gets an order if it was ready the
 /// time before. `ROUNDS=20` makes it a long run.

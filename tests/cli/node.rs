@@ -4,54 +4,14 @@ use std::io::{BufRead as _, BufReader};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::Mutex;
-use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::cluster::{Cluster, free_ports, until};
-use crate::http::Request;
-use crate::process::{Running, code, firstcome, run, stderr, stdout};
-
-/// A development node on a free port.
-pub(crate) const SERVE: &[&str] = &["serve", "--listen", "127.0.0.1:0", "--set", "log.format=json"];
-
-/// Starts a development node on a free port and waits until it serves; returns its REST address.
-pub(crate) fn development_node(directory: &Path) -> (Running, String) {
-    let (running, address, _log) = serving(firstcome(directory, SERVE));
-    (running, address)
-}
-
-/// Starts a node and waits until it serves; returns the process, its REST address and the rest of
-/// its log.
-pub(crate) fn serving(mut command: Command) -> (Running, String, JoinHandle<Vec<String>>) {
-    let mut child = command.stderr(Stdio::piped()).spawn().expect("the program starts");
-    let log = BufReader::new(child.stderr.take().expect("its log"));
-    let running = Running(child);
-    let mut lines = log.lines().map_while(Result::ok);
-    let mut seen = Vec::new();
-    while let Some(line) = lines.next() {
-        let event: Value = serde_json::from_str(&line).unwrap_or_default();
-        if event["msg"] == "serving" {
-            let address = event["address"].as_str().expect("an address").to_owned();
-            // Keeps reading, so that the node never blocks on a full pipe.
-            return (running, address, std::thread::spawn(move || lines.collect()));
-        }
-        seen.push(line);
-    }
-    panic!("the node did not start:\n{}", seen.join("\n"));
-}
-
-/// Stops a node with SIGTERM; returns its exit code.
-pub(crate) fn terminate(mut node: Running) -> i32 {
-    // `wait` would close it, and a node with --stop-with-parent would exit at once.
-    let _stdin = node.0.stdin.take();
-    let id = node.0.id().to_string();
-    let sent = Command::new("kill").args(["-TERM", &id]).status().expect("kill runs");
-    assert!(sent.success());
-    node.0.wait().expect("the node ends").code().unwrap_or(-1)
-}
+use crate::support::cluster::{Cluster, free_ports, until};
+use crate::support::http::Request;
+use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
+use crate::support::serve::{SERVE, development_node, serving, terminate};
 
 #[test]
 fn a_development_node_keeps_its_orders_across_a_restart() {
@@ -367,9 +327,6 @@ fn ref60_load_run_ends_with_invariants() {
     assert!(verdict["leader_killed"].is_string(), "the leader was never killed: {verdict}");
 }
 
-/// Held by tests whose nodes have the ports of the example `cluster.toml`.
-pub(crate) static EXAMPLE_PORTS: Mutex<()> = Mutex::new(());
-
 /// Starts a cluster in one terminal; the process, and its URL once it serves.
 fn start_cluster(directory: &Path) -> (Running, String) {
     let mut command = firstcome(directory, &["cluster", "start", "--nodes", "1", "--dir", "here"]);
@@ -387,7 +344,6 @@ fn start_cluster(directory: &Path) -> (Running, String) {
 
 #[test]
 fn a_cluster_in_one_terminal_stops_with_ctrl_c_and_goes_on_later() {
-    let _ports = EXAMPLE_PORTS.lock();
     let here = tempfile::tempdir().expect("a directory");
     let mut clusters = Vec::new();
     for _ in 0..2 {
@@ -398,8 +354,7 @@ fn a_cluster_in_one_terminal_stops_with_ctrl_c_and_goes_on_later() {
         assert_eq!(code(&output), 0, "{}", stderr(&output));
         let cluster: Value = serde_json::from_str(&stdout(&output)).expect("JSON");
         clusters.push(cluster["id"].clone());
-        let id = running.0.id().to_string();
-        assert!(Command::new("kill").args(["-INT", &id]).status().expect("kill runs").success());
+        running.signal("INT");
         assert_eq!(running.0.wait().expect("it ends").code(), Some(0));
         assert!(!here.path().join("here/n1.pid").exists(), "that id may soon be another program's");
     }

@@ -5,9 +5,9 @@ use std::fs;
 use serde_json::Value;
 
 use crate::backup::backup;
-use crate::cluster::{Cluster, one_unit, until};
-use crate::http::Request;
-use crate::process::{code, run, stderr, stdout};
+use crate::support::cluster::{Cluster, one_unit, until};
+use crate::support::http::Request;
+use crate::support::process::{code, run, stderr, stdout};
 
 /// The log is purged at once, so a node that was down gets a snapshot.
 const SETTINGS: &[&str] = &[

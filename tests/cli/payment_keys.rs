@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::process::{code, firstcome, stderr, stdout};
+use crate::support::process::{code, firstcome, stderr, stdout};
 
 /// What follows the prefix of each key.
 const TAIL: &str = "4eC39HqLyjWDarjtT1zdp7dc";
@@ -72,8 +72,8 @@ fn a_node_starts_with_keys_that_fit() {
     {
         let here = tempfile::tempdir().expect("a directory");
         let (_node, address, _log) =
-            crate::node::serving(serve(here.path(), provider, secret, client));
-        let methods = crate::http::Request::get("/v1/payment-methods").send(&address);
+            crate::support::serve::serving(serve(here.path(), provider, secret, client));
+        let methods = crate::support::http::Request::get("/v1/payment-methods").send(&address);
         let methods = methods.expect("a response").body;
         let mut methods = methods["data"].as_array().expect("a list").iter();
         assert!(methods.any(|it| it["provider"] == provider && it["available"] == true));

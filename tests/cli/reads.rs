@@ -7,9 +7,9 @@ use std::thread;
 
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, one_unit};
-use crate::http::{Reader, Request};
-use crate::process::{code, run, stderr, stdout};
+use crate::support::cluster::{Cluster, one_unit};
+use crate::support::http::{Reader, Request};
+use crate::support::process::{code, run, stderr, stdout};
 
 const LONG_AGO: &str = "2026-01-01T00:00:00Z";
 const PRODUCTS: usize = 400;

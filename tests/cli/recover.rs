@@ -1,8 +1,8 @@
 //! Recovery when the operator errs or old nodes return. The runbook rehearses the plain case.
 
-use crate::cluster::{Cluster, one_unit, until};
-use crate::http::Request;
-use crate::process::{code, run, stderr, stdout};
+use crate::support::cluster::{Cluster, one_unit, until};
+use crate::support::http::Request;
+use crate::support::process::{code, run, stderr, stdout};
 
 /// Runs `recover` for n1, and checks how it ends.
 #[track_caller]

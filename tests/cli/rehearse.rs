@@ -7,7 +7,7 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::{Value, json};
 
-use crate::process::{Running, code, firstcome, stderr, stdout};
+use crate::support::process::{Running, code, firstcome, signal, stderr, stdout};
 
 /// The command with these flags. Its temporary files are in `here/tmp`.
 fn rehearse(here: &Path, flags: &str) -> Command {
@@ -122,13 +122,11 @@ fn ctrl_c_stops_the_nodes_and_leaves_nothing_behind() {
     assert!(is_under_way, "no progress was shown");
     let mut ids = left_behind(here.path()).into_iter().map(|folder| folder.join("n1.pid"));
     let node = ids.find_map(|file| std::fs::read_to_string(file).ok()).expect("a node");
-    let signal = |signal: &str, id: &str| {
-        Command::new("kill").args([signal, id]).output().expect("kill runs").status.success()
-    };
-    assert!(signal("-0", &node) && signal("-INT", &running.0.id().to_string()));
+    assert!(signal("0", std::slice::from_ref(&node)));
+    running.signal("INT");
     assert_eq!(progress.map_while(Result::ok).last().as_deref(), Some("error: interrupted"));
     assert_eq!(running.0.wait().expect("it ends").code(), Some(1));
-    assert!(!signal("-0", &node), "the node is still running");
+    assert!(!signal("0", &[node]), "the node is still running");
     assert_eq!(left_behind(here.path()), [] as [&Path; 0]);
     assert!(!here.path().join("drop.html").exists());
 }

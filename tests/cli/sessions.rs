@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::process::{code, firstcome, run, stderr, stdout};
+use crate::support::process::{code, firstcome, run, stderr, stdout};
 
 const SILENCE_MAX: Duration = Duration::from_secs(20);
 
@@ -262,7 +262,12 @@ fn a_session_is_not_renewed_on_a_full_disk() {
     log_in(here, &node);
     let mut command = std::process::Command::new("bash");
     // No file may grow, as on a full disk: a write fails instead of ending the process.
-    command.args(["-c", "trap '' XFSZ; ulimit -f 0; exec \"$@\"", "bash", crate::process::OWN]);
+    command.args([
+        "-c",
+        "trap '' XFSZ; ulimit -f 0; exec \"$@\"",
+        "bash",
+        crate::support::process::OWN,
+    ]);
     command.args(["order", "list", "--url", &node.url]).current_dir(here);
     command.env("FIRSTCOME_SESSION_FILE", here.join("session.json"));
     let full = command.output().expect("bash");

@@ -4,11 +4,10 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::cluster::until;
-use crate::http::Request;
-use crate::node::{SERVE, development_node, serving};
-use crate::process::{Running, code, firstcome, run, stderr, stdout};
-use crate::tools::{not_run, succeeds};
+use crate::support::cluster::until;
+use crate::support::http::Request;
+use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
+use crate::support::serve::{SERVE, serving};
 
 const SUBJECT: [&str; 2] = ["--subject", "usr_00000000000000000000000001"];
 
@@ -93,27 +92,4 @@ fn a_new_node_does_not_start_with_a_clock_that_was_never_set() {
     assert_eq!(code(&refused), 75, "{}", stderr(&refused));
     assert!(stderr(&refused).contains("the clock of this machine says"), "{}", stderr(&refused));
     assert!(!here.path().join("data").exists(), "a refused start must leave no files");
-}
-
-/// Evidence is mounted so that nobody changes it.
-#[test]
-fn a_directory_on_a_read_only_disk_can_be_inspected() {
-    let here = tempfile::tempdir().expect("a directory");
-    drop(development_node(here.path()));
-    let namespace = ["--mount", "--map-root-user"];
-    if !succeeds(here.path(), "unshare", &[&namespace[..], &["true"]].concat()) {
-        return not_run("inspect on a read-only disk", "unshare cannot make a mount namespace");
-    }
-    let program = env!("CARGO_BIN_EXE_firstcome");
-    let script = format!(
-        "mount --bind data data && mount -o remount,bind,ro data && ! touch data/new 2>/dev/null &&
-         rm -f data/new && exec {program} inspect check --data-dir data"
-    );
-    let output = std::process::Command::new("unshare")
-        .args(namespace)
-        .args(["sh", "-c", &script])
-        .current_dir(here.path())
-        .output()
-        .expect("unshare runs");
-    assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
 }

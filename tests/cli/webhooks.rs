@@ -8,10 +8,10 @@ use std::thread;
 
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, one_unit, until};
 use crate::faults::{LONG_AGO, retry};
-use crate::node::serving;
-use crate::process::{code, firstcome, run, stderr, stdout};
+use crate::support::cluster::{Cluster, one_unit, until};
+use crate::support::process::{code, firstcome, run, stderr, stdout};
+use crate::support::serve::serving;
 
 const ALLOW_LOOPBACK: &[&str] = &["--set", "webhooks.private_networks=127.0.0.0/8"];
 

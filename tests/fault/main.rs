@@ -1,9 +1,7 @@
 //! A fault build from outside: `cargo test -p firstcome --features fault --test fault`.
 
-mod browser;
-mod markers;
-#[path = "../cli/process.rs"]
-mod process;
+#[path = "../support/mod.rs"]
+mod support;
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -15,8 +13,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::markers::{MARKERS, text_of};
-use crate::process::{Running, code, firstcome, run, stderr, stdout};
+use crate::support::markers::{MARKERS, text_of};
+use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
 
 /// How long a node may take to come up.
 const PATIENCE: Duration = Duration::from_secs(30);

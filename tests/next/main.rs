@@ -4,22 +4,16 @@
 //! This test is built with the feature, and so is the binary that belongs to it: it stands in for a
 //! later release (`domain/src/next`).
 
-#[path = "../cli/cluster.rs"]
-#[expect(dead_code, reason = "the other target uses more of it")]
-mod cluster;
-#[path = "../cli/http.rs"]
-#[expect(dead_code, reason = "the other target uses more of it")]
-mod http;
-#[path = "../cli/process.rs"]
-mod process;
+#[path = "../support/mod.rs"]
+mod support;
 
 use std::path::Path;
 
 use serde_json::json;
 
-use crate::cluster::{Cluster, one_unit, until};
-use crate::http::{Request, Response};
-use crate::process::{OWN, code, program, stderr, stdout};
+use crate::support::cluster::{Cluster, one_unit, until};
+use crate::support::http::{Request, Response};
+use crate::support::process::{OWN, code, program, stderr, stdout};
 
 const LONG_AGO: &str = "2026-01-01T00:00:00Z";
 
@@ -215,7 +209,7 @@ fn an_upgrade_can_be_rolled_back_until_it_is_finalized() {
         let url = format!("--url=http://{}", shop.cluster.api(0));
         let words: Vec<&str> = command.split(' ').chain([&*url, "--key-file=master.key"]).collect();
         until(text, || {
-            let output = process::run(shop.cluster.directory(), &words);
+            let output = support::process::run(shop.cluster.directory(), &words);
             (code(&output) == exit && stdout(&output).contains(text)).then_some(())
         });
     };

@@ -1,16 +1,15 @@
 //! A node that sends spans to a collector: `cargo test --features otlp --test otlp`.
 
-#[path = "../cli/process.rs"]
-#[expect(dead_code, reason = "the other tests need more of it")]
-mod process;
+#[path = "../support/mod.rs"]
+mod support;
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use serde_json::Value;
 
-use crate::process::{Running, firstcome, run, stdout};
+use crate::support::process::{Running, firstcome, run, stdout};
 
 /// A trace that is sampled, and one that is not.
 const SAMPLED: &str = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
@@ -74,8 +73,7 @@ fn a_sampled_request_is_a_span_of_its_trace_and_another_is_not() {
     ask(&address, token.trim(), OTHER);
     ask(&address, token.trim(), SAMPLED);
     // The last spans are sent when the node stops.
-    let id = node.0.id().to_string();
-    assert!(Command::new("kill").args(["-TERM", &id]).status().expect("kill runs").success());
+    node.signal("TERM");
     let (head, body) = take(&collector);
     assert!(head.starts_with("POST /v1/traces"), "{head}");
     let has = |bytes: &[u8]| body.windows(bytes.len()).any(|window| window == bytes);

@@ -1,4 +1,4 @@
-//! The judges judged, and the rules of the repository.
+//! Tests of the checkers and of the harness.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
@@ -8,5 +8,4 @@ mod regressions;
 mod rehearsal;
 mod search;
 mod shop;
-mod tidy;
 mod verdicts;

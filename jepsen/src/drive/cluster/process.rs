@@ -476,7 +476,8 @@ fn write_config(path: &Path, nodes: &str) -> anyhow::Result<()> {
 }
 
 fn signal(pid: u32, name: &str) -> anyhow::Result<()> {
-    let sent = Command::new("kill").args([name, &pid.to_string()]).status()?;
+    // The shell has `kill` built in; the program of that name is not on every machine.
+    let sent = Command::new("sh").args(["-c", &format!("kill {name} {pid}")]).status()?;
     ensure!(sent.success(), "cannot send {name} to process {pid}");
     Ok(())
 }

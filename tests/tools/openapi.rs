@@ -8,10 +8,10 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::http::{Request, Response};
-use crate::node::development_node;
-use crate::process::{Running, code, run, stderr, stdout};
-use crate::tools::{from_pypi, not_run, succeeds};
+use crate::install::{from_npm, from_pypi};
+use crate::support::http::{Request, Response};
+use crate::support::process::{Running, code, run, stderr, stdout};
+use crate::support::serve::development_node;
 
 const PASSWORD: &str = "correct horse battery";
 
@@ -145,13 +145,6 @@ fn never_found(address: &str) -> Vec<String> {
     seen.into_iter().filter(|(_, statuses)| only_404(statuses)).map(|(route, _)| route).collect()
 }
 
-/// Installs packages of npm in `node_modules`.
-fn from_npm(here: &Path, packages: &[&str]) -> Result<(), &'static str> {
-    let install = ["install", "--no-audit", "--no-fund", "--ignore-scripts", "--fetch-retries=0"];
-    let is_done = succeeds(here, "npm", &[&install, packages].concat());
-    if is_done { Ok(()) } else { Err("npm is missing, or cannot install it") }
-}
-
 /// Starts a node and saves its document.
 fn documented_node(here: &Path) -> (Running, String) {
     let (node, address) = development_node(here);
@@ -173,13 +166,9 @@ fn linters_find_nothing_in_the_document() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     drop(documented_node(here));
-    match from_pypi(here, &["openapi-spec-validator==0.9.0"]) {
-        Err(why) => not_run("openapi-spec-validator", why),
-        Ok(()) => drop(passes(here, "venv/bin/openapi-spec-validator openapi.json")),
-    }
-    if let Err(why) = from_npm(here, &["@redocly/cli@2.83.0", "@stoplight/spectral-cli@6.17.0"]) {
-        return not_run("redocly and spectral", why);
-    }
+    from_pypi(here, &["openapi-spec-validator==0.9.0"]);
+    passes(here, "venv/bin/openapi-spec-validator openapi.json");
+    from_npm(here, &["@redocly/cli@2.83.0", "@stoplight/spectral-cli@6.17.0"]);
     passes(here, "REDOCLY_TELEMETRY=off node_modules/.bin/redocly lint openapi.json");
     passes(here, "echo 'extends: [\"spectral:oas\"]' >rules.yaml");
     let spectral = "node_modules/.bin/spectral lint --ruleset rules.yaml";
@@ -206,9 +195,7 @@ fn a_client_generated_for_typescript_buys() {
     let here = tempfile::tempdir().expect("a directory");
     let packages = ["openapi-fetch@0.17.0", "openapi-typescript@7.13.0"];
     let compiler = ["typescript@5", "@types/node@20"];
-    if let Err(why) = from_npm(here.path(), &[packages, compiler].concat()) {
-        return not_run("a client in TypeScript", why);
-    }
+    from_npm(here.path(), &[packages, compiler].concat());
     let generate = "node_modules/.bin/openapi-typescript openapi.json --output api.ts";
     let compile = "node_modules/.bin/tsc --strict --module nodenext --target es2022 --types node";
     let generate = [generate, &format!("{compile} client.mts")];
@@ -218,9 +205,7 @@ fn a_client_generated_for_typescript_buys() {
 #[test]
 fn a_client_generated_for_python_buys() {
     let here = tempfile::tempdir().expect("a directory");
-    if let Err(why) = from_pypi(here.path(), &["openapi-python-client==0.29.1", "ruff==0.14.0"]) {
-        return not_run("a client in Python", why);
-    }
+    from_pypi(here.path(), &["openapi-python-client==0.29.1", "ruff==0.14.0"]);
     let settings = r#"{"content_type_overrides": {"text/csv": "application/octet-stream"}}"#;
     let generate = "PATH=$PWD/venv/bin:$PATH openapi-python-client generate --path openapi.json \
                     --config client.json --meta none --output-path firstcome_client";
@@ -232,9 +217,7 @@ fn a_client_generated_for_python_buys() {
 fn schemathesis_finds_the_node_as_its_document_describes_it() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
-    if let Err(why) = from_pypi(here, &["schemathesis==4.32.5"]) {
-        return not_run("schemathesis", why);
-    }
+    from_pypi(here, &["schemathesis==4.32.5"]);
     let (_node, address) = documented_node(here);
     let token = stdout(&run(here, &["token", "--role", "admin"])).trim().to_owned();
     let mut shop = Shop { address: &address, token };

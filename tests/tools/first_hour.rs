@@ -1,27 +1,22 @@
 //! `docs/first-hour.md`: every command of it, in its order, prints what the page says.
 
 use std::net::TcpListener;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
-use crate::cluster::until;
-use crate::http::Request;
-use crate::node::EXAMPLE_PORTS;
-use crate::process::Running;
-use crate::tools::{not_run, succeeds};
-use crate::transcript::{Shell, Step, steps, terminal};
+use crate::install::require;
+use crate::support::cluster::until;
+use crate::support::http::Request;
+use crate::support::process::Running;
+use crate::support::transcript::{Shell, Step, steps, terminal};
 
 #[test]
 fn every_command_of_the_first_hour_prints_what_the_page_says() {
-    let _ports = EXAMPLE_PORTS.lock();
     for port in [7400, 8081, 8082, 8083, 9091, 9092, 9093] {
-        if TcpListener::bind(("127.0.0.1", port)).is_err() {
-            return not_run("docs/first-hour.md", &format!("port {port} is in use"));
-        }
+        let is_free = TcpListener::bind(("127.0.0.1", port)).is_ok();
+        assert!(is_free, "the page uses port {port}: stop what listens there");
     }
+    require("curl --version", "curl");
     let here = tempfile::tempdir().expect("a directory");
-    if !succeeds(here.path(), "curl", &["--version"]) {
-        return not_run("docs/first-hour.md", "curl is missing");
-    }
     let mut shell = Shell::open(here.path());
     let mut node: Option<Running> = None;
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/first-hour.md");
@@ -33,8 +28,7 @@ fn every_command_of_the_first_hour_prints_what_the_page_says() {
             continue;
         }
         if let Some(mut node) = node.take() {
-            let id = node.0.id().to_string();
-            assert!(Command::new("kill").args(["-INT", &id]).status().expect("kill").success());
+            node.signal("INT");
             assert_eq!(node.0.wait().expect("it ends").code(), Some(0));
         }
         let mut started = terminal("bash", here.path());

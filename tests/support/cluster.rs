@@ -4,13 +4,13 @@ use std::fs::{File, OpenOptions};
 use std::hash::{BuildHasher as _, RandomState};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::http::{Request, Response};
-use crate::process::{OWN, Running, code, program, run, stderr, stdout};
+use crate::support::http::{Request, Response};
+use crate::support::process::{OWN, Running, code, program, run, signal, stderr, stdout};
 
 /// Longest wait for a node to become ready, or for the effect of a fault, on a busy machine.
 pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
@@ -193,8 +193,7 @@ impl Cluster {
         let ids = at.iter().filter_map(|at| self.nodes[*at].process.as_ref());
         let ids: Vec<String> = ids.map(|process| process.0.id().to_string()).collect();
         assert_eq!(ids.len(), at.len(), "not all of these nodes are running");
-        let sent = Command::new("kill").arg(format!("-{name}")).args(&ids).status();
-        assert!(sent.expect("kill runs").success(), "SIG{name} to {at:?}");
+        assert!(signal(name, &ids), "SIG{name} to {at:?}");
         if name == "STOP" {
             // `kill` returns before the signal takes effect: a thread on another core may still be
             // running.

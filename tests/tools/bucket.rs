@@ -4,22 +4,17 @@ use std::fs::{self, File};
 use std::net::TcpStream;
 use std::process::Stdio;
 
-use crate::backup::backup;
-use crate::cluster::{free_ports, until};
-use crate::node::SERVE;
-use crate::process::{Running, code, firstcome, program, stderr, stdout};
-use crate::tools::{from_pypi, not_run, succeeds};
+use crate::install::from_pypi;
+use crate::support::cluster::{free_ports, until};
+use crate::support::process::{Running, code, firstcome, ok, program, stderr, stdout};
+use crate::support::serve::SERVE;
 
 #[test]
 fn a_bucket_gets_backups_once_it_exists_and_keeps_the_newest() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
-    let is_installed = succeeds(here, "python3", &["-c", "import moto.server"]);
-    if !is_installed && let Err(why) = from_pypi(here, &["moto[s3]==5.2.1", "flask", "flask-cors"])
-    {
-        return not_run("backups to a bucket", why);
-    }
-    let python = if is_installed { "python3" } else { "venv/bin/python" };
+    from_pypi(here, &["moto[s3]==5.2.1", "flask", "flask-cors"]);
+    let python = "venv/bin/python";
     let port = free_ports(1)[0];
     let mut moto = program(python, here, &["-m", "moto.server", "-p", &port.to_string()]);
     let _moto = Running(moto.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("moto"));
@@ -56,7 +51,6 @@ fn a_bucket_gets_backups_once_it_exists_and_keeps_the_newest() {
     assert!(keys.contains(foreign), "{keys}");
     let own = keys.matches("eu/dev.").count();
     assert!((2..=3).contains(&own), "two, and perhaps one that is new: {keys}");
-    let (exit, shown) = backup(here, &["verify", "newest"]);
-    assert_eq!(exit, 0, "{shown}");
+    ok(here, "backup verify newest");
     assert!(!log().contains("X-Amz"), "a signed URL is in the log");
 }

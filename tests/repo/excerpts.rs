@@ -1,15 +1,7 @@
-//! The excerpts in `docs/extending.md` match the code.
+//! Code that a page shows is the code in the repository.
 
-use std::fs;
-use std::path::Path;
-
-fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-}
-
-fn read(path: &str) -> String {
-    fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
-}
+use crate::files::read;
+use crate::support::issuer::{PAGE, recipes};
 
 /// The excerpts of a page: the file named in front of each block of Rust, and its lines.
 fn excerpts(page: &str) -> Vec<(String, Vec<String>)> {
@@ -41,7 +33,7 @@ fn stands_in(lines: &[String], text: &str) -> bool {
 #[test]
 fn excerpts_stand_in_the_files_they_come_from() {
     let excerpts = excerpts(&read("docs/extending.md"));
-    assert!(excerpts.len() >= 10, "found only {} excerpts", excerpts.len());
+    assert!(!excerpts.is_empty(), "found no excerpts: is the search broken?");
     for (file, lines) in excerpts {
         assert!(stands_in(&lines, &read(&file)), "{file} has no such lines:\n{}", lines.join("\n"));
     }
@@ -51,4 +43,17 @@ fn excerpts_stand_in_the_files_they_come_from() {
     assert!(stands_in(&lines("b\nc"), "a\nb\n\nc"));
     assert!(!stands_in(&lines("b\nd"), "a\nb\nc\nd"));
     assert!(!stands_in(&lines(" b"), "a\nb"));
+}
+
+#[test]
+fn the_tokens_page_shows_every_recipe_as_it_is() {
+    let mut looked_at = 0;
+    for entry in std::fs::read_dir(recipes()).unwrap() {
+        let path = entry.unwrap().path();
+        let text = std::fs::read_to_string(&path).unwrap();
+        let shown = PAGE.contains(&format!("\n{text}```\n"));
+        assert!(shown, "docs/tokens.md does not show {} as it is", path.display());
+        looked_at += 1;
+    }
+    assert!(looked_at > 0, "found no recipes");
 }

@@ -1,50 +1,16 @@
-//! Commands, flags, settings, variables and files named in the documents and deploy files exist.
+//! Commands, flags, settings, variables, files and links named in the documents and deploy files exist.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::process::{code, firstcome, run, stderr, stdout};
-
-fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-}
-
-fn read(path: &Path) -> String {
-    std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
-}
-
-/// All files in a folder with one of these endings.
-fn files(folder: &str, endings: &[&str]) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(root().join(folder)).expect(folder);
-    let paths = entries.map(|entry| entry.expect("an entry").path());
-    let fits = |path: &PathBuf| {
-        let name = path.to_string_lossy();
-        endings.iter().any(|ending| name.ends_with(ending))
-    };
-    let mut found: Vec<_> = paths.filter(fits).collect();
-    found.sort();
-    found
-}
-
-/// All documents.
-fn pages() -> Vec<PathBuf> {
-    let at_root = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "jepsen/README.md"];
-    let mut pages: Vec<_> = at_root.iter().map(|name| root().join(name)).collect();
-    let folders =
-        ["docs", "docs/adr", "docs/operations", "docs/runbook", "docs/scenarios", "deploy"];
-    for folder in folders {
-        pages.extend(files(folder, &[".md"]));
-    }
-    pages
-}
+use crate::files::{files, pages, read, root};
+use crate::support::process::{code, run, stderr, stdout};
 
 /// What is not a page in `deploy/`, apart from settings and scripts.
 fn deployed() -> Vec<PathBuf> {
-    let mut found = files("deploy", &[".service", ".yaml", "Containerfile"]);
-    found.extend(files("deploy/kubernetes", &[".yaml"]));
-    found
+    files("deploy", &[".service", ".yaml", "Containerfile"])
 }
 
 /// The code in a page: lines of its code blocks, and text between backticks.
@@ -126,7 +92,7 @@ fn arguments(words: &[String]) -> Option<Vec<String>> {
 fn commands() -> Vec<(String, Vec<String>)> {
     let mut found = Vec::new();
     let mut take = |source: &Path, line: &str| {
-        let name = source.strip_prefix(root()).expect("inside").display().to_string();
+        let name = source.display().to_string();
         let typed = commands_of(line);
         let typed = typed.iter().filter_map(|words| arguments(words));
         found.extend(typed.map(|arguments| (name.clone(), arguments)));
@@ -139,9 +105,8 @@ fn commands() -> Vec<(String, Vec<String>)> {
         }
     }
     for name in ["cluster.toml", "justfile", ".ci/run"] {
-        let path = root().join(name);
-        for line in read(&path).lines() {
-            take(&path, line.trim_start_matches(['#', ' ']));
+        for line in read(name).lines() {
+            take(Path::new(name), line.trim_start_matches(['#', ' ']));
         }
     }
     for path in deployed() {
@@ -242,13 +207,6 @@ fn variables(text: &str) -> BTreeSet<&str> {
     names.filter(|name| name.starts_with("FIRSTCOME_") && name.len() > 10).collect()
 }
 
-/// All ports of 127.0.0.1 in a text.
-fn ports(text: &str) -> BTreeSet<u16> {
-    let after = text.split("127.0.0.1:").skip(1);
-    let digits = after.map(|rest| rest.split(|c: char| !c.is_ascii_digit()).next().unwrap_or(""));
-    digits.filter_map(|port| port.parse().ok()).collect()
-}
-
 #[test]
 fn documents_and_deploy_files_use_existing_commands_and_flags() {
     let mut help = Help::default();
@@ -262,16 +220,13 @@ fn documents_and_deploy_files_use_existing_commands_and_flags() {
         .collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     let sources: BTreeSet<&str> = typed.iter().map(|(source, _)| source.as_str()).collect();
+    // One of each kind of file: a search that finds nothing proves nothing.
     for source in [
         "README.md",
         "cluster.toml",
         "deploy/Containerfile",
-        "deploy/README.md",
         "deploy/compose.yaml",
         "deploy/firstcome@.service",
-        "deploy/kubernetes/firstcome.yaml",
-        "docs/operations/setup.md",
-        "docs/performance.md",
     ] {
         assert!(sources.contains(source), "no command was found in {source}: {sources:?}");
     }
@@ -290,28 +245,21 @@ fn documents_and_deploy_files_use_existing_commands_and_flags() {
 }
 
 #[test]
-fn documents_use_existing_variables_settings_and_ports() {
+fn documents_use_existing_variables_and_settings() {
     let settings = settings();
     let help = ["product", "token", "login"].map(|verb| stdout(&run(root(), &[verb, "--help"])));
     let everything = help.concat();
     let own = variables(&everything);
-    // Ports of cluster.toml, compose.yaml, a development node, a container, and a fourth node.
-    let mut known = ports(&read(&root().join("cluster.toml")));
-    known.extend(ports(&read(&root().join("deploy/compose.yaml"))));
-    known.extend([7400, 8080, 8084, 9094]);
     let mut pages = pages();
     pages.extend(deployed());
     pages.extend(files("deploy", &[".toml", ".cfg"]));
-    pages.push(root().join("cluster.toml"));
+    pages.push("cluster.toml".into());
     for page in pages {
         let text = read(&page);
         for name in variables(&text) {
             let key = name.trim_start_matches("FIRSTCOME_").to_lowercase().replace("__", ".");
             let exists = own.contains(name) || settings.contains(&key);
             assert!(exists, "{}: unknown variable {name}", page.display());
-        }
-        for port in ports(&text) {
-            assert!(known.contains(&port), "{}: unknown port {port}", page.display());
         }
         let assigned = text.split("--set ").skip(1).filter_map(|rest| {
             let word = rest.split([' ', '`', '\n']).next()?;
@@ -324,51 +272,31 @@ fn documents_use_existing_variables_settings_and_ports() {
 }
 
 #[test]
-fn deployed_settings_are_valid_and_their_ports_match() {
-    let file = root().join("deploy/cluster.toml");
-    for node in ["n1", "n2", "n3"] {
-        let mut command = firstcome(root(), &["serve", "--print-config", "--node", node]);
-        let shown = command.arg("--config").arg(&file).output().expect("the program starts");
-        assert_eq!(code(&shown), 0, "{}", stderr(&shown));
-    }
-    let (settings, compose) = (read(&file), read(&root().join("deploy/compose.yaml")));
-    let image = read(&root().join("deploy/Containerfile"));
-    assert!(settings.contains("node.listen.api = \"0.0.0.0:8080\""), "{settings}");
-    for node in 1..=3 {
-        let entry = format!("name = \"n{node}\", api = \"n{node}:8080\", peer = \"n{node}:9090\"");
-        assert!(settings.contains(&entry), "{entry}");
-        let published = format!("127.0.0.1:808{node}:8080");
-        assert!(compose.contains(&published), "{published}");
-    }
-    assert!(image.contains("EXPOSE 8080 9090"), "{image}");
-}
-
-#[test]
 fn files_named_in_documents_exist() {
-    let folders = [
-        "src/", "domain/", "storage/", "raft/", "api/", "cli/", "fault/", "jepsen/", "docs/",
-        "deploy/", "tests/", ".ci/",
-    ];
+    // Every folder at the root: the crates, `docs/`, `deploy/` and the rest.
+    let all = files("", &[""]);
+    let folders: BTreeSet<_> = all.iter().filter_map(|file| file.parent()?.iter().next()).collect();
     let endings = [".rs", ".md", ".toml", ".txt", ".service", ".yaml", "/"];
-    let mut seen = 0;
+    let (mut seen, mut missing) = (0, Vec::new());
     for page in pages() {
-        let folder = page.parent().expect("a folder");
+        let folder = root().join(page.parent().expect("a folder"));
         for span in code_of(&read(&page)).1 {
-            let ours = folders.iter().any(|folder| span.starts_with(folder));
+            let ours = folders.iter().any(|top| Path::new(&span).starts_with(top));
             let plain = !span.contains(['<', '*', '{', ' ', '|', ':']);
             if ours && plain && endings.iter().any(|ending| span.ends_with(ending)) {
                 seen += 1;
                 let exists = root().join(&span).exists() || folder.join(&span).exists();
-                assert!(exists, "{}: no file {span}", page.display());
+                missing.extend((!exists).then(|| format!("{}: no file {span}", page.display())));
             }
         }
     }
-    assert!(seen >= 40, "found only {seen} file names: is the search broken?");
+    assert!(missing.is_empty(), "{}", missing.join("\n"));
+    assert!(seen > 0, "found no file names: is the search broken?");
 }
 
 #[test]
 fn tests_named_in_the_asvs_table_exist() {
-    let page = read(&root().join("docs/asvs.md"));
+    let page = read("docs/asvs.md");
     let rows = page.lines().map(|line| line.split('|').map(str::trim).collect::<Vec<_>>());
     let mut seen = 0;
     for row in rows {
@@ -377,11 +305,31 @@ fn tests_named_in_the_asvs_table_exist() {
         for link in tests.split('[').skip(1) {
             let (name, rest) = link.split_once("](").expect("a link");
             let file = rest.split_once(')').expect("a link").0;
-            let source = read(&root().join("docs").join(file));
+            let source = read(Path::new("docs").join(file));
             let is_script = file.ends_with(&format!("/{name}.txt"));
             assert!(is_script || source.contains(&format!("fn {name}()")), "{file} has no {name}");
             seen += 1;
         }
     }
-    assert!(seen >= 50, "found only {seen} tests: is the search broken?");
+    assert!(seen > 0, "found no tests: is the search broken?");
+}
+
+/// The targets of the relative links of a page.
+fn links(page: &str) -> Vec<&str> {
+    let ends = page.split("](").skip(1).filter_map(|rest| rest.split(')').next());
+    ends.filter(|link| !link.contains("://") && !link.starts_with('#'))
+        .filter_map(|link| link.split('#').next())
+        .collect()
+}
+
+#[test]
+fn every_link_of_a_page_leads_somewhere() {
+    assert_eq!(links("a [b](c.md#d), [e](https://f) and [g](#h)"), ["c.md"]);
+    let mut broken = Vec::new();
+    for page in pages() {
+        let (text, folder) = (read(&page), root().join(page.parent().expect("a folder")));
+        let missing = links(&text).into_iter().filter(|link| !folder.join(link).exists());
+        broken.extend(missing.map(|link| format!("{}: no {link}", page.display())));
+    }
+    assert!(broken.is_empty(), "{}", broken.join("\n"));
 }

@@ -46,10 +46,32 @@ pub(crate) fn stderr(output: &Output) -> String {
 /// A process that is killed when the test is over.
 pub(crate) struct Running(pub(crate) Child);
 
+impl Running {
+    /// Sends it a signal such as `TERM`.
+    pub(crate) fn signal(&self, name: &str) {
+        assert!(signal(name, &[self.0.id().to_string()]), "cannot send SIG{name}");
+    }
+}
+
 impl Drop for Running {
     fn drop(&mut self) {
         // An error means that it has already exited.
         drop(self.0.kill());
         drop(self.0.wait());
     }
+}
+
+/// Runs a command line whose words have no spaces. It must succeed; returns its standard output.
+#[track_caller]
+pub(crate) fn ok(directory: &Path, line: &str) -> String {
+    let output = run(directory, &line.split(' ').collect::<Vec<_>>());
+    assert_eq!(code(&output), 0, "{line}: {}{}", stdout(&output), stderr(&output));
+    stdout(&output)
+}
+
+/// Sends a signal such as `TERM` to processes; returns whether all of them got it.
+pub(crate) fn signal(name: &str, ids: &[String]) -> bool {
+    // The shell has `kill` built in; the program of that name is not on every machine.
+    let sent = Command::new("sh").args(["-c", "kill -s \"$0\" \"$@\"", name]).args(ids).output();
+    sent.expect("sh runs").status.success()
 }

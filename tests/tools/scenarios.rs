@@ -1,11 +1,11 @@
-//! The scenarios of docs/scenarios that need programs of others, as their readers run them.
+//! The scenarios of docs/scenarios that need third-party programs, as their readers run them.
 
 use std::path::Path;
 use std::process::Command;
 
-use crate::node::development_node;
-use crate::process::{OWN, code, run, stderr, stdout};
-use crate::tools::{not_run, succeeds};
+use crate::install::{from_npm, from_pypi};
+use crate::support::process::{OWN, code, run, stderr, stdout};
+use crate::support::serve::development_node;
 
 /// The path of a scenario.
 fn scenario(name: &str) -> String {
@@ -16,11 +16,7 @@ fn scenario(name: &str) -> String {
 fn the_postman_collection_goes_from_sign_up_to_a_return() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
-    let install = "install --no-audit --no-fund --ignore-scripts --fetch-retries=0 newman@6";
-    let install: Vec<_> = install.split(' ').collect();
-    if !succeeds(here, "npm", &install) {
-        return not_run("the Postman collection", "npm is missing, or cannot install newman");
-    }
+    from_npm(here, &["newman@6"]);
     let (_node, address) = development_node(here);
     let bin = Path::new(OWN).parent().expect("a directory").display().to_string();
     let path = std::env::var("PATH").unwrap_or_default();
@@ -37,13 +33,7 @@ fn the_postman_collection_goes_from_sign_up_to_a_return() {
 fn the_locust_file_sells_every_unit_once() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
-    if !succeeds(here, "python3", &["-m", "venv", "venv"]) {
-        return not_run("the Locust file", "python3 with venv is missing");
-    }
-    let install = ["-m", "pip", "install", "--quiet", "--retries=0", "locust==2.48.0"];
-    if !succeeds(here, "venv/bin/python", &install) {
-        return not_run("the Locust file", "pip cannot install locust");
-    }
+    from_pypi(here, &["locust==2.48.0"]);
     let (_node, address) = development_node(here);
     let token = stdout(&run(here, &["token", "--role", "admin"])).trim().to_owned();
     let mut command = Command::new(here.join("venv/bin/locust"));

@@ -3,9 +3,12 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
 use std::process::{ChildStdin, ChildStdout, Command, Stdio};
+use std::sync::atomic::{AtomicU8, Ordering};
 
-use crate::process::{OWN, Running, program};
+use crate::support::process::{OWN, Running, program};
 
+/// The folder of the runbook.
+pub(crate) const RUNBOOK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/runbook");
 /// Comes after the output of each command.
 const END: &str = "-- end of output --";
 
@@ -93,4 +96,26 @@ pub(crate) fn terminal(name: &str, directory: &Path) -> Command {
     let mut command = program(name, directory, &[]);
     command.env("PATH", format!("{own}:{}", std::env::var("PATH").unwrap_or_default()));
     command
+}
+
+/// A loopback address that no other test uses, so that all can have the ports of the pages.
+pub(crate) fn own_host() -> String {
+    static NEXT: AtomicU8 = AtomicU8::new(1);
+    let [.., high, low] = std::process::id().to_be_bytes();
+    format!("127.{}.{low}.{}", high | 1, NEXT.fetch_add(1, Ordering::Relaxed))
+}
+
+/// Rehearses the page of the runbook that a test is named after, on a cluster of its own.
+pub(crate) fn rehearse(test: &str) {
+    let (here, host) = (tempfile::tempdir().expect("a directory"), own_host());
+    let page = Path::new(RUNBOOK).join(test.replace('_', "-")).with_extension("md");
+    let page = std::fs::read_to_string(page).expect("the page").replace("127.0.0.1", &host);
+    let mut shell = Shell::open(here.path());
+    shell.check(&format!("LOOPBACK={host}; source '{RUNBOOK}/rehearsal.sh'"), "");
+    let steps = steps(&page);
+    assert!(!steps.is_empty(), "the page has no commands");
+    for step in steps {
+        shell.check(&step.command, &step.printed);
+    }
+    shell.run("finish");
 }

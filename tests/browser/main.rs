@@ -1,0 +1,21 @@
+//! The shop and the console in chromium, on three nodes of the fault build. The steps are in `main.js`.
+
+#[path = "../support/mod.rs"]
+mod support;
+
+use std::path::Path;
+
+use crate::support::process::{OWN, code, program, stderr, stdout};
+
+/// What `run.sh` ends with if chromium, npm or a package is missing.
+const UNAVAILABLE: i32 = 69;
+
+#[test]
+fn buyers_and_staff_get_through_a_sale_whose_leader_dies() {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/browser/run.sh");
+    let kept = Path::new(env!("CARGO_TARGET_TMPDIR"));
+    let ran = program(script, kept, &["main", OWN, "screenshots"]).output().expect("it starts");
+    let printed = stdout(&ran) + &stderr(&ran);
+    assert_ne!(code(&ran), UNAVAILABLE, "install chromium, nodejs and npm: {printed}");
+    assert_eq!(code(&ran), 0, "{printed}");
+}

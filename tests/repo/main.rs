@@ -1,0 +1,9 @@
+//! What the documents name exists: commands, settings, metrics, files, links and code.
+
+mod documents;
+mod excerpts;
+mod files;
+mod manifests;
+mod monitoring;
+#[path = "../support/mod.rs"]
+mod support;

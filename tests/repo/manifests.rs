@@ -1,0 +1,49 @@
+//! No manifest turns on the fault build by accident.
+
+use std::collections::BTreeSet;
+
+use crate::files::{files, read};
+
+/// The fault build must be requested by name: no dependency and no default feature may enable it,
+/// in any manifest.
+#[test]
+fn only_the_feature_of_the_root_package_makes_a_fault_build() {
+    let allowed = [
+        ("Cargo.toml", "fault = [\"firstcome-fault/armed\", \"firstcome-storage/volatile\"]"),
+        ("Cargo.toml", "required-features = [\"fault\"]"),
+        ("Cargo.toml", "name = \"fault\""),
+        ("fault/Cargo.toml", "armed = [\"dep:serde_json\"]"),
+        ("storage/Cargo.toml", "volatile = []"),
+        // A workspace of its own, which no release is built from.
+        (
+            "jepsen/sim/Cargo.toml",
+            "firstcome-fault = { path = \"../../fault\", features = [\"armed\"] }",
+        ),
+    ];
+    let mut seen = BTreeSet::new();
+    for path in files("", &["Cargo.toml"]) {
+        let (name, text) = (path.display().to_string(), read(&path));
+        for line in text.lines().filter(|line| turns_faults_on(line)) {
+            let known = allowed.contains(&(name.as_str(), line));
+            assert!(known, "{name} must not turn on the fault build: {line}");
+            seen.insert(line.to_owned());
+        }
+    }
+    assert_eq!(seen.len(), allowed.len(), "the feature is where it was");
+    assert!(turns_faults_on("firstcome-fault = { workspace = true, features = [\"armed\"] }"));
+    assert!(turns_faults_on("default = [\"fault\"]"));
+    assert!(!turns_faults_on("firstcome-fault = { workspace = true }"));
+}
+
+/// Whether a line of a manifest, without its comment, names a feature of the fault build.
+fn turns_faults_on(line: &str) -> bool {
+    let line = line.split('#').next().unwrap_or_default();
+    let parts: Vec<&str> = line.split('"').collect();
+    let is_path = |before: &str| before.trim_end().ends_with("path =");
+    let mut quoted = parts.chunks(2).filter(|pair| pair.len() == 2 && !is_path(pair[0]));
+    let key = line.split('=').next().unwrap_or_default().trim();
+    let names = ["armed", "fault", "volatile"];
+    let is_feature = |text: &str| names.contains(&text.rsplit('/').next().unwrap_or(text));
+    let is_member = key == "members";
+    names.contains(&key) || (!is_member && quoted.any(|pair| is_feature(pair[1])))
+}

@@ -1,0 +1,112 @@
+//! A node that accepts tokens of a shop's own issuer, set up as docs/tokens.md says.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use serde_json::json;
+
+use crate::support::http::{Request, Response};
+use crate::support::process::{Running, firstcome, stdout};
+use crate::support::serve::serving;
+
+pub(crate) const PAGE: &str = include_str!("../../docs/tokens.md");
+/// The user `alice` of the issuer that all recipes name, as the page says.
+pub(crate) const ALICE: &str = "usr_0651DA7N9WHKH8KRPKGSAMDZ35";
+pub(crate) const MASTER_KEY: &str = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
+/// The ports are overridden.
+pub(crate) const NODE: &str = "cluster.nodes = [{ name = \"n1\", api = \"127.0.0.1:8081\", \
+                    peer = \"127.0.0.1:9091\" }]\n";
+pub(crate) const SERVE: &[&str] =
+    &["serve", "--config", "c.toml", "--node", "n1", "--listen", "127.0.0.1:0", "--bootstrap"];
+
+/// For a change of a key file to be noticed. It takes 2 s.
+const NOTICED_MAX: Duration = Duration::from_secs(30);
+
+pub(crate) fn recipes() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/tokens")
+}
+
+/// The settings that the page shows for this algorithm.
+pub(crate) fn settings(algorithm: &str) -> &'static str {
+    let wanted = format!("algorithms = [\"{algorithm}\"]");
+    let blocks = PAGE.split("```toml\n").skip(1).filter_map(|rest| rest.split("```").next());
+    let mut blocks = blocks.filter(|block| block.contains(&wanted));
+    blocks.next().unwrap_or_else(|| panic!("docs/tokens.md shows no {wanted}"))
+}
+
+/// A node of its own, with the settings of the page, in a directory with the keys of a recipe.
+pub(crate) struct Shop<'d> {
+    dir: &'d Path,
+    address: String,
+    _node: Running,
+}
+
+impl<'d> Shop<'d> {
+    /// With the settings that the page shows for this algorithm.
+    pub(crate) fn open(dir: &'d Path, algorithm: &str) -> Self {
+        Self::start(dir, settings(algorithm), None)
+    }
+
+    /// With these settings, trusting the authorities in this file.
+    pub(crate) fn start(dir: &'d Path, settings: &str, authorities: Option<&Path>) -> Self {
+        std::fs::write(dir.join("c.toml"), format!("{NODE}{settings}")).expect("the file");
+        let mut command = firstcome(dir, SERVE);
+        command.args(["--set", "node.listen.peer=127.0.0.1:0", "--set", "log.format=json"]);
+        command.env("FIRSTCOME_MASTER_KEY", MASTER_KEY);
+        command.envs(authorities.map(|file| ("SSL_CERT_FILE", file)));
+        let (node, address, _log) = serving(command);
+        Self { dir, address, _node: node }
+    }
+
+    /// Waits until a token is accepted.
+    pub(crate) fn comes_to_accept(&self, token: &str) {
+        let deadline = Instant::now() + NOTICED_MAX;
+        while self.orders(token).status != 200 {
+            assert!(Instant::now() < deadline, "the key is not used after {NOTICED_MAX:?}");
+            std::thread::yield_now();
+        }
+    }
+
+    pub(crate) fn orders(&self, token: &str) -> Response {
+        Request::get("/v1/orders").by(token).send(&self.address).expect("an answer")
+    }
+
+    /// A purchase with the token of a customer; returns the order.
+    pub(crate) fn buy(&self, token: &str) -> Response {
+        let admin = Command::new(crate::support::process::OWN)
+            .args(["token", "--role", "admin"])
+            .current_dir(self.dir)
+            .env("FIRSTCOME_MASTER_KEY", MASTER_KEY)
+            .output()
+            .expect("the program starts");
+        let admin = stdout(&admin).trim().to_owned();
+        let product = json!({
+            "name": "Lamp", "description": "A lamp.", "stock": 5, "no_shipping": true,
+            "price": { "amount": 15000, "currency": "KRW" },
+        });
+        let product = Request::post("/v1/admin/products", &product.to_string())
+            .by(&admin)
+            .key("product")
+            .send(&self.address)
+            .expect("an answer");
+        assert_eq!(product.status, 201, "{product:?}");
+        let order = json!({ "lines": [{ "product_id": product.text("id"), "quantity": 1 }] });
+        let order = order.to_string();
+        Request::post("/v1/orders", &order).by(token).key("o").send(&self.address).expect("one")
+    }
+
+    /// Checks that a token of a recipe makes `alice` a customer, and nothing more.
+    pub(crate) fn accepts_as_alice(&self, token: &str) {
+        let order = self.buy(token);
+        assert_eq!(order.status, 201, "{order:?}");
+        assert_eq!(order.text("customer_id"), ALICE);
+        let staff = Request::get("/v1/admin/orders").by(token).send(&self.address);
+        let staff = staff.expect("an answer");
+        assert_eq!((staff.status, staff.text("code")), (403, "permission_denied"));
+        let changed = format!("{}x", &token[..token.len() - 8]);
+        let refused = self.orders(&changed);
+        assert_eq!((refused.status, refused.text("code")), (401, "token_invalid"));
+        assert!(refused.text("detail").contains("signature"), "{refused:?}");
+    }
+}

@@ -1,0 +1,13 @@
+//! What the test targets of this package share. Each includes this file by its path.
+
+#![allow(dead_code, reason = "each target uses a part of it")]
+
+pub(crate) mod certs;
+pub(crate) mod cluster;
+pub(crate) mod http;
+pub(crate) mod issuer;
+pub(crate) mod markers;
+pub(crate) mod metrics;
+pub(crate) mod process;
+pub(crate) mod serve;
+pub(crate) mod transcript;

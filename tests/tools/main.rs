@@ -1,0 +1,14 @@
+//! Tests that need third-party tools: `cargo test --workspace --test tools`. docs/testing.md lists them.
+
+mod bucket;
+mod curl;
+mod deploy;
+mod first_hour;
+mod install;
+mod openapi;
+mod prometheus;
+mod runbook;
+mod scenarios;
+#[path = "../support/mod.rs"]
+mod support;
+mod tokens;

@@ -1,0 +1,51 @@
+//! The rehearsals of `docs/runbook` that need python3, curl or a mount namespace.
+
+use crate::install::require;
+use crate::support::process::{code, stderr, stdout};
+use crate::support::serve::development_node;
+use crate::support::transcript::{RUNBOOK, own_host, rehearse, terminal};
+
+/// Arguments of `unshare` for a mount namespace, which need no root.
+const NAMESPACE: [&str; 2] = ["--mount", "--map-root-user"];
+
+fn require_namespaces() {
+    let line = format!("unshare {} true", NAMESPACE.join(" "));
+    require(&line, "util-linux, and allow user namespaces");
+}
+
+#[test]
+fn mail_held() {
+    require("python3 --version", "python3");
+    require("curl --version", "curl");
+    rehearse("mail_held");
+}
+
+#[test]
+fn nothing_is_lost_when_one_two_and_three_disks_are_full_to_the_last_byte() {
+    let here = tempfile::tempdir().expect("a directory");
+    require_namespaces();
+    let mut script = terminal("unshare", here.path());
+    script.args(NAMESPACE).args(["bash", "-c", include_str!("full_disks.sh")]);
+    let output = script.env("LOOPBACK", own_host()).env("RUNBOOK", RUNBOOK).output().expect("bash");
+    assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
+}
+
+/// Evidence is mounted so that nobody changes it.
+#[test]
+fn a_directory_on_a_read_only_disk_can_be_inspected() {
+    let here = tempfile::tempdir().expect("a directory");
+    drop(development_node(here.path()));
+    require_namespaces();
+    let program = env!("CARGO_BIN_EXE_firstcome");
+    let script = format!(
+        "mount --bind data data && mount -o remount,bind,ro data && ! touch data/new 2>/dev/null &&
+         rm -f data/new && exec {program} inspect check --data-dir data"
+    );
+    let output = std::process::Command::new("unshare")
+        .args(NAMESPACE)
+        .args(["sh", "-c", &script])
+        .current_dir(here.path())
+        .output()
+        .expect("unshare runs");
+    assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
+}
