@@ -4,6 +4,10 @@
 check:
     .ci/run
 
+# Format, clippy and the tests that need no other tools: for each commit.
+quick:
+    .ci/run --quick
+
 # Applies clippy's automatic fixes and formats the code.
 fix:
     cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged && cargo fmt --all
@@ -11,6 +15,10 @@ fix:
 # Runs the tests only.
 test:
     cargo test --workspace
+
+# Runs the tests that need third-party tools: docs/testing.md lists them.
+test-tools:
+    cargo test --workspace --test tools
 
 # Starts three nodes on this machine, runs a sale with the leader killed, and keeps the nodes up.
 cluster:
