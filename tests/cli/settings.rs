@@ -4,7 +4,10 @@ use std::path::Path;
 
 use serde_json::Value;
 
+use crate::support::cluster::until;
+use crate::support::http::Request;
 use crate::support::process::{code, firstcome, run, stderr, stdout};
+use crate::support::serve::serving;
 
 const EXAMPLE: &str = include_str!("../../cluster.toml");
 
@@ -379,11 +382,13 @@ fn production_refuses_each_dev_setting() {
     assert_eq!(refused(&all, None).matches("\n  - ").count(), 4, "all at once");
     assert!(!here.path().join("data").exists(), "a refused start must leave no files");
 
-    let (node, address, _log) =
-        crate::support::serve::serving(serve(&["--listen=127.0.0.1:0"], key));
+    let (node, address, _log) = serving(serve(&["--listen=127.0.0.1:0"], key));
+    until("the node is ready", || {
+        Request::get("/readyz").send(&address).ok().filter(|answer| answer.status == 200)
+    });
     let token = run(here.path(), &["token", "--role", "admin", "--key-file", "master.key"]);
     let token = stdout(&token);
-    let answer = crate::support::http::Request::get("/v1/cluster").by(token.trim()).send(&address);
+    let answer = Request::get("/v1/cluster").by(token.trim()).send(&address);
     assert_eq!(answer.expect("an answer").status, 401);
     drop(node);
 }
