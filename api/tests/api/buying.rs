@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::site::Site;
+pub(crate) use crate::site::path;
 
 #[tokio::test]
 async fn a_purchase_has_the_documented_shape() {
@@ -228,10 +229,6 @@ async fn disclosure_hides_stock_from_customers_only() {
     assert!(public.get("available").is_none());
     let staff = site.get(&path).token(&site.operator()).send().await.is(200);
     assert_eq!(staff["available"], 20);
-}
-
-pub(crate) fn path(object: &Value, list: &str, rest: &str) -> String {
-    format!("{list}/{}{rest}", object["id"].as_str().unwrap())
 }
 
 pub(crate) async fn settle(site: &Site, order: &Value) -> Value {

@@ -7,12 +7,7 @@ use serde_json::json;
 
 use crate::buying::{path, settle};
 use crate::site::Site;
-
-/// Moves log time forward.
-pub(crate) async fn advance(site: &Site, seconds: u32) {
-    let ask = site.post("/v1/admin/test-clock/advances").token(&site.admin());
-    ask.json(&json!({ "seconds": seconds })).send().await.is(201);
-}
+pub(crate) use crate::support::days::advance;
 
 /// Makes log time run 50 times as fast. Never returns.
 pub(crate) async fn hurry(site: &Site) {

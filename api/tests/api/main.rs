@@ -21,16 +21,18 @@ mod order_archive;
 mod pages;
 mod payments;
 mod protocol;
-mod provider;
 mod quorum;
 mod reconciliation;
 mod restored;
-mod site;
 mod staff;
 mod strangers;
 mod streams;
 mod stripe;
+#[path = "../support/mod.rs"]
+mod support;
 mod toss;
 mod waitlist;
 mod webhooks;
 mod wishlist;
+
+use support::{provider, site};

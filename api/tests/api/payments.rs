@@ -1,14 +1,10 @@
 //! Paying for an order with the sandbox, as a customer's browser and a provider see it. The modules
 //! pay with Stripe and Toss.
 
-mod localstripe;
 mod outcomes;
 mod queues;
 mod refunds;
 mod requests;
-mod shop;
-mod stripe_types;
-mod tools;
 
 use firstcome_domain::Role;
 use serde_json::{Value, json};

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
-use firstcome_api::{ApiOptions, Providers, rfc3339};
+use firstcome_api::{ApiOptions, Providers};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::reconciliation::Reconciliation;
 use serde_json::{Value, json};
@@ -12,10 +11,9 @@ use serde_json::{Value, json};
 use crate::clock::advance;
 use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
-use crate::site::{Ask, Site};
+use crate::site::Site;
+pub(crate) use crate::support::days::{LIST, next_morning, reconcile, report, text};
 use crate::toss::{LEVELS, becomes, cancel, choose, pay, read};
-
-const LIST: &str = "/v1/admin/reconciliations";
 
 /// A shop whose day has just begun, so that nothing in a test happens on two days. Gives the day.
 pub(crate) async fn morning(payments: Providers) -> (Site, u32) {
@@ -31,43 +29,9 @@ pub(crate) async fn morning_at(level: Level, payments: Providers) -> (Site, u32)
     (site, day)
 }
 
-/// Moves log time to the start of the next day, and gives that day.
-pub(crate) async fn next_morning(site: &Site) -> u32 {
-    let now = site.node.log_time();
-    let day = Reconciliation::day_of(now) + 1;
-    let left_ms = Reconciliation::start_of(day).get() - now.get();
-    advance(site, u32::try_from(left_ms / 1000).unwrap() + 1).await;
-    day
-}
-
 /// When a day begins, in seconds since 1970.
 pub(crate) fn seconds(day: u32) -> i64 {
     Reconciliation::start_of(day).get() / 1000
-}
-
-pub(crate) fn text(day: u32) -> String {
-    rfc3339::format(Reconciliation::start_of(day))[..10].to_owned()
-}
-
-pub(crate) fn reconcile<'s>(site: &'s Site, day: &str, provider: &str) -> Ask<'s> {
-    site.post(LIST).token(&site.admin()).json(&json!({ "day": day, "provider": provider }))
-}
-
-/// Waits for the reports that were asked for, or that come by themselves. Gives the first one.
-pub(crate) async fn report(site: &Site, day: u32) -> Value {
-    let path = format!("{LIST}?day={}", text(day));
-    let wait = async {
-        loop {
-            let page = site.get(&path).token(&site.admin()).send().await.is(200);
-            let all = page["data"].as_array().unwrap();
-            let is_done = |it: &Value| it["requested_at"].is_null() && !it["report"].is_null();
-            if !all.is_empty() && all.iter().all(is_done) {
-                return all[0]["report"].clone();
-            }
-            tokio::task::yield_now().await;
-        }
-    };
-    tokio::time::timeout(Duration::from_mins(2), wait).await.expect("there is a report")
 }
 
 /// What a report found, by payment.

@@ -1,60 +1,12 @@
 //! Server-sent events: what buyers and staff hear as it happens.
 
 mod crowd;
-mod nginx;
 
-use serde_json::{Value, json};
-use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, Lines};
-use tokio::net::TcpStream;
+use serde_json::json;
 
 use crate::buying::path;
 use crate::site::Site;
-
-/// An open stream.
-struct Listener {
-    lines: Lines<BufReader<TcpStream>>,
-}
-
-#[derive(Debug)]
-struct Heard {
-    id: String,
-    name: String,
-    data: Value,
-}
-
-impl Listener {
-    async fn open(site: &Site, path: &str, headers: &str) -> Self {
-        Self::open_at(site.address(), path, headers).await
-    }
-
-    async fn open_at(address: &str, path: &str, headers: &str) -> Self {
-        let mut socket = TcpStream::connect(address).await.unwrap();
-        let ask =
-            format!("GET {path} HTTP/1.1\r\nhost: x\r\naccept: text/event-stream\r\n{headers}\r\n");
-        socket.write_all(ask.as_bytes()).await.unwrap();
-        let mut lines = BufReader::new(socket).lines();
-        let status = lines.next_line().await.unwrap().unwrap();
-        assert!(status.contains(" 200 "), "{status}");
-        Self { lines }
-    }
-
-    async fn next(&mut self) -> Heard {
-        let mut heard = Heard { id: String::new(), name: String::new(), data: Value::Null };
-        loop {
-            let line = self.lines.next_line().await.unwrap().expect("the stream goes on");
-            match line.split_once(": ") {
-                Some(("id", id)) => id.clone_into(&mut heard.id),
-                Some(("event", name)) => name.clone_into(&mut heard.name),
-                Some(("data", data)) => {
-                    heard.data = serde_json::from_str(data).unwrap();
-                    return heard;
-                }
-                // Heads, chunk sizes, heartbeats.
-                _ => {}
-            }
-        }
-    }
-}
+use crate::support::listener::Listener;
 
 #[tokio::test]
 async fn buyers_hear_when_a_sale_sells_out_and_has_units_again() {

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::shop::{Buyer, PRICE, Shop, eventually, reaches};
 use crate::clock::advance;
 use crate::provider::{Fault, Operation};
+use crate::support::shop::{Buyer, PRICE, Shop, eventually, reaches};
 
 /// A shop that gives up on a call after a moment.
 async fn impatient() -> Shop {

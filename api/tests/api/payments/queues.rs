@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use serde_json::json;
 
-use super::shop::{Buyer, Shop, reaches};
 use crate::clock::advance;
 use crate::provider::{Fault, Operation};
+use crate::support::shop::{Buyer, Shop, reaches};
 
 async fn authorized<'s>(shop: &'s Shop, provider: &str, count: usize) -> Vec<Buyer<'s>> {
     join_all((0..count).map(|_| shop.authorized(provider))).await

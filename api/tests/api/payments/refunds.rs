@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::shop::{Buyer, PRICE, Shop, eventually, reaches, won};
 use crate::buying::settle;
 use crate::clock::advance;
 use crate::provider::{Books as _, Fault, Operation};
 use crate::reconciliation::next_morning;
+use crate::support::shop::{Buyer, PRICE, Shop, eventually, reaches, won};
 
 /// How the shop learns what happened at a provider.
 #[derive(Clone, Copy, Debug)]

@@ -3,11 +3,11 @@
 use firstcome_domain::UserId;
 use serde_json::{Value, json};
 
-use super::shop::{PRICE, Shop, eventually, reaches};
 use crate::accounts::{PASSWORD, signed_up};
 use crate::clock::advance;
 use crate::provider::stripe::VERSION;
 use crate::provider::{Fault, Operation};
+use crate::support::shop::{PRICE, Shop, eventually, reaches};
 
 #[tokio::test]
 async fn stripe_takes_payments_whatever_the_default_version_of_the_account() {

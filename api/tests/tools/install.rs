@@ -1,6 +1,5 @@
 //! Programs that these tests install and run.
 
-use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
 
@@ -15,8 +14,10 @@ pub(super) fn run(directory: &Path, line: &str) -> Result<(), String> {
     output.status.success().then_some(()).ok_or_else(failure)
 }
 
-/// Says that a test was not run, past the capture of test output; the gate repeats it at its end.
-pub(super) fn not_run(what: &str, why: &str) {
-    let line = format!("NOT RUN: {what}: {why}\n");
-    std::io::stderr().write_all(line.as_bytes()).unwrap();
+/// Runs a command line that installs something. `needs` names what it takes.
+#[track_caller]
+pub(super) fn install(directory: &Path, line: &str, needs: &str) {
+    if let Err(failure) = run(directory, line) {
+        panic!("install {needs}, and check that its registry can be reached\n{failure}");
+    }
 }

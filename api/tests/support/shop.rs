@@ -10,24 +10,23 @@ use firstcome_domain::reconciliation::Reconciliation;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::buying::path;
 use crate::provider::Provider;
 use crate::provider::stripe::{Stripe, intent_of};
 use crate::provider::toss::Toss;
-use crate::reconciliation::{next_morning, reconcile, report, text};
-use crate::site::{Reply, Site};
+use crate::site::{Reply, Site, path};
+use crate::support::days::{next_morning, reconcile, report, text};
 
 /// The price of a unit, in KRW.
-pub(super) const PRICE: i64 = 15_000;
+pub(crate) const PRICE: i64 = 15_000;
 /// How long a test waits for a condition.
 const DEADLINE: Duration = Duration::from_secs(25);
 
-pub(super) struct Shop {
-    pub(super) site: Site,
-    pub(super) toss: Provider<Toss>,
-    pub(super) stripe: Provider<Stripe>,
+pub(crate) struct Shop {
+    pub(crate) site: Site,
+    pub(crate) toss: Provider<Toss>,
+    pub(crate) stripe: Provider<Stripe>,
     /// The day on which it opened.
-    pub(super) day: u32,
+    pub(crate) day: u32,
     /// Something that is shipped.
     product: Value,
     /// Numbers buyers and idempotency keys.
@@ -35,20 +34,20 @@ pub(super) struct Shop {
 }
 
 /// A buyer with an order.
-pub(super) struct Buyer<'s> {
+pub(crate) struct Buyer<'s> {
     shop: &'s Shop,
     number: u128,
-    pub(super) order: Value,
+    pub(crate) order: Value,
     /// What the browser got from the last choice of a provider.
-    pub(super) checkout: Value,
+    pub(crate) checkout: Value,
     /// The intent at Stripe, or the payment key at Toss.
-    pub(super) reference: String,
+    pub(crate) reference: String,
     /// The idempotency key and the body of the confirmation.
     confirmation: (String, Value),
 }
 
 /// Waits until `probe` returns `Ok`. Its last error says what was there instead.
-pub(super) async fn eventually<T>(probe: impl AsyncFn() -> Result<T, String>) -> T {
+pub(crate) async fn eventually<T>(probe: impl AsyncFn() -> Result<T, String>) -> T {
     let deadline = Instant::now() + DEADLINE;
     loop {
         match probe().await {
@@ -60,7 +59,7 @@ pub(super) async fn eventually<T>(probe: impl AsyncFn() -> Result<T, String>) ->
 }
 
 /// Waits until a count is at least `wanted`.
-pub(super) async fn reaches(wanted: usize, count: impl Fn() -> usize) {
+pub(crate) async fn reaches(wanted: usize, count: impl Fn() -> usize) {
     let probe =
         async || (count() >= wanted).then_some(()).ok_or(format!("{} of {wanted}", count()));
     eventually(probe).await;
@@ -79,16 +78,16 @@ fn contains(actual: &Value, pattern: &Value) -> bool {
     }
 }
 
-pub(super) fn won(amount: i64) -> Value {
+pub(crate) fn won(amount: i64) -> Value {
     json!({ "amount": amount, "currency": "KRW" })
 }
 
 impl Shop {
-    pub(super) async fn start() -> Self {
+    pub(crate) async fn start() -> Self {
         Self::start_with(|_| {}, |providers| providers).await
     }
 
-    pub(super) async fn start_with(
+    pub(crate) async fn start_with(
         configure: impl FnOnce(&mut PaymentOptions),
         adjust: impl FnOnce(Providers) -> Providers,
     ) -> Self {
@@ -99,12 +98,12 @@ impl Shop {
     }
 
     /// A shop whose clock is not moved, for a provider that has its own.
-    pub(super) async fn in_real_time(configure: impl FnOnce(&mut PaymentOptions)) -> Self {
+    pub(crate) async fn in_real_time(configure: impl FnOnce(&mut PaymentOptions)) -> Self {
         Self::open(Level::KNOWN, configure, |providers| providers).await
     }
 
     /// A shop that was upgraded, and not finalized yet.
-    pub(super) async fn at_level_1() -> Self {
+    pub(crate) async fn at_level_1() -> Self {
         Self::open(Level::FIRST, |_| {}, |providers| providers).await
     }
 
@@ -133,19 +132,19 @@ impl Shop {
     }
 
     /// A new buyer of one unit.
-    pub(super) async fn buyer(&self) -> Buyer<'_> {
+    pub(crate) async fn buyer(&self) -> Buyer<'_> {
         self.buyer_of(self.next(), &self.product).await
     }
 
     /// A new buyer of a product with this price.
-    pub(super) async fn buyer_at(&self, amount: i64, currency: &str) -> Buyer<'_> {
+    pub(crate) async fn buyer_at(&self, amount: i64, currency: &str) -> Buyer<'_> {
         let more =
             json!({ "price": { "amount": amount, "currency": currency }, "no_shipping": false });
         self.buyer_of(self.next(), &self.site.product_of("Hat", 1, &more).await).await
     }
 
     /// The user with this number orders one unit.
-    pub(super) async fn buyer_of(&self, number: u128, product: &Value) -> Buyer<'_> {
+    pub(crate) async fn buyer_of(&self, number: u128, product: &Value) -> Buyer<'_> {
         let body = json!({
             "lines": [{ "product_id": product["id"], "quantity": 1 }],
             "address": {
@@ -160,7 +159,7 @@ impl Shop {
     }
 
     /// A new buyer who has filled in the provider's form, and has not confirmed yet.
-    pub(super) async fn authorized(&self, provider: &str) -> Buyer<'_> {
+    pub(crate) async fn authorized(&self, provider: &str) -> Buyer<'_> {
         let mut buyer = self.buyer().await;
         buyer.choose(provider).await.is(201);
         buyer.authorize();
@@ -168,35 +167,35 @@ impl Shop {
     }
 
     /// A new buyer who has paid.
-    pub(super) async fn paid(&self, provider: &str) -> Buyer<'_> {
+    pub(crate) async fn paid(&self, provider: &str) -> Buyer<'_> {
         let buyer = self.authorized(provider).await;
         assert_eq!(buyer.confirm().await.is(200)["status"], "paid");
         buyer
     }
 
-    pub(super) async fn staff_get(&self, path: &str) -> Value {
+    pub(crate) async fn staff_get(&self, path: &str) -> Value {
         self.site.get(path).token(&self.site.admin()).send().await.is(200)
     }
 
-    pub(super) async fn staff_post(&self, path: &str, body: &Value) -> Reply {
+    pub(crate) async fn staff_post(&self, path: &str, body: &Value) -> Reply {
         let ask = self.site.post(path).token(&self.site.admin());
         ask.key(&self.next().to_string()).json(body).send().await
     }
 
     /// Both providers send the webhooks that are due.
-    pub(super) async fn deliver(&self) {
+    pub(crate) async fn deliver(&self) {
         self.stripe.deliver(&self.site).await;
         self.toss.deliver(&self.site).await;
     }
 
     /// Reconciles a day with a provider, and gives the report.
-    pub(super) async fn reconcile(&self, provider: &str, day: u32) -> Value {
+    pub(crate) async fn reconcile(&self, provider: &str, day: u32) -> Value {
         reconcile(&self.site, &text(day), provider).send().await.is(201);
         report(&self.site, day).await
     }
 
     /// Waits until no call to a provider is left to be made, apart from polls of what is open there.
-    pub(super) async fn idle(&self) {
+    pub(crate) async fn idle(&self) {
         let is_poll = |it: &Value| {
             let is_first = it["attempts"] == 0 && it["next_at"] != it["created_at"];
             it["subject"] == "lookup" && (is_first || it["last_code"] == "open_at_provider")
@@ -211,7 +210,7 @@ impl Shop {
     }
 
     /// Waits until the alarm `payment_review` is raised, or is not.
-    pub(super) async fn review_alarm(&self, is_raised: bool) {
+    pub(crate) async fn review_alarm(&self, is_raised: bool) {
         eventually(async || {
             let alarms = self.staff_get("/v1/cluster/alarms").await;
             let mut all = alarms["data"].as_array().unwrap().iter();
@@ -222,7 +221,7 @@ impl Shop {
     }
 
     /// The ids of the payments that need attention: `owed` or `review`.
-    pub(super) async fn listed(&self, attention: &str) -> Vec<String> {
+    pub(crate) async fn listed(&self, attention: &str) -> Vec<String> {
         let page = self.staff_get(&format!("/v1/admin/payments?attention={attention}")).await;
         let all = page["data"].as_array().unwrap().iter();
         all.map(|payment| payment["id"].as_str().unwrap().to_owned()).collect()
@@ -230,7 +229,7 @@ impl Shop {
 }
 
 impl Buyer<'_> {
-    pub(super) fn payment_id(&self) -> &str {
+    pub(crate) fn payment_id(&self) -> &str {
         self.order["payment"]["id"].as_str().unwrap()
     }
 
@@ -239,7 +238,7 @@ impl Buyer<'_> {
         site.post(path).token(&site.customer(self.number)).key(key).json(body).send().await
     }
 
-    pub(super) async fn choose(&mut self, provider: &str) -> Reply {
+    pub(crate) async fn choose(&mut self, provider: &str) -> Reply {
         let (path, key) = (path(&self.order, "/v1/orders", "/payments"), self.shop.next());
         let reply = self.post(&path, &key.to_string(), &json!({ "provider": provider })).await;
         self.checkout = reply.json()["checkout"].take();
@@ -252,7 +251,7 @@ impl Buyer<'_> {
     }
 
     /// Fills in the form of the chosen provider.
-    pub(super) fn authorize(&mut self) {
+    pub(crate) fn authorize(&mut self) {
         let Some(order_id) = self.checkout["provider_order_id"].as_str() else {
             return self.shop.stripe.authorize(self.checkout["client_secret"].as_str().unwrap());
         };
@@ -263,7 +262,7 @@ impl Buyer<'_> {
     }
 
     /// Confirms, and repeats the request for as long as its outcome is unknown.
-    pub(super) async fn confirm(&self) -> Reply {
+    pub(crate) async fn confirm(&self) -> Reply {
         let path = format!("/v1/payments/{}/confirmations", self.payment_id());
         eventually(async || {
             let reply = self.post(&path, &self.confirmation.0, &self.confirmation.1).await;
@@ -273,7 +272,7 @@ impl Buyer<'_> {
     }
 
     /// Confirms, and closes the tab as soon as the shop has the request.
-    pub(super) async fn confirm_and_leave(&self) {
+    pub(crate) async fn confirm_and_leave(&self) {
         let confirming = json!({ "status": "confirming" });
         tokio::select! {
             reply = self.confirm() => panic!("answered: {}", reply.json()),
@@ -281,30 +280,30 @@ impl Buyer<'_> {
         }
     }
 
-    pub(super) async fn cancel(&self) {
+    pub(crate) async fn cancel(&self) {
         let path = path(&self.order, "/v1/orders", "/cancellations");
         self.post(&path, &self.shop.next().to_string(), &json!({})).await.is(201);
     }
 
     /// The payment as its buyer sees it.
-    pub(super) async fn payment(&self) -> Value {
+    pub(crate) async fn payment(&self) -> Value {
         let (site, path) = (&self.shop.site, format!("/v1/payments/{}", self.payment_id()));
         site.get(&path).token(&site.customer(self.number)).send().await.is(200)
     }
 
     /// The payment as staff see it.
-    pub(super) async fn details(&self) -> Value {
+    pub(crate) async fn details(&self) -> Value {
         self.shop.staff_get(&format!("/v1/admin/payments/{}", self.payment_id())).await
     }
 
     /// Asserts that the details of the payment have these fields.
-    pub(super) async fn is(&self, pattern: &Value) {
+    pub(crate) async fn is(&self, pattern: &Value) {
         let details = self.details().await;
         assert!(contains(&details, pattern), "{details}, not {pattern}");
     }
 
     /// Waits until they have.
-    pub(super) async fn becomes(&self, pattern: &Value) -> Value {
+    pub(crate) async fn becomes(&self, pattern: &Value) -> Value {
         eventually(async || {
             let details = self.details().await;
             let instead = format!("{details}, not {pattern}");
@@ -314,12 +313,12 @@ impl Buyer<'_> {
     }
 
     /// Staff do something to the order, such as `/shipments`.
-    pub(super) async fn staff_order(&self, step: &str) -> Reply {
+    pub(crate) async fn staff_order(&self, step: &str) -> Reply {
         self.shop.staff_post(&path(&self.order, "/v1/admin/orders", step), &json!({})).await
     }
 
     /// Staff do something to the payment, such as `/reviews`.
-    pub(super) async fn staff_payment(&self, step: &str) -> Reply {
+    pub(crate) async fn staff_payment(&self, step: &str) -> Reply {
         let path = format!("/v1/admin/payments/{}{step}", self.payment_id());
         self.shop.staff_post(&path, &json!({ "reason": "Checked with the buyer." })).await
     }

@@ -383,3 +383,8 @@ pub(crate) fn written(dir: &Path) -> Vec<(String, Vec<u8>)> {
     state.close().unwrap();
     all
 }
+
+/// The path of an object in a list, and what follows it.
+pub(crate) fn path(object: &Value, list: &str, rest: &str) -> String {
+    format!("{list}/{}{rest}", object["id"].as_str().unwrap())
+}

@@ -8,13 +8,12 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use super::shop::{Buyer, PRICE, Shop, won};
-use super::tools::{not_run, run};
+use crate::install::install;
 use crate::provider::stripe::WEBHOOK_SECRET;
 use crate::site::parse;
+use crate::support::shop::{Buyer, PRICE, Shop, won};
 
-const SERVER: &str =
-    concat!(env!("CARGO_MANIFEST_DIR"), "/tests/api/payments/localstripe_server.py");
+const SERVER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/tools/localstripe_server.py");
 
 /// The address of a running `localstripe`.
 struct LocalStripe(String);
@@ -54,9 +53,9 @@ impl LocalStripe {
 async fn orders_are_paid_refunded_and_released_at_localstripe() {
     let here = tempfile::tempdir().unwrap();
     let python = here.path().join("venv/bin/python");
-    let install = "env venv/bin/python -m pip install --quiet --retries=0 localstripe==1.15.10";
-    if run(here.path(), "python3 -m venv venv").and_then(|()| run(here.path(), install)).is_err() {
-        return not_run("localstripe", "python3 with venv is missing, or pip cannot install it");
+    let pip = "env venv/bin/python -m pip install --quiet --no-compile localstripe==1.15.10";
+    for line in ["python3 -m venv venv", pip] {
+        install(here.path(), line, "python3 and python3-venv");
     }
     // It ends when its standard input is closed, also if this test fails.
     let mut command = Command::new(python);

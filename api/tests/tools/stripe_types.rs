@@ -6,13 +6,13 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use super::shop::Shop;
-use super::tools::{not_run, run};
+use crate::install::{install, run};
 use crate::provider::stripe::{WEBHOOK_SECRET, params, signature};
 use crate::provider::{Books as _, Fault, Operation, Request};
+use crate::support::shop::Shop;
 
-const INSTALL: &str = "npm install --prefix . --silent --no-audit --no-fund --ignore-scripts \
-    --fetch-retries=0 stripe@23.4.0 typescript@5 @types/node@20";
+const INSTALL: &str = "npm install --prefix . --no-audit --no-fund --ignore-scripts \
+    stripe@23.4.0 typescript@5 @types/node@20";
 const COMPILE: &str = "node node_modules/typescript/bin/tsc --strict --skipLibCheck --noErrorTruncation \
     --module nodenext --target es2022 --types node check.mts";
 /// What the package adds to every enum, to allow for later values.
@@ -34,7 +34,7 @@ type Failure = { error: Stripe.PaymentIntent.LastPaymentError };
 
 /// Has the shop make every kind of call, and Stripe send every kind of event.
 async fn exercise(shop: &Shop) {
-    let account = crate::accounts::signed_up(&shop.site, "kim@example.com").await;
+    let account = crate::support::sign_up::signed_up(&shop.site, "kim@example.com").await;
     let user: firstcome_domain::UserId = account["id"].as_str().unwrap().parse().unwrap();
     let product = shop.site.product_of("Hat", 1, &json!({ "no_shipping": false })).await;
     let mut declined = shop.buyer_of(user.get(), &product).await;
@@ -115,9 +115,7 @@ fn program(shop: &Shop) -> String {
 async fn requests_responses_and_events_have_the_types_of_stripes_package() {
     let here = tempfile::tempdir().unwrap();
     let here = here.path();
-    if run(here, INSTALL).is_err() {
-        return not_run("Stripe's types", "npm is missing, or cannot install stripe");
-    }
+    install(here, INSTALL, "nodejs and npm");
     let shared = here.join("node_modules/stripe/esm/shared.d.ts");
     let text = std::fs::read_to_string(&shared).unwrap();
     std::fs::write(shared, text.replace(OPEN_ENUM, "export type OtherString = never;")).unwrap();

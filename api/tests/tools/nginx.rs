@@ -1,15 +1,13 @@
 //! Streams behind nginx, with nothing set but `proxy_pass`.
 
-use std::io::Write as _;
 use std::path::Path;
 use std::process::{Child, Command};
 use std::time::Duration;
 
 use tokio::net::{TcpListener, TcpStream};
 
-use super::Listener;
-use crate::buying::path;
-use crate::site::Site;
+use crate::site::{Site, path};
+use crate::support::listener::Listener;
 
 struct Nginx {
     process: Child,
@@ -53,10 +51,8 @@ impl Drop for Nginx {
 #[tokio::test]
 async fn events_pass_through_nginx_as_they_happen() {
     let is_there = |program: &&str| Command::new(program).arg("-v").output().is_ok();
-    let Some(program) = ["nginx", "/usr/sbin/nginx"].into_iter().find(is_there) else {
-        let note = b"NOT RUN: streams behind nginx: install Debian's nginx\n";
-        return std::io::stderr().write_all(note).unwrap();
-    };
+    let program = ["nginx", "/usr/sbin/nginx"].into_iter().find(is_there);
+    let program = program.expect("nginx is missing: install it");
     let (site, folder) = (Site::start().await, tempfile::tempdir().unwrap());
     let sale = site.sale(1, 1).await;
     let watch = async {

@@ -1,0 +1,12 @@
+//! Tests that need third-party tools: `cargo test --workspace --test tools`. docs/testing.md lists them.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails, and says where")]
+
+mod install;
+mod localstripe;
+mod nginx;
+mod stripe_types;
+#[path = "../support/mod.rs"]
+mod support;
+
+use support::{provider, site};
