@@ -3,10 +3,9 @@
 //! Every route names one [`Permission`]; there is no default. `docs/permissions.md` shows the
 //! roles and the routes. `decide` checks the role again for every change of state.
 
+pub(crate) use firstcome_domain::Permission;
 use firstcome_domain::command::Scopes;
 use firstcome_domain::{Actor, ApiKeyId, Role, SessionId, UserId};
-
-pub(crate) use firstcome_domain::Permission;
 
 /// Tolerated difference between the clocks of those who sign tokens and those who check them.
 pub(crate) const LEEWAY_SECONDS: u64 = 5;
@@ -63,30 +62,15 @@ impl Caller {
     }
 }
 
-/// The word for a role in tokens.
-pub(crate) const fn role_word(role: Role) -> &'static str {
-    match role {
-        Role::Customer => "customer",
-        Role::Support => "support",
-        Role::Operator => "operator",
-        Role::Admin => "admin",
-    }
-}
-
-const ROLES: [Role; 4] = [Role::Customer, Role::Support, Role::Operator, Role::Admin];
-
-/// Reads the word for a role.
-pub(crate) fn role_of(word: &str) -> Option<Role> {
-    ROLES.into_iter().find(|role| role_word(*role) == word)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    const ROLES: [Role; 4] = [Role::Customer, Role::Support, Role::Operator, Role::Admin];
+
     #[test]
     fn permission_matrix_matches_document() {
-        let roles = ROLES.map(role_word).join(" | ");
+        let roles = ROLES.map(Role::as_str).join(" | ");
         let (_, table) = include_str!("../../docs/permissions.md")
             .split_once(&format!("| permission | {roles} |\n"))
             .expect("a table with every role");
@@ -110,8 +94,8 @@ mod tests {
     #[test]
     fn roles_survive_their_words() {
         for role in ROLES {
-            assert_eq!(role_of(role_word(role)), Some(role));
+            assert_eq!(Role::parse(role.as_str()), Some(role));
         }
-        assert_eq!(role_of("root"), None);
+        assert_eq!(Role::parse("root"), None);
     }
 }

@@ -4,16 +4,17 @@
 
 use std::time::Duration;
 
+use firstcome_api_types::cluster::Alarm;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node, Report};
 use firstcome_storage::query::ReadView;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{mail, payment, rfc3339};
+use crate::{mail, payment};
 
 /// How long before its end a certificate raises an alarm: 14 days.
 const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
@@ -22,21 +23,6 @@ pub const RESTART_LOOP_STARTS: usize = 3;
 const RESTART_WINDOW_MS: i64 = 10 * 60_000;
 /// How often a node looks for alarms to log.
 const LOG_PERIOD: Duration = Duration::from_secs(5);
-
-/// Something that needs an operator.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub(crate) struct Alarm {
-    /// Stable; docs/operations/monitoring.md lists all.
-    #[schema(example = "disk_low")]
-    name: &'static str,
-    /// The member that it is about; `null` for the whole cluster.
-    node: Option<String>,
-    #[schema(example = "512 MiB are free")]
-    detail: String,
-    /// What to do.
-    #[schema(example = "Make room, or grow the disk.")]
-    remedy: &'static str,
-}
 
 struct Check {
     name: &'static str,
@@ -262,7 +248,12 @@ fn run_checks(
     for &Check { name, ref test, remedy } in CHECKS {
         let mut raise = |member: Option<&Member>, detail: Option<String>| {
             let node = member.map(|member| member.name.clone());
-            alarms.extend(detail.map(|detail| Alarm { name, node, detail, remedy }));
+            alarms.extend(detail.map(|detail| Alarm {
+                name: name.into(),
+                node,
+                detail,
+                remedy: remedy.into(),
+            }));
         };
         match test {
             Test::Cluster(test) => raise(None, test(cluster, now)),
@@ -311,10 +302,15 @@ pub async fn log_alarms(node: Node) {
         let now = raised(&node, &cluster, node.log_time());
         let lacks = |all: &[Alarm], one: &Alarm| all.iter().all(|alarm| alarm.name != one.name);
         for alarm in now.iter().filter(|alarm| lacks(&before, alarm)) {
-            tracing::warn!(alarm = alarm.name, remedy = alarm.remedy, "alarm: {}", alarm.detail);
+            tracing::warn!(
+                alarm = &*alarm.name,
+                remedy = &*alarm.remedy,
+                "alarm: {}",
+                alarm.detail
+            );
         }
         for alarm in before.iter().filter(|alarm| lacks(&now, alarm)) {
-            tracing::info!(alarm = alarm.name, "the alarm has ended");
+            tracing::info!(alarm = &*alarm.name, "the alarm has ended");
         }
         before = now;
     }
@@ -327,7 +323,7 @@ mod tests {
     const NOW: Millis = Millis::new(1_800_000_000_000);
 
     /// The alarms that the leader of two healthy members sees after a change of their reports.
-    fn names(is_local: bool, change: impl FnOnce(&mut [Report; 2])) -> Vec<&'static str> {
+    fn names(is_local: bool, change: impl FnOnce(&mut [Report; 2])) -> Vec<String> {
         let mut reports = Default::default();
         change(&mut reports);
         let members = (0..).zip(reports).map(|(id, report)| Member {
@@ -337,7 +333,10 @@ mod tests {
         });
         let (leader, members) = (Some("n1".to_owned()), members.collect());
         let cluster = ClusterStatus { leader, is_local, members, ..ClusterStatus::default() };
-        run_checks(&cluster, NOW, |_| None).iter().map(|alarm| alarm.name).collect()
+        run_checks(&cluster, NOW, |_| None)
+            .into_iter()
+            .map(|alarm| alarm.name.into_owned())
+            .collect()
     }
 
     #[test]

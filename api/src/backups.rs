@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
+use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_raft::Node;
 use prometheus_client::metrics::gauge::ConstGauge;
@@ -18,7 +19,6 @@ use prometheus_client::registry::Registry;
 use self::bucket::Bucket;
 pub use self::bucket::BucketOptions;
 use self::directory::Directory;
-use crate::rfc3339;
 
 /// Longest pause until the next look at whether a backup is due.
 const LOOK_PERIOD: Duration = Duration::from_mins(1);

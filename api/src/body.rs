@@ -242,10 +242,10 @@ fn explain(message: &str) -> (&'static str, String) {
 
 #[cfg(test)]
 mod tests {
+    use firstcome_api_types::patch::nullable;
     use http::HeaderValue;
 
     use super::*;
-    use crate::fields::nullable;
 
     #[derive(PartialEq, Debug, Deserialize)]
     #[serde(deny_unknown_fields)]

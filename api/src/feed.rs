@@ -4,6 +4,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::sale::{SaleContext, phase, stock};
+use firstcome_api_types::stock::StockBody;
+use firstcome_api_types::words::phase_word;
+use firstcome_api_types::{rfc3339, words};
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::{Phase, Sale};
 use firstcome_domain::stock::{Pool, PoolId};
@@ -13,11 +17,6 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::sync::watch;
 use utoipa::ToSchema;
-
-use crate::resource::sale::{SaleContext, phase, stock};
-use crate::resource::stock::StockBody;
-use crate::rfc3339;
-use crate::words::{self, phase_word};
 
 /// How often a watched sale is looked at: what happens in between is told as one change.
 const PERIOD: Duration = Duration::from_millis(250);

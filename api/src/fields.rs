@@ -1,14 +1,13 @@
 //! Limits of request fields, checked early so that one response lists every invalid field.
 //! `decide` checks them again.
 
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::kernel::currency::currencies;
 use firstcome_domain::value::{Currency, Money, STOCK_QUANTITY_MAX, clean_text, is_visible};
-use serde::{Deserialize, Deserializer, Serialize};
-use utoipa::ToSchema;
 
 use crate::problem::{FieldError, Problem};
-use crate::rfc3339;
 
 /// Collects the invalid fields of a request.
 #[derive(Default)]
@@ -145,35 +144,6 @@ fn is_web_url(text: &str) -> bool {
     is_web && host.is_some_and(|authority| !authority.host().is_empty())
 }
 
-/// An amount in whole minor units.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = Money)]
-pub(crate) struct MoneyBody {
-    /// Whole minor units.
-    #[schema(example = 15000)]
-    pub(crate) amount: i64,
-    /// One of `GET /v1/currencies`.
-    #[schema(example = "KRW", pattern = "^[A-Z]{3}$")]
-    pub(crate) currency: String,
-}
-
-impl MoneyBody {
-    /// As responses show it.
-    pub(crate) fn of(amount: i64, currency: Currency) -> Self {
-        Self { amount, currency: currency.as_str().to_owned() }
-    }
-}
-
-/// Distinguishes `null` (remove) from an absent field (keep) in a PATCH.
-#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
-pub(crate) fn nullable<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
-where
-    T: Deserialize<'de>,
-    D: Deserializer<'de>,
-{
-    Option::deserialize(deserializer).map(Some)
-}
 /// A phone number: 8 to 20 digits, `+` and `-`.
 pub(crate) fn phone(pointer: impl Into<String>, phone: &str, fields: &mut Fields) -> String {
     let phone = phone.trim();

@@ -8,14 +8,12 @@ use firstcome_domain::{ApiKeyId, UserId};
 use http::{HeaderMap, HeaderValue};
 use jsonwebtoken::{Algorithm, EncodingKey, crypto};
 
-use crate::api_key;
-use crate::idempotency;
 use crate::issuer::{IssuerAlgorithm, Issuers, KeyRing};
 use crate::json::Json;
-use crate::keys;
 use crate::refresh::{self, RefreshToken};
 use crate::route::order::CREATE;
 use crate::spec::KeyRule;
+use crate::{api_key, idempotency, keys};
 
 /// How `POST /v1/orders` reads these `Idempotency-Key` headers: the key, or the code of the error.
 /// `None` if HTTP cannot carry such a value.

@@ -35,14 +35,13 @@ use sha2::{Digest as _, Sha256};
 use tokio::sync::Notify;
 use uuid::Builder;
 
+pub(crate) use self::claims::Refusal;
 use self::claims::{Claims, Header, SUBJECT_BYTES_MAX, part};
 use self::fetch::HttpsClient;
-use self::keyring::{JWKS_BYTES_MAX, NoKey};
-use crate::keys::{KeyError, read_secret_file};
-
-pub(crate) use self::claims::Refusal;
 pub(crate) use self::keyring::KeyRing;
+use self::keyring::{JWKS_BYTES_MAX, NoKey};
 pub use self::options::{IssuerAlgorithm, IssuerOptions, JwksUrl, KeySource};
+use crate::keys::{KeyError, read_secret_file};
 
 /// Longest token of an issuer. Some carry long lists of groups.
 const TOKEN_BYTES_MAX: usize = 8192;

@@ -9,11 +9,10 @@ use std::time::Duration;
 
 use firstcome_domain::command::{ClusterKeysStep, RekeyedUser, UsersRekey};
 use firstcome_domain::kernel::row::Index;
-use firstcome_domain::keyring;
 use firstcome_domain::keyring::command::REKEYED_MAX;
 use firstcome_domain::user::User;
 use firstcome_domain::user::row::{UsersByEmailKey, UsersByMaster};
-use firstcome_domain::{Action, Outcome, UserId, View};
+use firstcome_domain::{Action, Outcome, UserId, View, keyring};
 use firstcome_raft::Node;
 use tokio::time::Instant;
 

@@ -26,7 +26,6 @@ mod after_restore;
 mod alarm;
 mod api_key;
 mod app;
-mod audit_entry;
 mod audit_head;
 mod backups;
 mod body;
@@ -34,9 +33,9 @@ mod breaker;
 mod budget;
 mod call;
 mod certificate;
+mod cluster_body;
 mod coalesce;
 mod connection;
-mod country;
 mod credentials;
 mod device;
 mod door;
@@ -74,8 +73,6 @@ mod query;
 mod rate;
 mod recent_log;
 mod refresh;
-mod resource;
-pub mod rfc3339;
 mod route;
 mod seal;
 mod secret;
@@ -86,19 +83,18 @@ mod shop;
 mod spec;
 mod stream;
 mod token;
+mod user_body;
 mod webhook;
-mod words;
 
 pub use after_restore::AfterRestore;
 pub use alarm::{RESTART_LOOP_STARTS, log_alarms};
-pub use audit_entry::read_audit_entry;
 pub use audit_head::log_audit_head;
 pub use backups::{BackupOptions, Backups, BucketOptions};
 pub use certificate::{Certificates, TlsFiles, certificate_validity};
 pub use connection::file_limit::fit_file_limit;
 pub use connection::slots::Connections;
-pub use country::{Country, NoCountry};
 pub use door::Door;
+use firstcome_raft::Node;
 pub use issuer::{IssuerAlgorithm, IssuerError, IssuerOptions, Issuers, JwksUrl, KeySource};
 pub use key_upkeep::KeyUpkeep;
 pub use keyring::{KeyMismatch, Keyring};
@@ -125,8 +121,6 @@ pub use recent_log::keep_log_line;
 pub use serve::{serve, serve_health};
 pub use shop::Shop;
 pub use webhook::{WebhookRunner, WebhookSender};
-
-use firstcome_raft::Node;
 
 /// Builds the router of all routes over one node.
 pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> axum::Router {

@@ -34,18 +34,17 @@ use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 use tokio::time::Instant;
 
-use self::file::FileTransport;
-use self::smtp::SmtpTransport;
-use self::suspects::Suspects;
-use self::throttle::Throttle;
-use crate::breaker::{Attempt, Breaker, BreakerState, BreakerView, Verdict};
-
 pub(crate) use self::error::MailError;
 pub use self::error::MailSetupError;
+use self::file::FileTransport;
 pub(crate) use self::letter::{Letter, OrderNews, Template};
 pub use self::options::{
     InvalidText, MailOptions, MailTransport, ResetUrl, Sender, ShopName, SmtpOptions, SmtpTls,
 };
+use self::smtp::SmtpTransport;
+use self::suspects::Suspects;
+use self::throttle::Throttle;
+use crate::breaker::{Attempt, Breaker, BreakerState, BreakerView, Verdict};
 
 /// The first pause of a hold.
 const PAUSE_MIN: Duration = Duration::from_secs(2);

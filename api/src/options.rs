@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_api_types::country::Country;
+
 use crate::backups::Backups;
 use crate::certificate::Certificates;
 use crate::connection::slots::{Connections, Slots};
-use crate::country::Country;
 use crate::issuer::Issuers;
 use crate::mail::{MailOptions, Mailer};
 use crate::negotiate::Origins;

@@ -39,25 +39,6 @@ impl<I: KeyPart> Position for Place<I> {
     }
 }
 
-/// Reads `REVISION:OFFSET`, the place of an event. A bare revision is behind all of its events.
-pub(crate) fn event_position(text: &str) -> Option<EventPosition> {
-    let (revision, offset) = text.split_once(':').map_or((text, None), |(r, o)| (r, Some(o)));
-    let revision = Revision::new(revision.parse().ok()?);
-    offset.map_or(Some(EventPosition::end_of(revision)), |offset| {
-        Some(EventPosition { revision, offset: offset.parse().ok()? })
-    })
-}
-
-/// Writes what [`event_position`] reads.
-pub(crate) fn position_text(place: EventPosition) -> String {
-    let EventPosition { revision, offset } = place;
-    if place == EventPosition::end_of(revision) {
-        revision.to_string()
-    } else {
-        format!("{revision}:{offset}")
-    }
-}
-
 impl Position for EventPosition {
     fn write(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(&self.revision.get().to_be_bytes());

@@ -37,14 +37,9 @@ use firstcome_domain::value::Money;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+pub(crate) use self::gateway::description;
 use self::gateway::{CallError, Checkout, Failure, Gateway};
 use self::limiter::Limiter;
-use self::sandbox::Sandbox;
-use self::stripe::Stripe;
-use self::toss::Toss;
-use crate::breaker::{Breaker, BreakerState, BreakerView};
-
-pub(crate) use self::gateway::description;
 pub(crate) use self::news::{Claim, News};
 pub use self::options::{
     InvalidUrl, PaymentOptions, PaymentSetupError, ProviderLimits, ProviderUrl, StripeOptions,
@@ -54,8 +49,12 @@ pub use self::reconciler::Reconciler;
 pub(crate) use self::reconciler::day_text;
 pub(crate) use self::runner::NOT_ATTEMPTED;
 pub use self::runner::PaymentRunner;
+use self::sandbox::Sandbox;
 pub(crate) use self::sandbox::TOKENS;
+use self::stripe::Stripe;
+use self::toss::Toss;
 pub(crate) use self::toss::attempt_of;
+use crate::breaker::{Breaker, BreakerState, BreakerView};
 
 /// The providers that a node can call.
 pub struct Providers {

@@ -2,11 +2,11 @@
 
 use std::str::FromStr;
 
+use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_storage::query::Direction;
 
 use crate::problem::{Code, Problem};
-use crate::rfc3339;
 use crate::spec::Spec;
 
 /// How fresh a read must be when the request does not say.

@@ -14,16 +14,15 @@ use std::fmt::Display;
 
 use aes_gcm::aead::{Aead as _, Payload};
 use aes_gcm::{Aes256Gcm, KeyInit as _, Nonce};
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::country::Country;
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::user::User;
 use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
 use firstcome_domain::{EffectId, UserId, WebhookId};
 use rand::TryRng as _;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
-use crate::country::Country;
 use crate::fields::{Fields, phone};
 use crate::keys::{Keys, Version, random_key};
 use crate::problem::{Code, Problem};
@@ -39,66 +38,29 @@ const AES_256_GCM: u8 = 1;
 const HEAD_BYTES: usize = 6;
 const NONCE_BYTES: usize = 12;
 
-/// A delivery address.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = Address)]
-pub(crate) struct DeliveryAddress {
-    /// The customer's name for it, 1 to 50 characters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 50)]
-    pub(crate) label: Option<String>,
-    /// The recipient, 1 to 50 characters.
-    #[schema(min_length = 1, max_length = 50)]
-    pub(crate) recipient: String,
-    /// 8 to 20 digits, `+` and `-`.
-    #[schema(min_length = 8, max_length = 20)]
-    pub(crate) phone: String,
-    /// Two capital letters of ISO 3166-1; the country of the deployment unless sent.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(example = "KR", pattern = "^[A-Z]{2}$")]
-    pub(crate) country: Option<String>,
-    /// 1 to 20 characters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 20)]
-    pub(crate) postcode: Option<String>,
-    /// State, province or the like, 1 to 100 characters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 100)]
-    pub(crate) region: Option<String>,
-    /// 1 to 100 characters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 100)]
-    pub(crate) city: Option<String>,
-    /// First line, 1 to 200 characters.
-    #[schema(min_length = 1, max_length = 200)]
-    pub(crate) line1: String,
-    /// Second line, 1 to 200 characters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 200)]
-    pub(crate) line2: Option<String>,
-}
-
-impl DeliveryAddress {
-    /// Trims and checks every field, fills in the country, and records invalid fields in `fields`.
-    pub(crate) fn clean(self, at: &str, default: Country, fields: &mut Fields) -> Self {
-        let pointer = |name| format!("{at}/{name}");
-        let phone = phone(pointer("phone"), &self.phone, fields);
-        let country = self.country.map_or(Ok(default), |code| code.parse::<Country>());
-        if let Err(wrong) = country {
-            fields.wrong(pointer("country"), "invalid", &wrong.to_string());
-        }
-        Self {
-            label: fields.optional_text(pointer("label"), self.label, 50, false),
-            recipient: fields.text(pointer("recipient"), &self.recipient, 50, false),
-            phone,
-            country: country.ok().map(|country| country.code().to_owned()),
-            postcode: fields.optional_text(pointer("postcode"), self.postcode, 20, false),
-            region: fields.optional_text(pointer("region"), self.region, 100, false),
-            city: fields.optional_text(pointer("city"), self.city, 100, false),
-            line1: fields.text(pointer("line1"), &self.line1, 200, false),
-            line2: fields.optional_text(pointer("line2"), self.line2, 200, false),
-        }
+/// Trims and checks every field, fills in the country, and records invalid fields in `fields`.
+pub(crate) fn clean_address(
+    sent: DeliveryAddress,
+    at: &str,
+    default: Country,
+    fields: &mut Fields,
+) -> DeliveryAddress {
+    let pointer = |name| format!("{at}/{name}");
+    let phone = phone(pointer("phone"), &sent.phone, fields);
+    let country = sent.country.map_or(Ok(default), |code| code.parse::<Country>());
+    if let Err(wrong) = country {
+        fields.wrong(pointer("country"), "invalid", &wrong.to_string());
+    }
+    DeliveryAddress {
+        label: fields.optional_text(pointer("label"), sent.label, 50, false),
+        recipient: fields.text(pointer("recipient"), &sent.recipient, 50, false),
+        phone,
+        country: country.ok().map(|country| country.code().to_owned()),
+        postcode: fields.optional_text(pointer("postcode"), sent.postcode, 20, false),
+        region: fields.optional_text(pointer("region"), sent.region, 100, false),
+        city: fields.optional_text(pointer("city"), sent.city, 100, false),
+        line1: fields.text(pointer("line1"), &sent.line1, 200, false),
+        line2: fields.optional_text(pointer("line2"), sent.line2, 200, false),
     }
 }
 
@@ -520,7 +482,7 @@ mod tests {
     /// What is wrong with an address, as pointer and code.
     fn wrong(address: DeliveryAddress) -> Vec<(String, String)> {
         let mut fields = Fields::default();
-        let _clean = address.clean("/address", Country::default(), &mut fields);
+        let _clean = clean_address(address, "/address", Country::default(), &mut fields);
         let Err(problem) = fields.finish() else { return Vec::new() };
         let document: serde_json::Value =
             serde_json::from_slice(&problem.to_json("/", "r", false)).unwrap();
@@ -589,7 +551,7 @@ mod tests {
         let japan: Country = "JP".parse().unwrap();
         for (sent, kept) in [(None, "JP"), (Some("FR"), "FR")] {
             let address = DeliveryAddress { country: sent.map(str::to_owned), ..address() };
-            let clean = address.clean("", japan, &mut Fields::default());
+            let clean = clean_address(address, "", japan, &mut Fields::default());
             assert_eq!(clean.country.as_deref(), Some(kept));
         }
     }
@@ -601,7 +563,7 @@ mod tests {
             line2: Some("\u{3000}B1 ".to_owned()),
             ..address()
         };
-        let clean = sent.clean("", Country::default(), &mut Fields::default());
+        let clean = clean_address(sent, "", Country::default(), &mut Fields::default());
         assert_eq!((clean.recipient.as_str(), clean.line2.as_deref()), ("Ren\u{e9}e", Some("B1")));
     }
 

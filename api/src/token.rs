@@ -16,7 +16,7 @@ use http::{HeaderMap, header};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::access::{LEEWAY_SECONDS, role_of, role_word};
+use crate::access::LEEWAY_SECONDS;
 use crate::api_key::{self, KeyClaim};
 use crate::issuer::{External, Issuers, Refusal};
 use crate::keys::{Keys, TOKEN_ALGORITHM, TOKEN_TYPE, TokenKey};
@@ -163,7 +163,7 @@ pub(crate) fn now() -> u64 {
 }
 
 fn mint_at(keys: &Keys, subject: UserId, role: Role, now: u64, ttl_seconds: u64) -> String {
-    let role = Some(role_word(role).to_owned());
+    let role = Some(role.as_str().to_owned());
     let life = Life { from: now, until: now.saturating_add(ttl_seconds) };
     let claims = Claims { role, ..Claims::of(subject, life) };
     keys.signer().map_or_else(String::new, |version| sign(&version.tokens, &claims))
@@ -266,7 +266,7 @@ fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenError> {
     let version = versions.find(|version| is_named(&version.tokens)).ok_or(TokenError::Invalid)?;
     let (id, claims) = checked(&version.tokens)?;
     claims.life().check_at(now)?;
-    let role = claims.role.as_deref().and_then(role_of).ok_or(TokenError::Invalid)?;
+    let role = claims.role.as_deref().and_then(Role::parse).ok_or(TokenError::Invalid)?;
     Ok(Bearer::Tool { id, role })
 }
 
@@ -300,9 +300,8 @@ fn check(claims: &str) -> Result<(UserId, Claims), TokenError> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
-
     use firstcome_domain::value::RowStamp;
+    use serde_json::{Value, json};
 
     use super::*;
     use crate::keys::{MasterKey, OwnKeys, Ring};

@@ -14,6 +14,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use firstcome_api_types::event::EventBody;
 use firstcome_domain::event::EventPosition;
 use firstcome_domain::id::EventId;
 use firstcome_domain::journal::Journal;
@@ -34,13 +35,11 @@ use prometheus_client::registry::Registry;
 use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 
+pub use self::runner::WebhookRunner;
 use crate::keys::{Keys, mac};
 use crate::outbound::{self, ConnectError, Connection, WebUrl, is_public, retry_after};
-use crate::resource::event::EventBody;
 use crate::seal::{WEBHOOK_SECRET_BYTES, open_webhook_secret};
 use crate::token;
-
-pub use self::runner::WebhookRunner;
 
 /// For one event, from the name of the server to the head of its response. Shorter than our own clients
 /// wait for the result of a test.

@@ -2,7 +2,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use firstcome_api::rfc3339;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 
 /// Milliseconds since 1970 by this machine's clock.

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_raft::{CertificateInfo, CertificateUsage as Usage, NodeCertificate};
 use rustls::crypto::aws_lc_rs;
@@ -19,7 +20,6 @@ use tokio_rustls::rustls;
 use yasna::tags::TAG_UTCTIME;
 
 use crate::keys::read_secret_file;
-use crate::rfc3339;
 
 /// The files of one port, in PEM.
 #[derive(Clone, Debug)]

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::rfc3339;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::user::User;
@@ -10,7 +11,6 @@ use firstcome_domain::{OrderId, UserId, View as _};
 use super::Outbox;
 use crate::account::Opened;
 use crate::mail::{Letter, OrderNews, Template};
-use crate::rfc3339;
 use crate::seal::open_letter;
 
 /// Why a mail could not be made.

@@ -23,11 +23,10 @@ mod verb;
 use maud::{Markup, html};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
-use super::Page;
-use super::look;
 use super::model::List;
 use super::visit::{Trouble, Visit};
 use super::words::word;
+use super::{Page, look};
 
 /// Every page and form of the console.
 pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Page, Trouble> {

@@ -33,14 +33,14 @@ use axum::extract::State;
 use axum::response::Response;
 use axum::routing::any;
 use http::{Method, Request, StatusCode, header};
+pub(crate) use look::POLICY;
 use maud::Markup;
+use recent::Recent;
+use visit::{Trouble, Visit};
 
 use crate::keys::Keys;
 use crate::negotiate::Wishes;
 use crate::options::Faces;
-pub(crate) use look::POLICY;
-use recent::Recent;
-use visit::{Trouble, Visit};
 
 /// The first parts of the paths of pages: those that both sides need, the shop's, the console's.
 const SHARED: &[&str] = &["assets", "login", "logout", "password"];

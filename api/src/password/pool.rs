@@ -1,10 +1,9 @@
 //! argon2id in a pool of its own. A hash takes 19 MiB and tens of milliseconds of a core, so that
 //! logins use at most half of the cores, and purchases come first there too.
 
-use std::fmt;
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
+use std::{fmt, thread};
 
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{self, PasswordHasher as _, PasswordVerifier as _};

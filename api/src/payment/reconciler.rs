@@ -8,6 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_api_types::rfc3339;
 use firstcome_domain::command::{
     PaymentReport, PaymentSettle, ProviderReport, ReconciliationReport, Settlement,
 };
@@ -27,7 +28,7 @@ use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
 use super::Providers;
 use super::gateway::{Booked, CallError, Listed};
-use crate::{order_archive, rfc3339};
+use crate::order_archive;
 
 /// How often the leader looks for a day to compare.
 const PERIOD: Duration = Duration::from_secs(1);

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::Provider;
@@ -23,6 +24,7 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use self::codes::{ALREADY_DONE, DECLINED, KEY_IN_USE, KEY_REFUSED, LATER, NOT_FOUND, TEMPORARY};
+pub(crate) use self::objects::attempt_of;
 use self::objects::{ErrorBody, NO_DEPOSITS, Payment, Transaction, order_id, unlisted};
 use super::credentials::{check_pair, read_secret};
 use super::gateway::{
@@ -33,9 +35,6 @@ use super::http::{Content, HttpClient, Outgoing, patiently};
 use super::limiter::Permit;
 use super::news::News;
 use super::options::{PaymentSetupError, TossOptions};
-use crate::rfc3339;
-
-pub(crate) use self::objects::attempt_of;
 
 /// Toss asks for 60 seconds, for a confirmation and for a list of transactions.
 pub(super) const ANSWER_TIME: Duration = Duration::from_secs(65);

@@ -1,5 +1,7 @@
 //! Refusals (a rule said no) and failures (there is no outcome) of the node, as problems.
 
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::words::payment_word;
 use firstcome_domain::order::Status;
 use firstcome_domain::outcome::Kind;
 use firstcome_domain::sale::command::NEEDS_ALLOW_PAST;
@@ -10,8 +12,6 @@ use serde_json::json;
 
 use super::code::Code;
 use super::document::Problem;
-use crate::rfc3339;
-use crate::words::payment_word;
 
 impl Problem {
     /// A refusal, as it was decided. An `early` one was read from applied state, without a log

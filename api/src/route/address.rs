@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use firstcome_api_types::address::{AddressBody, DeliveryAddress};
+use firstcome_api_types::patch::nullable;
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{AddressAdd, AddressRemove, AddressUpdate};
 use firstcome_domain::id::AddressId;
@@ -17,11 +19,10 @@ use uuid::Uuid;
 use super::order::no_address;
 use super::routes::Routes;
 use crate::call::{Answer, Call, Customer, PageRequest, Read, unexpected};
-use crate::fields::{Fields, nullable};
+use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::resource::address::AddressBody;
-use crate::seal::{DeliveryAddress, open_address, seal_address};
+use crate::seal::{clean_address, open_address, seal_address};
 use crate::spec::{IfMatch, Spec, Success, schema_of};
 
 const TAG: &str = "addresses";
@@ -156,7 +157,7 @@ fn kept<T>(pointer: &str, sent: Option<Option<T>>, fields: &mut Fields) -> Optio
 async fn add(call: Call) -> Result<Answer, Problem> {
     let mut fields = Fields::default();
     let address: DeliveryAddress = call.json()?;
-    let address = address.clean("", call.app.options.country, &mut fields);
+    let address = clean_address(address, "", call.app.options.country, &mut fields);
     fields.finish()?;
     let id = AddressId::new(Uuid::now_v7().as_u128());
     let reply = call.propose_sealed(|| {
@@ -236,7 +237,7 @@ async fn changed(
     let owner = call.owner(owner)?;
     let old = open_address(owner.as_ref(), &address.body, id)?;
     let owner = owner.ok_or_else(|| Problem::new(Code::Internal))?;
-    let new = change.of(old, &mut fields).clean("", call.app.options.country, &mut fields);
+    let new = clean_address(change.of(old, &mut fields), "", call.app.options.country, &mut fields);
     fields.finish()?;
     Ok(Action::AddressUpdate(AddressUpdate {
         id,

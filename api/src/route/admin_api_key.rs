@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use firstcome_api_types::api_key::{ApiKeyBody, NewApiKeyBody};
 use firstcome_domain::api_key::{ApiKey, Network};
 use firstcome_domain::command::{ApiKeyCreate, ApiKeyRevoke, Scopes};
 use firstcome_domain::value::NAME_CHARS_MAX;
@@ -21,7 +22,6 @@ use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::password::Password;
 use crate::problem::{Code, Problem};
-use crate::resource::api_key::{ApiKeyBody, NewApiKeyBody};
 use crate::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
 
 const TAG: &str = "staff: API keys";
@@ -144,7 +144,7 @@ async fn create(call: Call) -> Result<Answer, Problem> {
     };
     let reply = call.propose(Action::ApiKeyCreate(ask)).await?;
     let Outcome::Done(Done::ApiKey(key)) = &reply.outcome else { return Err(unexpected(&reply)) };
-    let body = NewApiKeyBody { api_key: ApiKeyBody::of(key), key: &text };
+    let body = NewApiKeyBody { api_key: ApiKeyBody::of(key), key: text.as_str().into() };
     Ok(call.wrote(&body, &reply)?.located(format!("{}/{id}", LIST.path)))
 }
 

@@ -1,5 +1,9 @@
 //! Staff: the order archive.
 
+use firstcome_api_types::ledger::LedgerRowBody;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::payment::PaymentDetailsBody;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::order::Order;
 use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::{OrderId, View as _};
@@ -13,10 +17,6 @@ use crate::call::{Answer, Call, PageRequest};
 use crate::order_archive::{read_file, read_order};
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::resource::ledger::LedgerRowBody;
-use crate::resource::order::OrderBody;
-use crate::resource::payment::PaymentDetailsBody;
-use crate::rfc3339;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};
 
 const READ: Spec = Spec {

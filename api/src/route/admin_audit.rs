@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{OrderReveal, UserReveal};
 use firstcome_domain::order::Order;
@@ -18,11 +20,11 @@ use crate::account::Opened;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read, unexpected};
 use crate::fields::Fields;
+use crate::order_archive;
 use crate::paging::ListName;
 use crate::problem::Problem;
-use crate::seal::{DataKey, DeliveryAddress, open_address, open_reason, seal_reason};
+use crate::seal::{DataKey, open_address, open_reason, seal_reason};
 use crate::spec::{KeyRule, Spec, Success, schema_of};
-use crate::{order_archive, rfc3339};
 
 /// The longest reason.
 pub(super) const REASON_CHARS_MAX: usize = 200;

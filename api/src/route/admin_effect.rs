@@ -1,6 +1,7 @@
 //! Staff: mail and payment calls that are pending or failed, the state of the circuit breakers,
 //! and resending a failed mail.
 
+use firstcome_api_types::{rfc3339, words};
 use firstcome_domain::command::MailResend;
 use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Work, resendable};
 use firstcome_domain::kernel::version::Level;
@@ -17,9 +18,7 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read, unexpected};
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::rfc3339;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};
-use crate::words;
 
 const LIST: Spec = Spec {
     path: "/v1/admin/effects",

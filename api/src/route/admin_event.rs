@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_api_types::event::{EventBody, event_position};
 use firstcome_domain::event::EventPosition;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::value::Revision;
@@ -12,10 +13,9 @@ use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest};
-use crate::paging::{ListName, event_position};
+use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::query::wrong;
-use crate::resource::event::EventBody;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};
 use crate::{identity, stream};
 
@@ -169,7 +169,7 @@ async fn follow(call: &Call, after: Option<EventPosition>) -> Result<Answer, Pro
                 after = *last;
                 let texts = unread.items.iter().map(|(place, body)| {
                     let id = format!("{}:{}", place.revision.get(), place.offset);
-                    stream::event(&id, body.name(), body)
+                    stream::event(&id, &body.r#type, body)
                 });
                 return Some((texts.collect::<String>(), (app, after)));
             }

@@ -8,6 +8,9 @@ use std::io;
 
 use axum::body::Body;
 use bytes::Bytes;
+use firstcome_api_types::product::status_word;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::words::{account_word, actor_text, pool_text};
 use firstcome_domain::command::AddressExport;
 use firstcome_domain::kernel::currency::show_price;
 use firstcome_domain::order::{Order, Status};
@@ -28,12 +31,9 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::fields::Fields;
 use crate::problem::{Code, Problem};
-use crate::resource::product::status_word;
-use crate::rfc3339;
 use crate::seal::seal_reason;
 use crate::sheet::{self, Sheet};
 use crate::spec::{Form, Parameter, Spec, Success, parameter};
-use crate::words::{account_word, actor_text, pool_text};
 
 /// Rows that are read at a time.
 const PAGE_ROWS: usize = 200;

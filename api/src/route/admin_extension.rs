@@ -1,5 +1,7 @@
 //! Staff: more time to pay, for one order or for all unpaid orders of a sale.
 
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::command::{Extended, OrderExtend};
 use firstcome_domain::extension::MoreTime;
 use firstcome_domain::{Action, Done, Outcome};
@@ -13,8 +15,6 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
 use crate::fields::Fields;
 use crate::problem::{Code, Problem};
-use crate::resource::order::OrderBody;
-use crate::rfc3339;
 use crate::spec::{KeyRule, Spec, Success, schema_of};
 
 const ORDER: Spec = Spec {

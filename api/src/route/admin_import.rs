@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::command::{OrderShip, ProductCreate};
 use firstcome_domain::id::{OrderId, ProductId};
 use firstcome_domain::kernel::currency::parse_price;
@@ -27,7 +28,7 @@ use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
-use crate::fields::{Fields, MoneyBody};
+use crate::fields::Fields;
 use crate::problem::{Code, Problem};
 use crate::sheet::{self, Columns, Line};
 use crate::spec::{Form, KeyRule, Parameter, Spec, Success, parameter, schema_of};

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use firstcome_api_types::keyring::KeyringBody;
 use firstcome_domain::command::{ClusterKeyAdd, MasterVersionActivate, MasterVersionRetire};
 use firstcome_domain::effect::{Effect, Mail, Work};
 use firstcome_domain::keyring::{Keyring, MasterVersion, Purpose};
@@ -23,7 +24,6 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
 use crate::keyring::{next_key, wrap_again};
 use crate::problem::{Code, Problem};
-use crate::resource::keyring::KeyringBody;
 use crate::seal;
 use crate::spec::{Form, Parameter, Spec, Success, parameter, schema_of};
 

@@ -1,5 +1,7 @@
 //! Staff: the ledger of stock movements.
 
+use firstcome_api_types::ledger::LedgerRowBody;
+use firstcome_api_types::words::pool_of;
 use firstcome_domain::View as _;
 use firstcome_domain::journal::LedgerRow;
 use firstcome_domain::order_archive::CarryForward;
@@ -15,9 +17,7 @@ use crate::call::{Answer, Call, PageRequest};
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::query::wrong;
-use crate::resource::ledger::LedgerRowBody;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};
-use crate::words::pool_of;
 
 const LIST: Spec = Spec {
     path: "/v1/admin/stock-ledger",

@@ -2,6 +2,9 @@
 
 use std::str::FromStr;
 
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::order::OrderBody;
 use firstcome_domain::command::{
     OrderCancel, OrderCreateFor, OrderDeliver, OrderShip, PaymentSettle, ReturnReceive, Settlement,
 };
@@ -22,11 +25,9 @@ use crate::account::external_name;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest};
-use crate::fields::{Fields, MoneyBody};
+use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::resource::order::OrderBody;
-use crate::seal::DeliveryAddress;
 use crate::spec::{Form, KeyRule, Parameter, Spec, Success, parameter, schema_of};
 
 const LIST: Spec = Spec {
@@ -206,13 +207,14 @@ fn external_customer(call: &Call) -> Result<Option<UserId>, Problem> {
 
 /// An order as staff see it. How the shop calls its customer is for those who may see personal data.
 fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
-    let body = OrderBody::of(order);
+    let mut body = OrderBody::of(order);
     if !call.caller()?.may(Permission::PiiReveal) {
         return Ok(body);
     }
     let customer = call.app.node.read(|rows| rows.get::<User>(order.customer))?;
     let name = customer.map(|user| external_name(&call.app.keys, &user)).transpose()?.flatten();
-    Ok(body.with_customer(name))
+    (body.issuer, body.external_subject) = name.map(|name| (name.issuer, name.subject)).unzip();
+    Ok(body)
 }
 
 /// An order for a customer, named by `customer_id` or by `external_subject`.

@@ -1,5 +1,7 @@
 //! Staff: payments that need a look or that nobody can tell the outcome of, and refunds.
 
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::payment::PaymentDetailsBody;
 use firstcome_domain::command::{
     OrderRefund, PaymentLook, PaymentResolve, PaymentReview, RefundRetry, Resolution,
 };
@@ -19,8 +21,6 @@ use crate::call::{Answer, Call, PageRequest, unexpected};
 use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::resource::order::OrderBody;
-use crate::resource::payment::PaymentDetailsBody;
 use crate::spec::{Form, KeyRule, Spec, Success, parameter, schema_of};
 
 const LIST: Spec = Spec {

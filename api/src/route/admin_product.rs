@@ -1,5 +1,8 @@
 //! Staff: products.
 
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::patch::nullable;
+use firstcome_api_types::product::ProductBody;
 use firstcome_domain::command::{ProductCreate, ProductSetStatus, ProductUpdate};
 use firstcome_domain::id::ProductId;
 use firstcome_domain::value::{DESCRIPTION_CHARS_MAX, IMAGE_URL_CHARS_MAX, NAME_CHARS_MAX};
@@ -13,9 +16,8 @@ use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
-use crate::fields::{Fields, MoneyBody, nullable};
+use crate::fields::Fields;
 use crate::problem::{Code, Problem};
-use crate::resource::product::ProductBody;
 use crate::spec::{Spec, Success, schema_of};
 
 const CREATE: Spec = Spec {

@@ -1,5 +1,7 @@
 //! Staff: reports about the books of payment providers.
 
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::{rfc3339, words};
 use firstcome_domain::command::ReconciliationRequest;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::reconciliation::{Finding, Reconciliation, Report};
@@ -11,14 +13,12 @@ use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, unexpected};
-use crate::fields::{Fields, MoneyBody};
+use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::payment::day_text;
 use crate::problem::Problem;
 use crate::query::wrong;
-use crate::rfc3339;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};
-use crate::words;
 
 const LIST: Spec = Spec {
     path: "/v1/admin/reconciliations",

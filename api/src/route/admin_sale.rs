@@ -1,5 +1,9 @@
 //! Staff: sales and their units.
 
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::patch::nullable;
+use firstcome_api_types::sale::{SaleBody, SaleContext};
+use firstcome_api_types::words;
 use firstcome_domain::command::{
     Allotment, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
 };
@@ -19,11 +23,9 @@ use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
-use crate::fields::{Fields, MoneyBody, nullable};
+use crate::fields::Fields;
 use crate::problem::{Code, Problem};
-use crate::resource::sale::{SaleBody, SaleContext};
 use crate::spec::{KeyRule, Spec, Success, schema_of};
-use crate::words;
 
 const CREATE: Spec = Spec {
     path: "/v1/admin/sales",

@@ -1,5 +1,7 @@
 //! Admins: the replicated settings.
 
+use firstcome_api_types::patch::nullable;
+use firstcome_api_types::settings::SettingsBody;
 use firstcome_domain::command::SettingsUpdate;
 use firstcome_domain::settings::{OutOfRange, Settings};
 use firstcome_domain::{Action, Done, Outcome, View};
@@ -10,9 +12,7 @@ use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
-use crate::fields::nullable;
 use crate::problem::Problem;
-use crate::resource::settings::SettingsBody;
 use crate::spec::{Spec, Success, schema_of};
 
 const GET: Spec = Spec {

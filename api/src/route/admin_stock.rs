@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use firstcome_api_types::stock::StockBody;
 use firstcome_domain::command::{Adjustment, StockAdjust};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::NOTE_CHARS_MAX;
@@ -15,7 +16,6 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
 use crate::fields::Fields;
 use crate::problem::{Code, Problem};
-use crate::resource::stock::StockBody;
 use crate::spec::{KeyRule, Spec, Success, schema_of};
 
 const ADJUST: Spec = Spec {

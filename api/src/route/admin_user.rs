@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::session::{IssuedTokenBody, SessionBody};
+use firstcome_api_types::user::{StaffUserBody, UserBody};
+use firstcome_api_types::{rfc3339, words};
 use firstcome_domain::command::{
     AdminBootstrap, SessionClose, SessionIssue, UserErase, UserManage,
 };
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Done, Outcome, SessionId, UserId, View as _};
+use firstcome_domain::{Action, Done, Outcome, Role, SessionId, UserId, View as _};
 use firstcome_raft::Reply;
 use firstcome_storage::query::{Page, Place};
 use serde::Deserialize;
@@ -15,7 +18,7 @@ use uuid::Uuid;
 
 use super::me::sessions_of;
 use super::routes::Routes;
-use crate::access::{Permission, role_of};
+use crate::access::Permission;
 use crate::account;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest, Read, unexpected};
@@ -25,13 +28,10 @@ use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::password::Password;
 use crate::problem::{Code, Problem};
-use crate::resource::session::{IssuedTokenBody, SessionBody};
-use crate::resource::user::{StaffUserBody, UserBody};
-use crate::rfc3339;
 use crate::seal::DataKey;
 use crate::spec::{Form, IfMatch, KeyRule, SETUP, Spec, Success, parameter, schema_of};
 use crate::token::{Life, SessionClaim};
-use crate::words;
+use crate::user_body::{staff_user_body, user_body};
 
 const TAG: &str = "staff: users";
 
@@ -199,7 +199,7 @@ struct TokenRequest {
 async fn list(call: Call) -> Result<Answer, Problem> {
     let role = call.query.get("role").map(|word| {
         let detail = "must be customer, support, operator or admin";
-        role_of(word).ok_or_else(|| Problem::field("/query/role", "invalid", detail))
+        Role::parse(word).ok_or_else(|| Problem::field("/query/role", "invalid", detail))
     });
     let role = role.transpose()?;
     let mut fields = Fields::default();
@@ -218,7 +218,7 @@ async fn list(call: Call) -> Result<Answer, Problem> {
         }
     });
     let Read { value: page, revision } = read.await?;
-    let shown = |user: &Arc<User>| StaffUserBody::of(&call.app.keys, user);
+    let shown = |user: &Arc<User>| staff_user_body(&call.app.keys, user);
     let items = page.items.iter().map(shown).collect::<Result<Vec<_>, _>>()?;
     call.page(&list, &items, page.next.as_ref(), revision)
 }
@@ -227,7 +227,7 @@ async fn get(call: Call) -> Result<Answer, Problem> {
     let id: UserId = call.id()?;
     let Read { value, revision } = call.read(|rows| rows.get::<User>(id)).await?;
     let user = value.unwrap_or_else(|| Arc::new(User::unknown(id)));
-    let shown = call.shown(&StaffUserBody::of(&call.app.keys, &user)?, revision)?;
+    let shown = call.shown(&staff_user_body(&call.app.keys, &user)?, revision)?;
     Ok(shown.tagged(user.row.version))
 }
 
@@ -236,12 +236,12 @@ async fn manage(call: Call) -> Result<Answer, Problem> {
     let UserChange { role, blocked } = call.json()?;
     let role = role.map(|word| {
         let detail = "must be customer, support, operator or admin";
-        role_of(&word).ok_or_else(|| Problem::field("/role", "invalid", detail))
+        Role::parse(&word).ok_or_else(|| Problem::field("/role", "invalid", detail))
     });
     let ask = UserManage { id, if_version, role: role.transpose()?, blocked };
     let reply = call.propose(Action::UserManage(ask)).await?;
     let user = call.decided_user(&reply).await?;
-    Ok(call.wrote(&StaffUserBody::of(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))
+    Ok(call.wrote(&staff_user_body(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))
 }
 
 async fn erase(call: Call) -> Result<Answer, Problem> {
@@ -282,7 +282,7 @@ async fn bootstrap(call: Call) -> Result<Answer, Problem> {
     let ask = AdminBootstrap { id, data_key: key.wrapped, account };
     let reply = call.propose(Action::AdminBootstrap(ask)).await?;
     let user = call.decided_user(&reply).await?;
-    let answer = call.wrote(&UserBody::of(keys, &user)?, &reply)?;
+    let answer = call.wrote(&user_body(keys, &user)?, &reply)?;
     Ok(answer.located(format!("{}/{}", LIST.path, user.id)).tagged(user.row.version))
 }
 

@@ -1,5 +1,7 @@
 //! Staff: webhooks, which tell a shop's own server of events.
 
+use firstcome_api_types::event::{EventBody, event_position};
+use firstcome_api_types::webhook::{DeliveriesBody, DeliveryBody, WebhookBody, WebhookWithSecret};
 use firstcome_domain::command::{
     WebhookCreate, WebhookRemove, WebhookReplay, WebhookRotate, WebhookTest, WebhookUpdate,
 };
@@ -20,10 +22,8 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, unexpected};
 use crate::fields::Fields;
 use crate::keys::random_key;
-use crate::paging::{ListName, event_position};
+use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::resource::event::EventBody;
-use crate::resource::webhook::{DeliveriesBody, DeliveryBody, WebhookBody, WebhookWithSecret};
 use crate::seal::seal_webhook_secret;
 use crate::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
 use crate::webhook::{Endpoint, Message, delivery, secret_text};
@@ -245,7 +245,10 @@ fn shown(call: &Call, reply: &Reply) -> Result<Answer, Problem> {
 fn with_secret(call: &Call, reply: &Reply, secret: &[u8; 32]) -> Result<Answer, Problem> {
     let (webhook, progress) = rows(reply)?;
     let secret = secret_text(secret);
-    let body = WebhookWithSecret { webhook: WebhookBody::of(webhook, progress), secret: &secret };
+    let body = WebhookWithSecret {
+        webhook: WebhookBody::of(webhook, progress),
+        secret: secret.as_str().into(),
+    };
     Ok(call.wrote(&body, reply)?.tagged(webhook.row.version))
 }
 

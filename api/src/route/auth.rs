@@ -6,6 +6,10 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::session::{LoginBody, TokensBody, VerificationBody};
+use firstcome_api_types::user::UserBody;
 use firstcome_domain::command::{
     AddressAdd, EmailCodeConfirm, EmailCodeRequest, PasswordReset, SessionClose, SessionOpen,
     SessionRotate, UserSignUp,
@@ -38,13 +42,12 @@ use crate::password::Password;
 use crate::problem::{Code, Problem};
 use crate::rate::is_refunded;
 use crate::refresh::{RefreshToken, refresh_token};
-use crate::resource::session::{LoginBody, TokensBody, VerificationBody};
-use crate::resource::user::UserBody;
-use crate::seal::{AccountField, DataKey, DeliveryAddress, seal_address, seal_letter};
+use crate::seal::{AccountField, DataKey, clean_address, seal_address, seal_letter};
 use crate::secret::{OneTimeCode, draw_secret, hash_of};
 use crate::spec::{KeyRule, Spec, Success, schema_of};
 use crate::token::{Bearer, Life, SessionClaim};
-use crate::{device, edge, rfc3339, seeded};
+use crate::user_body::user_body;
+use crate::{device, edge, seeded};
 
 const TAG: &str = "accounts and sessions";
 
@@ -324,8 +327,9 @@ async fn sign_up(call: Call) -> Result<Answer, Problem> {
     let SignUpRequest { email, password, name, phone, verification_token, address } = body;
     let new = NewAccount { email: &email, password: &password, name: &name, phone: &phone };
     let (email, profile) = new.check(&call, &mut fields);
-    let clean =
-        |address: DeliveryAddress| address.clean("/address", call.app.options.country, &mut fields);
+    let clean = |address: DeliveryAddress| {
+        clean_address(address, "/address", call.app.options.country, &mut fields)
+    };
     let address = address.map(clean);
     fields.finish()?;
     let email = email.ok_or_else(|| Problem::new(Code::Internal))?;
@@ -353,7 +357,7 @@ async fn sign_up(call: Call) -> Result<Answer, Problem> {
         let ask = UserSignUp { id, data_key: key.wrapped, account, proof, address };
         let reply = call.propose_as(Actor::Anyone, &index.0, Action::UserSignUp(ask)).await?;
         let user = call.decided_user(&reply).await?;
-        let answer = call.wrote(&UserBody::of(keys, &user)?, &reply)?;
+        let answer = call.wrote(&user_body(keys, &user)?, &reply)?;
         Ok(answer.located("/v1/me".to_owned()).tagged(user.row.version))
     };
     limited(&call, (index, Device::Unknown), work).await
@@ -413,7 +417,7 @@ fn tokens_of(call: &Call, session: &Session) -> Result<TokensBody, Problem> {
     let refresh = refresh.ok_or_else(|| Problem::new(Code::NotReady))?;
     Ok(TokensBody {
         access_token: access_token.ok_or_else(|| Problem::new(Code::NotReady))?,
-        token_type: "Bearer",
+        token_type: "Bearer".into(),
         expires_in_seconds: seconds,
         refresh_token: refresh_token(refresh, &session.id.to_string(), session.generation),
         refresh_expires_at: rfc3339::format(session.ends_at()),

@@ -1,6 +1,8 @@
 //! The upper bound of the HTTP side: does everything a purchase does here, except propose it.
 //! Served only if the options enable it, never in production.
 
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::stock::StockBody;
 use serde::Serialize;
 
 use super::order::NewOrder;
@@ -9,8 +11,6 @@ use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer};
 use crate::problem::Problem;
-use crate::resource::stock::StockBody;
-use crate::rfc3339;
 use crate::spec::{KeyRule, Spec, Success, schema_of};
 
 /// `POST /v1/bench/noop`

@@ -1,5 +1,10 @@
 //! What anyone may read: log time, products, sales, stock.
 
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::sale::{SaleBody, SaleContext, phase, stock};
+use firstcome_api_types::stock::StockBody;
+use firstcome_api_types::words::PHASES;
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::kernel::currency::currencies;
 use firstcome_domain::product::Product;
@@ -20,12 +25,8 @@ use crate::call::{Answer, Call, PageRequest};
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::query::wrong;
-use crate::resource::product::ProductBody;
-use crate::resource::sale::{SaleBody, SaleContext, phase, stock};
-use crate::resource::stock::StockBody;
 use crate::spec::{Form, Reads, Spec, Success, parameter, schema_of};
-use crate::words::PHASES;
-use crate::{feed, rfc3339, stream};
+use crate::{feed, stream};
 
 const READ: Spec = Spec {
     tag: "catalogue",

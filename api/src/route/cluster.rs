@@ -10,6 +10,7 @@ use std::io;
 
 use axum::body::Body;
 use bytes::Bytes;
+use firstcome_api_types::cluster::{ClusterBody, HashBody, MemberBody};
 use firstcome_domain::Action;
 use firstcome_domain::command::{ClusterChange, ClusterRequest};
 use firstcome_domain::value::Revision;
@@ -23,9 +24,9 @@ use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
+use crate::cluster_body::{cluster_body, hash_body, member_body};
 use crate::problem::{Code, Problem};
 use crate::query::Consistency;
-use crate::resource::cluster::{ClusterBody, HashBody, MemberBody};
 use crate::spec::{Form, KeyRule, Reads, Spec, Success, parameter, schema_of};
 
 const READ: Spec = Spec {
@@ -121,10 +122,7 @@ async fn cluster(call: &Call) -> Result<ClusterStatus, Problem> {
 
 async fn status(call: Call) -> Result<Answer, Problem> {
     let cluster = cluster(&call).await?;
-    call.shown(
-        &ClusterBody::of(&call.app.node, &cluster, call.now()),
-        Revision::new(cluster.revision),
-    )
+    call.shown(&cluster_body(&call.app.node, &cluster, call.now()), Revision::new(cluster.revision))
 }
 
 /// A list that is never longer than one page: clusters are small.
@@ -145,13 +143,13 @@ fn whole_list(call: &Call, data: Vec<impl Serialize>, revision: u64) -> Result<A
 
 async fn members(call: Call) -> Result<Answer, Problem> {
     let cluster = cluster(&call).await?;
-    whole_list(&call, cluster.members.iter().map(MemberBody::of).collect(), cluster.revision)
+    whole_list(&call, cluster.members.iter().map(member_body).collect(), cluster.revision)
 }
 
 async fn hash(call: Call) -> Result<Answer, Problem> {
     let revision: Option<u64> = call.query.typed("revision", "a revision")?;
     let (revision, nodes) = call.app.node.hashes(revision.map(Revision::new)).await?;
-    call.shown(&HashBody::of(revision, nodes), revision)
+    call.shown(&hash_body(revision, nodes), revision)
 }
 
 fn rejected(why: String) -> Problem {

@@ -1,5 +1,6 @@
 //! Health and counters, for monitoring. Tokens are ignored.
 
+use firstcome_api_types::words;
 use firstcome_domain::kernel::version::RELEASE;
 use prometheus_client::encoding::prometheus_text;
 use prometheus_client::metrics::info::Info;
@@ -15,7 +16,6 @@ use crate::call::{Answer, Call};
 use crate::metrics::{process, sales};
 use crate::problem::{Code, Problem};
 use crate::spec::{Reads, Spec, Success, schema_of};
-use crate::words;
 
 const OPEN: Spec = Spec {
     tag: "health",

@@ -2,6 +2,12 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::address::AddressBody;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::session::SessionBody;
+use firstcome_api_types::user::UserBody;
+use firstcome_api_types::waitlist::WaitlistEntryBody;
+use firstcome_api_types::words;
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{PasswordChange, SessionClose, UserErase, UserUpdate};
 use firstcome_domain::session::SessionKind;
@@ -26,14 +32,9 @@ use crate::fields::{Fields, phone};
 use crate::paging::ListName;
 use crate::password::Password;
 use crate::problem::{Code, Problem};
-use crate::resource::address::AddressBody;
-use crate::resource::order::OrderBody;
-use crate::resource::session::SessionBody;
-use crate::resource::user::UserBody;
-use crate::resource::waitlist::WaitlistEntryBody;
 use crate::seal::{DataKey, open_address};
 use crate::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
-use crate::words;
+use crate::user_body::user_body;
 
 const TAG: &str = "accounts and sessions";
 
@@ -151,7 +152,7 @@ async fn get(call: Call) -> Result<Answer, Problem> {
     let Read { value, revision } = call.read(|rows| rows.get::<User>(caller.id)).await?;
     let unknown = || User { role: caller.role, ..User::unknown(caller.id) };
     let user = value.unwrap_or_else(|| Arc::new(unknown()));
-    let shown = call.shown(&UserBody::of(&call.app.keys, &user)?, revision)?;
+    let shown = call.shown(&user_body(&call.app.keys, &user)?, revision)?;
     Ok(shown.tagged(user.row.version))
 }
 
@@ -170,7 +171,7 @@ async fn update(call: Call) -> Result<Answer, Problem> {
     let make = || changed(&call, if_version, change.clone());
     let reply = call.propose_change(if_version, make).await?;
     let user = call.decided_user(&reply).await?;
-    Ok(call.wrote(&UserBody::of(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))
+    Ok(call.wrote(&user_body(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))
 }
 
 /// The command that makes the change to the profile as it is now.
@@ -270,7 +271,7 @@ async fn export(call: Call) -> Result<Answer, Problem> {
         waitlist_entries: places.into_iter().map(place).collect::<Result<_, _>>()?,
         sessions: open.map(|session| SessionBody::of(session, caller.session)).collect(),
         orders: exported_orders(&call, id, owner.as_ref()).await?,
-        user: UserBody::of(keys, &user.unwrap_or_else(|| Arc::new(User::unknown(id))))?,
+        user: user_body(keys, &user.unwrap_or_else(|| Arc::new(User::unknown(id))))?,
     };
     call.shown(&body, revision)
 }

@@ -43,6 +43,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use firstcome_raft::Node;
+use routes::Routes;
 use tokio::runtime::Handle;
 
 use crate::app::{App, watch_pressure};
@@ -50,7 +51,6 @@ use crate::keys::Keys;
 use crate::options::ApiOptions;
 use crate::pages;
 use crate::spec::Spec;
-use routes::Routes;
 
 fn routes() -> Routes {
     let routes = order::register(catalogue::register(Routes::new()));

@@ -1,6 +1,7 @@
 //! What the build with the feature `next` can be asked for, and this release cannot: for tests of
 //! both releases in one cluster.
 
+use firstcome_api_types::order::OrderBody;
 use firstcome_domain::command::{FeatureLevelRaise, OrderAnnotate};
 use firstcome_domain::kernel::version::RELEASE;
 use firstcome_domain::{Action, OrderId};
@@ -13,7 +14,6 @@ use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::problem::Problem;
-use crate::resource::order::OrderBody;
 use crate::spec::{Spec, Success, schema_of};
 
 const NOTE: Spec = Spec {

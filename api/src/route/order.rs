@@ -2,6 +2,9 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::order::OrderBody;
 use firstcome_domain::command::{
     OrderCancel, OrderConfirm, OrderCreate, OrderReturn, ShipTo, WantedLine,
 };
@@ -22,12 +25,11 @@ use super::routes::Routes;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest, Read, unexpected};
-use crate::fields::{Fields, MoneyBody};
+use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::query::Query;
-use crate::resource::order::OrderBody;
-use crate::seal::{DeliveryAddress, open_address, seal_address};
+use crate::seal::{clean_address, open_address, seal_address};
 use crate::spec::{Form, KeyRule, Spec, Success, parameter, schema_of};
 
 /// `POST /v1/orders`: the hot path.
@@ -217,8 +219,8 @@ impl Delivery {
     ) -> Self {
         let both = address.is_some() && address_id.is_some();
         fields.check(!both, "/address_id", "invalid", "must not be sent with address");
-        let address =
-            address.map(|address| address.clean("/address", call.app.options.country, fields));
+        let address = address
+            .map(|address| clean_address(address, "/address", call.app.options.country, fields));
         Self { address_id, address }
     }
 

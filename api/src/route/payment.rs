@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_api_types::payment::{CheckoutBody, PaymentBody};
 use firstcome_domain::command::{PaymentBegin, PaymentSelect};
 use firstcome_domain::id::{OrderId, PaymentId};
 use firstcome_domain::order::{Order, PaymentStatus, Status};
@@ -23,7 +24,6 @@ use crate::call::{Answer, Call, Customer, unexpected};
 use crate::fields::Fields;
 use crate::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description};
 use crate::problem::{Code, Problem};
-use crate::resource::payment::{CheckoutBody, PaymentBody};
 use crate::spec::{KeyRule, Spec, Success, schema_of};
 
 const SELECT: Spec = Spec {

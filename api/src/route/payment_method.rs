@@ -1,5 +1,6 @@
 //! Which payment providers a buyer can choose.
 
+use firstcome_api_types::words;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::value::{Currency, Money};
@@ -13,7 +14,6 @@ use crate::call::{Answer, Call};
 use crate::problem::Problem;
 use crate::query::wrong;
 use crate::spec::{Form, Reads, Spec, Success, parameter, schema_of};
-use crate::words;
 
 const LIST: Spec = Spec {
     path: "/v1/payment-methods",

@@ -1,5 +1,7 @@
 //! The caller's places in line for sold-out stock.
 
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::waitlist::{POSITION_MAX, WaitlistEntryBody};
 use firstcome_domain::command::{WaitlistJoin, WaitlistLeave};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::waitlist::WaitlistEntry;
@@ -17,8 +19,7 @@ use crate::call::{Answer, Call, Customer, PageRequest, unexpected};
 use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::resource::waitlist::{POSITION_MAX, WaitlistEntryBody};
-use crate::seal::{DeliveryAddress, open_address};
+use crate::seal::open_address;
 use crate::spec::{Form, IfMatch, Spec, Success, parameter, schema_of};
 
 const TAG: &str = "waitlists";

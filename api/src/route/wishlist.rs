@@ -1,5 +1,10 @@
 //! The caller's wishlist: what they keep for later, at the prices of now.
 
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::wishlist::WishBody;
+use firstcome_api_types::words;
 use firstcome_domain::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::Sale;
@@ -15,14 +20,10 @@ use super::order::{self, Delivery, check_quantity, fresh_id};
 use super::routes::Routes;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest, unexpected};
-use crate::fields::{Fields, MoneyBody};
+use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::resource::order::OrderBody;
-use crate::resource::wishlist::WishBody;
-use crate::seal::DeliveryAddress;
 use crate::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
-use crate::words;
 
 const TAG: &str = "wishlist";
 

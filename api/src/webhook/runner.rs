@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_api_types::event::{EventBody, position_text};
 use firstcome_domain::command::{RoundEnd, WebhookReport};
 use firstcome_domain::event::EventPosition;
 use firstcome_domain::id::EventId;
@@ -31,8 +32,6 @@ use crate::after_restore::runs_effects;
 use crate::breaker::wait_ms;
 use crate::keyring::Keyring;
 use crate::keys::Keys;
-use crate::paging::position_text;
-use crate::resource::event::EventBody;
 
 /// How often the leader looks for new events.
 const PERIOD: Duration = Duration::from_millis(50);

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use clap::Subcommand;
-use firstcome_api::read_audit_entry;
+use firstcome_api_types::audit::read_audit_entry;
 use firstcome_domain::Role;
 use serde_json::{Value, json};
 
@@ -174,7 +174,7 @@ fn bytes(text: &str) -> Option<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
-    use firstcome_api::rfc3339;
+    use firstcome_api_types::rfc3339;
     use firstcome_domain::audit::AuditEntry;
     use firstcome_domain::value::Sealed;
     use firstcome_domain::{ApiKeyId, Millis, Revision, Stamp, UserId};

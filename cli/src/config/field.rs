@@ -4,7 +4,8 @@ use std::fmt::Display;
 use std::str::FromStr;
 use std::time::Duration;
 
-use firstcome_api::{Country, Rate};
+use firstcome_api::Rate;
+use firstcome_api_types::country::Country;
 use ipnet::IpNet;
 
 use super::value::{

@@ -8,9 +8,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use firstcome_api::{
-    ApiOptions, BackupOptions, Consistency, Country, Faces, IssuerOptions, MailOptions, Origins,
+    ApiOptions, BackupOptions, Consistency, Faces, IssuerOptions, MailOptions, Origins,
     PaymentOptions, RateLimits, TlsFiles,
 };
+use firstcome_api_types::country::Country;
 use firstcome_raft::{ArchiveOptions, Options};
 use ipnet::IpNet;
 

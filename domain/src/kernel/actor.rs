@@ -18,6 +18,22 @@ pub enum Role {
 }
 
 impl Role {
+    /// The word for it in tokens and in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Customer => "customer",
+            Self::Support => "support",
+            Self::Operator => "operator",
+            Self::Admin => "admin",
+        }
+    }
+
+    /// Reads what [`Role::as_str`] writes.
+    pub fn parse(word: &str) -> Option<Self> {
+        let all = [Self::Customer, Self::Support, Self::Operator, Self::Admin];
+        all.into_iter().find(|role| role.as_str() == word)
+    }
+
     /// Its place in the list above, for indexes.
     pub const fn place(self) -> u8 {
         match self {

@@ -1,11 +1,11 @@
 //! The audit log. Each page recomputes its hashes, and hands the next page the hash to begin with.
 
+use firstcome_api_types::audit::read_audit_entry;
 use firstcome_domain::audit::AuditEntry;
 use maud::html;
 use serde_json::Value;
 
 use super::{cell, link, more, or_dash, table, titled};
-use crate::audit_entry::read_audit_entry;
 use crate::pages::Page;
 use crate::pages::look::exact_time;
 use crate::pages::model::List;

@@ -9,10 +9,9 @@ use serde_json::{Map, Value};
 use super::field::Kind::{Flag, Number, OneOf, Paragraphs, Price, Text, Time};
 use super::field::{DISCLOSURE, Field, ROLES};
 use super::{cell, require_staff, table, titled};
-use crate::pages::Page;
-use crate::pages::look;
 use crate::pages::visit::{Trouble, Visit};
 use crate::pages::words::word;
+use crate::pages::{Page, look};
 
 const PRODUCT: &[Field] = &[
     Field("name", Text),

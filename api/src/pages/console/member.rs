@@ -7,10 +7,9 @@ use serde_json::{Value, json};
 
 use super::cluster::{Cluster, Member};
 use super::{cell, table, titled};
-use crate::pages::Page;
-use crate::pages::look;
 use crate::pages::visit::{Trouble, Visit};
 use crate::pages::words::word;
+use crate::pages::{Page, look};
 
 #[derive(Deserialize)]
 struct Plan {

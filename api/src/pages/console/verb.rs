@@ -12,10 +12,9 @@ use super::field::Kind::{
 };
 use super::field::{DISCLOSURE, Field};
 use super::{or_dash, table, titled};
-use crate::pages::look;
 use crate::pages::model::Problem;
 use crate::pages::visit::{Trouble, Visit};
-use crate::pages::{Page, Shown};
+use crate::pages::{Page, Shown, look};
 
 #[derive(Default)]
 struct Verb {

@@ -1,6 +1,7 @@
 //! The certificates of all members. Both routes work without a leader: a certificate may be why
 //! there is none.
 
+use firstcome_api_types::rfc3339;
 use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{CertificateInfo, ClusterStatus, Member};
 use serde::Serialize;
@@ -10,7 +11,6 @@ use super::{CHANGE, READ, record};
 use crate::body::EmptyBody;
 use crate::call::{Answer, Call};
 use crate::problem::Problem;
-use crate::rfc3339;
 use crate::route::routes::Routes;
 use crate::spec::{Reads, Spec, Success, schema_of};
 

@@ -1,18 +1,19 @@
 //! What is wrong with the cluster. All of it works without a leader.
 
+use firstcome_api_types::cluster::{Alarm, ClusterBody, QuorumBody};
+use firstcome_api_types::rfc3339;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{READ, whole_list};
 use crate::access::Permission;
-use crate::alarm::{self, Alarm};
 use crate::call::{Answer, Call};
+use crate::cluster_body::{cluster_body, quorum_body};
 use crate::problem::Problem;
-use crate::resource::cluster::{ClusterBody, QuorumBody};
 use crate::route::health::metrics_text;
 use crate::route::routes::Routes;
 use crate::spec::{Reads, Spec, Success, schema_of};
-use crate::{recent_log, rfc3339};
+use crate::{alarm, recent_log};
 
 const ALARMS: Spec = Spec {
     path: "/v1/cluster/alarms",
@@ -66,7 +67,7 @@ async fn diagnosis(call: Call) -> Result<Answer, Problem> {
     let cluster = call.app.node.survey().await;
     let body = DiagnosisBody {
         object: "diagnosis",
-        quorum: cluster.quorum().into(),
+        quorum: quorum_body(cluster.quorum()),
         alarms: alarm::raised(&call.app.node, &cluster, call.now()),
         advice: alarm::advice(&cluster),
     };
@@ -99,7 +100,7 @@ async fn dump(call: Call) -> Result<Answer, Problem> {
         object: "dump",
         created_at: rfc3339::format(call.now()),
         commit: call.app.options.commit,
-        cluster: ClusterBody::of(&call.app.node, &call.app.node.survey().await, call.now()),
+        cluster: cluster_body(&call.app.node, &call.app.node.survey().await, call.now()),
         settings: call.app.options.settings.clone(),
         metrics: metrics.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect(),
         log: recent_log::lines(),

@@ -2,6 +2,8 @@
 
 use std::num::NonZeroU64;
 
+use firstcome_api_types::cluster::QuorumBody;
+use firstcome_api_types::words;
 use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{Change, MemberRole};
 use serde::{Deserialize, Serialize};
@@ -10,13 +12,12 @@ use utoipa::ToSchema;
 use super::{CHANGE, READ, record, rejected};
 use crate::body::EmptyBody;
 use crate::call::{Answer, Call};
+use crate::cluster_body::quorum_body;
 use crate::fields::Fields;
 use crate::problem::{Code, Problem};
 use crate::query;
-use crate::resource::cluster::QuorumBody;
 use crate::route::routes::Routes;
 use crate::spec::{Form, Parameter, Reads, Spec, Success, Verb, parameter, schema_of};
-use crate::words;
 
 const ADD: Spec = Spec {
     path: "/v1/cluster/members",
@@ -240,10 +241,10 @@ async fn plan(call: Call) -> Result<Answer, Problem> {
         _ => return Err(Problem::new(Code::NotFound)),
     };
     let cluster = call.app.cluster_status.run(call.app.node.cluster(false)).await?;
-    let after = cluster.plan(change).map_err(rejected)?.into();
+    let after = quorum_body(cluster.plan(change).map_err(rejected)?);
     Answer::json(
         call.route,
-        &PlanBody { object: "member_plan", before: cluster.quorum().into(), after },
+        &PlanBody { object: "member_plan", before: quorum_body(cluster.quorum()), after },
     )
 }
 

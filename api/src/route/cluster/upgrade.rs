@@ -1,5 +1,6 @@
 //! The last step of a rolling upgrade: raising the feature level once every member knows the next one.
 
+use firstcome_api_types::cluster::MemberBody;
 use firstcome_domain::Action;
 use firstcome_domain::command::FeatureLevelRaise;
 use firstcome_domain::kernel::version::RELEASE;
@@ -10,8 +11,8 @@ use utoipa::ToSchema;
 use super::{CHANGE, READ, rejected};
 use crate::body::EmptyBody;
 use crate::call::{Answer, Call};
+use crate::cluster_body::member_body;
 use crate::problem::{Code, Problem};
-use crate::resource::cluster::MemberBody;
 use crate::route::routes::Routes;
 use crate::spec::{Reads, Spec, Success, schema_of};
 
@@ -70,7 +71,7 @@ impl UpgradeBody {
             feature_level: cluster.level,
             feature_level_max: target,
             blockers: blockers.collect(),
-            members: cluster.members.iter().map(MemberBody::of).collect(),
+            members: cluster.members.iter().map(member_body).collect(),
         }
     }
 }

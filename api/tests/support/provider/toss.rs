@@ -7,7 +7,8 @@ mod api;
 
 use std::collections::BTreeMap;
 
-use firstcome_api::{PaymentOptions, rfc3339};
+use firstcome_api::PaymentOptions;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use serde_json::{Value, json};
 

@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use firstcome_api::{AfterRestore, rfc3339};
+use firstcome_api::AfterRestore;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::command::RestoreSource;
 use firstcome_domain::{Command, Millis};
 use firstcome_raft::{Peer, RestoreError, Target};

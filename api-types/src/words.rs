@@ -10,7 +10,7 @@ use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
 /// The id of a pool: that of its product or sale.
-pub(crate) fn pool_text(pool: PoolId) -> String {
+pub fn pool_text(pool: PoolId) -> String {
     match pool {
         PoolId::Product(id) => id.to_string(),
         PoolId::Sale(id) => id.to_string(),
@@ -18,12 +18,12 @@ pub(crate) fn pool_text(pool: PoolId) -> String {
 }
 
 /// Reads the id of a pool.
-pub(crate) fn pool_of(text: &str) -> Option<PoolId> {
+pub fn pool_of(text: &str) -> Option<PoolId> {
     let sale = text.parse().map(PoolId::Sale).ok();
     sale.or_else(|| text.parse().map(PoolId::Product).ok())
 }
 
-pub(crate) fn actor_text(actor: Actor) -> String {
+pub fn actor_text(actor: Actor) -> String {
     match actor {
         Actor::Node => "node".to_owned(),
         Actor::Anyone => "anyone".to_owned(),
@@ -32,7 +32,7 @@ pub(crate) fn actor_text(actor: Actor) -> String {
     }
 }
 
-pub(crate) const fn account_word(account: Account) -> &'static str {
+pub const fn account_word(account: Account) -> &'static str {
     match account {
         Account::Outside => "outside",
         Account::Available => "available",
@@ -42,7 +42,7 @@ pub(crate) const fn account_word(account: Account) -> &'static str {
     }
 }
 
-pub(crate) const fn payment_word(status: order::PaymentStatus) -> &'static str {
+pub const fn payment_word(status: order::PaymentStatus) -> &'static str {
     match status {
         order::PaymentStatus::Pending => "pending",
         order::PaymentStatus::Confirming => "confirming",
@@ -55,7 +55,7 @@ pub(crate) const fn payment_word(status: order::PaymentStatus) -> &'static str {
 }
 
 /// How far the giving back of a capture is.
-pub(crate) const fn refund_word(refund: Refund) -> &'static str {
+pub const fn refund_word(refund: Refund) -> &'static str {
     match refund {
         Refund::None => "none",
         Refund::Pending => "pending",
@@ -64,7 +64,7 @@ pub(crate) const fn refund_word(refund: Refund) -> &'static str {
 }
 
 /// The word for a source.
-pub(crate) const fn source_word(source: Source) -> &'static str {
+pub const fn source_word(source: Source) -> &'static str {
     match source {
         Source::Direct => "direct",
         Source::Wishlist => "wishlist",
@@ -72,7 +72,7 @@ pub(crate) const fn source_word(source: Source) -> &'static str {
     }
 }
 
-pub(crate) const fn end_reason_word(reason: EndReason) -> &'static str {
+pub const fn end_reason_word(reason: EndReason) -> &'static str {
     match reason {
         EndReason::Unpaid => "unpaid",
         EndReason::ByCustomer => "by_customer",
@@ -82,7 +82,7 @@ pub(crate) const fn end_reason_word(reason: EndReason) -> &'static str {
 }
 
 /// The word for a phase.
-pub(crate) const fn phase_word(phase: Phase) -> &'static str {
+pub const fn phase_word(phase: Phase) -> &'static str {
     match phase {
         Phase::Closed => "closed",
         Phase::Discontinued => "discontinued",
@@ -94,7 +94,7 @@ pub(crate) const fn phase_word(phase: Phase) -> &'static str {
 }
 
 /// Every phase with its word, for filters.
-pub(crate) const PHASES: [(&str, Phase); 6] = [
+pub const PHASES: [(&str, Phase); 6] = [
     ("scheduled", Phase::Scheduled),
     ("open", Phase::Open),
     ("closed", Phase::Closed),
@@ -104,7 +104,7 @@ pub(crate) const PHASES: [(&str, Phase); 6] = [
 ];
 
 /// The word for a disclosure.
-pub(crate) const fn disclosure_word(disclosure: sale::Disclosure) -> &'static str {
+pub const fn disclosure_word(disclosure: sale::Disclosure) -> &'static str {
     match disclosure {
         sale::Disclosure::Exact => "exact",
         sale::Disclosure::Bucketed => "bucketed",
@@ -116,7 +116,7 @@ pub(crate) const fn disclosure_word(disclosure: sale::Disclosure) -> &'static st
 macro_rules! words {
     ($($(#[$doc:meta])* $name:ident: $words:expr;)*) => {$(
         $(#[$doc])*
-        pub(crate) struct $name;
+        pub struct $name;
 
         impl PartialSchema for $name {
             fn schema() -> RefOr<Schema> {

@@ -1,55 +1,57 @@
 //! Items of a wishlist.
 
+use std::borrow::Cow;
+
 use firstcome_domain::Millis;
 use firstcome_domain::wishlist::Wish;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::product::status_word;
-use super::sale::{SaleContext, phase, stock};
-use super::stock::StockBody;
-use crate::fields::MoneyBody;
+use crate::money::MoneyBody;
+use crate::product::status_word;
 use crate::rfc3339;
+use crate::sale::{SaleContext, phase, stock};
+use crate::stock::StockBody;
 use crate::words::{self, phase_word, pool_text};
 
 /// A sale or product on a wishlist, with what it costs now. Nothing is held for it.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = WishlistItem)]
-pub(crate) struct WishBody {
+pub struct WishBody {
     /// Always `wishlist_item`.
     #[schema(example = "wishlist_item")]
-    object: &'static str,
+    pub object: Cow<'static, str>,
     /// `sal_...` or `prd_...`
-    target_id: String,
+    pub target_id: String,
     /// `sal_...`; absent for general stock.
     #[serde(skip_serializing_if = "Option::is_none")]
-    sale_id: Option<String>,
+    pub sale_id: Option<String>,
     /// `prd_...`
-    product_id: String,
+    pub product_id: String,
     /// The product's name.
     #[schema(example = "Lamp")]
-    name: String,
+    pub name: String,
     /// The sale's title; absent for general stock.
     #[serde(skip_serializing_if = "Option::is_none")]
-    title: Option<String>,
-    quantity: u32,
+    pub title: Option<String>,
+    pub quantity: u32,
     /// Price of one unit, now.
-    unit_price: MoneyBody,
+    pub unit_price: MoneyBody,
     /// The state of the sale; `available`, `out_of_stock` or `discontinued` for general stock.
     #[schema(value_type = words::WishlistItemState)]
-    state: &'static str,
-    stock: StockBody,
+    pub state: Cow<'static, str>,
+    pub stock: StockBody,
     /// Counts the changes of the item.
-    version: u64,
-    created_at: String,
-    updated_at: String,
+    pub version: u64,
+    pub created_at: String,
+    pub updated_at: String,
     /// The log entry that last set the quantity.
-    revision: u64,
+    pub revision: u64,
 }
 
 impl WishBody {
     /// Shows an item. Staff see exact stock.
-    pub(crate) fn of(wish: &Wish, now: Millis, staff: bool) -> Self {
+    pub fn of(wish: &Wish, now: Millis, staff: bool) -> Self {
         let Wish { item, pool, discontinued, .. } = wish;
         let sale = wish.sale.as_ref().map(|sale| SaleContext {
             sale,
@@ -60,7 +62,7 @@ impl WishBody {
         });
         let sale_row = wish.sale.as_ref();
         Self {
-            object: "wishlist_item",
+            object: "wishlist_item".into(),
             target_id: pool_text(item.target),
             sale_id: sale_row.map(|sale| sale.id.to_string()),
             product_id: wish.product.to_string(),
@@ -70,7 +72,8 @@ impl WishBody {
             unit_price: MoneyBody::of(wish.unit_price.amount, wish.unit_price.currency),
             state: sale
                 .as_ref()
-                .map_or_else(|| status_word(*discontinued, pool), |sale| phase_word(phase(sale))),
+                .map_or_else(|| status_word(*discontinued, pool), |sale| phase_word(phase(sale)))
+                .into(),
             stock: sale.as_ref().map_or_else(|| StockBody::exact(pool), stock),
             version: item.row.version,
             created_at: rfc3339::format(item.row.created.now),

@@ -1,56 +1,58 @@
 //! Stock: exact, as a level, or hidden.
 
+use std::borrow::Cow;
+
 use firstcome_domain::sale::{Disclosure, Phase};
 use firstcome_domain::stock::{Pool, PoolId};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::words::{self, disclosure_word, phase_word};
 
 /// The stock of a product or a sale. A `bucketed` sale shows only `level`, and a `hidden` one only
 /// its `state`. Staff always see the numbers.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Stock)]
-pub(crate) struct StockBody {
+pub struct StockBody {
     /// Always `stock`.
     #[schema(example = "stock")]
-    object: &'static str,
+    pub object: Cow<'static, str>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    product_id: Option<String>,
+    pub product_id: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    sale_id: Option<String>,
+    pub sale_id: Option<String>,
     #[schema(value_type = words::Disclosure)]
-    disclosure: &'static str,
+    pub disclosure: Cow<'static, str>,
     /// The state of the sale.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::SaleState>)]
-    state: Option<&'static str>,
+    pub state: Option<Cow<'static, str>>,
     /// `low`: up to the larger of 10 and 5 % of stocked.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::StockLevel>)]
-    level: Option<&'static str>,
+    pub level: Option<Cow<'static, str>>,
     #[serde(flatten)]
-    numbers: Option<Numbers>,
+    pub numbers: Option<Numbers>,
     /// The log entry that last changed the stock.
-    revision: u64,
+    pub revision: u64,
 }
 
 /// The numbers of units.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = StockNumbers)]
-struct Numbers {
+pub struct Numbers {
     /// All units.
-    stocked: u64,
+    pub stocked: u64,
     /// Can be ordered.
-    available: u64,
+    pub available: u64,
     /// Held by unpaid orders.
-    held: u64,
+    pub held: u64,
     /// Paid for.
-    sold: u64,
+    pub sold: u64,
     /// Scrapped.
-    scrapped: u64,
+    pub scrapped: u64,
     /// Customers in line for more.
-    waiting: u32,
+    pub waiting: u32,
 }
 
 impl Numbers {
@@ -68,12 +70,12 @@ impl Numbers {
 
 impl StockBody {
     /// All numbers.
-    pub(crate) fn exact(pool: &Pool) -> Self {
+    pub fn exact(pool: &Pool) -> Self {
         Self::sale(pool, Disclosure::Exact, None)
     }
 
     /// The stock of a sale, as far as it is disclosed.
-    pub(crate) fn sale(pool: &Pool, disclosure: Disclosure, phase: Option<Phase>) -> Self {
+    pub fn sale(pool: &Pool, disclosure: Disclosure, phase: Option<Phase>) -> Self {
         let (product_id, sale_id) = match pool.id {
             PoolId::Product(id) => (Some(id.to_string()), None),
             PoolId::Sale(id) => (None, Some(id.to_string())),
@@ -81,12 +83,12 @@ impl StockBody {
         let exact = disclosure == Disclosure::Exact;
         let bucketed = disclosure == Disclosure::Bucketed;
         Self {
-            object: "stock",
+            object: "stock".into(),
             product_id,
             sale_id,
-            disclosure: disclosure_word(disclosure),
-            state: phase.map(phase_word),
-            level: bucketed.then(|| level(pool)),
+            disclosure: disclosure_word(disclosure).into(),
+            state: phase.map(phase_word).map(Into::into),
+            level: bucketed.then(|| level(pool)).map(Into::into),
             numbers: exact.then(|| Numbers::of(pool)),
             revision: pool.row.updated.revision.get(),
         }

@@ -1,13 +1,15 @@
 //! Events: ids, words and numbers; no personal data.
 
-use firstcome_domain::event::Fact;
+use std::borrow::Cow;
+
+use firstcome_domain::event::{EventPosition, Fact};
 use firstcome_domain::id::{EventId, OrderId};
 use firstcome_domain::journal::Journal;
 use firstcome_domain::order::Order;
 use firstcome_domain::value::{Currency, Stamp};
 use firstcome_domain::waitlist::EntryEnd;
-use firstcome_domain::{Actor, View};
-use serde::Serialize;
+use firstcome_domain::{Actor, Revision, View};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
 
@@ -15,55 +17,50 @@ use crate::rfc3339;
 use crate::words::{actor_text, phase_word, pool_text, source_word};
 
 /// A published event.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Event)]
-pub(crate) struct EventBody {
+pub struct EventBody {
     /// Always `event`.
     #[schema(example = "event")]
-    object: &'static str,
+    pub object: Cow<'static, str>,
     /// `evt_...`; use it to detect duplicates.
-    id: String,
+    pub id: String,
     /// `order.created`, `stock.changed`, ...
-    r#type: &'static str,
+    pub r#type: Cow<'static, str>,
     /// Resume after this event with `?after=REVISION:OFFSET`.
-    revision: u64,
+    pub revision: u64,
     /// Position within the revision, from 0.
-    offset: u32,
+    pub offset: u32,
     /// Log time.
     #[schema(format = DateTime)]
-    at: String,
+    pub at: String,
     /// `usr_...`, or `node` for timers.
-    actor: String,
+    pub actor: String,
     /// IDs, amounts and quantities; depends on the type.
     #[schema(value_type = Object)]
-    data: Value,
+    pub data: Value,
 }
 
 impl EventBody {
-    /// What happened.
-    pub(crate) const fn name(&self) -> &'static str {
-        self.r#type
-    }
-
     /// Whether it is about this order or its payment.
-    pub(crate) fn is_about(&self, order: &str) -> bool {
+    pub fn is_about(&self, order: &str) -> bool {
         self.data["order_id"] == order
     }
 
     /// Shows the events of one log entry, each with its offset.
-    pub(crate) fn all(entry: &Journal, rows: &impl View) -> impl Iterator<Item = (u32, Self)> {
+    pub fn all(entry: &Journal, rows: &impl View) -> impl Iterator<Item = (u32, Self)> {
         let offsets = (0_u16..).zip(&entry.facts);
         offsets.map(move |(offset, fact)| (offset.into(), Self::of(entry, offset, fact, rows)))
     }
 
     /// Shows one event of a log entry.
-    pub(crate) fn of(entry: &Journal, offset: u16, fact: &Fact, rows: &impl View) -> Self {
+    pub fn of(entry: &Journal, offset: u16, fact: &Fact, rows: &impl View) -> Self {
         // Payment events store the amount without its currency, which is that of the order.
         let currency_of = |id| rows.get::<Order>(id).map(|order| order.currency);
         Self {
-            object: "event",
+            object: "event".into(),
             id: entry.event_id(offset).to_string(),
-            r#type: fact.name(),
+            r#type: fact.name().into(),
             revision: entry.stamp.revision.get(),
             offset: offset.into(),
             at: rfc3339::format(entry.stamp.now),
@@ -73,11 +70,11 @@ impl EventBody {
     }
 
     /// Something that only a webhook is told, in the form of an event.
-    pub(crate) fn notice(id: EventId, name: &'static str, at: Stamp, data: Value) -> Self {
+    pub fn notice(id: EventId, name: &'static str, at: Stamp, data: Value) -> Self {
         Self {
-            object: "event",
+            object: "event".into(),
             id: id.to_string(),
-            r#type: name,
+            r#type: name.into(),
             revision: at.revision.get(),
             offset: 0,
             at: rfc3339::format(at.now),
@@ -154,5 +151,24 @@ fn data(fact: &Fact, stamp: Stamp, currency_of: impl Fn(OrderId) -> Option<Curre
             "order_id": order.map(|id| id.to_string()),
             "reason": reason.map(EntryEnd::as_str),
         }),
+    }
+}
+
+/// Reads `REVISION:OFFSET`, the place of an event. A bare revision is behind all of its events.
+pub fn event_position(text: &str) -> Option<EventPosition> {
+    let (revision, offset) = text.split_once(':').map_or((text, None), |(r, o)| (r, Some(o)));
+    let revision = Revision::new(revision.parse().ok()?);
+    offset.map_or(Some(EventPosition::end_of(revision)), |offset| {
+        Some(EventPosition { revision, offset: offset.parse().ok()? })
+    })
+}
+
+/// Writes what [`event_position`] reads.
+pub fn position_text(place: EventPosition) -> String {
+    let EventPosition { revision, offset } = place;
+    if place == EventPosition::end_of(revision) {
+        revision.to_string()
+    } else {
+        format!("{revision}:{offset}")
     }
 }

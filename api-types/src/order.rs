@@ -1,81 +1,82 @@
 //! Orders.
 
+use std::borrow::Cow;
+
 use firstcome_domain::order::{Line, Order};
 use firstcome_domain::stock::PoolId;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::payment::PaymentBody;
-use crate::fields::MoneyBody;
-use crate::issuer::ExternalName;
+use crate::address::DeliveryAddress;
+use crate::money::MoneyBody;
+use crate::payment::PaymentBody;
 use crate::rfc3339;
-use crate::seal::DeliveryAddress;
 use crate::words::{self, end_reason_word, source_word};
 
 /// A purchase.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Order)]
-pub(crate) struct OrderBody {
+pub struct OrderBody {
     /// Always `order`.
     #[schema(example = "order")]
-    object: &'static str,
+    pub object: Cow<'static, str>,
     /// `ord_...`
-    pub(crate) id: String,
+    pub id: String,
     #[schema(value_type = words::OrderStatus)]
-    status: &'static str,
+    pub status: Cow<'static, str>,
     /// `usr_...`
-    customer_id: String,
+    pub customer_id: String,
     /// What the shop calls its own customer, for staff with `pii:reveal`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    external_subject: Option<String>,
+    pub external_subject: Option<String>,
     /// Whose `external_subject` it is.
     #[serde(skip_serializing_if = "Option::is_none")]
-    issuer: Option<String>,
-    lines: Vec<LineBody>,
-    total: MoneyBody,
+    pub issuer: Option<String>,
+    pub lines: Vec<LineBody>,
+    pub total: MoneyBody,
     /// When the unpaid order stops holding its units, in log time.
     #[schema(format = DateTime)]
-    pay_by: Option<String>,
-    placed_at: String,
+    pub pay_by: Option<String>,
+    pub placed_at: String,
     /// When the order entered its status.
-    entered_at: String,
-    payment: PaymentBody,
+    pub entered_at: String,
+    pub payment: PaymentBody,
     /// `direct`: the customer named the lines. `wishlist`: they are all that was on the wishlist.
     /// `waitlist`: the customer was in line for the units.
     #[schema(value_type = words::OrderSource)]
-    source: &'static str,
+    pub source: Cow<'static, str>,
     /// The tracking number of the carrier.
     #[serde(skip_serializing_if = "Option::is_none")]
-    tracking_no: Option<String>,
+    pub tracking_no: Option<String>,
     /// Why it ended early.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::OrderEnd>)]
-    reason: Option<&'static str>,
+    pub reason: Option<Cow<'static, str>>,
     /// The delivery address; shown only to the owner, and only for a single order.
     #[serde(skip_serializing_if = "Option::is_none")]
-    address: Option<DeliveryAddress>,
+    pub address: Option<DeliveryAddress>,
     /// Also the `ETag`.
-    version: u64,
+    pub version: u64,
     /// The log entry that last wrote the order.
-    revision: u64,
+    pub revision: u64,
     /// The log entry that placed the order: its place in the queue.
-    ticket: u64,
+    pub ticket: u64,
 }
 
 /// One line of an order.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = OrderLine)]
-struct LineBody {
+pub struct LineBody {
     /// `sal_...`; absent for general stock.
     #[serde(skip_serializing_if = "Option::is_none")]
-    sale_id: Option<String>,
+    pub sale_id: Option<String>,
     /// `prd_...`
-    product_id: String,
+    pub product_id: String,
     /// The product's name when the order was placed.
     #[schema(example = "Lamp")]
-    name: String,
-    quantity: u32,
-    unit_price: MoneyBody,
+    pub name: String,
+    pub quantity: u32,
+    pub unit_price: MoneyBody,
 }
 
 impl LineBody {
@@ -96,11 +97,11 @@ impl LineBody {
 
 impl OrderBody {
     /// Shows an order without its address.
-    pub(crate) fn of(order: &Order) -> Self {
+    pub fn of(order: &Order) -> Self {
         Self {
-            object: "order",
+            object: "order".into(),
             id: order.id.to_string(),
-            status: order.status.as_str(),
+            status: order.status.as_str().into(),
             customer_id: order.customer.to_string(),
             external_subject: None,
             issuer: None,
@@ -110,9 +111,9 @@ impl OrderBody {
             placed_at: rfc3339::format(order.ticket.now),
             entered_at: rfc3339::format(order.entered_at),
             payment: PaymentBody::of(order),
-            source: source_word(order.source),
+            source: source_word(order.source).into(),
             tracking_no: order.tracking_no.clone(),
-            reason: order.reason.map(end_reason_word),
+            reason: order.reason.map(end_reason_word).map(Into::into),
             address: None,
             version: order.row.version,
             revision: order.row.updated.revision.get(),
@@ -120,16 +121,9 @@ impl OrderBody {
         }
     }
 
-    /// Adds how the shop calls the customer, for staff.
-    #[must_use]
-    pub(crate) fn with_customer(mut self, name: Option<ExternalName>) -> Self {
-        (self.issuer, self.external_subject) = name.map(|name| (name.issuer, name.subject)).unzip();
-        self
-    }
-
     /// Adds the address, for its owner.
     #[must_use]
-    pub(crate) fn with_address(mut self, address: Option<DeliveryAddress>) -> Self {
+    pub fn with_address(mut self, address: Option<DeliveryAddress>) -> Self {
         self.address = address;
         self
     }

@@ -1,186 +1,192 @@
 //! Payments.
 
+use std::borrow::Cow;
+
 use firstcome_domain::order::{Capture, Order, PaymentStatus};
 use firstcome_domain::payment::facts::{RefundEntry, Review};
 use firstcome_domain::payment::refunds;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::fields::MoneyBody;
+use crate::money::MoneyBody;
 use crate::rfc3339;
 use crate::words::{self, payment_word, refund_word};
 
 /// The payment of an order.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Payment)]
-pub(crate) struct PaymentBody {
+pub struct PaymentBody {
     /// Always `payment`.
     #[schema(example = "payment")]
-    object: &'static str,
+    pub object: Cow<'static, str>,
     /// `pay_...`
-    id: String,
+    pub id: String,
     /// `ord_...`
-    order_id: String,
+    pub order_id: String,
     #[schema(value_type = words::PaymentStatus)]
-    status: &'static str,
+    pub status: Cow<'static, str>,
     /// What the order costs.
-    amount: MoneyBody,
+    pub amount: MoneyBody,
     /// Who takes the money; `null` until the customer has chosen.
     #[schema(value_type = Option<words::PaymentProvider>)]
-    provider: Option<&'static str>,
+    pub provider: Option<Cow<'static, str>>,
     /// How often the provider was asked to take the money.
-    attempts: u32,
+    pub attempts: u32,
     /// Whether nobody knows yet if the provider took the money. Do not pay again: it is looked up.
-    outcome_unknown: bool,
+    pub outcome_unknown: bool,
     /// Why the last attempt was declined.
     #[serde(skip_serializing_if = "Option::is_none")]
-    decline_code: Option<String>,
+    pub decline_code: Option<String>,
     /// Money that was taken, and whether it goes back.
-    captures: Vec<CaptureBody>,
+    pub captures: Vec<CaptureBody>,
     /// Money that is confirmed back.
-    refunded: MoneyBody,
+    pub refunded: MoneyBody,
     /// Oldest first, those made at the provider included.
-    refunds: Vec<RefundBody>,
-    dispute: Option<DisputeBody>,
+    pub refunds: Vec<RefundBody>,
+    pub dispute: Option<DisputeBody>,
     /// Providers that have refused this payment for good. Do not offer them again.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    refusals: Vec<RefusalBody>,
+    pub refusals: Vec<RefusalBody>,
     /// What the buyer's browser needs to pay at the provider; only on the payment itself, for its
     /// buyer, while it can be paid.
     #[serde(skip_serializing_if = "Option::is_none")]
-    checkout: Option<CheckoutBody>,
+    pub checkout: Option<CheckoutBody>,
 }
 
 /// What the buyer's browser needs to pay at the provider.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Checkout)]
-pub(crate) struct CheckoutBody {
+pub struct CheckoutBody {
     /// The public key of the shop.
-    pub(crate) client_key: String,
+    pub client_key: String,
     /// For Toss: the `orderId` of the next attempt.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) provider_order_id: Option<String>,
+    pub provider_order_id: Option<String>,
     /// For Stripe: the client secret of the payment.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) client_secret: Option<String>,
+    pub client_secret: Option<String>,
     /// What the order is called at the provider. For Toss: `orderName`.
     #[schema(example = "Lamp × 2")]
-    pub(crate) order_name: String,
+    pub order_name: String,
     /// The address of the buyer's account, if they have one. For Toss: `customerEmail`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "ann@example.com")]
-    pub(crate) customer_email: Option<String>,
+    pub customer_email: Option<String>,
 }
 
 /// Money that goes back, or went back, or was meant to.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Refund)]
-struct RefundBody {
+pub struct RefundBody {
     /// `rfd_...`
     #[schema(example = "rfd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
-    id: String,
-    amount: MoneyBody,
+    pub id: String,
+    pub amount: MoneyBody,
     /// A refund that has succeeded may still fail, for up to 30 days.
     #[schema(value_type = words::RefundProgress)]
-    status: &'static str,
+    pub status: Cow<'static, str>,
     /// Why the money goes back: `order_canceled`, `order_returned`, `payment_not_accepted` or
     /// `refunded_at_provider`.
     #[schema(example = "order_canceled")]
-    reason: &'static str,
+    pub reason: Cow<'static, str>,
     /// The provider's reason for a failure.
     #[schema(example = "expired_or_canceled_card")]
-    failure_code: Option<String>,
-    created_at: String,
+    pub failure_code: Option<String>,
+    pub created_at: String,
 }
 
 /// The buyer's bank asks for the money back.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Dispute)]
-struct DisputeBody {
+pub struct DisputeBody {
     #[schema(value_type = words::DisputeStatus)]
-    status: &'static str,
-    amount: MoneyBody,
+    pub status: Cow<'static, str>,
+    pub amount: MoneyBody,
 }
 
 /// A provider that will never take a payment.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = PaymentRefusal)]
-struct RefusalBody {
+pub struct RefusalBody {
     #[schema(value_type = words::PaymentProvider)]
-    provider: &'static str,
+    pub provider: Cow<'static, str>,
     #[schema(value_type = words::ProviderRefusal)]
-    code: &'static str,
+    pub code: Cow<'static, str>,
 }
 
 /// Money that was taken for a payment.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Capture)]
-struct CaptureBody {
-    amount: MoneyBody,
+pub struct CaptureBody {
+    pub amount: MoneyBody,
     /// `none`: kept; `pending`: being given back; `done`: given back.
     #[schema(value_type = words::RefundStatus)]
-    refund: &'static str,
+    pub refund: Cow<'static, str>,
 }
 
 /// A payment for staff.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = PaymentDetails)]
-pub(crate) struct PaymentDetailsBody {
+pub struct PaymentDetailsBody {
     #[serde(flatten)]
-    payment: PaymentBody,
+    pub payment: PaymentBody,
     /// `usr_...`
-    customer_id: String,
+    pub customer_id: String,
     /// Where the order is.
     #[schema(value_type = words::OrderStatus)]
-    order_status: &'static str,
+    pub order_status: Cow<'static, str>,
     /// When the unpaid order stops holding its units.
     #[schema(format = DateTime)]
-    pay_by: Option<String>,
+    pub pay_by: Option<String>,
     /// What the provider calls each capture, in the order of `captures`.
-    provider_refs: Vec<String>,
+    pub provider_refs: Vec<String>,
     /// What the provider is being asked.
     #[schema(value_type = Option<words::ProviderCall>)]
-    next_call: Option<&'static str>,
+    pub next_call: Option<Cow<'static, str>>,
     /// Money that has to go back and is not confirmed back.
-    owed: MoneyBody,
+    pub owed: MoneyBody,
     /// Why staff have to look at the payment. Until they have, its order is not shipped.
     #[schema(value_type = Option<words::PaymentReview>)]
-    review: Option<&'static str>,
+    pub review: Option<Cow<'static, str>>,
 }
 
 impl PaymentBody {
     /// Shows the payment of an order.
-    pub(crate) fn of(order: &Order) -> Self {
+    pub fn of(order: &Order) -> Self {
         let payment = &order.payment;
         let money = |amount| MoneyBody::of(amount, order.currency);
         let shown = |capture: &Capture| CaptureBody {
             amount: money(capture.amount),
-            refund: refund_word(capture.refund),
+            refund: refund_word(capture.refund).into(),
         };
         let refund = |refund: &RefundEntry| RefundBody {
             id: refund.id.to_string(),
             amount: money(refund.amount),
-            status: refund.status.as_str(),
-            reason: refund.reason.as_str(),
+            status: refund.status.as_str().into(),
+            reason: refund.reason.as_str().into(),
             failure_code: refund.failure_code.clone(),
             created_at: rfc3339::format(refund.created_at),
         };
         let dispute = payment.extra.dispute.as_ref().map(|(_, dispute)| DisputeBody {
-            status: dispute.status.as_str(),
+            status: dispute.status.as_str().into(),
             amount: money(dispute.amount),
         });
         let refusals = payment.extra.refusals.iter();
         let refusals = refusals.map(|(provider, cause)| RefusalBody {
-            provider: provider.as_str(),
-            code: cause.as_str(),
+            provider: provider.as_str().into(),
+            code: cause.as_str().into(),
         });
         Self {
-            object: "payment",
+            object: "payment".into(),
             id: order.payment_id().to_string(),
             order_id: order.id.to_string(),
-            status: payment_word(payment.status),
+            status: payment_word(payment.status).into(),
             amount: money(order.total),
-            provider: payment.method.as_ref().map(|method| method.provider.as_str()),
+            provider: payment
+                .method
+                .as_ref()
+                .map(|method| method.provider.as_str())
+                .map(Into::into),
             attempts: payment.attempt,
             outcome_unknown: payment.status == PaymentStatus::Confirming && payment.is_unknown,
             decline_code: payment.last_code.clone(),
@@ -194,24 +200,28 @@ impl PaymentBody {
     }
 
     /// The same for its buyer.
-    pub(crate) fn with_checkout(self, checkout: CheckoutBody) -> Self {
+    pub fn with_checkout(self, checkout: CheckoutBody) -> Self {
         Self { checkout: Some(checkout), ..self }
     }
 }
 
 impl PaymentDetailsBody {
     /// Shows the payment of an order to staff.
-    pub(crate) fn of(order: &Order) -> Self {
+    pub fn of(order: &Order) -> Self {
         let captures = order.payment.captures.iter();
         Self {
             payment: PaymentBody::of(order),
             customer_id: order.customer.to_string(),
-            order_status: order.status.as_str(),
+            order_status: order.status.as_str().into(),
             pay_by: order.pay_by.map(rfc3339::format),
             provider_refs: captures.map(|capture| capture.provider_ref.clone()).collect(),
-            next_call: order.payment.next_call().map(firstcome_domain::payment::Call::as_str),
+            next_call: order
+                .payment
+                .next_call()
+                .map(firstcome_domain::payment::Call::as_str)
+                .map(Into::into),
             owed: MoneyBody::of(order.payment.owed(), order.currency),
-            review: order.payment.extra.review.map(Review::as_str),
+            review: order.payment.extra.review.map(Review::as_str).map(Into::into),
         }
     }
 }

@@ -13,7 +13,7 @@ pub fn format(at: Millis) -> String {
 }
 
 /// The same for people, to the minute: `2026-11-22 01:00 UTC`.
-pub(crate) fn for_people(at: Millis) -> String {
+pub fn for_people(at: Millis) -> String {
     let text = format(at);
     match (text.get(..10), text.get(11..16)) {
         (Some(date), Some(time)) => format!("{date} {time} UTC"),

@@ -1,51 +1,52 @@
 //! Products.
 
+use std::borrow::Cow;
+
 use firstcome_domain::product::Product;
 use firstcome_domain::stock::Pool;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::sale::SaleBody;
-use super::stock::StockBody;
-use crate::fields::MoneyBody;
-use crate::rfc3339;
-use crate::words;
+use crate::money::MoneyBody;
+use crate::sale::SaleBody;
+use crate::stock::StockBody;
+use crate::{rfc3339, words};
 
 /// A product with its price and general stock.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Product)]
-pub(crate) struct ProductBody {
+pub struct ProductBody {
     /// Always `product`.
     #[schema(example = "product")]
-    object: &'static str,
+    pub object: Cow<'static, str>,
     /// `prd_...`
-    id: String,
+    pub id: String,
     #[schema(example = "Lamp")]
-    name: String,
-    description: Option<String>,
-    image_url: Option<String>,
+    pub name: String,
+    pub description: Option<String>,
+    pub image_url: Option<String>,
     /// Whether it can be ordered without an address.
-    no_shipping: bool,
+    pub no_shipping: bool,
     /// Price of one unit.
-    price: MoneyBody,
+    pub price: MoneyBody,
     #[schema(value_type = words::Availability)]
-    status: &'static str,
+    pub status: Cow<'static, str>,
     /// Whether customers may wait in line when it is sold out.
-    waitlist: bool,
-    stock: StockBody,
+    pub waitlist: bool,
+    pub stock: StockBody,
     /// Open and upcoming sales; only for a single product.
     #[serde(skip_serializing_if = "Option::is_none")]
-    sales: Option<Vec<SaleBody>>,
+    pub sales: Option<Vec<SaleBody>>,
     /// Also the `ETag`.
-    version: u64,
-    created_at: String,
-    updated_at: String,
+    pub version: u64,
+    pub created_at: String,
+    pub updated_at: String,
     /// The log entry that last wrote the product.
-    revision: u64,
+    pub revision: u64,
 }
 
 /// The derived status.
-pub(crate) fn status_word(discontinued: bool, pool: &Pool) -> &'static str {
+pub fn status_word(discontinued: bool, pool: &Pool) -> &'static str {
     if discontinued {
         "discontinued"
     } else if pool.accounts.available == 0 {
@@ -57,16 +58,16 @@ pub(crate) fn status_word(discontinued: bool, pool: &Pool) -> &'static str {
 
 impl ProductBody {
     /// Shows a product with its stock.
-    pub(crate) fn of(product: &Product, pool: &Pool) -> Self {
+    pub fn of(product: &Product, pool: &Pool) -> Self {
         Self {
-            object: "product",
+            object: "product".into(),
             id: product.id.to_string(),
             name: product.name.clone(),
             description: product.description.clone(),
             image_url: product.image_url.clone(),
             no_shipping: product.no_shipping,
             price: MoneyBody::of(product.price.amount, product.price.currency),
-            status: status_word(product.discontinued, pool),
+            status: status_word(product.discontinued, pool).into(),
             waitlist: product.waitlist,
             stock: StockBody::exact(pool),
             sales: None,
@@ -79,7 +80,7 @@ impl ProductBody {
 
     /// Adds the open and upcoming sales.
     #[must_use]
-    pub(crate) fn with_sales(mut self, sales: Vec<SaleBody>) -> Self {
+    pub fn with_sales(mut self, sales: Vec<SaleBody>) -> Self {
         self.sales = Some(sales);
         self
     }

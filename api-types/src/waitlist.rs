@@ -1,80 +1,81 @@
 //! Places in the line behind sold-out stock.
 
+use std::borrow::Cow;
+
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::waitlist::{EntryEnd, WaitlistEntry};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::rfc3339;
-use crate::seal::DeliveryAddress;
-use crate::words;
+use crate::address::DeliveryAddress;
+use crate::{rfc3339, words};
 
 /// Positions are counted up to here.
-pub(crate) const POSITION_MAX: u32 = 1_000;
+pub const POSITION_MAX: u32 = 1_000;
 
 /// A place in the line for a sale or a product.
-#[derive(Serialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = WaitlistEntry)]
-pub(crate) struct WaitlistEntryBody {
+pub struct WaitlistEntryBody {
     /// Always `waitlist_entry`.
     #[schema(example = "waitlist_entry")]
-    object: &'static str,
+    pub object: Cow<'static, str>,
     /// `wle_...`
-    id: String,
+    pub id: String,
     /// `promoted`: it became the order `order_id`; `left`: the customer gave it up; `closed`: the
     /// shop ended it.
     #[schema(value_type = words::WaitlistEntryStatus)]
-    status: &'static str,
+    pub status: Cow<'static, str>,
     /// `sal_...`; absent when waiting for general stock.
     #[serde(skip_serializing_if = "Option::is_none")]
-    sale_id: Option<String>,
+    pub sale_id: Option<String>,
     /// `prd_...`; absent when waiting for a sale.
     #[serde(skip_serializing_if = "Option::is_none")]
-    product_id: Option<String>,
+    pub product_id: Option<String>,
     /// Units.
-    quantity: u32,
+    pub quantity: u32,
     /// How many are ahead in line: 0 means next. It never grows. Counted up to 1,000; `null` when
     /// the entry no longer waits.
     #[schema(maximum = 1000)]
-    position: Option<u32>,
+    pub position: Option<u32>,
     /// `false` when more than 1,000 are ahead: show "1000+".
-    position_exact: bool,
+    pub position_exact: bool,
     /// The order that the entry became.
     #[serde(skip_serializing_if = "Option::is_none")]
-    order_id: Option<String>,
+    pub order_id: Option<String>,
     /// Why it ended without an order.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::WaitlistEntryEnd>)]
-    reason: Option<&'static str>,
+    pub reason: Option<Cow<'static, str>>,
     /// Where the order will go; shown only for a single entry.
     #[serde(skip_serializing_if = "Option::is_none")]
-    address: Option<DeliveryAddress>,
-    created_at: String,
-    updated_at: String,
+    pub address: Option<DeliveryAddress>,
+    pub created_at: String,
+    pub updated_at: String,
     /// The log entry that last wrote the entry.
-    revision: u64,
+    pub revision: u64,
     /// The log entry that put the customer in line: it decides who is first.
-    ticket: u64,
+    pub ticket: u64,
 }
 
 impl WaitlistEntryBody {
     /// The entry as JSON. `position` is the number of entries ahead of it.
-    pub(crate) fn of(entry: &WaitlistEntry, position: Option<u32>) -> Self {
+    pub fn of(entry: &WaitlistEntry, position: Option<u32>) -> Self {
         let (sale_id, product_id) = match entry.pool {
             PoolId::Sale(id) => (Some(id.to_string()), None),
             PoolId::Product(id) => (None, Some(id.to_string())),
         };
         Self {
-            object: "waitlist_entry",
+            object: "waitlist_entry".into(),
             id: entry.id.to_string(),
-            status: entry.status.as_str(),
+            status: entry.status.as_str().into(),
             sale_id,
             product_id,
             quantity: entry.quantity,
             position: position.map(|position| position.min(POSITION_MAX)),
             position_exact: position.is_none_or(|position| position <= POSITION_MAX),
             order_id: entry.order.map(|id| id.to_string()),
-            reason: entry.reason.map(EntryEnd::as_str),
+            reason: entry.reason.map(EntryEnd::as_str).map(Into::into),
             address: None,
             created_at: rfc3339::format(entry.row.created.now),
             updated_at: rfc3339::format(entry.row.updated.now),
@@ -85,7 +86,7 @@ impl WaitlistEntryBody {
 
     /// Adds the address, for its owner.
     #[must_use]
-    pub(crate) fn with_address(mut self, address: Option<DeliveryAddress>) -> Self {
+    pub fn with_address(mut self, address: Option<DeliveryAddress>) -> Self {
         self.address = address;
         self
     }

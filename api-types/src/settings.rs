@@ -1,66 +1,68 @@
 //! Settings.
 
+use std::borrow::Cow;
+
 use firstcome_domain::settings::Settings;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// The replicated settings that decisions depend on.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Settings)]
-pub(crate) struct SettingsBody {
+pub struct SettingsBody {
     /// Always `settings`.
     #[schema(example = "settings")]
-    object: &'static str,
+    pub object: Cow<'static, str>,
     /// How long an order may stay unpaid.
-    pay_within_seconds: i64,
+    pub pay_within_seconds: i64,
     /// How far attempts to pay may extend `pay_by`, all of them together.
-    confirm_grace_seconds: i64,
+    pub confirm_grace_seconds: i64,
     /// How often a declined payment may be tried.
-    pay_attempts: u32,
+    pub pay_attempts: u32,
     /// Largest order total that support and operators may refund, in minor units of its currency;
     /// `null`: any.
-    refund_limit: Option<i64>,
+    pub refund_limit: Option<i64>,
     /// Maximum number of unpaid orders per customer.
-    max_pending_orders: u32,
+    pub max_pending_orders: u32,
     /// Maximum number of customers in one line for sold-out stock.
-    waitlist_cap: u32,
+    pub waitlist_cap: u32,
     /// An outage of the cluster must last longer to give unpaid orders more time.
-    outage_grace_min_seconds: i64,
+    pub outage_grace_min_seconds: i64,
     /// Maximum time that one outage gives an unpaid order.
-    outage_grace_max_seconds: i64,
+    pub outage_grace_max_seconds: i64,
     /// Time from `paid` to `shipping`; `null`: only staff move the order on.
-    ship_after_seconds: Option<i64>,
+    pub ship_after_seconds: Option<i64>,
     /// Time from `shipping` to `delivered`; `null`: only staff move the order on.
-    deliver_after_seconds: Option<i64>,
+    pub deliver_after_seconds: Option<i64>,
     /// Time from `delivered` to `confirmed`.
-    return_window_seconds: i64,
+    pub return_window_seconds: i64,
     /// Time from `return_requested` to `returned`.
-    return_after_seconds: i64,
+    pub return_after_seconds: i64,
     /// How long idempotency keys are remembered.
-    receipt_retention_seconds: i64,
+    pub receipt_retention_seconds: i64,
     /// How long events are kept.
-    event_retention_seconds: i64,
+    pub event_retention_seconds: i64,
     /// How long an access token lasts.
-    access_token_seconds: i64,
+    pub access_token_seconds: i64,
     /// How long a session lasts without being renewed.
-    refresh_idle_seconds: i64,
+    pub refresh_idle_seconds: i64,
     /// How long a session lasts at most.
-    refresh_absolute_seconds: i64,
+    pub refresh_absolute_seconds: i64,
     /// Time from the last change of a finished order until it is archived; `null`: never.
-    order_retention_seconds: Option<i64>,
+    pub order_retention_seconds: Option<i64>,
     /// Age at which a ledger row is archived; `null`: never.
-    ledger_retention_seconds: Option<i64>,
+    pub ledger_retention_seconds: Option<i64>,
     /// Also the `ETag`; 0 until the defaults are changed.
-    version: u64,
+    pub version: u64,
     /// The log entry that last wrote the settings.
-    revision: u64,
+    pub revision: u64,
 }
 
 impl SettingsBody {
     /// Shows the settings.
-    pub(crate) fn of(settings: &Settings) -> Self {
+    pub fn of(settings: &Settings) -> Self {
         Self {
-            object: "settings",
+            object: "settings".into(),
             pay_within_seconds: settings.pay_within_ms / 1000,
             confirm_grace_seconds: settings.confirm_grace_ms / 1000,
             pay_attempts: settings.pay_attempts,

@@ -1,0 +1,130 @@
+//! The cluster.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::words;
+
+/// The cluster as one node sees it.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Cluster)]
+pub struct ClusterBody {
+    /// Always `cluster`.
+    #[schema(example = "cluster")]
+    pub object: Cow<'static, str>,
+    /// The cluster's UUID.
+    #[schema(example = "0193a5c1-7e2b-7c3d-8f4e-5a6b7c8d9e0f")]
+    pub id: String,
+    #[schema(example = "spring-sale")]
+    pub name: String,
+    /// The node that responds.
+    pub node: String,
+    /// Its id.
+    pub node_id: u64,
+    /// The leader's name, or `null`.
+    pub leader: Option<String>,
+    /// The leader's id, or `null`.
+    pub leader_id: Option<u64>,
+    pub term: u64,
+    /// The last revision that this node has applied.
+    pub revision: u64,
+    /// How many more voters may fail before the quorum is lost.
+    pub can_lose: u64,
+    /// What an operator should see to, as the node that responds sees it.
+    pub warnings: Vec<String>,
+    /// What is wrong with the cluster, and with the members that were asked.
+    pub alarms: Vec<Alarm>,
+    pub feature_level: u16,
+    pub members: Vec<MemberBody>,
+}
+
+/// One member. What only the member knows is `null` if it did not respond or was not asked.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Member)]
+pub struct MemberBody {
+    /// Never reused after the member is removed.
+    pub id: u64,
+    #[schema(example = "n1")]
+    pub name: String,
+    /// Address of its REST API.
+    pub api: String,
+    /// Address of its peer protocol.
+    pub peer: String,
+    #[schema(value_type = words::MemberRole)]
+    pub role: Cow<'static, str>,
+    /// The last revision it is known to have applied.
+    pub applied: Option<u64>,
+    /// How many entries it is known to be behind the leader.
+    pub lag: Option<u64>,
+    /// Whether it responded recently.
+    pub reachable: bool,
+    /// How long ago the leader heard from it.
+    pub last_contact_ms: Option<u64>,
+    /// Whether it fails `/readyz` on purpose.
+    pub drained: Option<bool>,
+    /// The release that it runs.
+    #[schema(example = "0.1.0")]
+    pub version: Option<String>,
+    /// The highest feature level that its release knows.
+    pub feature_level_max: Option<u16>,
+    /// Its clock minus the median of the voters.
+    pub clock_offset_ms: Option<i64>,
+    pub disk_free_bytes: Option<u64>,
+    pub log_bytes: Option<u64>,
+    pub state_bytes: Option<u64>,
+    /// When it made its newest scheduled backup.
+    pub backup_at: Option<String>,
+    /// When the certificate of its REST API expires.
+    pub certificate_expires_at: Option<String>,
+}
+
+/// The voters, counted.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Quorum)]
+pub struct QuorumBody {
+    pub voters: usize,
+    /// Voters that respond, keep up and are not drained.
+    pub available: usize,
+    /// Voters that are needed to decide anything.
+    pub majority: usize,
+    /// How many more may fail.
+    pub can_lose: usize,
+}
+
+/// State hashes of all members at one revision.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = ClusterHash)]
+pub struct HashBody {
+    /// Always `cluster_hash`.
+    #[schema(example = "cluster_hash")]
+    pub object: Cow<'static, str>,
+    pub revision: u64,
+    pub nodes: Vec<NodeHashBody>,
+}
+
+/// State hash of one node.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = NodeHash)]
+pub struct NodeHashBody {
+    #[schema(example = "n1")]
+    pub name: String,
+    /// 32 hex digits; `null` if the node did not respond or no longer knows that revision.
+    pub hash: Option<String>,
+}
+
+/// Something that needs an operator.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct Alarm {
+    /// Stable; docs/operations/monitoring.md lists all.
+    #[schema(example = "disk_low")]
+    pub name: Cow<'static, str>,
+    /// The member that it is about; `null` for the whole cluster.
+    pub node: Option<String>,
+    #[schema(example = "512 MiB are free")]
+    pub detail: String,
+    /// What to do.
+    #[schema(example = "Make room, or grow the disk.")]
+    pub remedy: Cow<'static, str>,
+}

@@ -1,0 +1,39 @@
+//! What clients of the REST API send and receive: one file per kind of object.
+//!
+//! The server serializes these types and derives the OpenAPI document from them. The web pages and
+//! the command line deserialize the same types, so a renamed field fails to compile everywhere.
+//! Responses are built from rows alone, by a function named `of`.
+//!
+//! A field that takes one of a few words is a string, not an enum, so that a client can read a word
+//! that a later release adds. [`words`] lists them for OpenAPI.
+//!
+//! Not here: HTTP, Raft, keys, or checks of what a request contains.
+
+#![expect(
+    missing_docs,
+    reason = "doc comments of fields are OpenAPI text, which fills in the rest"
+)]
+
+pub mod address;
+pub mod api_key;
+pub mod audit;
+pub mod cluster;
+pub mod country;
+pub mod event;
+pub mod keyring;
+pub mod ledger;
+pub mod money;
+pub mod order;
+pub mod patch;
+pub mod payment;
+pub mod product;
+pub mod rfc3339;
+pub mod sale;
+pub mod session;
+pub mod settings;
+pub mod stock;
+pub mod user;
+pub mod waitlist;
+pub mod webhook;
+pub mod wishlist;
+pub mod words;

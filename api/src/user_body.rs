@@ -1,0 +1,73 @@
+//! Decrypts users into response bodies.
+
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::user::{StaffUserBody, UserBody};
+use firstcome_domain::user::{User, UserStatus};
+
+use crate::account::{Opened, external_name};
+use crate::keys::Keys;
+use crate::problem::Problem;
+
+pub(crate) fn user_body(keys: &Keys, user: &User) -> Result<UserBody, Problem> {
+    let opened = Opened::of(keys, user)?;
+    let email = opened.as_ref().map(Opened::email).transpose()?;
+    let profile = opened.as_ref().map(Opened::profile).transpose()?;
+    let (name, phone) = profile.map(|profile| (profile.name, profile.phone)).unzip();
+    let external = external_name(keys, user)?;
+    let (issuer, external_subject) = external.map(|it| (it.issuer, it.subject)).unzip();
+    let stamps = Stamps::of(user);
+    Ok(UserBody {
+        object: "user".into(),
+        id: user.id.to_string(),
+        email: email.map(|email| email.as_str().to_owned()),
+        name,
+        phone,
+        external_subject,
+        issuer,
+        role: user.role.as_str().into(),
+        created_at: stamps.created_at,
+        updated_at: stamps.updated_at,
+        version: user.row.version,
+        revision: user.row.updated.revision.get(),
+    })
+}
+
+pub(crate) fn staff_user_body(keys: &Keys, user: &User) -> Result<StaffUserBody, Problem> {
+    let opened = Opened::of(keys, user)?;
+    let email = opened.as_ref().map(Opened::email).transpose()?;
+    let external = external_name(keys, user)?;
+    let (issuer, external_subject) = external.map(|it| (it.issuer, it.subject)).unzip();
+    let stamps = Stamps::of(user);
+    Ok(StaffUserBody {
+        object: "user".into(),
+        id: user.id.to_string(),
+        role: user.role.as_str().into(),
+        status: match user.status {
+            UserStatus::Active => "active".into(),
+            UserStatus::Blocked => "blocked".into(),
+            UserStatus::Erased => "erased".into(),
+        },
+        email: email.map(|email| email.mask()),
+        external_subject,
+        issuer,
+        created_at: stamps.created_at,
+        updated_at: stamps.updated_at,
+        version: user.row.version,
+        revision: user.row.updated.revision.get(),
+    })
+}
+
+/// A user of whom nothing is kept has no row, and so no stamps.
+struct Stamps {
+    created_at: Option<String>,
+    updated_at: Option<String>,
+}
+
+impl Stamps {
+    fn of(user: &User) -> Self {
+        let at = |stamp: firstcome_domain::Stamp| {
+            (user.row.version > 0).then(|| rfc3339::format(stamp.now))
+        };
+        Self { created_at: at(user.row.created), updated_at: at(user.row.updated) }
+    }
+}
