@@ -24,6 +24,7 @@ pub mod keyring;
 pub mod ledger;
 pub mod money;
 pub mod order;
+pub mod password;
 pub mod patch;
 pub mod payment;
 pub mod product;

@@ -7,9 +7,6 @@ pub(crate) use firstcome_domain::Permission;
 use firstcome_domain::command::Scopes;
 use firstcome_domain::{Actor, ApiKeyId, Role, SessionId, UserId};
 
-/// Tolerated difference between the clocks of those who sign tokens and those who check them.
-pub(crate) const LEEWAY_SECONDS: u64 = 5;
-
 /// The caller, as the token and the rows name them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Caller {

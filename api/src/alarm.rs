@@ -12,7 +12,6 @@ use firstcome_storage::query::ReadView;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-use utoipa::ToSchema;
 
 use crate::{mail, payment};
 

@@ -4,17 +4,17 @@ use std::sync::{Arc, Weak};
 use std::time::Instant;
 
 use firstcome_raft::{ClusterStatus, Failure, Node};
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::Keys;
+use firstcome_secrets::password::pool::PasswordPool;
 use http::HeaderValue;
 use parking_lot::Mutex;
 
 use crate::budget::Budgets;
 use crate::coalesce::SharedRound;
 use crate::feed::Feed;
-use crate::keyring::Keyring;
-use crate::keys::Keys;
 use crate::metrics::Metrics;
 use crate::options::ApiOptions;
-use crate::password::pool::PasswordPool;
 use crate::pressure::PERIOD;
 use crate::rate::Limits;
 use crate::spec::Spec;

@@ -17,6 +17,10 @@ use firstcome_domain::{
     find_receipt,
 };
 use firstcome_raft::{Executed, Failure, FailureReason, Reply};
+use firstcome_secrets::account;
+use firstcome_secrets::external::ExternalName;
+use firstcome_secrets::keys::Mac;
+use firstcome_secrets::seal::DataKey;
 use firstcome_storage::query::{Direction, ReadView};
 use http::{HeaderMap, StatusCode};
 use parking_lot::Mutex;
@@ -26,16 +30,13 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::access::{Caller, Permission};
 use crate::app::App;
-use crate::issuer::ExternalName;
 use crate::json::Json;
-use crate::keys::Mac;
 use crate::language::prefers_korean;
 use crate::paging::{ListName, Position};
 use crate::problem::{Code, Problem};
 use crate::query::{Consistency, Query};
-use crate::seal::DataKey;
 use crate::spec::{Reads, Spec, Success};
-use crate::{account, body, idempotency, identity, stream, token};
+use crate::{bearer, body, idempotency, identity, stream};
 
 /// How long a node may need to apply what was decided for one of its clients.
 const DECIDED_WAIT: Duration = Duration::from_secs(5);
@@ -85,7 +86,7 @@ impl Customer {
     /// The caller.
     pub(crate) fn caller(call: &Call) -> Result<Self, Problem> {
         let caller = call.caller()?;
-        let token = || token::sent(&call.headers).ok().flatten();
+        let token = || bearer::sent(&call.headers).ok().flatten();
         let name = || call.app.options.issuers.name_in(token()?);
         Ok(Self { id: caller.id, name: caller.is_new.then(name).flatten() })
     }
@@ -207,7 +208,7 @@ impl Call {
     /// before any row with such data.
     pub(crate) fn owner(&self, id: UserId) -> Result<Option<DataKey>, Problem> {
         let user = self.app.node.read(|rows| rows.get::<User>(id))?;
-        DataKey::of(&self.app.keys, user.as_deref())
+        Ok(DataKey::of(&self.app.keys, user.as_deref())?)
     }
 
     /// The key that seals a customer's personal data in this request. For a customer without a key,

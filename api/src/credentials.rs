@@ -1,19 +1,20 @@
 //! Checks what a person types to sign up or to log in.
 
+use firstcome_api_types::password::Password;
 use firstcome_domain::command::LoginFail;
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
 use firstcome_domain::throttle::{Device, LoginFailures};
 use firstcome_domain::user::by_email;
 use firstcome_domain::value::{EmailIndex, Sealed};
 use firstcome_domain::{Action, Actor, View as _};
+use firstcome_secrets::account::{Opened, Profile, email_indexes};
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::password;
+use firstcome_secrets::seal::AccountField;
 
-use crate::account::{Opened, Profile, email_indexes};
 use crate::call::Call;
-use crate::email::EmailAddress;
 use crate::fields::{Fields, phone};
-use crate::password::Password;
 use crate::problem::{Code, Problem};
-use crate::seal::AccountField;
 
 /// The hash under which rows about an address are: its account, or else a code that was sent to it.
 pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<EmailIndex, Problem> {
@@ -51,10 +52,10 @@ pub(crate) struct NewAccount<'b> {
 impl NewAccount<'_> {
     /// Checks every field. There is no address only if `fields` says so.
     pub(crate) fn check(self, call: &Call, fields: &mut Fields) -> (Option<EmailAddress>, Profile) {
-        let email = EmailAddress::read(self.email, "/email", fields);
+        let email = fields.accept("/email", EmailAddress::parse(self.email));
         let local = email.as_ref().map_or("", EmailAddress::local);
         let shop_name = call.app.options.mail.shop_name.as_str();
-        self.password.check("/password", &[local, shop_name], fields);
+        fields.accept("/password", password::check(self.password.as_ref(), &[local, shop_name]));
         let name = fields.text("/name", self.name, 50, false);
         (email, Profile { name, phone: phone("/phone", self.phone, fields) })
     }
@@ -82,5 +83,5 @@ pub(crate) async fn verify_password(
         return Err(Problem::new(Code::LoginRefused));
     };
     let rehashed = verified.rehashed.as_ref();
-    rehashed.map(|hash| opened.key.seal(AccountField::Password, hash.as_bytes())).transpose()
+    Ok(rehashed.map(|hash| opened.key.seal(AccountField::Password, hash.as_bytes())).transpose()?)
 }

@@ -18,6 +18,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use firstcome_domain::Revision;
 use firstcome_raft::Executed;
+use firstcome_secrets::token::access::Bearer;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use http::request::Parts;
@@ -34,8 +35,7 @@ use crate::problem::{Code, Problem};
 use crate::query::Query;
 use crate::rate::{Checked, PeerAddress, is_refunded, tighter};
 use crate::spec::{SETUP, Spec, Verb};
-use crate::token::Bearer;
-use crate::{body, idempotency, identity, pages, stream, token};
+use crate::{bearer, body, idempotency, identity, pages, stream};
 
 const URI_BYTES_MAX: usize = 8 * 1024;
 /// Header fields of most responses.
@@ -300,8 +300,8 @@ fn takes_master_key(app: &App, route: &Spec) -> bool {
 
 /// Whom the token of a request stands for, if it has one.
 pub(crate) fn bearer(app: &App, headers: &HeaderMap) -> Result<Option<Bearer>, Problem> {
-    let Some(text) = token::sent(headers)? else { return Ok(None) };
-    Ok(Some(token::verify(&app.keys, &app.options.issuers, text)?))
+    let Some(text) = bearer::sent(headers)? else { return Ok(None) };
+    Ok(Some(bearer::verify(&app.keys, &app.options.issuers, text)?))
 }
 
 async fn wait_min_revision(

@@ -6,6 +6,7 @@ use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::kernel::currency::currencies;
 use firstcome_domain::value::{Currency, Money, STOCK_QUANTITY_MAX, clean_text, is_visible};
+use firstcome_secrets::invalid::Invalid;
 
 use crate::problem::{FieldError, Problem};
 
@@ -33,6 +34,11 @@ impl Fields {
         if !right {
             self.wrong(pointer, code, detail);
         }
+    }
+
+    /// The value, or `None` after recording why the field is invalid.
+    pub(crate) fn accept<T>(&mut self, pointer: &str, parsed: Result<T, Invalid>) -> Option<T> {
+        parsed.inspect_err(|invalid| self.wrong(pointer, invalid.code, invalid.detail)).ok()
     }
 
     /// A text, trimmed and checked as rows store it.

@@ -5,15 +5,17 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use firstcome_domain::receipt::ReceiptKey;
 use firstcome_domain::{ApiKeyId, UserId};
+use firstcome_secrets::keys;
+use firstcome_secrets::token::refresh::RefreshToken;
+use firstcome_secrets::token::{api_key, refresh};
 use http::{HeaderMap, HeaderValue};
 use jsonwebtoken::{Algorithm, EncodingKey, crypto};
 
+use crate::idempotency;
 use crate::issuer::{IssuerAlgorithm, Issuers, KeyRing};
 use crate::json::Json;
-use crate::refresh::{self, RefreshToken};
 use crate::route::order::CREATE;
 use crate::spec::KeyRule;
-use crate::{api_key, idempotency, keys};
 
 /// How `POST /v1/orders` reads these `Idempotency-Key` headers: the key, or the code of the error.
 /// `None` if HTTP cannot carry such a value.

@@ -5,12 +5,12 @@
 //! command, whose ids and nonces differ on a retry through another node.
 
 use firstcome_domain::receipt::Scope;
+use firstcome_secrets::keys::{Mac, feed};
 use hmac::Mac as _;
 use http::HeaderMap;
 use sha2::{Digest as _, Sha256};
 
 use crate::json::Json;
-use crate::keys::{Mac, feed};
 use crate::problem::{Code, Problem};
 use crate::spec::{KeyRule, Spec};
 
@@ -58,10 +58,10 @@ pub(crate) fn fingerprint(mut mac: Mac, route: &Spec, path_id: &str, body: &Json
 
 #[cfg(test)]
 mod tests {
+    use firstcome_secrets::keys::mac;
     use http::HeaderValue;
 
     use super::*;
-    use crate::keys::mac;
 
     fn sent(value: &[u8]) -> HeaderMap {
         let mut headers = HeaderMap::new();

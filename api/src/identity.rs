@@ -11,16 +11,16 @@ use firstcome_domain::session::{Session, acting_role};
 use firstcome_domain::user::User;
 use firstcome_domain::value::same;
 use firstcome_domain::{ApiKeyId, Refusal, Role, SessionId, UserId, View as _};
+use firstcome_secrets::external::External;
+use firstcome_secrets::token::access::{Bearer, SessionClaim};
+use firstcome_secrets::token::api_key::KeyClaim;
 use ipnet::IpNet;
 
 use crate::access::{Caller, KeyGrant};
-use crate::api_key::KeyClaim;
 use crate::app::App;
-use crate::issuer::External;
 use crate::problem::{Code, Problem};
 use crate::seeded;
 use crate::spec::Spec;
-use crate::token::{Bearer, SessionClaim};
 
 /// How long the token of a session waits for the log entry that opened it.
 const OPENED_WAIT: Duration = Duration::from_millis(500);
@@ -165,12 +165,12 @@ fn user(app: &App, id: UserId) -> Result<Option<std::sync::Arc<User>>, Problem> 
 mod tests {
     use firstcome_domain::{Revision, SessionId};
     use firstcome_raft::{Node, Options};
+    use firstcome_secrets::keys::{Keys, MasterKey};
+    use firstcome_secrets::token::access::Life;
 
     use super::*;
-    use crate::keys::{Keys, MasterKey};
     use crate::options::ApiOptions;
     use crate::shop::Shop;
-    use crate::token::Life;
 
     #[tokio::test]
     async fn token_ahead_of_node_waits_then_503() {
@@ -197,7 +197,7 @@ mod tests {
         assert_eq!((ahead.code(), ahead.status().as_u16()), (Code::RevisionNotReached, 503));
         assert!(since.elapsed() >= OPENED_WAIT);
         // The entry comes while the request waits: then the rows tell.
-        let keyring = crate::keyring::Keyring::new(node.clone(), &keys);
+        let keyring = firstcome_secrets::keyring::Keyring::new(node.clone(), &keys);
         let (decided, _) = tokio::join!(of_session(&app, claim(applied + 1)), keyring.ensure());
         assert_eq!(decided.unwrap_err().code(), Code::TokenRevoked);
         node.shutdown().await;

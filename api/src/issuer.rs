@@ -28,12 +28,10 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
-use firstcome_domain::UserId;
+use firstcome_secrets::external::{External, ExternalName, user_id};
+use firstcome_secrets::keys::{KeyError, read_secret_file};
 use jsonwebtoken::crypto;
-use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 use tokio::sync::Notify;
-use uuid::Builder;
 
 pub(crate) use self::claims::Refusal;
 use self::claims::{Claims, Header, SUBJECT_BYTES_MAX, part};
@@ -41,13 +39,9 @@ use self::fetch::HttpsClient;
 pub(crate) use self::keyring::KeyRing;
 use self::keyring::{JWKS_BYTES_MAX, NoKey};
 pub use self::options::{IssuerAlgorithm, IssuerOptions, JwksUrl, KeySource};
-use crate::keys::{KeyError, read_secret_file};
 
 /// Longest token of an issuer. Some carry long lists of groups.
 const TOKEN_BYTES_MAX: usize = 8192;
-/// What the hash of a user id begins with.
-const USER_ID_LABEL: &[u8] = b"firstcome.external.v1";
-
 /// Why the keys of an issuer cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum IssuerError {
@@ -89,29 +83,6 @@ pub struct Issuers {
 
 /// The issuer of users whom a shop's own server names, where none is configured.
 const OWN_ISSUER: &str = "self";
-
-/// A user of a shop's own issuer.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct External {
-    /// Follows from issuer and subject.
-    pub(crate) id: UserId,
-    /// When the token was made, in seconds since 1970.
-    pub(crate) issued_at: u64,
-}
-
-/// How a shop's own user is called there. Stored sealed.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ExternalName {
-    pub(crate) issuer: String,
-    pub(crate) subject: String,
-}
-
-impl ExternalName {
-    /// The id that the user has here.
-    pub(crate) fn id(&self) -> UserId {
-        user_id(&self.issuer, &self.subject)
-    }
-}
 
 /// One issuer and its present keys.
 struct Issuer {
@@ -252,21 +223,6 @@ impl Issuer {
             Err(Refusal::Invalid("The signature of the token does not fit its key."))
         }
     }
-}
-
-/// The id of a shop's user: SHA-256 over label, issuer and subject, each of the two after its
-/// length in 8 bytes, big-endian; the first 16 bytes, with version 8 and variant of a UUID.
-fn user_id(issuer: &str, subject: &str) -> UserId {
-    let mut hash = Sha256::new_with_prefix(USER_ID_LABEL);
-    for part in [issuer, subject] {
-        hash.update(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
-        hash.update(part);
-    }
-    let mut id = [0; 16];
-    for (byte, hashed) in id.iter_mut().zip(hash.finalize()) {
-        *byte = hashed;
-    }
-    UserId::new(Builder::from_custom_bytes(id).into_uuid().as_u128())
 }
 
 /// Reads the keys of an issuer from their file.

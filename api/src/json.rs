@@ -8,14 +8,13 @@
 use std::borrow::Cow;
 use std::fmt;
 
+use firstcome_secrets::keys::{Mac, feed};
 use hmac::Mac as _;
 use serde::de::value::{Error, MapDeserializer, SeqDeserializer};
 use serde::de::{
     Deserialize, Deserializer, Error as _, IntoDeserializer, MapAccess, SeqAccess, Unexpected,
     Visitor,
 };
-
-use crate::keys::{Mac, feed};
 
 /// A value of the tree.
 pub(crate) enum Json<'de> {

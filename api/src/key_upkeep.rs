@@ -14,12 +14,11 @@ use firstcome_domain::user::User;
 use firstcome_domain::user::row::{UsersByEmailKey, UsersByMaster};
 use firstcome_domain::{Action, Outcome, UserId, View, keyring};
 use firstcome_raft::Node;
+use firstcome_secrets::account::{Opened, email_indexes};
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::{Keys, Ring};
+use firstcome_secrets::seal::DataKey;
 use tokio::time::Instant;
-
-use crate::account::{Opened, email_indexes};
-use crate::keyring::Keyring;
-use crate::keys::{Keys, Ring};
-use crate::seal::DataKey;
 
 /// How often the leader looks whether there is anything to do.
 const PERIOD: Duration = Duration::from_secs(1);

@@ -21,13 +21,13 @@
 //! of this crate names an HTTP status.
 
 mod access;
-mod account;
+mod address;
 mod after_restore;
 mod alarm;
-mod api_key;
 mod app;
 mod audit_head;
 mod backups;
+mod bearer;
 mod body;
 mod breaker;
 mod budget;
@@ -37,10 +37,8 @@ mod cluster_body;
 mod coalesce;
 mod connection;
 mod credentials;
-mod device;
 mod door;
 mod edge;
-mod email;
 mod feed;
 mod fields;
 #[doc(hidden)]
@@ -50,8 +48,6 @@ mod identity;
 mod issuer;
 mod json;
 mod key_upkeep;
-mod keyring;
-mod keys;
 mod language;
 mod mail;
 mod metrics;
@@ -65,24 +61,19 @@ mod outbound;
 mod outbox;
 mod pages;
 mod paging;
-mod password;
 mod payment;
 mod pressure;
 mod problem;
 mod query;
 mod rate;
 mod recent_log;
-mod refresh;
 mod route;
-mod seal;
-mod secret;
 mod seeded;
 mod serve;
 mod sheet;
 mod shop;
 mod spec;
 mod stream;
-mod token;
 mod user_body;
 mod webhook;
 
@@ -95,10 +86,9 @@ pub use connection::file_limit::fit_file_limit;
 pub use connection::slots::Connections;
 pub use door::Door;
 use firstcome_raft::Node;
+use firstcome_secrets::keys::Keys;
 pub use issuer::{IssuerAlgorithm, IssuerError, IssuerOptions, Issuers, JwksUrl, KeySource};
 pub use key_upkeep::KeyUpkeep;
-pub use keyring::{KeyMismatch, Keyring};
-pub use keys::{KeyError, Keys, MasterKey};
 pub use mail::{
     InvalidText, MailOptions, MailSetupError, MailTransport, Mailer, ResetUrl, Sender, ShopName,
     SmtpOptions, SmtpTls,
@@ -109,7 +99,6 @@ pub use order_archive::archive_orders;
 #[cfg(feature = "otlp")]
 pub use otlp::Traces;
 pub use outbox::Outbox;
-pub use password::pool::PasswordPool;
 pub use payment::{
     InvalidUrl, PaymentOptions, PaymentRunner, PaymentSetupError, ProviderLimits, ProviderUrl,
     Providers, Reconciler, StripeOptions, TossOptions,

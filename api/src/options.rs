@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::country::Country;
+use firstcome_secrets::password::pool::PasswordPool;
 
 use crate::backups::Backups;
 use crate::certificate::Certificates;
@@ -11,7 +12,6 @@ use crate::connection::slots::{Connections, Slots};
 use crate::issuer::Issuers;
 use crate::mail::{MailOptions, Mailer};
 use crate::negotiate::Origins;
-use crate::password::pool::PasswordPool;
 use crate::payment::Providers;
 use crate::query::Consistency;
 use crate::rate::RateLimits;

@@ -17,6 +17,8 @@ use firstcome_domain::effect::{Effect, Lane, Priority};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Actor, Command, EffectId, Outcome, View as _};
 use firstcome_raft::Node;
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::Keys;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep};
@@ -24,8 +26,6 @@ use tokio::time::{Instant, sleep};
 use self::compose::Unmade;
 use crate::after_restore::runs_effects;
 use crate::breaker::wait_ms;
-use crate::keyring::Keyring;
-use crate::keys::Keys;
 use crate::mail::{Capacity, MailError, Mailer};
 
 /// How often the leader looks for new mail, unless an attempt ends sooner.

@@ -10,10 +10,10 @@ use firstcome_domain::event::EventPosition;
 use firstcome_domain::kernel::key::{Key, KeyPart};
 use firstcome_domain::stock::LedgerKey;
 use firstcome_domain::value::Revision;
+use firstcome_secrets::keys::{Keys, Version};
 use firstcome_storage::query::{Direction, Place};
 use hmac::Mac as _;
 
-use crate::keys::{Keys, Version};
 use crate::problem::{Code, Problem};
 use crate::query::Query;
 
@@ -158,7 +158,7 @@ impl ListName {
         self.feed(version, row).verify_truncated_left(mac).is_ok()
     }
 
-    fn feed(&self, version: &Version, row: &[u8]) -> crate::keys::Mac {
+    fn feed(&self, version: &Version, row: &[u8]) -> firstcome_secrets::keys::Mac {
         let mut mac = version.cursor.clone();
         mac.update(&u64::try_from(self.0.len()).unwrap_or(u64::MAX).to_be_bytes());
         mac.update(self.0.as_bytes());
@@ -171,9 +171,9 @@ impl ListName {
 mod tests {
     use firstcome_domain::id::{OrderId, ProductId, SaleId};
     use firstcome_domain::stock::PoolId;
+    use firstcome_secrets::keys::MasterKey;
 
     use super::*;
-    use crate::keys::MasterKey;
     use crate::spec::Spec;
 
     fn place<I>(id: I) -> Place<I> {

@@ -57,9 +57,3 @@ pub(crate) fn ignores_fence() -> bool {
 pub(crate) fn provider_key(key: String) -> String {
     if armed(Bug::NewKeyOnRetry) { format!("{key}_{}", Uuid::now_v7().simple()) } else { key }
 }
-
-/// [`Bug::SealWithoutOwner`]: what a sealed value is bound to.
-pub(crate) fn bound_to<'n>(names: &[&'n [u8]; 3]) -> [&'n [u8]; 3] {
-    let [kind, owner, field] = *names;
-    [kind, if armed(Bug::SealWithoutOwner) { b"" } else { owner }, field]
-}

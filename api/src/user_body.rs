@@ -3,9 +3,9 @@
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::user::{StaffUserBody, UserBody};
 use firstcome_domain::user::{User, UserStatus};
+use firstcome_secrets::account::{Opened, external_name};
+use firstcome_secrets::keys::Keys;
 
-use crate::account::{Opened, external_name};
-use crate::keys::Keys;
 use crate::problem::Problem;
 
 pub(crate) fn user_body(keys: &Keys, user: &User) -> Result<UserBody, Problem> {

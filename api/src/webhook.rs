@@ -21,6 +21,9 @@ use firstcome_domain::journal::Journal;
 use firstcome_domain::value::{Millis, WEBHOOKS_MAX};
 use firstcome_domain::webhook::{Delivery, Webhook, WebhookProgress};
 use firstcome_domain::{View, WebhookId};
+use firstcome_secrets::keys::{Keys, mac};
+use firstcome_secrets::seal::{WEBHOOK_SECRET_BYTES, open_webhook_secret};
+use firstcome_secrets::token::access;
 use firstcome_storage::query::ReadView;
 use hmac::Mac as _;
 use http::header::{self, HeaderName, HeaderValue};
@@ -36,10 +39,7 @@ use tokio::time::Instant;
 use tokio_rustls::TlsConnector;
 
 pub use self::runner::WebhookRunner;
-use crate::keys::{Keys, mac};
 use crate::outbound::{self, ConnectError, Connection, WebUrl, is_public, retry_after};
-use crate::seal::{WEBHOOK_SECRET_BYTES, open_webhook_secret};
-use crate::token;
 
 /// For one event, from the name of the server to the head of its response. Shorter than our own clients
 /// wait for the result of a test.
@@ -240,7 +240,7 @@ pub(crate) fn secret_text(secret: &[u8; WEBHOOK_SECRET_BYTES]) -> String {
 }
 
 fn request(endpoint: &Endpoint, message: &Message) -> Request<Full<Bytes>> {
-    let (id, timestamp) = (message.id.to_string(), token::now().to_string());
+    let (id, timestamp) = (message.id.to_string(), access::now().to_string());
     let signatures = endpoint.secrets.iter();
     let signatures = signatures.map(|secret| signature(secret, &id, &timestamp, &message.body));
     let signatures = signatures.collect::<Vec<_>>().join(" ");

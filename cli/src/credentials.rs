@@ -7,8 +7,8 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use firstcome_api::{Keys, MasterKey};
 use firstcome_domain::{Role, UserId};
+use firstcome_secrets::keys::{Keys, MasterKey};
 
 use crate::exit::{Exit, Stop};
 

@@ -23,11 +23,13 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use firstcome_api::{
-    ApiOptions, Backups, Certificates, Door, Issuers, KeyUpkeep, Keyring, MailOptions, Mailer,
-    MasterKey, Outbox, PaymentRunner, Providers, Reconciler, Shop, WebhookRunner, WebhookSender,
-    archive_orders, log_alarms, log_audit_head,
+    ApiOptions, Backups, Certificates, Door, Issuers, KeyUpkeep, MailOptions, Mailer, Outbox,
+    PaymentRunner, Providers, Reconciler, Shop, WebhookRunner, WebhookSender, archive_orders,
+    log_alarms, log_audit_head,
 };
 use firstcome_raft::{Join, Node, Options, Peer};
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::MasterKey;
 use firstcome_storage::DataDir;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
@@ -38,10 +40,9 @@ use self::signals::{Signals, exit_with_parent};
 use crate::client::DEFAULT_URL;
 use crate::config::settings::{NodeEntry, Settings};
 use crate::config::{self, Config, Origin, Shown};
-use crate::credentials;
 use crate::exit::{Exit, Stop};
 use crate::version::VERSION;
-use crate::{output, rfc3339};
+use crate::{credentials, output, rfc3339};
 
 /// In-flight requests have this long to finish before the node is closed anyway.
 const DRAIN_LIMIT: Duration = Duration::from_secs(12);

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_raft::{CertificateInfo, CertificateUsage as Usage, NodeCertificate};
+use firstcome_secrets::keys::read_secret_file;
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -18,8 +19,6 @@ use rustls::{RootCertStore, ServerConfig};
 use sha2::{Digest as _, Sha256};
 use tokio_rustls::rustls;
 use yasna::tags::TAG_UTCTIME;
-
-use crate::keys::read_secret_file;
 
 /// The files of one port, in PEM.
 #[derive(Clone, Debug)]

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use firstcome_secrets::token::access::LEEWAY_SECONDS;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
 use super::options::IssuerOptions;
-use crate::access::LEEWAY_SECONDS;
 
 /// The longest time for which a token may still be valid.
 const LIFE_SECONDS_MAX: u64 = 24 * 60 * 60;

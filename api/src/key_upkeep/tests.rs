@@ -7,13 +7,14 @@ use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::value::{Language, Sealed};
 use firstcome_domain::{Actor, Command, EffectId, Role};
 use firstcome_raft::{Options, Peer};
+use firstcome_secrets::account;
+use firstcome_secrets::account::Profile;
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::keyring::wrap_again;
+use firstcome_secrets::keys::MasterKey;
 use tokio::runtime::Runtime;
 
 use super::*;
-use crate::account::{self, Profile};
-use crate::email::EmailAddress;
-use crate::keyring::wrap_again;
-use crate::keys::MasterKey;
 use crate::shop::Shop;
 
 const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use firstcome_domain::effect::Hold;
+use firstcome_secrets::keys::KeyError;
 
 use crate::breaker::Verdict;
-use crate::keys::KeyError;
 
 /// The code of a mail that the server has got whole, but has not answered.
 const UNCONFIRMED: &str = "smtp_unconfirmed";

@@ -8,6 +8,7 @@ use std::error::Error as _;
 use std::path::Path;
 use std::time::Duration;
 
+use firstcome_secrets::keys::read_secret_file;
 use lettre::address::Envelope;
 use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
@@ -25,7 +26,6 @@ use tokio_rustls::rustls::{self, RootCertStore};
 use super::error::{MailError, MailSetupError};
 use super::options::{SmtpOptions, SmtpTls};
 use super::reply::{self, Step};
-use crate::keys::read_secret_file;
 
 /// A connection that waited for less than this is used without asking whether it still works.
 const FRESH_TIME: Duration = Duration::from_secs(2);

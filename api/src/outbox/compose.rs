@@ -7,11 +7,11 @@ use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::user::User;
 use firstcome_domain::{OrderId, UserId, View as _};
+use firstcome_secrets::account::Opened;
+use firstcome_secrets::seal::open_letter;
 
 use super::Outbox;
-use crate::account::Opened;
 use crate::mail::{Letter, OrderNews, Template};
-use crate::seal::open_letter;
 
 /// Why a mail could not be made.
 pub(super) enum Unmade {

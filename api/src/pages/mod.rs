@@ -32,13 +32,13 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::any;
+use firstcome_secrets::keys::Keys;
 use http::{Method, Request, StatusCode, header};
 pub(crate) use look::POLICY;
 use maud::Markup;
 use recent::Recent;
 use visit::{Trouble, Visit};
 
-use crate::keys::Keys;
 use crate::negotiate::Wishes;
 use crate::options::Faces;
 

@@ -6,10 +6,9 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use firstcome_domain::value::Sealed;
+use firstcome_secrets::keys::Keys;
+use firstcome_secrets::seal::{open_form, seal_form};
 use zeroize::Zeroizing;
-
-use crate::keys::Keys;
-use crate::seal::{open_form, seal_form};
 
 /// The hidden field.
 pub(super) const FIELD: &str = "pending";
@@ -39,8 +38,9 @@ pub(super) fn open(keys: &Keys, action: &str, field: &str, now: i64) -> Option<F
 
 #[cfg(test)]
 mod tests {
+    use firstcome_secrets::keys::MasterKey;
+
     use super::*;
-    use crate::keys::MasterKey;
 
     #[test]
     fn a_form_opens_on_any_node_for_its_own_path_and_for_ten_minutes() {

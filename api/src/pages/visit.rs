@@ -6,6 +6,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
+use firstcome_secrets::keys::Keys;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header};
 use http_body_util::BodyExt as _;
 use parking_lot::Mutex;
@@ -19,7 +20,6 @@ use super::model::{Login, Problem, Tokens};
 use super::sealed_form::{self, Form};
 use super::{Pages, recent};
 use crate::body;
-use crate::keys::Keys;
 use crate::language::prefers_korean;
 use crate::rate::PeerAddress;
 

@@ -5,10 +5,10 @@
 
 use std::path::Path;
 
+use firstcome_secrets::keys::read_secret_file;
 use zeroize::Zeroizing;
 
 use super::options::{PaymentSetupError, SECRET_IN_CLIENT_KEY, is_kind};
-use crate::keys::read_secret_file;
 
 /// The text of a file with a secret, without a byte order mark and the white space around it.
 pub(super) fn read_secret(

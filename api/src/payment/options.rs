@@ -3,7 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::keys::KeyError;
+use firstcome_secrets::keys::KeyError;
+
 use crate::outbound::WebUrl;
 
 /// The payment providers that a node can ask.

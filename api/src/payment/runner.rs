@@ -15,6 +15,8 @@ use firstcome_domain::order::Order;
 use firstcome_domain::payment::{CallKind, Provider};
 use firstcome_domain::{EffectId, Millis, View as _};
 use firstcome_raft::Node;
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::Keys;
 use firstcome_storage::query::ReadView;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -24,8 +26,6 @@ use self::call::ProviderCall;
 use super::Providers;
 use crate::after_restore::runs_effects;
 use crate::breaker::Attempt;
-use crate::keyring::Keyring;
-use crate::keys::Keys;
 
 /// How often the leader looks for calls that are due.
 const PERIOD: Duration = Duration::from_millis(20);

@@ -7,6 +7,7 @@
 mod code;
 mod document;
 mod refusal;
+mod secrets;
 
 pub use code::CODES;
 pub(crate) use code::Code;

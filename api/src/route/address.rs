@@ -18,11 +18,11 @@ use uuid::Uuid;
 
 use super::order::no_address;
 use super::routes::Routes;
+use crate::address::{clean_address, open_address, seal_address};
 use crate::call::{Answer, Call, Customer, PageRequest, Read, unexpected};
 use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::seal::{clean_address, open_address, seal_address};
 use crate::spec::{IfMatch, Spec, Success, schema_of};
 
 const TAG: &str = "addresses";

@@ -3,10 +3,12 @@
 use std::net::IpAddr;
 
 use firstcome_api_types::api_key::{ApiKeyBody, NewApiKeyBody};
+use firstcome_api_types::password::Password;
 use firstcome_domain::api_key::{ApiKey, Network};
 use firstcome_domain::command::{ApiKeyCreate, ApiKeyRevoke, Scopes};
 use firstcome_domain::value::NAME_CHARS_MAX;
 use firstcome_domain::{Action, ApiKeyId, Done, Outcome, View as _};
+use firstcome_secrets::token::api_key;
 use ipnet::IpNet;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -15,12 +17,10 @@ use uuid::Uuid;
 use super::me::require_password;
 use super::routes::Routes;
 use crate::access::Permission;
-use crate::api_key;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, unexpected};
 use crate::fields::Fields;
 use crate::paging::ListName;
-use crate::password::Password;
 use crate::problem::{Code, Problem};
 use crate::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
 

@@ -11,19 +11,20 @@ use firstcome_domain::user::{User, UserStatus};
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Action, Done, OrderId, Outcome, UserId, View as _};
 use firstcome_raft::Executed;
+use firstcome_secrets::account::Opened;
+use firstcome_secrets::seal::{DataKey, open_reason, seal_reason};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::routes::Routes;
 use crate::access::Permission;
-use crate::account::Opened;
+use crate::address::open_address;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read, unexpected};
 use crate::fields::Fields;
 use crate::order_archive;
 use crate::paging::ListName;
 use crate::problem::Problem;
-use crate::seal::{DataKey, open_address, open_reason, seal_reason};
 use crate::spec::{KeyRule, Spec, Success, schema_of};
 
 /// The longest reason.
@@ -173,7 +174,7 @@ pub(super) fn sealed_reason(
 ) -> Result<Sealed, Problem> {
     let reason = fields.text("/reason", reason, REASON_CHARS_MAX, false);
     fields.finish()?;
-    seal_reason(&call.app.keys, target, &reason)
+    Ok(seal_reason(&call.app.keys, target, &reason)?)
 }
 
 async fn reveal_order(call: Call) -> Result<Answer, Problem> {

@@ -17,6 +17,7 @@ use firstcome_domain::order::{Order, Status};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::User;
 use firstcome_domain::{Action, Revision, View as _};
+use firstcome_secrets::seal::seal_reason;
 use firstcome_storage::query::{Direction, OrderFilter, OrderPlace};
 use futures_util::stream;
 
@@ -31,7 +32,6 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::fields::Fields;
 use crate::problem::{Code, Problem};
-use crate::seal::seal_reason;
 use crate::sheet::{self, Sheet};
 use crate::spec::{Form, Parameter, Spec, Success, parameter};
 

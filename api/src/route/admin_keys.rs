@@ -13,6 +13,7 @@ use firstcome_domain::user::row::UsersByMaster;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Action, Done, EffectId, Outcome, UserId, View as _};
 use firstcome_raft::Reply;
+use firstcome_secrets::keyring::{next_key, wrap_again};
 use firstcome_storage::query::ReadView;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -22,9 +23,7 @@ use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
-use crate::keyring::{next_key, wrap_again};
 use crate::problem::{Code, Problem};
-use crate::seal;
 use crate::spec::{Form, Parameter, Spec, Success, parameter, schema_of};
 
 const GET: Spec = Spec {
@@ -212,7 +211,7 @@ async fn sealed_with<R: Declared>(
     while let Some(first) = from {
         let rows = call.app.node.read(|rows| rows.rows::<R>(first, STEP))?;
         let sealed = rows.iter().filter_map(|row| look(row).0);
-        let sealed = sealed.filter(|sealed| seal::version_of(sealed) == Some(number)).count();
+        let sealed = sealed.filter(|sealed| sealed.master_version() == Some(number)).count();
         count += u64::try_from(sealed).unwrap_or(u64::MAX);
         let last = rows.last().filter(|_| rows.len() == STEP);
         from = last.and_then(|row| look(row).1);

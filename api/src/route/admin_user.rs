@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::password::Password;
 use firstcome_api_types::session::{IssuedTokenBody, SessionBody};
 use firstcome_api_types::user::{StaffUserBody, UserBody};
 use firstcome_api_types::{rfc3339, words};
@@ -11,6 +12,10 @@ use firstcome_domain::command::{
 use firstcome_domain::user::User;
 use firstcome_domain::{Action, Done, Outcome, Role, SessionId, UserId, View as _};
 use firstcome_raft::Reply;
+use firstcome_secrets::account;
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::seal::DataKey;
+use firstcome_secrets::token::access::{Life, SessionClaim};
 use firstcome_storage::query::{Page, Place};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -19,18 +24,13 @@ use uuid::Uuid;
 use super::me::sessions_of;
 use super::routes::Routes;
 use crate::access::Permission;
-use crate::account;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest, Read, unexpected};
 use crate::credentials::{NewAccount, email_index};
-use crate::email::EmailAddress;
 use crate::fields::Fields;
 use crate::paging::ListName;
-use crate::password::Password;
 use crate::problem::{Code, Problem};
-use crate::seal::DataKey;
 use crate::spec::{Form, IfMatch, KeyRule, SETUP, Spec, Success, parameter, schema_of};
-use crate::token::{Life, SessionClaim};
 use crate::user_body::{staff_user_body, user_body};
 
 const TAG: &str = "staff: users";
@@ -204,7 +204,7 @@ async fn list(call: Call) -> Result<Answer, Problem> {
     let role = role.transpose()?;
     let mut fields = Fields::default();
     let typed = call.query.get("email");
-    let email = typed.and_then(|typed| EmailAddress::read(typed, "/query/email", &mut fields));
+    let email = typed.and_then(|typed| fields.accept("/query/email", EmailAddress::parse(typed)));
     fields.finish()?;
     let ring = call.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))?;
     let list = ListName::new("users");

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::password::Password;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::session::{LoginBody, TokensBody, VerificationBody};
 use firstcome_api_types::user::UserBody;
@@ -23,31 +24,33 @@ use firstcome_domain::{
     Action, Actor, AddressId, Done, EffectId, Outcome, SessionId, UserId, View as _,
 };
 use firstcome_raft::Reply;
+use firstcome_secrets::account::Opened;
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::keys::{Mac, Ring};
+use firstcome_secrets::seal::{AccountField, DataKey, seal_letter};
+use firstcome_secrets::token::access::{Bearer, Life, SessionClaim};
+use firstcome_secrets::token::device;
+use firstcome_secrets::token::one_time::{OneTimeCode, draw_secret, hash_of};
+use firstcome_secrets::token::refresh::{RefreshToken, refresh_token};
+use firstcome_secrets::{account, password};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::routes::Routes;
 use crate::access::Permission;
-use crate::account::{self, Opened};
+use crate::address::{clean_address, seal_address};
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Read, unexpected};
 use crate::credentials::{NewAccount, email_index, verify_password};
-use crate::email::EmailAddress;
 use crate::fields::Fields;
-use crate::keys::{Mac, Ring};
 use crate::mail::{Letter, Template};
-use crate::password::Password;
 use crate::problem::{Code, Problem};
 use crate::rate::is_refunded;
-use crate::refresh::{RefreshToken, refresh_token};
-use crate::seal::{AccountField, DataKey, clean_address, seal_address, seal_letter};
-use crate::secret::{OneTimeCode, draw_secret, hash_of};
 use crate::spec::{KeyRule, Spec, Success, schema_of};
-use crate::token::{Bearer, Life, SessionClaim};
 use crate::user_body::user_body;
-use crate::{device, edge, seeded};
+use crate::{edge, seeded};
 
 const TAG: &str = "accounts and sessions";
 
@@ -239,7 +242,7 @@ async fn limited(
 /// An address that somebody names who is not logged in, and its keyed hash.
 async fn read_email(call: &Call, typed: &str) -> Result<(EmailAddress, EmailIndex), Problem> {
     let mut fields = Fields::default();
-    let email = EmailAddress::read(typed, "/email", &mut fields);
+    let email = fields.accept("/email", EmailAddress::parse(typed));
     fields.finish()?;
     let email = email.ok_or_else(|| Problem::new(Code::Internal))?;
     let index = email_index(call, &email).await?;
@@ -535,12 +538,13 @@ pub(super) async fn new_password_hash(
 ) -> Result<String, Problem> {
     let email = opened.email()?;
     let mut fields = Fields::default();
-    password.check(at, &[email.local(), call.app.options.mail.shop_name.as_str()], &mut fields);
+    let context = [email.local(), call.app.options.mail.shop_name.as_str()];
+    fields.accept(at, password::check(password.as_ref(), &context));
     fields.finish()?;
-    call.app.passwords.hash(password).await
+    Ok(call.app.passwords.hash(password).await?)
 }
 
 /// Seals the hash of a password.
 pub(super) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem> {
-    key.seal(AccountField::Password, hash.as_bytes())
+    Ok(key.seal(AccountField::Password, hash.as_bytes())?)
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use firstcome_api_types::address::AddressBody;
 use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::password::Password;
 use firstcome_api_types::session::SessionBody;
 use firstcome_api_types::user::UserBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
@@ -17,6 +18,8 @@ use firstcome_domain::value::{ADDRESSES_MAX, WAITLIST_ENTRIES_MAX, WISHLIST_ITEM
 use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::wishlist::WishlistItem;
 use firstcome_domain::{Action, SessionId, UserId, View as _};
+use firstcome_secrets::account::{Opened, Profile, seal_profile};
+use firstcome_secrets::seal::DataKey;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -24,15 +27,13 @@ use utoipa::ToSchema;
 use super::auth::{new_password_hash, seal_password};
 use super::routes::Routes;
 use super::waitlist;
-use crate::account::{Opened, Profile, seal_profile};
+use crate::address::open_address;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read};
 use crate::credentials::verify_password;
 use crate::fields::{Fields, phone};
 use crate::paging::ListName;
-use crate::password::Password;
 use crate::problem::{Code, Problem};
-use crate::seal::{DataKey, open_address};
 use crate::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
 use crate::user_body::user_body;
 

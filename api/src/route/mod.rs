@@ -43,11 +43,11 @@ use std::sync::Arc;
 
 use axum::Router;
 use firstcome_raft::Node;
+use firstcome_secrets::keys::Keys;
 use routes::Routes;
 use tokio::runtime::Handle;
 
 use crate::app::{App, watch_pressure};
-use crate::keys::Keys;
 use crate::options::ApiOptions;
 use crate::pages;
 use crate::spec::Spec;

@@ -22,6 +22,7 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::routes::Routes;
+use crate::address::{clean_address, open_address, seal_address};
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest, Read, unexpected};
@@ -29,7 +30,6 @@ use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::query::Query;
-use crate::seal::{clean_address, open_address, seal_address};
 use crate::spec::{Form, KeyRule, Spec, Success, parameter, schema_of};
 
 /// `POST /v1/orders`: the hot path.

@@ -13,12 +13,12 @@ use firstcome_domain::user::User;
 use firstcome_domain::value::Money;
 use firstcome_domain::{Action, Done, Outcome, Revision, View as _};
 use firstcome_raft::{Executed, Reply};
+use firstcome_secrets::account::Opened;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::order::read_order;
 use super::routes::Routes;
-use crate::account::Opened;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, unexpected};
 use crate::fields::Fields;

@@ -14,12 +14,12 @@ use uuid::Uuid;
 
 use super::order::{Delivery, check_quantity, no_target};
 use super::routes::Routes;
+use crate::address::open_address;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest, unexpected};
 use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
-use crate::seal::open_address;
 use crate::spec::{Form, IfMatch, Spec, Success, parameter, schema_of};
 
 const TAG: &str = "waitlists";

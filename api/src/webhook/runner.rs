@@ -19,6 +19,8 @@ use firstcome_domain::webhook::row::DELIVERIES_MAX;
 use firstcome_domain::webhook::{Webhook, WebhookProgress};
 use firstcome_domain::{Action, Actor, Command, Outcome, View, WebhookId};
 use firstcome_raft::Node;
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::Keys;
 use firstcome_storage::query::ReadView;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
@@ -30,8 +32,6 @@ use tokio::time::Instant;
 use super::{Attempt, Endpoint, Message, WebhookSender, delivery};
 use crate::after_restore::runs_effects;
 use crate::breaker::wait_ms;
-use crate::keyring::Keyring;
-use crate::keys::Keys;
 
 /// How often the leader looks for new events.
 const PERIOD: Duration = Duration::from_millis(50);

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
-use firstcome_api::{ApiOptions, Keyring, Keys, MasterKey, Shop};
+use firstcome_api::{ApiOptions, Shop};
 use firstcome_domain::Role;
 use firstcome_raft::{Node, Options};
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::{Keys, MasterKey};
 use serde_json::{Value, json};
 
 use crate::site::Site;

@@ -3,8 +3,9 @@
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
-use firstcome_api::{ApiOptions, MasterKey, Shop};
+use firstcome_api::{ApiOptions, Shop};
 use firstcome_raft::{Node, Options, Peer};
+use firstcome_secrets::keys::MasterKey;
 use serde_json::json;
 
 use crate::site::Site;

@@ -5,12 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api::{
-    ApiOptions, Issuers, KeyUpkeep, Keyring, Keys, Mailer, MasterKey, Outbox, PaymentRunner,
-    Reconciler, Shop, WebhookRunner, archive_orders,
+    ApiOptions, Issuers, KeyUpkeep, Mailer, Outbox, PaymentRunner, Reconciler, Shop, WebhookRunner,
+    archive_orders,
 };
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Millis, Role, UserId, View as _, keyring};
 use firstcome_raft::{Node, Options};
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::{Keys, MasterKey};
 use firstcome_storage::{DataDir, Log, LogOptions, State, StateOptions};
 use serde_json::{Value, json};
 use tempfile::TempDir;

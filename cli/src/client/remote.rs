@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use firstcome_api::Keys;
 use firstcome_domain::{Role, UserId};
+use firstcome_secrets::keys::Keys;
 
 use super::http::{Client, Request};
 use super::tls::ClientTls;

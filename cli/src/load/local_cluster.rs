@@ -12,8 +12,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use firstcome_api::Keys;
 use firstcome_domain::Role;
+use firstcome_secrets::keys::Keys;
 use rand::RngExt as _;
 use serde_json::Value;
 use tokio::time::sleep;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use firstcome_api::MasterKey;
+use firstcome_secrets::keys::MasterKey;
 
 use crate::config::Config;
 use crate::credentials;

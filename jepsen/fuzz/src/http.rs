@@ -8,11 +8,12 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use firstcome_api::{ApiOptions, Keys, MasterKey};
+use firstcome_api::ApiOptions;
 use firstcome_domain::command::Role;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Done, Millis, Outcome, UserId};
 use firstcome_raft::{Node, Options};
+use firstcome_secrets::keys::{Keys, MasterKey};
 use serde_json::Value;
 use tokio::runtime::Runtime;
 

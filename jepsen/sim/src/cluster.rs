@@ -12,10 +12,11 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use axum::Router;
-use firstcome_api::{ApiOptions, Keys, PaymentRunner, Shop};
+use firstcome_api::{ApiOptions, PaymentRunner, Shop};
 use firstcome_jepsen::drive::workload::Kind;
 use firstcome_raft::simulation::{Machine, enter};
 use firstcome_raft::{Node, Options, Peer, PeerKeys, StartError};
+use firstcome_secrets::keys::Keys;
 use firstcome_storage::Disk;
 use firstcome_storage::disk::sim::{Policy, SimDisk};
 use parking_lot::Mutex;

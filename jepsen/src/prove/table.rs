@@ -92,6 +92,11 @@ const fn disk(bug: &'static str, name: &'static str) -> Row {
     Row { bug, layer: Layer::L2, catcher }
 }
 
+const fn secrets(bug: &'static str, name: &'static str) -> Row {
+    let catcher = Catcher::Test { package: "secrets", target: "firstcome_secrets", name };
+    Row { bug, layer: Layer::L1, catcher }
+}
+
 const fn edge(bug: &'static str, name: &'static str) -> Row {
     let catcher = Catcher::Test { package: "api", target: "firstcome_api", name };
     Row { bug, layer: Layer::L1, catcher }
@@ -193,7 +198,7 @@ pub const ROWS: &[Row] = &[
     live("email_checked_outside_log", "accounts", "kill", "one_account"),
     rule("reset_keeps_epoch", "users::a_reset_needs_the_link_and_ends_every_session"),
     live("reset_keeps_epoch", "accounts", "kill", "revocation"),
-    edge("seal_without_owner", "seal::tests::a_users_key_opens_for_nobody_else"),
+    secrets("seal_without_owner", "seal::tests::a_users_key_opens_for_nobody_else"),
     rule(
         "backlog_decides",
         "domain_rules::nothing_is_decided_while_more_is_due_than_one_entry_can_settle",

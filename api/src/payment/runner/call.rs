@@ -21,18 +21,18 @@ use firstcome_domain::user::User;
 use firstcome_domain::{Action, Actor, Command, Done, Outcome, Revision, View};
 use firstcome_fault::{Point, reach};
 use firstcome_raft::Node;
+use firstcome_secrets::account::Opened;
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::seal::DataKey;
 
-use crate::account::Opened;
 use crate::breaker::{Attempt as Admitted, Verdict, wait_ms};
-use crate::email::EmailAddress;
-use crate::keyring::Keyring;
 use crate::payment::gateway::{
     CallError, Created, Failure, Gateway, NOT_EXECUTED, Progress, REFUND_REFUSED, Refunded,
     Request, Response, TIMED_OUT,
 };
 use crate::payment::limiter::Permit;
 use crate::payment::{Link, sandbox};
-use crate::seal::DataKey;
 use crate::seeded;
 
 /// The longest wait, whatever a provider asks for.

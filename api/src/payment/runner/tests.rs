@@ -7,10 +7,10 @@ use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Money};
 use firstcome_domain::{Action, Actor, Command, OrderId, Outcome, ProductId, Role, UserId};
 use firstcome_raft::Options;
+use firstcome_secrets::keys::MasterKey;
 use tempfile::TempDir;
 
 use super::*;
-use crate::keys::MasterKey;
 use crate::shop::Shop;
 
 const ORDER: OrderId = OrderId::new(1);

@@ -1,12 +1,12 @@
 //! Stripe's callbacks: their signature, and what each kind of event claims.
 
 use firstcome_domain::Millis;
+use firstcome_secrets::keys::mac;
 use hmac::Mac as _;
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::objects::{Dispute, Refund, payment_in};
-use crate::keys::mac;
 use crate::payment::news::{Claim, News};
 
 /// A callback that is older, or from the future, is not taken.

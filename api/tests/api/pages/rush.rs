@@ -4,7 +4,8 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api::{ApiOptions, Faces, PasswordPool, Rate, RateLimits};
+use firstcome_api::{ApiOptions, Faces, Rate, RateLimits};
+use firstcome_secrets::password::pool::PasswordPool;
 use futures_util::future::join_all;
 use serde_json::json;
 

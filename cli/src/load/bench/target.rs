@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api::Keys;
 use firstcome_domain::Role;
+use firstcome_secrets::keys::Keys;
 use serde_json::Value;
 
 use super::plan::{Beside, Plan, Through};

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::sync::Arc;
 
-use firstcome_api::Keys;
 use firstcome_domain::{Role, UserId};
+use firstcome_secrets::keys::Keys;
 
 use super::plan::Plan;
 use crate::credentials::fresh_user;

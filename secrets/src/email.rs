@@ -10,7 +10,7 @@ use idna::uts46::{AsciiDenyList, DnsLength, Hyphens, Uts46};
 use unicode_normalization::UnicodeNormalization as _;
 use zeroize::Zeroizing;
 
-use crate::fields::Fields;
+use crate::invalid::Invalid;
 
 const BYTES_MIN: usize = 3;
 const BYTES_MAX: usize = 254;
@@ -18,7 +18,7 @@ const LOCAL_BYTES_MAX: usize = 64;
 
 /// A normalised address.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct EmailAddress(Zeroizing<String>);
+pub struct EmailAddress(Zeroizing<String>);
 
 impl fmt::Debug for EmailAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -28,30 +28,19 @@ impl fmt::Debug for EmailAddress {
 
 impl EmailAddress {
     /// An address that was normalised before it was stored.
-    pub(crate) fn stored(text: String) -> Self {
+    pub fn stored(text: String) -> Self {
         Self(Zeroizing::new(text))
     }
 
-    /// Reads what a client typed, or records an invalid field in `fields`.
-    pub(crate) fn read(typed: &str, at: &str, fields: &mut Fields) -> Option<Self> {
-        match Self::parse(typed) {
-            Ok(address) => Some(address),
-            Err((code, detail)) => {
-                fields.wrong(at, code, detail);
-                None
-            }
-        }
-    }
-
-    /// Normalises and checks an address. The error is a code and a sentence.
-    fn parse(typed: &str) -> Result<Self, (&'static str, &'static str)> {
-        const INVALID: (&str, &str) =
-            ("invalid", "must be an e-mail address, like ann@example.com");
-        const TOO_LONG: (&str, &str) =
-            ("too_long", "must have at most 254 bytes, of which 64 before the @");
+    /// Normalises and checks an address.
+    pub fn parse(typed: &str) -> Result<Self, Invalid> {
+        const INVALID: Invalid =
+            Invalid::new("invalid", "must be an e-mail address, like ann@example.com");
+        const TOO_LONG: Invalid =
+            Invalid::new("too_long", "must have at most 254 bytes, of which 64 before the @");
         let typed = typed.trim();
         if typed.is_empty() {
-            return Err(("required", "must not be empty"));
+            return Err(Invalid::new("required", "must not be empty"));
         }
         // A character of four bytes can stand for one letter; whatever is longer stays too long.
         if typed.len() > 4 * BYTES_MAX {
@@ -79,17 +68,17 @@ impl EmailAddress {
     }
 
     /// The address that mail is sent to, and that the blind index is made of.
-    pub(crate) fn as_str(&self) -> &str {
+    pub fn as_str(&self) -> &str {
         &self.0
     }
 
     /// The part before the `@`.
-    pub(crate) fn local(&self) -> &str {
+    pub fn local(&self) -> &str {
         self.0.split_once('@').map_or("", |(local, _)| local)
     }
 
     /// As staff see it: `h***@e***.com`.
-    pub(crate) fn mask(&self) -> String {
+    pub fn mask(&self) -> String {
         let (local, domain) = self.0.split_once('@').unwrap_or_default();
         let first = |part: &str| part.chars().next().map(String::from).unwrap_or_default();
         let suffix = domain.rfind('.').and_then(|dot| domain.get(dot..)).unwrap_or_default();
@@ -125,10 +114,7 @@ mod tests {
     }
 
     fn refused(typed: &str) -> &'static str {
-        let mut fields = Fields::default();
-        assert_eq!(EmailAddress::read(typed, "/email", &mut fields), None);
-        assert!(fields.finish().is_err());
-        EmailAddress::parse(typed).unwrap_err().0
+        EmailAddress::parse(typed).unwrap_err().code
     }
 
     #[test]

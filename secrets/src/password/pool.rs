@@ -13,9 +13,6 @@ use prometheus_client::registry::Registry;
 use rand::TryRng as _;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
-use super::Password;
-use crate::problem::{Code, Problem};
-
 const MEMORY_KIB: u32 = 19_456;
 const PASSES: u32 = 2;
 const LANES: u32 = 1;
@@ -38,13 +35,27 @@ const RETRY_SECONDS_MAX: u32 = 5;
 const DUMMY: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA\
                      $AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
-/// What came of a verification.
+/// Why a password was not hashed or verified.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum HashError {
+    /// The queue is full, or the wait was too long.
+    #[error("too many passwords are being hashed")]
+    Busy {
+        /// When to try again.
+        retry_after_seconds: u32,
+    },
+    /// The stored hash is damaged, or hashing failed. The cause was logged.
+    #[error("cannot hash or verify a password")]
+    Failed,
+}
+
+/// The result of a verification.
 #[derive(PartialEq, Eq, Debug)]
-pub(crate) struct Verified {
+pub struct Verified {
     /// Whether it is the password.
-    pub(crate) ok: bool,
+    pub ok: bool,
     /// A new hash of the right password, if the old one was made with other parameters than today's.
-    pub(crate) rehashed: Option<String>,
+    pub rehashed: Option<String>,
 }
 
 /// Hashes and verifies passwords, a few at a time.
@@ -80,25 +91,31 @@ impl PasswordPool {
         Arc::clone(&self.slots).acquire_many_owned(u32::try_from(self.size).ok()?).await.ok()
     }
 
-    pub(crate) fn register_metrics(&self, registry: &mut Registry) {
+    /// Adds the gauge of hashes in flight.
+    pub fn register_metrics(&self, registry: &mut Registry) {
         let taken = (self.size + QUEUE).saturating_sub(self.places.available_permits());
         let help = "Passwords that are being hashed, or wait for it";
         registry.register("password_hashes", help, ConstGauge::new(taken));
     }
 
     /// A PHC string of a password, with a new salt.
-    pub(crate) async fn hash(&self, password: Password) -> Result<String, Problem> {
-        self.run(move || hash(&password)).await?.map_err(|failed| internal(&failed))
+    pub async fn hash(
+        &self,
+        password: impl AsRef<str> + Send + 'static,
+    ) -> Result<String, HashError> {
+        self.run(move || hash(password.as_ref())).await?.map_err(|failed| internal(&failed))
     }
 
     /// Verifies a password against a PHC string, or, if there is none, against one that no
     /// password has: an unknown address takes as long as a known one.
-    pub(crate) async fn verify(
+    pub async fn verify(
         &self,
-        password: Password,
+        password: impl AsRef<str> + Send + 'static,
         phc: Option<String>,
-    ) -> Result<Verified, Problem> {
-        self.run(move || verify(&password, phc.as_deref())).await?.map_err(|bad| internal(&bad))
+    ) -> Result<Verified, HashError> {
+        self.run(move || verify(password.as_ref(), phc.as_deref()))
+            .await?
+            .map_err(|bad| internal(&bad))
     }
 
     /// Runs blocking work once there is a slot. The slot is free when the work has ended, also if
@@ -106,7 +123,7 @@ impl PasswordPool {
     async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, Problem> {
+    ) -> Result<T, HashError> {
         let (place, slot) = self.enter().await?;
         let (done, result) = oneshot::channel();
         // A thread of its own, because one cannot raise its priority again.
@@ -120,7 +137,7 @@ impl PasswordPool {
         result.await.map_err(|failed| internal(&failed))
     }
 
-    async fn enter(&self) -> Result<(OwnedSemaphorePermit, OwnedSemaphorePermit), Problem> {
+    async fn enter(&self) -> Result<(OwnedSemaphorePermit, OwnedSemaphorePermit), HashError> {
         let place = Arc::clone(&self.places).try_acquire_owned().map_err(|_| busy())?;
         let slot = Arc::clone(&self.slots).acquire_owned();
         match tokio::time::timeout(WAIT_MAX, slot).await {
@@ -139,13 +156,13 @@ fn give_way() {
     }
 }
 
-fn busy() -> Problem {
-    Problem::new(Code::AuthBusy).retry_after(rand::random_range(1..=RETRY_SECONDS_MAX))
+fn busy() -> HashError {
+    HashError::Busy { retry_after_seconds: rand::random_range(1..=RETRY_SECONDS_MAX) }
 }
 
-fn internal(error: &impl fmt::Display) -> Problem {
+fn internal(error: &impl fmt::Display) -> HashError {
     tracing::error!(%error, "cannot hash or verify a password");
-    Problem::new(Code::Internal)
+    HashError::Failed
 }
 
 fn argon2() -> Result<Argon2<'static>, password_hash::Error> {
@@ -153,14 +170,14 @@ fn argon2() -> Result<Argon2<'static>, password_hash::Error> {
     Ok(Argon2::new(Algorithm::Argon2id, Version::V0x13, params))
 }
 
-fn hash(password: &Password) -> Result<String, password_hash::Error> {
+fn hash(password: &str) -> Result<String, password_hash::Error> {
     let mut salt = [0; SALT_BYTES];
     let drawn = rand::rngs::SysRng.try_fill_bytes(&mut salt);
     drawn.map_err(|_| password_hash::Error::RngFailure)?;
     Ok(argon2()?.hash_password_with_salt(password.as_bytes(), &salt)?.to_string())
 }
 
-fn verify(password: &Password, phc: Option<&str>) -> Result<Verified, password_hash::Error> {
+fn verify(password: &str, phc: Option<&str>) -> Result<Verified, password_hash::Error> {
     let found = PasswordHash::new(phc.unwrap_or(DUMMY))?;
     if found.hash.is_none() {
         return Err(password_hash::Error::EncodingInvalid);
@@ -186,8 +203,8 @@ mod tests {
 
     use super::*;
 
-    fn password(text: &str) -> Password {
-        Password::new(text.to_owned())
+    fn password(text: &str) -> String {
+        text.to_owned()
     }
 
     fn verified(text: &str, phc: &str) -> Verified {
@@ -267,13 +284,13 @@ mod tests {
         ] {
             let problem =
                 pool.verify(password("vXq9-kfz"), Some(phc.to_owned())).await.unwrap_err();
-            assert_eq!(problem.code(), Code::Internal, "{phc}");
+            assert_eq!(problem, HashError::Failed, "{phc}");
         }
     }
 
     /// Time is paused: it moves only when nothing else can.
     #[tokio::test(start_paused = true)]
-    async fn argon_pool_full_503() {
+    async fn a_full_pool_is_busy() {
         let pool = Arc::new(PasswordPool::with_slots(2));
         let running = [pool.enter().await.unwrap(), pool.enter().await.unwrap()];
         let waiting: Vec<_> = (0..QUEUE)
@@ -291,13 +308,13 @@ mod tests {
         let mut waits = BTreeSet::new();
         for _ in 0..100 {
             let full = pool.hash(password("vXq9-kfz")).await.unwrap_err();
-            assert_eq!((full.code(), full.status().as_u16()), (Code::AuthBusy, 503));
-            waits.insert(full.retry_after_seconds().unwrap());
+            let HashError::Busy { retry_after_seconds } = full else { panic!("{full}") };
+            waits.insert(retry_after_seconds);
         }
         assert_eq!(start.elapsed(), Duration::ZERO, "a full queue is refused at once");
         assert!(waits.len() > 1 && waits.range(1..=RETRY_SECONDS_MAX).count() == waits.len());
         for waited in waiting {
-            assert_eq!(waited.await.unwrap().unwrap_err().code(), Code::AuthBusy);
+            assert!(matches!(waited.await.unwrap(), Err(HashError::Busy { .. })));
         }
         assert_eq!(start.elapsed(), WAIT_MAX, "and a place in it is kept for a second");
         drop(running);
@@ -333,7 +350,7 @@ mod tests {
     async fn work_that_panics_gives_its_slot_back() {
         let pool = PasswordPool::with_slots(1);
         let panicked = pool.run(|| panic!("as the test wants")).await.unwrap_err();
-        assert_eq!(panicked.code(), Code::Internal);
+        assert_eq!(panicked, HashError::Failed);
         assert_eq!(pool.run(|| 7).await.unwrap(), 7);
     }
 }

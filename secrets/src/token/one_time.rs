@@ -18,7 +18,7 @@ const CODES: u32 = 1_000_000;
 const CODE_CHARS: usize = 6;
 
 /// Six digits.
-pub(crate) struct OneTimeCode(Zeroizing<String>);
+pub struct OneTimeCode(Zeroizing<String>);
 
 impl fmt::Debug for OneTimeCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -28,7 +28,7 @@ impl fmt::Debug for OneTimeCode {
 
 impl OneTimeCode {
     /// Draws a code: each of the million is as likely as any other.
-    pub(crate) fn draw() -> Result<Self, KeyError> {
+    pub fn draw() -> Result<Self, KeyError> {
         loop {
             let drawn = rand::rngs::SysRng.try_next_u32().map_err(|_| KeyError::Random)?;
             if let Some(code) = code_of(drawn) {
@@ -38,20 +38,20 @@ impl OneTimeCode {
     }
 
     /// A code as it was typed: six digits, with white space around them at most.
-    pub(crate) fn parse(typed: &str) -> Option<Self> {
+    pub fn parse(typed: &str) -> Option<Self> {
         let typed = typed.trim();
         let is_code = typed.len() == CODE_CHARS && typed.bytes().all(|byte| byte.is_ascii_digit());
         is_code.then(|| Self(Zeroizing::new(typed.to_owned())))
     }
 
     /// The digits, for the mail.
-    pub(crate) fn as_str(&self) -> &str {
+    pub fn as_str(&self) -> &str {
         &self.0
     }
 
     /// What the state holds: it differs by address and purpose, so that a code counts for nothing
     /// else than what it was sent for.
-    pub(crate) fn mac(&self, mut mac: Mac, email_index: &[u8; 32], purpose: &str) -> [u8; 32] {
+    pub fn mac(&self, mut mac: Mac, email_index: &[u8; 32], purpose: &str) -> [u8; 32] {
         for part in [email_index, purpose.as_bytes(), self.0.as_bytes()] {
             feed(&mut mac, part);
         }
@@ -65,13 +65,13 @@ fn code_of(drawn: u32) -> Option<u32> {
 }
 
 /// 256 random bits as base64url.
-pub(crate) fn draw_secret() -> Result<Zeroizing<String>, KeyError> {
+pub fn draw_secret() -> Result<Zeroizing<String>, KeyError> {
     let bytes = Zeroizing::new(random_key()?);
     Ok(Zeroizing::new(URL_SAFE_NO_PAD.encode(*bytes)))
 }
 
 /// What the state holds of a secret of [`draw_secret`], in its text form.
-pub(crate) fn hash_of(secret: &str) -> [u8; 32] {
+pub fn hash_of(secret: &str) -> [u8; 32] {
     Sha256::digest(secret.as_bytes()).into()
 }
 

@@ -2,71 +2,40 @@
 //!
 //! A password is taken exactly as it was received: 8 to 128 characters of any kind, without rules
 //! about their mix. What is refused is what attackers try first: the passwords that leaked most
-//! often (`password/common.txt`), the name of the shop, and the part of the address before the `@`.
+//! often (`common.txt`), the name of the shop, and the part of the address before the `@`.
 
-pub(crate) mod pool;
+pub mod pool;
 
 use std::cmp::Ordering;
-use std::fmt;
 
-use serde::{Deserialize, Deserializer};
-use utoipa::ToSchema;
 use zeroize::Zeroizing;
 
-use crate::fields::Fields;
+use crate::invalid::Invalid;
 
 const CHARS_MIN: usize = 8;
 const CHARS_MAX: usize = 128;
 
-/// Sorted by byte, in lower case, one per line. `password/NOTICE` names its source.
-const COMMON: &str = include_str!("password/common.txt");
+/// Sorted by byte, in lower case, one per line. `NOTICE` names its source.
+const COMMON: &str = include_str!("common.txt");
 
-/// A password as it was received. It is never printed, has no `Serialize`, and is overwritten when
-/// it is dropped.
-#[derive(ToSchema)]
-#[schema(value_type = String, format = Password)]
-pub(crate) struct Password(Zeroizing<String>);
-
-impl Password {
-    /// Takes a text for a password, whatever it is.
-    pub(crate) fn new(text: String) -> Self {
-        Self(Zeroizing::new(text))
-    }
-
-    /// Whether it may become someone's password; otherwise records the field in `fields`.
-    /// `context` are words that someone would guess: what is before the `@` of the address, the
-    /// name of the shop.
-    pub(crate) fn check(&self, at: &str, context: &[&str], fields: &mut Fields) {
-        let chars = self.0.chars().count();
-        if chars < CHARS_MIN {
-            fields.wrong(at, "too_short", "must have at least 8 characters");
-        } else if chars > CHARS_MAX {
-            fields.wrong(at, "too_long", "must have at most 128 characters");
-        } else if self.is_common(context) {
-            fields.wrong(at, "too_common", "is among the first that an attacker tries");
-        }
-    }
-
-    fn is_common(&self, context: &[&str]) -> bool {
-        let lower = Zeroizing::new(self.0.to_lowercase());
-        is_listed(COMMON, &lower) || context.iter().any(|word| word.to_lowercase() == *lower)
-    }
-
-    fn as_bytes(&self) -> &[u8] {
-        self.0.as_bytes()
+/// Checks that a text may become someone's password. `context` are words that someone would guess:
+/// what is before the `@` of the address, the name of the shop.
+pub fn check(password: &str, context: &[&str]) -> Result<(), Invalid> {
+    let chars = password.chars().count();
+    if chars < CHARS_MIN {
+        Err(Invalid::new("too_short", "must have at least 8 characters"))
+    } else if chars > CHARS_MAX {
+        Err(Invalid::new("too_long", "must have at most 128 characters"))
+    } else if is_common(password, context) {
+        Err(Invalid::new("too_common", "is among the first that an attacker tries"))
+    } else {
+        Ok(())
     }
 }
 
-impl fmt::Debug for Password {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("[redacted]")
-    }
-}
-
-impl<'de> Deserialize<'de> for Password {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        String::deserialize(deserializer).map(Self::new)
-    }
+fn is_common(password: &str, context: &[&str]) -> bool {
+    let lower = Zeroizing::new(password.to_lowercase());
+    is_listed(COMMON, &lower) || context.iter().any(|word| word.to_lowercase() == *lower)
 }
 
 /// Searches sorted lines, each with a line feed at its end, by halves of the text: an index of the
@@ -94,13 +63,7 @@ mod tests {
     use super::*;
 
     fn refusal(text: &str, context: &[&str]) -> Option<String> {
-        let mut fields = Fields::default();
-        Password::new(text.to_owned()).check("/password", context, &mut fields);
-        let problem = fields.finish().err()?;
-        let document: serde_json::Value =
-            serde_json::from_slice(&problem.to_json("/", "r", false)).unwrap();
-        assert_eq!(document["errors"][0]["pointer"], "/password");
-        Some(document["errors"][0]["code"].as_str().unwrap().to_owned())
+        check(text, context).err().map(|invalid| invalid.code.to_owned())
     }
 
     fn code(text: &str) -> Option<String> {
@@ -176,13 +139,5 @@ mod tests {
             assert!(!is_listed(COMMON, other), "{other:?}");
             assert!(!is_listed("", other));
         }
-    }
-
-    #[test]
-    fn a_password_is_read_and_never_shown() {
-        let read: Password = serde_json::from_str("\" s3cret\\u0000 \"").unwrap();
-        assert_eq!(read.as_bytes(), b" s3cret\0 ");
-        assert_eq!(format!("{read:?}"), "[redacted]");
-        assert!(serde_json::from_str::<Password>("12345678").is_err());
     }
 }

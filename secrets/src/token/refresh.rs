@@ -18,7 +18,7 @@ const SESSION_PREFIX: &str = "ses_";
 const SESSION_CHARS: usize = 26;
 
 /// The refresh token of one generation of a session. `session` is its id, with or without `ses_`.
-pub(crate) fn refresh_token(mac: Mac, session: &str, generation: u32) -> String {
+pub fn refresh_token(mac: Mac, session: &str, generation: u32) -> String {
     let session = session.strip_prefix(SESSION_PREFIX).unwrap_or(session);
     let tag = fed(mac, session, generation).finalize().into_bytes();
     format!("{PREFIX}{session}.{generation}.{}", URL_SAFE_NO_PAD.encode(tag))
@@ -32,10 +32,10 @@ fn fed(mut mac: Mac, session: &str, generation: u32) -> Mac {
 }
 
 /// A token that has the right shape; [`RefreshToken::verify`] says whether it is genuine.
-pub(crate) struct RefreshToken<'t> {
+pub struct RefreshToken<'t> {
     session: &'t str,
     /// How often the session was refreshed before.
-    pub(crate) generation: u32,
+    pub generation: u32,
     tag: [u8; 32],
 }
 
@@ -47,7 +47,7 @@ impl fmt::Debug for RefreshToken<'_> {
 
 impl<'t> RefreshToken<'t> {
     /// Takes a token apart. There is one spelling of each.
-    pub(crate) fn parse(text: &'t str) -> Option<Self> {
+    pub fn parse(text: &'t str) -> Option<Self> {
         let mut parts = text.strip_prefix(PREFIX)?.split('.');
         let (session, generation, tag) = (parts.next()?, parts.next()?, parts.next()?);
         let is_id = session.len() == SESSION_CHARS
@@ -65,12 +65,12 @@ impl<'t> RefreshToken<'t> {
     }
 
     /// The id of the session, with its `ses_`.
-    pub(crate) fn session(&self) -> String {
+    pub fn session(&self) -> String {
         format!("{SESSION_PREFIX}{}", self.session)
     }
 
     /// Whether this key made the token. Takes the same time wherever they differ.
-    pub(crate) fn verify(&self, mac: Mac) -> bool {
+    pub fn verify(&self, mac: Mac) -> bool {
         fed(mac, self.session, self.generation).verify_slice(&self.tag).is_ok()
     }
 }

@@ -14,14 +14,14 @@ use crate::keys::{Mac, OwnKeys, feed};
 const PREFIX: &str = "dev_";
 
 /// The token of every device where somebody logged in with an address.
-pub(crate) fn token(keys: &OwnKeys, email: EmailIndex) -> String {
+pub fn token(keys: &OwnKeys, email: EmailIndex) -> String {
     let tag = fed(&keys.refresh.active.1, email).finalize().into_bytes();
     format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(tag))
 }
 
 /// Whether a login with this address comes from such a device. Any other text is no error: the
 /// login then counts like one from anywhere.
-pub(crate) fn read(keys: &OwnKeys, email: EmailIndex, token: Option<&str>) -> Device {
+pub fn read(keys: &OwnKeys, email: EmailIndex, token: Option<&str>) -> Device {
     let tag = token.and_then(|text| URL_SAFE_NO_PAD.decode(text.strip_prefix(PREFIX)?).ok());
     let is_made_with = |key: &Mac, tag: &[u8]| fed(key, email).verify_slice(tag).is_ok();
     match tag {

@@ -17,7 +17,6 @@ use firstcome_raft::{Failure, FailureReason, Node, Reply};
 use tokio::sync::Mutex;
 
 use crate::keys::{Keys, OpenedKey, OwnKeys, Ring, random_key};
-use crate::problem::{Code, Problem};
 use crate::seal;
 
 /// How long a node waits until it has applied the keyring that the cluster decided on.
@@ -64,25 +63,20 @@ impl fmt::Display for KeyMismatch {
 impl std::error::Error for KeyMismatch {}
 
 /// Why a node cannot use the keyring now.
-enum Unusable {
+#[derive(Debug, thiserror::Error)]
+pub enum KeyringError {
+    /// The key file of this node is the wrong one.
+    #[error("the master key of this node is not that of its cluster")]
     Mismatch(KeyMismatch),
-    Unread(Failure),
-}
-
-impl From<Unusable> for Problem {
-    fn from(why: Unusable) -> Self {
-        match why {
-            Unusable::Mismatch(_) => not_ready(MISMATCH),
-            Unusable::Unread(failure) => failure.into(),
-        }
-    }
-}
-
-const MISMATCH: &str = "the master key of this node is not that of its cluster";
-const UNKNOWN: &str = "the keyring of the cluster is not known here yet";
-
-fn not_ready(failing: &str) -> Problem {
-    Problem::new(Code::NotReady).member("failing", vec![failing])
+    /// This node has not applied a keyring yet.
+    #[error("the keyring of the cluster is not known here yet")]
+    Unknown,
+    /// A first keyring cannot be made here.
+    #[error("cannot make the keys of a new cluster")]
+    Creation,
+    /// The node cannot read or propose.
+    #[error(transparent)]
+    Node(#[from] Failure),
 }
 
 /// A node with its keys, and the keyring that both have to fit.
@@ -106,49 +100,44 @@ impl Keyring {
     }
 
     /// The keys, which follow the keyring.
-    pub(crate) fn keys(&self) -> Arc<Keys> {
+    pub fn keys(&self) -> Arc<Keys> {
         Arc::clone(&self.keys)
-    }
-
-    /// Follows the keyring as applied here; answers whether there is one.
-    pub(crate) fn follow(&self) -> Result<bool, Problem> {
-        Ok(self.try_follow()?)
     }
 
     /// What keeps this node from being ready for traffic; empty if it is.
     pub fn not_ready(&self) -> Vec<String> {
         let mut failing = self.node.not_ready();
-        match self.try_follow() {
+        match self.follow() {
             Ok(true) => {}
-            Ok(false) | Err(Unusable::Unread(_)) => failing.push(UNKNOWN.to_owned()),
-            Err(Unusable::Mismatch(_)) => failing.push(MISMATCH.to_owned()),
+            Err(mismatch @ KeyringError::Mismatch(_)) => failing.push(mismatch.to_string()),
+            Ok(false) | Err(_) => failing.push(KeyringError::Unknown.to_string()),
         }
         failing
     }
 
     /// Makes sure that the keyring is known here and fits. Where there is no row, the cluster is
     /// asked for its first keyring: the answer shows the one it has.
-    pub(crate) async fn ensure(&self) -> Result<(), Problem> {
-        if self.try_follow()? {
+    pub async fn ensure(&self) -> Result<(), KeyringError> {
+        if self.follow()? {
             return Ok(());
         }
         let _turn = self.creating.lock().await;
-        if self.try_follow()? {
+        if self.follow()? {
             return Ok(());
         }
-        let Some(first) = self.first() else { return Err(Problem::new(Code::Internal)) };
+        let Some(first) = self.first() else { return Err(KeyringError::Creation) };
         let reply = self.propose(Action::KeyringCreate(first)).await.map_err(|failure| {
             // Whatever became of the keyring, the request itself was not executed.
             match failure.reason {
-                FailureReason::OutcomeUnknown => not_ready(UNKNOWN),
+                FailureReason::OutcomeUnknown => KeyringError::Unknown,
                 _ => failure.into(),
             }
         })?;
         self.node
             .wait_applied(reply.decided.revision, APPLY_MAX)
             .await
-            .map_err(|_| not_ready(UNKNOWN))?;
-        if self.try_follow()? { Ok(()) } else { Err(not_ready(UNKNOWN)) }
+            .map_err(|_| KeyringError::Unknown)?;
+        if self.follow()? { Ok(()) } else { Err(KeyringError::Unknown) }
     }
 
     /// Reports the versions of this node to the cluster, and compares them for as long as it runs.
@@ -156,17 +145,17 @@ impl Keyring {
     pub async fn watch(&self) -> KeyMismatch {
         let mut told = None;
         loop {
-            let period = match self.try_follow() {
+            let period = match self.follow() {
                 // Rows of a node that was down may lag behind a rotation that its file has seen.
-                Err(Unusable::Mismatch(mismatch)) => match self.node.linearize().await {
-                    Ok(_) if matches!(self.try_follow(), Err(Unusable::Mismatch(_))) => {
+                Err(KeyringError::Mismatch(mismatch)) => match self.node.linearize().await {
+                    Ok(_) if matches!(self.follow(), Err(KeyringError::Mismatch(_))) => {
                         return mismatch;
                     }
                     // Then nobody answers it.
                     Err(_) if self.node.peers_have_other_key() => return mismatch,
                     Ok(_) | Err(_) => COMPARE_PERIOD_FIRST,
                 },
-                Err(Unusable::Unread(_)) => COMPARE_PERIOD,
+                Err(_) => COMPARE_PERIOD,
                 Ok(true) => {
                     self.report(&mut told).await;
                     COMPARE_PERIOD
@@ -180,11 +169,12 @@ impl Keyring {
         }
     }
 
-    fn try_follow(&self) -> Result<bool, Unusable> {
+    /// Follows the keyring as applied here, and returns whether there is one.
+    pub fn follow(&self) -> Result<bool, KeyringError> {
         let row = self.node.read(|rows| rows.get::<keyring::Keyring>(()));
-        let Some(row) = row.map_err(Unusable::Unread)? else { return Ok(false) };
+        let Some(row) = row.map_err(KeyringError::Node)? else { return Ok(false) };
         if self.keys.ring().is_none_or(|ring| ring.row.version < row.row.version) {
-            let ring = self.ring_of(&row).map_err(Unusable::Mismatch)?;
+            let ring = self.ring_of(&row).map_err(KeyringError::Mismatch)?;
             let Some(ring) = ring else { return Ok(false) };
             self.keys.follow(ring);
         }
@@ -267,7 +257,7 @@ impl Keyring {
     }
 
     /// Proposes as the node. The reply may be a refusal, which is logged.
-    pub(crate) async fn propose(&self, action: Action) -> Result<Reply, Failure> {
+    pub async fn propose(&self, action: Action) -> Result<Reply, Failure> {
         let name = action.name();
         let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
         let reply = self.node.propose(command).await?;
@@ -279,22 +269,14 @@ impl Keyring {
 }
 
 /// A new key that follows the newest one of its purpose. `None` if this node cannot make it.
-pub(crate) fn next_key(
-    keys: &Keys,
-    row: &keyring::Keyring,
-    purpose: Purpose,
-) -> Option<ClusterKey> {
+pub fn next_key(keys: &Keys, row: &keyring::Keyring, purpose: Purpose) -> Option<ClusterKey> {
     let newest = row.keys_of(purpose).map(|kept| kept.key.number).max()?;
     let version = keys.version(row.active()?.number)?;
     seal::wrap(version, purpose, newest.checked_add(1)?, &random_key().ok()?)
 }
 
 /// All keys of the cluster, wrapped by another version. `None` if this node lacks a version.
-pub(crate) fn wrap_again(
-    keys: &Keys,
-    row: &keyring::Keyring,
-    version: u32,
-) -> Option<Vec<ClusterKey>> {
+pub fn wrap_again(keys: &Keys, row: &keyring::Keyring, version: u32) -> Option<Vec<ClusterKey>> {
     let version = keys.version(version)?;
     let wrapped = row.keys.iter().map(|KeptKey { key, .. }| {
         let plain = seal::unwrap(keys, key)?;

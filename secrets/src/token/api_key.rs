@@ -9,36 +9,37 @@ use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
 use crate::keys::KeyError;
-use crate::secret::{draw_secret, hash_of};
+use crate::token::one_time::{draw_secret, hash_of};
 
 /// What every key begins with.
-pub(crate) const PREFIX: &str = "fcapi_";
+pub const PREFIX: &str = "fcapi_";
 /// `key_` and 26 characters.
 const ID_CHARS: usize = 30;
 const SECRET_CHARS: usize = 43;
 
 /// What a key says, as far as it can be told without rows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct KeyClaim {
-    pub(crate) id: ApiKeyId,
+pub struct KeyClaim {
+    /// The row of the key.
+    pub id: ApiKeyId,
     /// SHA-256 of the secret, as the row has it.
-    pub(crate) secret: [u8; 32],
+    pub secret: [u8; 32],
 }
 
 /// Draws a key; its text is shown once, and its row has what the claim says.
-pub(crate) fn draw(id: ApiKeyId) -> Result<(Zeroizing<String>, KeyClaim), KeyError> {
+pub fn draw(id: ApiKeyId) -> Result<(Zeroizing<String>, KeyClaim), KeyError> {
     let secret = draw_secret()?;
     Ok((text_of(id, &secret), KeyClaim { id, secret: hash_of(&secret) }))
 }
 
 /// The text of a key with this secret.
-pub(crate) fn text_of(id: ApiKeyId, secret: &str) -> Zeroizing<String> {
+pub fn text_of(id: ApiKeyId, secret: &str) -> Zeroizing<String> {
     let body = Zeroizing::new(format!("{PREFIX}{id}_{secret}"));
     Zeroizing::new(format!("{}_{}", *body, checksum(&body)))
 }
 
 /// Reads a key. The secret may have underscores, so places count, not separators.
-pub(crate) fn parse(text: &str) -> Option<KeyClaim> {
+pub fn parse(text: &str) -> Option<KeyClaim> {
     let (body, sum) = text.rsplit_once('_')?;
     let (id, secret) = body.strip_prefix(PREFIX)?.split_at_checked(ID_CHARS)?;
     let secret = secret.strip_prefix('_').filter(|secret| secret.len() == SECRET_CHARS)?;

@@ -12,15 +12,15 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use firstcome_domain::{Millis, Revision, Role, SessionId, UserId};
-use http::{HeaderMap, header};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::access::LEEWAY_SECONDS;
-use crate::api_key::{self, KeyClaim};
-use crate::issuer::{External, Issuers, Refusal};
+use crate::external::External;
 use crate::keys::{Keys, TOKEN_ALGORITHM, TOKEN_TYPE, TokenKey};
-use crate::problem::{Code, Problem};
+use crate::token::api_key::KeyClaim;
+
+/// Tolerated difference between the clocks of those who sign tokens and those who check them.
+pub const LEEWAY_SECONDS: u64 = 5;
 
 const ISSUER: &str = "firstcome";
 const AUDIENCE: &str = "firstcome-api";
@@ -29,7 +29,7 @@ const TOKEN_BYTES_MAX: usize = 4096;
 
 /// Why a token is refused.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum TokenError {
+pub enum TokenError {
     /// Not signed by this cluster, or changed.
     Invalid,
     /// It used to be valid.
@@ -38,32 +38,22 @@ pub(crate) enum TokenError {
     Refused(&'static str),
 }
 
-impl From<TokenError> for Problem {
-    fn from(refused: TokenError) -> Self {
-        match refused {
-            TokenError::Invalid => Self::new(Code::TokenInvalid),
-            TokenError::Refused(reason) => Self::new(Code::TokenInvalid).detail(reason),
-            TokenError::Expired => Self::new(Code::TokenExpired),
-        }
-    }
-}
-
 /// From when until when a token is valid, in seconds since 1970.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Life {
+pub struct Life {
     from: u64,
     until: u64,
 }
 
 impl Life {
     /// Valid from `from`, for this many seconds.
-    pub(crate) fn new(from: Millis, seconds: u64) -> Self {
+    pub fn new(from: Millis, seconds: u64) -> Self {
         let from = seconds_of(from);
         Self { from, until: from.saturating_add(seconds) }
     }
 
     /// Refuses a token that is not valid at this instant.
-    pub(crate) fn check(self, now: Millis) -> Result<(), TokenError> {
+    pub fn check(self, now: Millis) -> Result<(), TokenError> {
         self.check_at(seconds_of(now))
     }
 
@@ -84,9 +74,14 @@ fn seconds_of(instant: Millis) -> u64 {
 
 /// Whom a verified token stands for. What the rows say of them is looked up later (`identity`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Bearer {
+pub enum Bearer {
     /// A tool that holds the master key, acting as this user in this role.
-    Tool { id: UserId, role: Role },
+    Tool {
+        /// The user.
+        id: UserId,
+        /// Their role.
+        role: Role,
+    },
     /// A user of a shop's own issuer.
     External(External),
     /// A user who logged in.
@@ -97,15 +92,17 @@ pub(crate) enum Bearer {
 
 /// What the token of a session says.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct SessionClaim {
-    pub(crate) user: UserId,
-    pub(crate) session: SessionId,
+pub struct SessionClaim {
+    /// Who logged in.
+    pub user: UserId,
+    /// The session that the login opened.
+    pub session: SessionId,
     /// The user's epoch when it was signed.
-    pub(crate) epoch: u32,
+    pub epoch: u32,
     /// The log entry that opened the session.
-    pub(crate) revision: Revision,
+    pub revision: Revision,
     /// In log time, like the session itself. It is checked together with the session's row.
-    pub(crate) life: Life,
+    pub life: Life,
 }
 
 #[derive(Deserialize)]
@@ -143,7 +140,7 @@ impl Keys {
     }
 
     /// Signs the token of a session; `None` before the keyring is known.
-    pub(crate) fn mint_for(&self, claim: &SessionClaim) -> Option<String> {
+    pub fn mint_for(&self, claim: &SessionClaim) -> Option<String> {
         let ring = self.ring()?;
         let claims = Claims {
             sid: Some(claim.session.to_string()),
@@ -156,7 +153,7 @@ impl Keys {
 }
 
 /// Seconds since 1970, by the clock of this node.
-pub(crate) fn now() -> u64 {
+pub fn now() -> u64 {
     std::time::SystemTime::now()
         .duration_since(std::time::UNIX_EPOCH)
         .map_or(0, |since| since.as_secs())
@@ -204,39 +201,8 @@ fn sign(key: &TokenKey, claims: &impl Serialize) -> String {
     token
 }
 
-/// The token of a request, if it has one.
-pub(crate) fn sent(headers: &HeaderMap) -> Result<Option<&str>, TokenError> {
-    let mut sent = headers.get_all(header::AUTHORIZATION).iter();
-    let Some(value) = sent.next() else { return Ok(None) };
-    let parts = value.to_str().ok().and_then(|text| text.split_once(' '));
-    match parts {
-        Some((scheme, token)) if scheme.eq_ignore_ascii_case("bearer") && sent.next().is_none() => {
-            Ok(Some(token.trim()))
-        }
-        _ => Err(TokenError::Invalid),
-    }
-}
-
-/// Verifies a token, the cluster's own or one of an issuer. What rows and log time say of it is left
-/// to `identity`.
-pub(crate) fn verify(keys: &Keys, issuers: &Issuers, token: &str) -> Result<Bearer, TokenError> {
-    if token.starts_with(api_key::PREFIX) {
-        return api_key::parse(token).map(Bearer::ApiKey).ok_or(TokenError::Invalid);
-    }
-    let now = now();
-    match verify_at(keys, token, now) {
-        Err(TokenError::Invalid) if !issuers.is_empty() => {
-            let verified = issuers.verify(token, now).map_err(|refused| match refused {
-                Refusal::Expired => TokenError::Expired,
-                Refusal::Invalid(reason) => TokenError::Refused(reason),
-            });
-            verified.map(Bearer::External)
-        }
-        own => own,
-    }
-}
-
-fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenError> {
+/// Verifies one of the cluster's own tokens, at `now` in seconds since 1970.
+pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenError> {
     if token.len() > TOKEN_BYTES_MAX {
         return Err(TokenError::Invalid);
     }

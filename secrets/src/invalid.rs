@@ -1,0 +1,17 @@
+//! Why typed text is refused.
+
+/// Why an e-mail address or a password is refused.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{detail}")]
+pub struct Invalid {
+    /// A stable word: `required`, `too_long`, ...
+    pub code: &'static str,
+    /// What the text must be like, for people.
+    pub detail: &'static str,
+}
+
+impl Invalid {
+    pub(crate) const fn new(code: &'static str, detail: &'static str) -> Self {
+        Self { code, detail }
+    }
+}

@@ -1,0 +1,105 @@
+//! The cluster's own keys, unwrapped: one set for each purpose.
+
+use firstcome_domain::keyring::{KeyState, Purpose};
+use firstcome_domain::value::RowStamp;
+
+use super::{Mac, TokenKey, mac};
+
+/// What the keyring of the cluster says about the versions, and the cluster's own keys.
+pub struct Ring {
+    /// The row that said so.
+    pub row: RowStamp,
+    /// The version that signs and seals.
+    pub active: u32,
+    /// Versions whose tokens are no longer accepted.
+    pub retired: Vec<u32>,
+    /// The cluster's own keys.
+    pub own: OwnKeys,
+}
+
+/// The keys of one purpose. There are several while one is being replaced.
+pub struct KeySet<K> {
+    /// Makes and checks; with its number.
+    pub active: (u32, K),
+    /// Check.
+    others: Vec<(u32, K)>,
+}
+
+impl<K> KeySet<K> {
+    fn of(keys: &[OpenedKey], purpose: Purpose, derived: impl Fn(&OpenedKey) -> K) -> Option<Self> {
+        let (mut active, mut others) = (None, Vec::new());
+        for key in keys.iter().filter(|key| key.purpose == purpose) {
+            let entry = (key.number, derived(key));
+            if key.state == KeyState::Active { active = Some(entry) } else { others.push(entry) }
+        }
+        Some(Self { active: active?, others })
+    }
+
+    /// All of them with their numbers, the active one first.
+    pub fn all(&self) -> impl Iterator<Item = &(u32, K)> {
+        std::iter::once(&self.active).chain(&self.others)
+    }
+
+    /// The key with this number.
+    pub fn get(&self, number: u32) -> Option<&K> {
+        self.all().find(|(known, _)| *known == number).map(|(_, key)| key)
+    }
+
+    /// Whether one is being replaced.
+    pub const fn is_changing(&self) -> bool {
+        !self.others.is_empty()
+    }
+}
+
+/// A key of the cluster, unwrapped.
+pub struct OpenedKey {
+    pub purpose: Purpose,
+    pub number: u32,
+    pub state: KeyState,
+    pub key: [u8; 32],
+}
+
+/// The cluster's own keys.
+pub struct OwnKeys {
+    /// Hashes requests.
+    pub fingerprint: Mac,
+    /// Signs the access tokens of sessions.
+    pub tokens: KeySet<TokenKey>,
+    /// Makes refresh tokens.
+    pub refresh: KeySet<Mac>,
+    /// Hashes codes.
+    pub code: KeySet<Mac>,
+    /// Hashes e-mail addresses.
+    pub email: KeySet<Mac>,
+    /// Seals reasons in the audit log.
+    pub reason: KeySet<[u8; 32]>,
+    /// Seals the secrets of webhooks.
+    pub webhook: KeySet<[u8; 32]>,
+}
+
+impl OwnKeys {
+    /// `None` if a purpose has no active key.
+    pub fn of(keys: &[OpenedKey]) -> Option<Self> {
+        let macs = |purpose| KeySet::of(keys, purpose, |it| mac(&it.key));
+        let token = |it: &OpenedKey| TokenKey::new(format!("k{}", it.number), &it.key);
+        Some(Self {
+            fingerprint: macs(Purpose::RequestFingerprint)?.active.1,
+            tokens: KeySet::of(keys, Purpose::AccessToken, token)?,
+            refresh: macs(Purpose::RefreshToken)?,
+            code: macs(Purpose::EmailCode)?,
+            email: macs(Purpose::EmailIndex)?,
+            reason: KeySet::of(keys, Purpose::AuditReason, |it| it.key)?,
+            webhook: KeySet::of(keys, Purpose::WebhookSecret, |it| it.key)?,
+        })
+    }
+
+    /// A set for tests.
+    #[cfg(test)]
+    pub(crate) fn for_tests() -> Self {
+        let key = |purpose: Purpose| {
+            let key = mac::derive(&[3; 32], purpose.as_str());
+            OpenedKey { purpose, number: 1, state: KeyState::Active, key }
+        };
+        Self::of(&Purpose::ALL.map(key)).expect("a key for each purpose")
+    }
+}

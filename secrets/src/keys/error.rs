@@ -1,0 +1,52 @@
+//! Errors of key files.
+
+use std::path::PathBuf;
+
+/// Why there is no usable master key.
+#[derive(Debug, thiserror::Error)]
+pub enum KeyError {
+    /// The file cannot be read.
+    #[error("cannot read {path}")]
+    Io {
+        /// Which file.
+        path: PathBuf,
+        /// Why not.
+        #[source]
+        source: std::io::Error,
+    },
+    /// Other users of the machine could read or change the key.
+    #[error("{path} can be read or changed by other users (mode {mode:o}); run: chmod 600 {path}")]
+    ReadableByOthers {
+        /// Which file.
+        path: PathBuf,
+        /// Its permission bits.
+        mode: u32,
+    },
+    /// A line is not `version:base64`.
+    #[error(
+        "line {line} of the master key is not `version:base64` of 32 bytes; \
+         make a key with: firstcome keys init FILE"
+    )]
+    Line {
+        /// Counted from 1.
+        line: usize,
+    },
+    /// Two lines have the same version.
+    #[error("version {version} appears twice in the master key; each version needs one line")]
+    Repeated {
+        /// The version.
+        version: u32,
+    },
+    /// No line holds a key.
+    #[error("the master key is empty; make one with: firstcome keys init FILE")]
+    Empty,
+    /// No version can follow.
+    #[error("the versions of the master key are used up")]
+    Numbers,
+    /// The operating system provided no random bytes.
+    #[error("the operating system provided no random bytes")]
+    Random,
+    /// This build cannot verify what it signs.
+    #[error("this build cannot sign and verify tokens")]
+    Probe,
+}

@@ -1,0 +1,112 @@
+//! The master key and its file: one line per version, `version:base64` of 32 bytes.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::Path;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use firstcome_raft::PeerKeys;
+use rand::TryRng as _;
+
+use super::mac::derive;
+use super::{KeyError, read_secret_file};
+
+/// Begins the comment with a number that is not used again.
+const USED: &str = "# used:";
+
+/// The 32-byte keys of all versions.
+#[derive(Clone)]
+pub struct MasterKey {
+    pub(super) versions: BTreeMap<u32, [u8; 32]>,
+    /// The highest number that was ever in the file.
+    newest: u32,
+}
+
+impl fmt::Debug for MasterKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "MasterKey(versions {:?})", self.versions.keys().collect::<Vec<_>>())
+    }
+}
+
+impl MasterKey {
+    /// Reads lines of `version:base64`. Empty lines and lines that begin with `#` are skipped, but
+    /// for the one that says which numbers were used.
+    pub fn parse(text: &str) -> Result<Self, KeyError> {
+        let mut versions = BTreeMap::new();
+        let mut newest = 0;
+        for (at, line) in text.lines().enumerate() {
+            let line = line.trim();
+            let used = line.strip_prefix(USED).and_then(|number| number.trim().parse().ok());
+            newest = newest.max(used.unwrap_or_default());
+            if line.is_empty() || line.starts_with('#') {
+                continue;
+            }
+            let (version, key) = parse_line(line).ok_or(KeyError::Line { line: at + 1 })?;
+            if versions.insert(version, key).is_some() {
+                return Err(KeyError::Repeated { version });
+            }
+            newest = newest.max(version);
+        }
+        if versions.is_empty() { Err(KeyError::Empty) } else { Ok(Self { versions, newest }) }
+    }
+
+    /// Reads a key file. Only its owner may have access to it; a group may read one of root's.
+    pub fn load(path: &Path) -> Result<Self, KeyError> {
+        Self::parse(&read_secret_file(path)?)
+    }
+
+    /// Generates a new key as version 1.
+    pub fn generate() -> Result<Self, KeyError> {
+        Ok(Self { versions: BTreeMap::from([(1, random_key()?)]), newest: 1 })
+    }
+
+    /// Generates the version after the newest one there ever was, and answers its number and its
+    /// lines in a file. One of them stays when the version is removed.
+    pub fn next_lines(&self) -> Result<(u32, String), KeyError> {
+        let next = self.newest.checked_add(1).ok_or(KeyError::Numbers)?;
+        Ok((next, format!("{USED} {next}\n{}", line(next, &random_key()?))))
+    }
+
+    /// The key with one of its versions only; `None` if it does not have it.
+    #[must_use]
+    pub fn only(&self, version: u32) -> Option<Self> {
+        let key = self.versions.get(&version)?;
+        Some(Self { versions: BTreeMap::from([(version, *key)]), newest: self.newest })
+    }
+
+    /// By what the nodes that have this key know each other.
+    pub fn peer_keys(&self) -> PeerKeys {
+        let secret =
+            |(version, key): (&u32, &[u8; 32])| (*version, derive(key, "peer connections"));
+        PeerKeys::new(&self.versions.iter().map(secret).collect())
+    }
+
+    /// The text of a key file, as [`MasterKey::parse`] reads it.
+    pub fn to_file_text(&self) -> String {
+        let mut text = String::from(
+            "# Master key of firstcome: version:base64. The active version signs, all verify.\n",
+        );
+        for (version, key) in &self.versions {
+            text.push_str(&line(*version, key));
+        }
+        text
+    }
+}
+
+/// 32 bytes from the operating system.
+pub fn random_key() -> Result<[u8; 32], KeyError> {
+    let mut key = [0; 32];
+    rand::rngs::SysRng.try_fill_bytes(&mut key).map_err(|_| KeyError::Random)?;
+    Ok(key)
+}
+
+fn line(version: u32, key: &[u8; 32]) -> String {
+    format!("{version}:{}\n", STANDARD.encode(key))
+}
+
+fn parse_line(line: &str) -> Option<(u32, [u8; 32])> {
+    let (version, key) = line.split_once(':')?;
+    let version = version.trim().parse().ok().filter(|version| *version > 0)?;
+    Some((version, STANDARD.decode(key.trim()).ok()?.try_into().ok()?))
+}

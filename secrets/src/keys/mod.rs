@@ -1,0 +1,150 @@
+//! The master key that all nodes share, and the keys derived from it.
+//!
+//! The master key has versions. The one that the
+//! cluster has made active signs and seals, and every version verifies and opens, so a new line can
+//! be added node by node. Each purpose has its own key, derived by HKDF-SHA256 with a label, so that
+//! what one key signs never verifies under another. Keys are never printed, logged or replicated.
+
+mod cluster;
+mod error;
+mod file;
+mod mac;
+mod master;
+mod signing;
+
+use std::fmt;
+use std::sync::Arc;
+
+use hmac::Mac as _;
+use jsonwebtoken::crypto;
+use parking_lot::RwLock;
+
+pub(crate) use self::cluster::OpenedKey;
+pub use self::cluster::{KeySet, OwnKeys, Ring};
+pub use self::error::KeyError;
+pub use self::file::read_secret_file;
+use self::mac::derive;
+pub use self::mac::{Mac, feed, mac};
+pub use self::master::{MasterKey, random_key};
+pub(crate) use self::signing::{TOKEN_ALGORITHM, TOKEN_TYPE, TokenKey};
+
+/// The keys of one version.
+pub struct Version {
+    /// Number in the key file.
+    pub number: u32,
+    /// Signs and verifies the tokens of tools.
+    pub tokens: TokenKey,
+    /// Signs cursors.
+    pub cursor: Mac,
+    /// Wraps the keys of the cluster and of users.
+    pub(crate) wrapping: [u8; 32],
+    master: [u8; 32],
+}
+
+/// Every key that a node uses.
+pub struct Keys {
+    /// Oldest first; never empty.
+    versions: Arc<[Version]>,
+    ring: RwLock<Option<Arc<Ring>>>,
+}
+
+impl fmt::Debug for Keys {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Keys([redacted])")
+    }
+}
+
+impl Keys {
+    /// Derives all keys, and checks once that this build can sign and verify.
+    pub fn new(master: &MasterKey) -> Result<Self, KeyError> {
+        let versions = master.versions.iter().map(|(n, key)| version(*n, key)).collect();
+        let keys = Self { versions, ring: RwLock::new(None) };
+        keys.can_sign_and_verify().then_some(keys).ok_or(KeyError::Probe)
+    }
+
+    /// The same versions, for a node that has not yet read the keyring of its cluster.
+    pub fn for_node(&self) -> Self {
+        Self { versions: Arc::clone(&self.versions), ring: RwLock::new(None) }
+    }
+
+    /// Whether what the JWT crate signs is accepted. Built without a crypto backend it panics at
+    /// first use, which must happen at start.
+    fn can_sign_and_verify(&self) -> bool {
+        let signed = self.signer().and_then(|version| {
+            let key = &version.tokens;
+            let signature = crypto::sign(b"probe", &key.encoding, TOKEN_ALGORITHM).ok()?;
+            Some(key.signed(b"probe", &signature))
+        });
+        signed == Some(true)
+    }
+
+    /// The version that signs and seals. Without a node that says which one is active, it is the
+    /// oldest one: every node has that, while a newer one may still be on its way to some.
+    pub fn signer(&self) -> Option<&Version> {
+        let active = self.ring().map(|ring| ring.active);
+        active.map_or_else(|| self.versions.first(), |number| self.version(number))
+    }
+
+    /// What the keyring said last.
+    pub fn ring(&self) -> Option<Arc<Ring>> {
+        self.ring.read().clone()
+    }
+
+    /// Follows the keyring, unless a request that read later rows was faster.
+    pub fn follow(&self, ring: Ring) {
+        let mut followed = self.ring.write();
+        if followed.as_ref().is_none_or(|last| last.row.version < ring.row.version) {
+            *followed = Some(Arc::new(ring));
+        }
+    }
+
+    /// Whether tokens of a version are no longer accepted.
+    pub fn is_retired(&self, number: u32) -> bool {
+        self.ring.read().as_ref().is_some_and(|ring| ring.retired.contains(&number))
+    }
+
+    /// Every version, newest first.
+    pub fn versions(&self) -> impl Iterator<Item = &Version> {
+        self.versions.iter().rev()
+    }
+
+    /// One version.
+    pub fn version(&self, number: u32) -> Option<&Version> {
+        self.versions.iter().find(|version| version.number == number)
+    }
+
+    /// A keyed hash for the fingerprints of requests, the same on all nodes; `None` before the
+    /// keyring is known.
+    pub fn fingerprint(&self) -> Option<Mac> {
+        self.ring.read().as_ref().map(|ring| ring.own.fingerprint.clone())
+    }
+}
+
+impl Version {
+    /// The key that seals what is kept for one target, such as a mail.
+    pub fn data_key(&self, owner: &str) -> [u8; 32] {
+        derive(&self.master, &format!("data|{owner}"))
+    }
+
+    /// What a cluster compares this version by.
+    pub fn check(&self, cluster: &str) -> [u8; 32] {
+        let mut mac = mac(&self.master);
+        for part in [b"kcv".as_slice(), cluster.as_bytes()] {
+            feed(&mut mac, part);
+        }
+        mac.finalize().into_bytes().into()
+    }
+}
+
+fn version(number: u32, master: &[u8; 32]) -> Version {
+    Version {
+        number,
+        tokens: TokenKey::new(format!("m{number}"), &derive(master, "access token HS256")),
+        cursor: mac(&derive(master, "list cursor")),
+        wrapping: derive(master, "cluster key wrapping"),
+        master: *master,
+    }
+}
+
+#[cfg(test)]
+mod tests;

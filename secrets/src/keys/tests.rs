@@ -1,0 +1,115 @@
+use firstcome_domain::value::RowStamp;
+
+use super::file::is_exposed;
+use super::*;
+
+const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
+const TWO: &str = "2:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
+
+#[test]
+fn active_version_signs_and_before_that_the_oldest_whatever_the_order_of_lines() {
+    let master = MasterKey::parse(&format!("# note\n\n{TWO}\n {ONE}\n")).unwrap();
+    let keys = Keys::new(&master).unwrap();
+    assert_eq!(keys.signer().unwrap().number, 1);
+    let row = RowStamp::default();
+    keys.follow(Ring { row, active: 2, retired: vec![1], own: OwnKeys::for_tests() });
+    assert_eq!(keys.signer().unwrap().number, 2);
+    assert!(keys.is_retired(1) && !keys.is_retired(2));
+    let ring = |version, active| {
+        let row = RowStamp { version, ..row };
+        Ring { row, active, retired: Vec::new(), own: OwnKeys::for_tests() }
+    };
+    keys.follow(ring(4, 1));
+    assert_eq!(keys.signer().unwrap().number, 1);
+    keys.follow(ring(3, 2));
+    assert_eq!(keys.signer().unwrap().number, 1, "an older row changes nothing");
+    let only = Keys::new(&master.only(2).unwrap()).unwrap();
+    assert_eq!(only.signer().unwrap().number, 2);
+    assert!(master.only(3).is_none());
+}
+
+#[test]
+fn a_new_line_has_the_next_number_and_another_key() {
+    let master = MasterKey::parse(&format!("{TWO}\n{ONE}\n")).unwrap();
+    let (number, lines) = master.next_lines().unwrap();
+    assert_eq!(number, 3);
+    let text = format!("{}{lines}", master.to_file_text());
+    let all = MasterKey::parse(&text).unwrap();
+    assert_eq!(all.versions.keys().copied().collect::<Vec<_>>(), [1, 2, 3]);
+    let without: Vec<_> = text.lines().filter(|line| !line.starts_with("3:")).collect();
+    let without = MasterKey::parse(&without.join("\n")).unwrap();
+    assert_eq!(without.versions.len(), 2);
+    assert_eq!(without.next_lines().unwrap().0, 4, "3 is not used again");
+    let last = MasterKey::parse(&ONE.replacen('1', "4294967295", 1)).unwrap();
+    assert!(matches!(last.next_lines(), Err(KeyError::Numbers)));
+}
+
+#[cfg(unix)]
+#[test]
+fn a_group_may_read_a_key_of_root_and_nobody_else_may_anything() {
+    for (mode, owner, exposed) in [
+        (0o600, 1000, false),
+        (0o400, 1000, false),
+        (0o640, 1000, true),
+        (0o604, 1000, true),
+        (0o440, 0, false),
+        (0o640, 0, false),
+        (0o660, 0, true),
+        (0o444, 0, true),
+        (0o442, 0, true),
+    ] {
+        assert_eq!(is_exposed(mode, owner), exposed, "{mode:o} of {owner}");
+    }
+}
+
+#[test]
+fn check_values_differ_by_version_and_cluster() {
+    let one = version(1, &[1; 32]);
+    assert_eq!(one.check("a"), version(7, &[1; 32]).check("a"), "the key counts");
+    assert_ne!(one.check("a"), one.check("b"));
+    assert_ne!(one.check("a"), version(1, &[2; 32]).check("a"));
+}
+
+#[test]
+fn a_bad_line_is_named() {
+    for bad in ["1", "1:short", "x:AAAA", "0:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="] {
+        let text = format!("# comment\n{bad}\n");
+        assert!(matches!(MasterKey::parse(&text), Err(KeyError::Line { line: 2 })), "{bad}");
+    }
+    assert!(matches!(MasterKey::parse("# nothing\n"), Err(KeyError::Empty)));
+    let twice = format!("{ONE}\n{ONE}\n");
+    assert!(matches!(MasterKey::parse(&twice), Err(KeyError::Repeated { version: 1 })));
+}
+
+#[test]
+fn a_generated_key_survives_its_file() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("master.key");
+    let master = MasterKey::generate().unwrap();
+    std::fs::write(&path, master.to_file_text()).unwrap();
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::PermissionsExt as _;
+        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o644)).unwrap();
+        let error = MasterKey::load(&path).unwrap_err().to_string();
+        assert!(error.contains("chmod 600"), "{error}");
+        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o600)).unwrap();
+    }
+    assert_eq!(MasterKey::load(&path).unwrap().versions, master.versions);
+}
+
+#[test]
+fn every_purpose_and_owner_has_its_own_key() {
+    let key = [7; 32];
+    assert_ne!(derive(&key, "a"), derive(&key, "b"));
+    let version = version(1, &key);
+    assert_ne!(version.data_key("usr_a"), version.data_key("usr_b"));
+}
+
+#[test]
+fn ref57_no_secret_in_output() {
+    let master = MasterKey::parse(ONE).unwrap();
+    let keys = Keys::new(&master).unwrap();
+    let printed = format!("{master:?} {keys:?}");
+    assert!(!printed.contains("AAAA") && !printed.contains("[0,"), "{printed}");
+}

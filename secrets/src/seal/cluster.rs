@@ -1,0 +1,85 @@
+//! The cluster's own keys, wrapped by the master key, and what is sealed under them.
+
+use firstcome_domain::WebhookId;
+use firstcome_domain::keyring::{ClusterKey, Purpose};
+use firstcome_domain::value::Sealed;
+
+use super::{BY_CLUSTER, BY_MASTER, SealError, key_version, open, seal};
+use crate::keys::{Keys, Version};
+
+/// Bytes of the secret of a webhook.
+pub const WEBHOOK_SECRET_BYTES: usize = 32;
+
+/// Wraps a key of the cluster.
+pub(crate) fn wrap(
+    version: &Version,
+    purpose: Purpose,
+    number: u32,
+    key: &[u8; 32],
+) -> Option<ClusterKey> {
+    let bytes = number.to_be_bytes();
+    let names = cluster_key(purpose, &bytes);
+    let wrapped = seal(BY_MASTER, &version.wrapping, version.number, &names, key)?;
+    Some(ClusterKey { purpose, number, wrapped, master: version.number })
+}
+
+/// Opens a key of the cluster. `None` if this node lacks the version that wraps it, or it is
+/// damaged.
+pub(crate) fn unwrap(keys: &Keys, key: &ClusterKey) -> Option<[u8; 32]> {
+    let version =
+        keys.version(key.master).filter(|_| key.wrapped.master_version() == Some(key.master));
+    let number = key.number.to_be_bytes();
+    let names = cluster_key(key.purpose, &number);
+    open(BY_MASTER, &version?.wrapping, &names, &key.wrapped)?.try_into().ok()
+}
+
+/// Kind, purpose and number of a key of the cluster.
+const fn cluster_key(purpose: Purpose, number: &[u8; 4]) -> [&[u8]; 3] {
+    [b"cluster_key", purpose.as_str().as_bytes(), number]
+}
+
+/// Seals why staff did something to a target.
+pub fn seal_reason(keys: &Keys, target: &str, reason: &str) -> Result<Sealed, SealError> {
+    let names = [b"audit".as_slice(), target.as_bytes(), b"reason"];
+    let sealed = keys.ring().and_then(|ring| {
+        let (number, key) = &ring.own.reason.active;
+        seal(BY_CLUSTER, key, *number, &names, reason.as_bytes())
+    });
+    sealed.ok_or(SealError::Failed)
+}
+
+/// Opens why staff did something. `None` if it is damaged.
+pub fn open_reason(keys: &Keys, target: &str, sealed: &Sealed) -> Option<String> {
+    let names = [b"audit".as_slice(), target.as_bytes(), b"reason"];
+    let ring = keys.ring()?;
+    let key = ring.own.reason.get(key_version(BY_CLUSTER, sealed)?)?;
+    String::from_utf8(open(BY_CLUSTER, key, &names, sealed)?).ok()
+}
+
+/// Seals the secret of a webhook.
+pub fn seal_webhook_secret(
+    keys: &Keys,
+    webhook: WebhookId,
+    secret: &[u8; WEBHOOK_SECRET_BYTES],
+) -> Result<Sealed, SealError> {
+    let owner = webhook.to_string();
+    let names = [b"webhook".as_slice(), owner.as_bytes(), b"secret"];
+    let sealed = keys.ring().and_then(|ring| {
+        let (number, key) = &ring.own.webhook.active;
+        seal(BY_CLUSTER, key, *number, &names, secret)
+    });
+    sealed.ok_or(SealError::Failed)
+}
+
+/// Opens the secret of a webhook. `None` if it is damaged.
+pub fn open_webhook_secret(
+    keys: &Keys,
+    webhook: WebhookId,
+    sealed: &Sealed,
+) -> Option<[u8; WEBHOOK_SECRET_BYTES]> {
+    let owner = webhook.to_string();
+    let names = [b"webhook".as_slice(), owner.as_bytes(), b"secret"];
+    let ring = keys.ring()?;
+    let key = ring.own.webhook.get(key_version(BY_CLUSTER, sealed)?)?;
+    open(BY_CLUSTER, key, &names, sealed)?.try_into().ok()
+}

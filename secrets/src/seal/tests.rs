@@ -1,0 +1,112 @@
+use firstcome_domain::UserId;
+use firstcome_domain::keyring::{ClusterKey, Purpose};
+use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
+use serde_json::{Value, json};
+
+use super::*;
+use crate::keys::{Keys, MasterKey};
+
+const ALICE: UserId = UserId::new(1);
+const BOB: UserId = UserId::new(2);
+
+fn keys() -> Keys {
+    Keys::new(&MasterKey::parse("3:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=").unwrap()).unwrap()
+}
+
+fn address() -> Value {
+    json!({
+        "label": "home", "recipient": "Kim", "phone": "010-1234-5678", "postcode": "04524",
+        "city": "Seoul", "line1": "Sejong-daero 110",
+    })
+}
+
+fn alice() -> DataKey {
+    DataKey::draw(&keys(), ALICE).unwrap()
+}
+
+#[test]
+fn ref55_sealing_differs_and_detects_change() {
+    let alice = alice();
+    let one = alice.seal_address(&address()).unwrap();
+    let two = alice.seal_address(&address()).unwrap();
+    assert_ne!(one, two);
+    assert!(alice.open_address::<Value>(&one).unwrap() == address());
+    for at in 0..one.0.len() {
+        let mut changed = one.clone();
+        changed.0[at] ^= 1;
+        assert!(alice.open_address::<Value>(&changed).is_none(), "byte {at}");
+    }
+    for end in 0..one.0.len() {
+        let cut = Sealed(one.0[..end].to_vec());
+        assert!(alice.open_address::<Value>(&cut).is_none());
+    }
+}
+
+#[test]
+fn sealed_value_of_another_owner_fails() {
+    let alice = alice();
+    let sealed = alice.seal_address(&address()).unwrap();
+    // Not even if two had the same key.
+    let bob = DataKey { owner: BOB.to_string(), ..alice };
+    assert!(bob.open_address::<Value>(&sealed).is_none());
+}
+
+#[test]
+fn a_users_key_opens_for_nobody_else() {
+    let keys = keys();
+    let key = DataKey::draw(&keys, ALICE).unwrap();
+    let sealed = key.seal(AccountField::Email, b"kim@example.com").unwrap();
+    let opened = DataKey::open(&keys, ALICE, &key.wrapped).unwrap();
+    let email = opened.open_field(AccountField::Email, &sealed).unwrap();
+    assert_eq!(email, b"kim@example.com");
+    assert!(opened.open_field(AccountField::Profile, &sealed).is_err());
+    assert!(DataKey::open(&keys, BOB, &key.wrapped).is_err());
+}
+
+#[test]
+fn wrapped_key_opens_only_as_what_it_is() {
+    let keys = keys();
+    let version = keys.signer().unwrap();
+    let wrapped = wrap(version, Purpose::RequestFingerprint, 1, &[9; 32]).unwrap();
+    assert_eq!(unwrap(&keys, &wrapped), Some([9; 32]));
+    for other in [
+        ClusterKey { number: 2, ..wrapped.clone() },
+        ClusterKey { master: 4, ..wrapped.clone() },
+        ClusterKey { wrapped: alice().wrapped, ..wrapped },
+    ] {
+        assert_eq!(unwrap(&keys, &other), None);
+    }
+}
+
+#[test]
+fn no_plain_personal_data_in_the_sealed_bytes() {
+    let sealed = alice().seal_address(&address()).unwrap();
+    let text = String::from_utf8_lossy(&sealed.0).into_owned();
+    for secret in ["Kim", "010-1234-5678", "Sejong", "04524", "home", "Seoul"] {
+        assert!(!text.contains(secret), "{secret}");
+    }
+    assert_eq!(sealed.0[..6], [2, 1, 0, 0, 0, 1]);
+    assert_eq!(alice().wrapped.0[..6], [1, 1, 0, 0, 0, 3]);
+}
+
+/// The longest body that can be sealed, and one byte more.
+#[test]
+fn the_whole_body_fits_a_sealed_value() {
+    let with =
+        |letters: usize| json!(["x".repeat(letters % 200 + 1), "\u{1f3e0}".repeat(letters / 200)]);
+    let size =
+        |body: &Value| serde_json::to_vec(body).unwrap().len() + HEAD_BYTES + NONCE_BYTES + 16;
+    let (alice, mut fits, mut too_long) = (alice(), 0, 0);
+    for letters in (0..200 * 600).step_by(7) {
+        let body = with(letters);
+        let sealed = alice.seal_address(&body);
+        if size(&body) <= SEALED_BYTES_MAX {
+            assert!(alice.open_address::<Value>(&sealed.unwrap()).unwrap() == body);
+            fits += 1;
+        } else {
+            assert_eq!(sealed, Err(SealError::TooLong));
+            too_long += 1;
+        }
+    }
+    assert!(fits > 0 && too_long > 0);
+}

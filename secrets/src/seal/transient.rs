@@ -1,0 +1,42 @@
+//! Short-lived values, sealed under keys derived from the master key: queued mails, and forms.
+
+use firstcome_domain::EffectId;
+use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
+
+use super::{BY_MASTER, SealError, open, seal};
+use crate::keys::Keys;
+
+/// Seals a mail for its effect.
+pub fn seal_letter(keys: &Keys, effect: EffectId, plain: &[u8]) -> Result<Sealed, SealError> {
+    let owner = effect.to_string();
+    let names = [b"effect".as_slice(), owner.as_bytes(), b"letter"];
+    let sealed = keys.signer().and_then(|version| {
+        seal(BY_MASTER, &version.data_key(&owner), version.number, &names, plain)
+    });
+    let fits = sealed.filter(|sealed| sealed.0.len() <= SEALED_BYTES_MAX);
+    fits.ok_or(SealError::Failed)
+}
+
+/// Opens a mail. `None` if this node lacks the version that sealed it, or it is damaged.
+pub fn open_letter(keys: &Keys, effect: EffectId, sealed: &Sealed) -> Option<Vec<u8>> {
+    let owner = effect.to_string();
+    let names = [b"effect".as_slice(), owner.as_bytes(), b"letter"];
+    let version = keys.version(sealed.master_version()?)?;
+    open(BY_MASTER, &version.data_key(&owner), &names, sealed)
+}
+
+/// Seals a form that a browser is to send to `action` again. It is never stored.
+pub fn seal_form(keys: &Keys, action: &str, plain: &[u8]) -> Option<Sealed> {
+    let version = keys.signer()?;
+    seal(BY_MASTER, &version.data_key("form"), version.number, &form_for(action), plain)
+}
+
+/// Opens such a form. `None` if it is damaged, or for another action.
+pub fn open_form(keys: &Keys, action: &str, sealed: &Sealed) -> Option<Vec<u8>> {
+    let version = keys.version(sealed.master_version()?)?;
+    open(BY_MASTER, &version.data_key("form"), &form_for(action), sealed)
+}
+
+const fn form_for(action: &str) -> [&[u8]; 3] {
+    [b"form", action.as_bytes(), b"fields"]
+}

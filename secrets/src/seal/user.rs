@@ -1,0 +1,146 @@
+//! A user's own key, and what is sealed under it. Erasing the user drops the key.
+
+use firstcome_domain::UserId;
+use firstcome_domain::id::PaymentId;
+use firstcome_domain::user::User;
+use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::{BY_MASTER, BY_USER, SealError, open, seal};
+use crate::keys::{Keys, random_key};
+
+/// A field of an account.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum AccountField {
+    /// The e-mail address.
+    Email,
+    /// Name and phone number.
+    Profile,
+    /// The hash of the password.
+    Password,
+    /// How a shop's own user is called there.
+    External,
+}
+
+impl AccountField {
+    const fn as_bytes(self) -> &'static [u8] {
+        match self {
+            Self::Email => b"email",
+            Self::Profile => b"profile",
+            Self::Password => b"password",
+            Self::External => b"external",
+        }
+    }
+}
+
+/// A user's own key. Dropping it makes everything sealed under it unreadable.
+pub struct DataKey {
+    pub(super) owner: String,
+    pub(super) key: [u8; 32],
+    /// As the user's row holds it.
+    pub wrapped: Sealed,
+}
+
+impl DataKey {
+    /// No user has had a second one yet.
+    const VERSION: u32 = 1;
+
+    /// Draws a key for a new user.
+    pub fn draw(keys: &Keys, owner: UserId) -> Result<Self, SealError> {
+        let (owner, key) = (owner.to_string(), random_key().map_err(|_| SealError::Failed)?);
+        let names = [b"data_key".as_slice(), owner.as_bytes(), b"key"];
+        let wrapped = keys
+            .signer()
+            .and_then(|version| seal(BY_MASTER, &version.wrapping, version.number, &names, &key));
+        Ok(Self { wrapped: wrapped.ok_or(SealError::Failed)?, owner, key })
+    }
+
+    /// The key of a user, if they have a row with one.
+    pub fn of(keys: &Keys, row: Option<&User>) -> Result<Option<Self>, SealError> {
+        let wrapped = row.and_then(|user| Some((user.id, user.data_key.as_ref()?)));
+        wrapped.map(|(id, wrapped)| Self::open(keys, id, wrapped)).transpose()
+    }
+
+    /// The same key, wrapped by the version that seals now.
+    pub fn wrapped_again(&self, keys: &Keys) -> Option<Sealed> {
+        let names = [b"data_key".as_slice(), self.owner.as_bytes(), b"key"];
+        let version = keys.signer()?;
+        seal(BY_MASTER, &version.wrapping, version.number, &names, &self.key)
+    }
+
+    /// Opens the key in a user's row.
+    pub fn open(keys: &Keys, owner: UserId, wrapped: &Sealed) -> Result<Self, SealError> {
+        let owner = owner.to_string();
+        let names = [b"data_key".as_slice(), owner.as_bytes(), b"key"];
+        let version = wrapped.master_version().and_then(|number| keys.version(number));
+        let key = version
+            .and_then(|version| open(BY_MASTER, &version.wrapping, &names, wrapped))
+            .and_then(|key| key.try_into().ok());
+        let key = key.ok_or_else(|| {
+            tracing::error!(user = %owner, "cannot open the key of a user: is a version of the master key missing?");
+            SealError::Failed
+        })?;
+        Ok(Self { wrapped: wrapped.clone(), owner, key })
+    }
+
+    /// Seals a field of the owner's account.
+    pub fn seal(&self, field: AccountField, plain: &[u8]) -> Result<Sealed, SealError> {
+        let names = [b"user".as_slice(), self.owner.as_bytes(), field.as_bytes()];
+        seal(BY_USER, &self.key, Self::VERSION, &names, plain).ok_or(SealError::Failed)
+    }
+
+    /// Seals a delivery address of the owner, as JSON.
+    pub fn seal_address(&self, address: &impl Serialize) -> Result<Sealed, SealError> {
+        let plain = serde_json::to_vec(address).map_err(|_| SealError::Failed)?;
+        let sealed = seal(BY_USER, &self.key, Self::VERSION, &address_of(&self.owner), &plain);
+        let sealed = sealed.ok_or(SealError::Failed)?;
+        if sealed.0.len() > SEALED_BYTES_MAX { Err(SealError::TooLong) } else { Ok(sealed) }
+    }
+
+    /// Opens a delivery address of the owner. `None` if it is damaged, or someone else's.
+    pub fn open_address<T: DeserializeOwned>(&self, sealed: &Sealed) -> Option<T> {
+        serde_json::from_slice(&open(BY_USER, &self.key, &address_of(&self.owner), sealed)?).ok()
+    }
+
+    /// Seals what a provider gave for the owner's browser.
+    pub fn seal_client_secret(
+        &self,
+        payment: PaymentId,
+        secret: &str,
+    ) -> Result<Sealed, SealError> {
+        let payment = payment.to_string();
+        let names = client_secret_of(&payment);
+        seal(BY_USER, &self.key, Self::VERSION, &names, secret.as_bytes()).ok_or(SealError::Failed)
+    }
+
+    /// Opens what a provider gave for the owner's browser. `None` if it is damaged.
+    pub fn open_client_secret(&self, payment: PaymentId, sealed: &Sealed) -> Option<String> {
+        let payment = payment.to_string();
+        let opened = open(BY_USER, &self.key, &client_secret_of(&payment), sealed)?;
+        String::from_utf8(opened).ok()
+    }
+
+    /// Opens a field of the owner's account.
+    pub(crate) fn open_field(
+        &self,
+        field: AccountField,
+        sealed: &Sealed,
+    ) -> Result<Vec<u8>, SealError> {
+        let names = [b"user".as_slice(), self.owner.as_bytes(), field.as_bytes()];
+        open(BY_USER, &self.key, &names, sealed).ok_or_else(|| {
+            tracing::error!(user = %self.owner, ?field, "cannot open a field of an account");
+            SealError::Failed
+        })
+    }
+}
+
+/// Kind, owner and field of the address of an order.
+const fn address_of(owner: &str) -> [&[u8]; 3] {
+    [b"address", owner.as_bytes(), b"body"]
+}
+
+/// What a provider gave for the buyer's browser: kind, payment and field.
+const fn client_secret_of(payment: &str) -> [&[u8]; 3] {
+    [b"payment", payment.as_bytes(), b"client_secret"]
+}
