@@ -1,6 +1,6 @@
 //! What all requests to one node share: the node, its keys, settings, counters and budgets.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Instant;
 
 use firstcome_raft::{ClusterStatus, Failure, Node};
@@ -15,7 +15,6 @@ use crate::coalesce::SharedRound;
 use crate::feed::Feed;
 use crate::metrics::Metrics;
 use crate::options::ApiOptions;
-use crate::pressure::PERIOD;
 use crate::rate::Limits;
 use crate::spec::Spec;
 use crate::stream::Streams;
@@ -68,27 +67,6 @@ impl App {
             keyring,
             options,
             specs,
-        }
-    }
-}
-
-/// Measures the pressure until the API is gone.
-pub(crate) async fn watch_pressure(app: Weak<App>) {
-    let mut applied = None;
-    loop {
-        let due = tokio::time::Instant::now() + PERIOD;
-        tokio::time::sleep_until(due).await;
-        let Some(app) = app.upgrade() else { return };
-        let pressure = &app.budgets.pressure;
-        // Purchases that came through other nodes need this one too.
-        let revision = app.node.applied().revision;
-        if applied.replace(revision).is_some_and(|before| before != revision) {
-            pressure.give_way();
-        }
-        pressure.measured(due.elapsed());
-        if let Some(rest) = pressure.rest() {
-            drop(app);
-            rest.await;
         }
     }
 }

@@ -3,9 +3,8 @@
 use firstcome_secrets::keys::Keys;
 use firstcome_secrets::token::access::{Bearer, TokenError, now, verify_at};
 use firstcome_secrets::token::api_key;
+use firstcome_services::issuer::{Issuers, Refusal};
 use http::{HeaderMap, header};
-
-use crate::issuer::{Issuers, Refusal};
 
 /// The token of a request, if it has one.
 pub(crate) fn sent(headers: &HeaderMap) -> Result<Option<&str>, TokenError> {

@@ -7,11 +7,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
-use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
+use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
-use crate::pressure::Pressure;
 use crate::problem::{Code, Problem};
 
 /// A body up to this size is always read or sent: 10 000 connections with one each take 160 MB.
@@ -97,7 +96,6 @@ pub(crate) struct Budgets {
     /// Room for responses that their clients have not read yet, in KiB.
     responses: Arc<Semaphore>,
     public_responses: Arc<Semaphore>,
-    pub(crate) pressure: Pressure,
 }
 
 impl Budgets {
@@ -123,7 +121,6 @@ impl Budgets {
             public_bodies: Semaphore::new(16 * KIB),
             responses: Arc::new(Semaphore::new(64 * KIB)),
             public_responses: Arc::new(Semaphore::new(64 * KIB)),
-            pressure: Pressure::default(),
         }
     }
 
@@ -187,9 +184,6 @@ impl Budgets {
         registry.register("budget_requests_max", "How many there may be, by kind", sizes);
         let help = "Requests refused because their budget was full";
         registry.register("budget_refusals", help, refusals);
-        let refused = f64::from(self.pressure.refused()) / 1000.0;
-        let help = "Part of the anonymous reads that is refused because threads are behind";
-        registry.register("anonymous_reads_refused_ratio", help, ConstGauge::new(refused));
     }
 
     /// Waits briefly for room in memory for a body of up to `bytes`. Those without a token have room

@@ -4,8 +4,7 @@ use firstcome_api_types::cluster::{ClusterBody, HashBody, MemberBody, NodeHashBo
 use firstcome_api_types::rfc3339;
 use firstcome_domain::{Millis, Revision};
 use firstcome_raft::{CertificateUsage, ClusterStatus, Member, MemberRole, Node, NodeHash, Quorum};
-
-use crate::alarm;
+use firstcome_services::alarm;
 
 /// Shows a member.
 pub(crate) fn member_body(member: &Member) -> MemberBody {

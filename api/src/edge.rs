@@ -82,7 +82,7 @@ pub(crate) async fn serve(
         if admitted.is_err() || !takes_body {
             known.leaves_body = !body::discard(body).await;
             if matches!(&admitted, Err(problem) if problem.code() == Code::RateLimited) {
-                shared.budgets.pressure.hold_back().await;
+                shared.options.shedder.hold_back().await;
             }
             let (call, _place, _room) = admitted?;
             return handler(call).await;
@@ -220,7 +220,7 @@ async fn admit<'a>(
     body_size: Result<usize, Problem>,
     known: &mut Known<'a>,
 ) -> Result<(Call, Place<'a>, Place<'a>), Problem> {
-    app.budgets.pressure.count();
+    app.options.shedder.count();
     let peer = parts.extensions.get::<PeerAddress>().copied();
     let address = app.limits.address(peer, &parts.headers);
     known.address = address;
@@ -235,9 +235,11 @@ async fn admit<'a>(
         known.keep_to(app.limits.check_account(route.budget, caller))?;
     }
     if caller.is_some() || route.verb != Verb::Get {
-        app.budgets.pressure.give_way();
+        app.options.shedder.give_way();
     } else if route.budget == Budget::PublicRead {
-        app.budgets.pressure.admit().await?;
+        if !app.options.shedder.admit().await {
+            return Err(Problem::new(Code::Overloaded));
+        }
     }
     let body_size = body_size?;
     let query = Query::parse(parts.uri.query(), route)?;

@@ -8,11 +8,11 @@ use firstcome_domain::{ApiKeyId, UserId};
 use firstcome_secrets::keys;
 use firstcome_secrets::token::refresh::RefreshToken;
 use firstcome_secrets::token::{api_key, refresh};
+use firstcome_services::issuer::{IssuerAlgorithm, Issuers, KeyRing};
 use http::{HeaderMap, HeaderValue};
 use jsonwebtoken::{Algorithm, EncodingKey, crypto};
 
 use crate::idempotency;
-use crate::issuer::{IssuerAlgorithm, Issuers, KeyRing};
 use crate::json::Json;
 use crate::route::order::CREATE;
 use crate::spec::KeyRule;

@@ -167,10 +167,10 @@ mod tests {
     use firstcome_raft::{Node, Options};
     use firstcome_secrets::keys::{Keys, MasterKey};
     use firstcome_secrets::token::access::Life;
+    use firstcome_services::application::Shop;
 
     use super::*;
     use crate::options::ApiOptions;
-    use crate::shop::Shop;
 
     #[tokio::test]
     async fn token_ahead_of_node_waits_then_503() {

@@ -22,17 +22,11 @@
 
 mod access;
 mod address;
-mod after_restore;
-mod alarm;
 mod app;
-mod audit_head;
-mod backups;
 mod bearer;
 mod body;
-mod breaker;
 mod budget;
 mod call;
-mod certificate;
 mod cluster_body;
 mod coalesce;
 mod connection;
@@ -45,24 +39,16 @@ mod fields;
 pub mod fuzz;
 mod idempotency;
 mod identity;
-mod issuer;
 mod json;
-mod key_upkeep;
 mod language;
-mod mail;
 mod metrics;
 mod negotiate;
 mod openapi;
 mod options;
-mod order_archive;
 #[cfg(feature = "otlp")]
 mod otlp;
-mod outbound;
-mod outbox;
 mod pages;
 mod paging;
-mod payment;
-mod pressure;
 mod problem;
 mod query;
 mod rate;
@@ -71,45 +57,24 @@ mod route;
 mod seeded;
 mod serve;
 mod sheet;
-mod shop;
 mod spec;
 mod stream;
 mod user_body;
-mod webhook;
 
-pub use after_restore::AfterRestore;
-pub use alarm::{RESTART_LOOP_STARTS, log_alarms};
-pub use audit_head::log_audit_head;
-pub use backups::{BackupOptions, Backups, BucketOptions};
-pub use certificate::{Certificates, TlsFiles, certificate_validity};
 pub use connection::file_limit::fit_file_limit;
 pub use connection::slots::Connections;
 pub use door::Door;
 use firstcome_raft::Node;
 use firstcome_secrets::keys::Keys;
-pub use issuer::{IssuerAlgorithm, IssuerError, IssuerOptions, Issuers, JwksUrl, KeySource};
-pub use key_upkeep::KeyUpkeep;
-pub use mail::{
-    InvalidText, MailOptions, MailSetupError, MailTransport, Mailer, ResetUrl, Sender, ShopName,
-    SmtpOptions, SmtpTls,
-};
 pub use negotiate::{NoOrigin, Origins};
 pub use options::{ApiOptions, Faces};
-pub use order_archive::archive_orders;
 #[cfg(feature = "otlp")]
 pub use otlp::Traces;
-pub use outbox::Outbox;
-pub use payment::{
-    InvalidUrl, PaymentOptions, PaymentRunner, PaymentSetupError, ProviderLimits, ProviderUrl,
-    Providers, Reconciler, StripeOptions, TossOptions,
-};
 pub use problem::CODES;
 pub use query::Consistency;
 pub use rate::{Rate, RateLimits};
 pub use recent_log::keep_log_line;
 pub use serve::{serve, serve_health};
-pub use shop::Shop;
-pub use webhook::{WebhookRunner, WebhookSender};
 
 /// Builds the router of all routes over one node.
 pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> axum::Router {

@@ -5,17 +5,18 @@ use std::time::Duration;
 
 use firstcome_api_types::country::Country;
 use firstcome_secrets::password::pool::PasswordPool;
+use firstcome_services::backup::Backups;
+use firstcome_services::certificate::Certificates;
+use firstcome_services::issuer::Issuers;
+use firstcome_services::load_shedding::LoadShedder;
+use firstcome_services::mail::{MailOptions, Mailer};
+use firstcome_services::payment::Providers;
+use firstcome_services::webhook::WebhookSender;
 
-use crate::backups::Backups;
-use crate::certificate::Certificates;
 use crate::connection::slots::{Connections, Slots};
-use crate::issuer::Issuers;
-use crate::mail::{MailOptions, Mailer};
 use crate::negotiate::Origins;
-use crate::payment::Providers;
 use crate::query::Consistency;
 use crate::rate::RateLimits;
-use crate::webhook::WebhookSender;
 
 /// Which pages a node serves.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -49,6 +50,8 @@ pub struct ApiOptions {
     pub max_connections_ip: usize,
     /// The connections that are open, for `/readyz` and the metrics.
     pub connections: Arc<Connections>,
+    /// What refuses anonymous reads under load.
+    pub shedder: Arc<LoadShedder>,
     /// Where passwords are hashed.
     pub passwords: Arc<PasswordPool>,
     /// Maximum number of in-flight purchases; further ones wait up to 500 ms, then get 503.
@@ -98,6 +101,7 @@ impl Default for ApiOptions {
             max_connections: 10_000,
             max_connections_ip: 1_000,
             connections: Arc::default(),
+            shedder: Arc::default(),
             passwords: Arc::default(),
             purchase_slots: 2048,
             certificates: Arc::default(),

@@ -8,7 +8,6 @@ use firstcome_domain::SessionId;
 use firstcome_domain::value::EmailIndex;
 use firstcome_fault::{Bug, armed};
 use parking_lot::Mutex;
-use uuid::Uuid;
 
 /// Tries of a code, as the rules have it.
 const TRIES_MAX: u32 = 5;
@@ -41,19 +40,4 @@ pub(crate) fn is_used_up_here(email: EmailIndex) -> bool {
     let tries = tries.entry(email.0).or_default();
     *tries = tries.saturating_add(1);
     *tries > TRIES_MAX
-}
-
-/// [`Bug::DeposedLeaderActs`]: whether a provider is asked without leave of the log.
-pub(crate) fn asks_without_leave() -> bool {
-    armed(Bug::DeposedLeaderActs)
-}
-
-/// [`Bug::FenceIgnored`]: whether money is asked for although the order holds no units.
-pub(crate) fn ignores_fence() -> bool {
-    armed(Bug::FenceIgnored)
-}
-
-/// [`Bug::NewKeyOnRetry`]: what a provider knows a call by.
-pub(crate) fn provider_key(key: String) -> String {
-    if armed(Bug::NewKeyOnRetry) { format!("{key}_{}", Uuid::now_v7().simple()) } else { key }
 }

@@ -8,13 +8,13 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_services::certificate::Certificates;
 use socket2::SockRef;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
-use crate::certificate::Certificates;
 use crate::connection::slots::{Slot, Slots};
 use crate::connection::{self, FULL};
 use crate::door::Door;

@@ -5,9 +5,9 @@
 //! table and the refusals of the domain in step.
 
 mod code;
+mod convert;
 mod document;
 mod refusal;
-mod secrets;
 
 pub use code::CODES;
 pub(crate) use code::Code;

@@ -7,6 +7,7 @@ use firstcome_api_types::rfc3339;
 use firstcome_domain::order::Order;
 use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::{OrderId, View as _};
+use firstcome_services::order_archive::{read_file, read_order};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -14,7 +15,6 @@ use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest};
-use crate::order_archive::{read_file, read_order};
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::spec::{Form, Spec, Success, parameter, schema_of};

@@ -13,6 +13,7 @@ use firstcome_domain::{Action, Done, OrderId, Outcome, UserId, View as _};
 use firstcome_raft::Executed;
 use firstcome_secrets::account::Opened;
 use firstcome_secrets::seal::{DataKey, open_reason, seal_reason};
+use firstcome_services::order_archive;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -22,7 +23,6 @@ use crate::address::open_address;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read, unexpected};
 use crate::fields::Fields;
-use crate::order_archive;
 use crate::paging::ListName;
 use crate::problem::Problem;
 use crate::spec::{KeyRule, Spec, Success, schema_of};

@@ -7,13 +7,13 @@ use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Work, resendable};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::{Action, Done, Outcome, View as _};
+use firstcome_services::outbound::breaker::{BreakerState, BreakerView};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
 use crate::access::Permission;
 use crate::body::EmptyBody;
-use crate::breaker::{BreakerState, BreakerView};
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read, unexpected};
 use crate::paging::ListName;

@@ -6,6 +6,7 @@ use firstcome_domain::command::ReconciliationRequest;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::reconciliation::{Finding, Reconciliation, Report};
 use firstcome_domain::{Action, Done, Outcome};
+use firstcome_services::payment::day_text;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -15,7 +16,6 @@ use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, unexpected};
 use crate::fields::Fields;
 use crate::paging::ListName;
-use crate::payment::day_text;
 use crate::problem::Problem;
 use crate::query::wrong;
 use crate::spec::{Form, Spec, Success, parameter, schema_of};

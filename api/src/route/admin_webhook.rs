@@ -13,6 +13,7 @@ use firstcome_domain::{Action, Done, Outcome, View as _, WebhookId};
 use firstcome_raft::Reply;
 use firstcome_secrets::keys::random_key;
 use firstcome_secrets::seal::seal_webhook_secret;
+use firstcome_services::webhook::{Endpoint, Message, delivery, secret_text};
 use serde::Deserialize;
 use serde_json::json;
 use utoipa::ToSchema;
@@ -26,7 +27,6 @@ use crate::fields::Fields;
 use crate::paging::ListName;
 use crate::problem::{Code, Problem};
 use crate::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
-use crate::webhook::{Endpoint, Message, delivery, secret_text};
 
 const TAG: &str = "staff: webhooks";
 

@@ -2,6 +2,7 @@
 
 use firstcome_api_types::words;
 use firstcome_domain::kernel::version::RELEASE;
+use firstcome_services::alarm;
 use prometheus_client::encoding::prometheus_text;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
@@ -10,7 +11,6 @@ use utoipa::ToSchema;
 
 use super::routes::Routes;
 use crate::access::Permission;
-use crate::alarm;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::metrics::{process, sales};
@@ -98,6 +98,7 @@ pub(super) async fn metrics_text(call: &Call) -> Result<String, Problem> {
     app.metrics.register(registry);
     alarm::register_metrics(&alarms, registry);
     app.budgets.register_metrics(registry);
+    app.options.shedder.register_metrics(registry);
     app.options.connections.register_metrics(app.options.max_connections, registry);
     app.passwords.register_metrics(registry);
     app.streams.register_metrics(registry);

@@ -45,9 +45,8 @@ use axum::Router;
 use firstcome_raft::Node;
 use firstcome_secrets::keys::Keys;
 use routes::Routes;
-use tokio::runtime::Handle;
 
-use crate::app::{App, watch_pressure};
+use crate::app::App;
 use crate::options::ApiOptions;
 use crate::pages;
 use crate::spec::Spec;
@@ -83,10 +82,6 @@ pub(crate) fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
     let routes = if options.noop_route { bench::register(routes()) } else { routes() };
     let (faces, shop_name) = (options.faces, options.mail.shop_name.to_string());
     let app = Arc::new(App::new(node, keys, options, specs()));
-    // A simulation has no threads that could fall behind, and no runtime here.
-    if let Ok(runtime) = Handle::try_current() {
-        runtime.spawn(watch_pressure(Arc::downgrade(&app)));
-    }
     let keys = Arc::clone(&app.keys);
     pages::with_pages(routes.into_router(app), keys, faces, &shop_name)
 }

@@ -14,6 +14,7 @@ use firstcome_domain::value::Money;
 use firstcome_domain::{Action, Done, Outcome, Revision, View as _};
 use firstcome_raft::{Executed, Reply};
 use firstcome_secrets::account::Opened;
+use firstcome_services::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -22,7 +23,6 @@ use super::routes::Routes;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, unexpected};
 use crate::fields::Fields;
-use crate::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description};
 use crate::problem::{Code, Problem};
 use crate::spec::{KeyRule, Spec, Success, schema_of};
 

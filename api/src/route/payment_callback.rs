@@ -14,6 +14,7 @@ use firstcome_domain::order::row::{OrdersByCharge, charge_key};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::payment::{Call as ProviderCall, Provider};
 use firstcome_domain::{Action, Actor, View as _};
+use firstcome_services::payment::{Claim, News};
 use firstcome_storage::query::ReadView;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -23,7 +24,6 @@ use super::routes::Routes;
 use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
-use crate::payment::{Claim, News};
 use crate::problem::{Code, Problem};
 use crate::spec::{Form, KeyRule, Spec, Success, parameter, schema_of};
 

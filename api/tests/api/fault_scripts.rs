@@ -5,12 +5,12 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api::{PaymentOptions, Providers};
 use firstcome_domain::View as _;
 use firstcome_domain::id::SaleId;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, PaymentStatus, Status};
 use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_services::payment::{PaymentOptions, Providers};
 use firstcome_storage::query::{Direction, OrderFilter};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;

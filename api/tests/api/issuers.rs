@@ -2,8 +2,9 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use firstcome_api::{IssuerAlgorithm, IssuerOptions, Issuers, KeySource, fuzz};
+use firstcome_api::fuzz;
 use firstcome_domain::View as _;
+use firstcome_services::issuer::{IssuerAlgorithm, IssuerOptions, Issuers, KeySource};
 use serde_json::{Value, json};
 
 use crate::site::{Site, written};

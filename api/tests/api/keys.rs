@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use firstcome_api::{ApiOptions, Shop};
+use firstcome_api::ApiOptions;
 use firstcome_domain::Role;
 use firstcome_raft::{Node, Options};
 use firstcome_secrets::keyring::Keyring;
 use firstcome_secrets::keys::{Keys, MasterKey};
+use firstcome_services::application::Shop;
 use serde_json::{Value, json};
 
 use crate::site::Site;

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use firstcome_api::{ApiOptions, Providers};
+use firstcome_api::ApiOptions;
 use firstcome_domain::command::Tick;
 use firstcome_domain::{Action, Actor, Command};
+use firstcome_services::payment::Providers;
 use serde_json::{Value, json};
 
 use crate::buying::path;

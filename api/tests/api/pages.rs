@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use firstcome_api::{ApiOptions, Faces, PaymentOptions, Providers};
+use firstcome_api::{ApiOptions, Faces};
+use firstcome_services::payment::{PaymentOptions, Providers};
 use serde_json::json;
 
 use crate::accounts::{PASSWORD, login, signed_up};

@@ -3,9 +3,10 @@
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
-use firstcome_api::{ApiOptions, Shop};
+use firstcome_api::ApiOptions;
 use firstcome_raft::{Node, Options, Peer};
 use firstcome_secrets::keys::MasterKey;
+use firstcome_services::application::Shop;
 use serde_json::json;
 
 use crate::site::Site;

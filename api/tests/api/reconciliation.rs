@@ -6,6 +6,7 @@ use std::sync::Arc;
 use firstcome_api::{ApiOptions, Providers};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::reconciliation::Reconciliation;
+use firstcome_services::payment::Providers;
 use serde_json::{Value, json};
 
 use crate::clock::advance;

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use firstcome_api::{ApiOptions, Providers};
+use firstcome_api::ApiOptions;
 use firstcome_domain::command::{EffectsHold, RestoreSource};
 use firstcome_domain::{Action, Actor, Command, Role, UserId};
+use firstcome_services::payment::Providers;
 use serde_json::json;
 
 use crate::provider::Provider;

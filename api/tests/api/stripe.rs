@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use firstcome_api::{ApiOptions, Providers};
+use firstcome_api::ApiOptions;
 use firstcome_domain::Role;
 use firstcome_domain::kernel::version::Level;
+use firstcome_services::payment::Providers;
 use serde_json::{Value, json};
 
 use crate::buying::path;

@@ -7,10 +7,12 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use firstcome_api::{ApiOptions, Shop, WebhookSender};
+use firstcome_api::ApiOptions;
 use firstcome_domain::event::EVENT_NAMES;
 use firstcome_raft::{Node, Options, StartError};
 use firstcome_secrets::keys::MasterKey;
+use firstcome_services::application::Shop;
+use firstcome_services::webhook::WebhookSender;
 use firstcome_storage::Error;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use parking_lot::Mutex;

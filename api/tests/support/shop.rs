@@ -4,9 +4,10 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api::{ApiOptions, PaymentOptions, Providers};
+use firstcome_api::ApiOptions;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::reconciliation::Reconciliation;
+use firstcome_services::payment::{PaymentOptions, Providers};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 

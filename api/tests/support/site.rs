@@ -4,15 +4,19 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api::{
-    ApiOptions, Issuers, KeyUpkeep, Mailer, Outbox, PaymentRunner, Reconciler, Shop, WebhookRunner,
-    archive_orders,
-};
+use firstcome_api::ApiOptions;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Millis, Role, UserId, View as _, keyring};
 use firstcome_raft::{Node, Options};
 use firstcome_secrets::keyring::Keyring;
 use firstcome_secrets::keys::{Keys, MasterKey};
+use firstcome_services::application::Shop;
+use firstcome_services::issuer::Issuers;
+use firstcome_services::key_rotation::KeyRotation;
+use firstcome_services::mail::{MailWorker, Mailer};
+use firstcome_services::order_archive::archive_orders;
+use firstcome_services::payment::{PaymentWorker, Reconciler};
+use firstcome_services::webhook::WebhookWorker;
 use firstcome_storage::{DataDir, Log, LogOptions, State, StateOptions};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -193,17 +197,17 @@ impl Site {
         let keyring = Keyring::new(node.clone(), &keys);
         let watching = tokio::spawn(async move { keyring.watch().await }).abort_handle();
         let mailer = Arc::new(Mailer::new(&options.mail, dir.path()).unwrap());
-        let outbox = Outbox::new(node.clone(), &keys, Arc::clone(&mailer));
-        let paying = PaymentRunner::new(node.clone(), &keys, Arc::clone(&options.payments));
+        let outbox = MailWorker::new(node.clone(), &keys, Arc::clone(&mailer));
+        let paying = PaymentWorker::new(node.clone(), &keys, Arc::clone(&options.payments));
         let comparing = Reconciler::new(node.clone(), Arc::clone(&options.payments));
-        let telling = WebhookRunner::new(node.clone(), &keys, Arc::clone(&options.webhooks));
+        let telling = WebhookWorker::new(node.clone(), &keys, Arc::clone(&options.webhooks));
         let archiving = archive_orders(node.clone());
         let sending = async move {
             tokio::join!(outbox.run(), paying.run(), comparing.run(), telling.run(), archiving)
         };
         let sending = tokio::spawn(sending);
         let sending = sending.abort_handle();
-        let upkeep = KeyUpkeep::new(node.clone(), &keys);
+        let upkeep = KeyRotation::new(node.clone(), &keys);
         let replacing = tokio::spawn(async move { upkeep.run().await }).abort_handle();
         let options = ApiOptions { noop_route: true, mailer: Some(mailer), ..options };
         let router = firstcome_api::router(node.clone(), &keys, options.clone());

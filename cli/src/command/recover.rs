@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use firstcome_api::AfterRestore;
 use firstcome_domain::command::RestoreSource;
 use firstcome_raft::{Peer, Survivor};
+use firstcome_services::after_restore::AfterRestore;
 use firstcome_storage::dir::IdentityState;
 use firstcome_storage::inspect::Inspection;
 use firstcome_storage::{DataDir, Error};

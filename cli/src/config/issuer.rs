@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use firstcome_api::{IssuerAlgorithm, IssuerOptions, JwksUrl, KeySource};
+use firstcome_services::issuer::{IssuerAlgorithm, IssuerOptions, JwksUrl, KeySource};
 use toml::de::{DeTable, DeValue};
 
 use super::keys;

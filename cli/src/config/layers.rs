@@ -2,15 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use firstcome_api::IssuerOptions;
+use firstcome_services::issuer::IssuerOptions;
 
-use super::address;
 use super::field::Raw;
-use super::issuer;
-use super::keys;
 use super::origin::Origin;
 use super::settings::{NodeEntry, SETTINGS, Settings};
 use super::value::quote;
+use super::{address, issuer, keys};
 use crate::exit::Stop;
 
 /// Prefix of the environment variables that are settings: `FIRSTCOME_RAFT__HEARTBEAT`.
@@ -35,6 +33,11 @@ pub struct Config {
 }
 
 impl Config {
+    /// The settings that differ from their defaults.
+    pub(crate) fn changed(&self) -> impl Iterator<Item = Shown> {
+        self.show().into_iter().filter(|shown| shown.origin != Origin::Default)
+    }
+
     /// Applies the settings among the environment variables; other variables are ignored.
     pub fn read_variables(
         &mut self,

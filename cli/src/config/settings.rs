@@ -7,12 +7,14 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use firstcome_api::{
-    ApiOptions, BackupOptions, Consistency, Faces, IssuerOptions, MailOptions, Origins,
-    PaymentOptions, RateLimits, TlsFiles,
-};
+use firstcome_api::{ApiOptions, Consistency, Faces, Origins, RateLimits};
 use firstcome_api_types::country::Country;
 use firstcome_raft::{ArchiveOptions, Options};
+use firstcome_services::backup::BackupOptions;
+use firstcome_services::certificate::TlsFiles;
+use firstcome_services::issuer::IssuerOptions;
+use firstcome_services::mail::MailOptions;
+use firstcome_services::payment::PaymentOptions;
 use ipnet::IpNet;
 
 use super::field::Field;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use firstcome_api::TlsFiles;
+use firstcome_services::certificate::TlsFiles;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Tls {

@@ -1,6 +1,6 @@
 //! `serve --production`: refuses to start with anything that is for development only.
 
-use firstcome_api::MailTransport;
+use firstcome_services::mail::MailTransport;
 
 use super::Launch;
 use crate::config::{Config, open_listener};

@@ -4,8 +4,8 @@
 use std::fs;
 use std::path::Path;
 
-use firstcome_api::RESTART_LOOP_STARTS;
 use firstcome_domain::Millis;
+use firstcome_services::alarm::RESTART_LOOP_STARTS;
 
 const FILE: &str = "starts";
 

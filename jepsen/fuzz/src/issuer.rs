@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
-use firstcome_api::{IssuerAlgorithm, IssuerOptions, Issuers, KeySource, fuzz};
+use firstcome_api::fuzz;
+use firstcome_services::issuer::{IssuerAlgorithm, IssuerOptions, Issuers, KeySource};
 use serde_json::{Value, json};
 
 use crate::Reached;

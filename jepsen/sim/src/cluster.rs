@@ -12,11 +12,13 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use axum::Router;
-use firstcome_api::{ApiOptions, PaymentRunner, Shop};
+use firstcome_api::ApiOptions;
 use firstcome_jepsen::drive::workload::Kind;
 use firstcome_raft::simulation::{Machine, enter};
 use firstcome_raft::{Node, Options, Peer, PeerKeys, StartError};
 use firstcome_secrets::keys::Keys;
+use firstcome_services::application::Shop;
+use firstcome_services::payment::PaymentWorker;
 use firstcome_storage::Disk;
 use firstcome_storage::disk::sim::{Policy, SimDisk};
 use parking_lot::Mutex;
@@ -347,7 +349,7 @@ impl Cluster {
                     let router = firstcome_api::router(node.clone(), &self.keys, options);
                     if self.config.workload == Kind::Payments {
                         let payments = Arc::default();
-                        let runner = PaymentRunner::new(node.clone(), &self.keys, payments);
+                        let runner = PaymentWorker::new(node.clone(), &self.keys, payments);
                         runtime.spawn(async move { runner.run().await });
                     }
                     host.node = Some(node.clone());

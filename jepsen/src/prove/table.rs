@@ -97,8 +97,8 @@ const fn secrets(bug: &'static str, name: &'static str) -> Row {
     Row { bug, layer: Layer::L1, catcher }
 }
 
-const fn edge(bug: &'static str, name: &'static str) -> Row {
-    let catcher = Catcher::Test { package: "api", target: "firstcome_api", name };
+const fn services(bug: &'static str, name: &'static str) -> Row {
+    let catcher = Catcher::Test { package: "services", target: "firstcome_services", name };
     Row { bug, layer: Layer::L1, catcher }
 }
 
@@ -205,8 +205,8 @@ pub const ROWS: &[Row] = &[
     ),
     rule("settle_twice", "reference::ref20_repeated_report_changes_nothing"),
     rule("fence_ignored", "payments::fence_refuses_after_pay_by"),
-    edge("new_key_on_retry", "payment::runner::tests::effect_retry_keeps_provider_key"),
-    edge("deposed_leader_acts", "payment::runner::tests::deposed_runner_cannot_start"),
+    services("new_key_on_retry", "payment::worker::tests::effect_retry_keeps_provider_key"),
+    services("deposed_leader_acts", "payment::worker::tests::deposed_runner_cannot_start"),
     rule("waiter_overtaken", "waitlist::whoever_joined_first_is_served_first"),
     rule("promotion_unchecked", "waitlist::d10_promotion_rechecks_everything"),
     rule("event_before_order", "reference::ref21_event_never_precedes_its_order"),

@@ -5,6 +5,8 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use bytes::Bytes;
+use firstcome_services::outbound;
+use firstcome_services::outbound::{Connection, WebUrl};
 use futures_util::future::join_all;
 use http::Request;
 use http_body_util::{BodyExt as _, Limited};
@@ -12,7 +14,6 @@ use serde::Serialize;
 use tokio_rustls::TlsConnector;
 
 use super::cluster::Cluster;
-use crate::outbound::{self, Connection, WebUrl};
 use crate::pages::visit::Visit;
 
 /// The view moves once a second, also while a node hangs.

@@ -2,6 +2,7 @@
 
 use firstcome_api_types::cluster::{Alarm, ClusterBody, QuorumBody};
 use firstcome_api_types::rfc3339;
+use firstcome_services::alarm;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -10,10 +11,10 @@ use crate::access::Permission;
 use crate::call::{Answer, Call};
 use crate::cluster_body::{cluster_body, quorum_body};
 use crate::problem::Problem;
+use crate::recent_log;
 use crate::route::health::metrics_text;
 use crate::route::routes::Routes;
 use crate::spec::{Reads, Spec, Success, schema_of};
-use crate::{alarm, recent_log};
 
 const ALARMS: Spec = Spec {
     path: "/v1/cluster/alarms",

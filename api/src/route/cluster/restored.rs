@@ -3,11 +3,11 @@
 use firstcome_domain::Action;
 use firstcome_domain::command::EffectsRelease;
 use firstcome_domain::payment::Provider;
+use firstcome_services::payment::{Reconciler, day_text};
 
 use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
-use crate::payment::{Reconciler, day_text};
 use crate::problem::{Code, Problem};
 use crate::route::routes::Routes;
 use crate::spec::{Form, IfMatch, Spec, parameter};

@@ -9,7 +9,7 @@ pub(crate) mod params;
 
 use std::collections::BTreeMap;
 
-use firstcome_api::PaymentOptions;
+use firstcome_services::payment::PaymentOptions;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use serde_json::{Value, json};
 use sha2::Sha256;

@@ -7,9 +7,9 @@ mod api;
 
 use std::collections::BTreeMap;
 
-use firstcome_api::PaymentOptions;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
+use firstcome_services::payment::PaymentOptions;
 use serde_json::{Value, json};
 
 use super::Provider;

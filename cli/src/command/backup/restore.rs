@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use firstcome_api::AfterRestore;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::RestoreSource;
 use firstcome_domain::{Command, Millis};
 use firstcome_raft::{Peer, RestoreError, Target};
+use firstcome_services::after_restore::AfterRestore;
 use firstcome_storage::archive::Archive;
 use firstcome_storage::backup::{Backup, BackupHeader};
 use firstcome_storage::inspect::Inspection;

@@ -1,0 +1,65 @@
+//! What a starting node tells its operator.
+
+use crate::client::DEFAULT_URL;
+use crate::config::Config;
+use crate::config::settings::Settings;
+use crate::output;
+use crate::version::VERSION;
+use std::io::{self, IsTerminal as _};
+use std::net::SocketAddr;
+use std::path::Path;
+
+/// Logs the version, addresses and changed settings, so that the log alone explains the node.
+pub(super) fn announce(
+    config: &Config,
+    api: SocketAddr,
+    peer: Option<SocketAddr>,
+    data_dir: &Path,
+) {
+    let settings = &config.settings;
+    let peer = peer.map_or_else(|| "none".to_owned(), |address| address.to_string());
+    tracing::info!(
+        version = VERSION,
+        cluster = settings.cluster_name(),
+        api = %api,
+        peer,
+        data_dir = %data_dir.display(),
+        "starting"
+    );
+    for shown in config.changed() {
+        tracing::info!(origin = %shown.origin, "setting {} = {}", shown.key, shown.value);
+    }
+    for zone in settings.nodes.iter().map(|node| &node.zone).filter(|zone| !zone.is_empty()) {
+        let inside = settings.nodes.iter().filter(|node| &node.zone == zone).count();
+        if inside * 2 > settings.nodes.len()
+            && settings.own_entry().is_some_and(|e| &e.zone == zone)
+        {
+            tracing::warn!(
+                zone,
+                "this zone holds a majority of the nodes: losing it stops all sales"
+            );
+            break;
+        }
+    }
+}
+
+/// Says where the shop is and, for a development node on a terminal, what to do next.
+pub(super) fn welcome(settings: &Settings, url: &str) {
+    if settings.faces().store {
+        tracing::info!("the shop is at {url}/");
+    }
+    // The commands find the key in the default directory.
+    let is_default = settings.own_entry().is_none() && settings.data_dir() == Path::new("data");
+    if !is_default || settings.is_production() || !io::stderr().is_terminal() {
+        return;
+    }
+    let elsewhere =
+        if url == DEFAULT_URL { String::new() } else { format!("  export FIRSTCOME_URL={url}\n") };
+    output::note(&format!(
+        "\nThe REST API is described at {url}/docs. In another terminal, in this directory:\n\n\
+         {elsewhere}  \
+         firstcome product create --name Lamp --price 15000KRW --stock 100 --no-shipping\n  \
+         firstcome token --role customer     # an access token, for curl\n\n\
+         Ctrl-C stops the node; firstcome serve starts it again with all its data.\n"
+    ));
+}

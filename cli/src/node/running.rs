@@ -1,0 +1,112 @@
+//! A node that serves: what ends it, and its orderly stop.
+//!
+//! Stop: fail `/readyz` and hand over leadership, serve on for `node.stop_grace`, stop the workers,
+//! close the REST port, finish in-flight requests, and close the files.
+
+use crate::config::settings::Settings;
+use crate::exit::{Exit, Stop};
+use anyhow::Context as _;
+use firstcome_raft::Node;
+use firstcome_secrets::keyring::Keyring;
+use std::time::Duration;
+
+use super::listen::Server;
+use super::runtimes::Runtimes;
+use super::signals::Signals;
+use super::{starts, systemd};
+use firstcome_services::Workers;
+
+/// In-flight requests have this long to finish before the node is closed anyway.
+const DRAIN_LIMIT: Duration = Duration::from_secs(12);
+
+/// A removed node answers in-flight requests for this long: one of them may have asked for the removal.
+const LEAVE_LIMIT: Duration = Duration::from_secs(2);
+
+/// The node has this long to hand over leadership, save a checkpoint and close its files, before
+/// the process exits anyway. Together with [`DRAIN_LIMIT`] and `node.stop_grace` less than the 60 s
+/// that `deploy/` gives it before it is killed.
+const CLOSE_LIMIT: Duration = Duration::from_secs(25);
+
+/// The parts of a node that has started.
+pub(super) struct Running {
+    pub(super) node: Node,
+    pub(super) keyring: Keyring,
+    pub(super) server: Server,
+    pub(super) workers: Workers,
+    pub(super) signals: Signals,
+}
+
+impl Running {
+    /// Serves until a signal arrives or a part fails.
+    pub(super) async fn until_stopped(
+        self,
+        settings: &Settings,
+        runtimes: &Runtimes,
+    ) -> anyhow::Result<Exit> {
+        let Self { node, keyring, mut server, mut workers, mut signals } = self;
+        let asked_to_stop = async {
+            signals.next().await;
+            tracing::info!("stopping: finishing in-flight requests");
+            systemd::stopping();
+            starts::forget(&settings.data_dir());
+            node.drain();
+            tokio::time::timeout(settings.stop_grace(), signals.next()).await.is_ok()
+        };
+        tokio::select! {
+            is_asked_twice = asked_to_stop => if is_asked_twice {
+                return Ok(Exit::Done);
+            },
+            wrong = keyring.watch() => {
+                let code = i32::from(Exit::Config.code());
+                tracing::error!(code, "node failed: {wrong}");
+                fail(code)
+            }
+            (code, reason) = node.failed() => {
+                let exit = Exit::of_code(code);
+                if exit == Exit::Removed {
+                    // As somebody asked.
+                    tracing::info!(code, "stopped: {reason}");
+                    server.drain(LEAVE_LIMIT).await;
+                } else {
+                    tracing::error!(code, advice = exit.advice(), "node failed: {reason}");
+                }
+                fail(code)
+            }
+            ended = workers.failed() => return Err(Stop::new(Exit::Bug, ended.to_string()).into()),
+            ended = &mut server.task => {
+                ended.context("the REST server ended")?.context("the REST server ended")?;
+                return Err(Stop::new(Exit::Bug, "the REST server ended by itself").into());
+            }
+            never = systemd::tell(|| keyring.not_ready()) => match never {},
+        }
+        // The next leader goes on with what is under way; a mail or an event is sent again.
+        drop(workers);
+        let stopped_in_order = async {
+            // Even if the server failed or is stuck, the node's files should be closed properly.
+            if !server.drain(DRAIN_LIMIT).await {
+                tracing::warn!("requests did not finish within {DRAIN_LIMIT:?}");
+            }
+            let closing = runtimes.on_raft(async move { node.shutdown().await });
+            tokio::time::timeout(CLOSE_LIMIT, closing).await.map_err(|_| not_closed())?
+        };
+        tokio::select! {
+            stopped = stopped_in_order => stopped?,
+            () = signals.next() => tracing::warn!("second signal: exiting at once"),
+        }
+        Ok(Exit::Done)
+    }
+}
+
+fn not_closed() -> Stop {
+    let message = format!(
+        "the node did not save its last checkpoint and close its files within {CLOSE_LIMIT:?}: \
+         nothing that was confirmed is lost, but the next start has to apply more of the log"
+    );
+    Stop::new(Exit::Temporary, message)
+}
+
+/// Exits with the code of the node's failure; its files are left as after a crash.
+#[expect(clippy::exit, reason = "fail-stop with a code that only the node knows")]
+fn fail(code: i32) -> ! {
+    std::process::exit(code)
+}

@@ -1,0 +1,103 @@
+//! Turns the settings into the parts of a node.
+
+use crate::config::Config;
+use crate::config::settings::{NodeEntry, Settings};
+use crate::exit::Stop;
+use firstcome_api::ApiOptions;
+use firstcome_raft::{Options, Peer};
+use firstcome_secrets::keys::MasterKey;
+use firstcome_services::backup::Backups;
+use firstcome_services::certificate::Certificates;
+use firstcome_services::issuer::Issuers;
+use firstcome_services::mail::Mailer;
+use firstcome_services::payment::Providers;
+use firstcome_services::webhook::WebhookSender;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use super::Launch;
+use firstcome_services::Services;
+
+/// The services, once the files that the settings name have been read.
+pub(super) fn services(settings: &Settings) -> Result<Services, Stop> {
+    let issuers = Issuers::load(&settings.issuers)
+        .map_err(|error| Stop::config(format!("auth.issuers: {}", with_causes(error))))?;
+    let mailer = Mailer::new(&settings.mail(), &settings.data_dir())
+        .map_err(|error| Stop::config(with_causes(error)))?;
+    let payments =
+        Providers::new(settings.payments()).map_err(|error| Stop::config(with_causes(error)))?;
+    let certificates = Certificates::load(settings.peer_certificate(), settings.certificate());
+    Ok(Services {
+        issuers: Arc::new(issuers),
+        mailer: Arc::new(mailer),
+        payments: Arc::new(payments),
+        webhooks: Arc::new(WebhookSender::new(settings.webhook_networks().to_vec())),
+        certificates: Arc::new(certificates.map_err(Stop::config)?),
+        backups: Arc::new(Backups::new(settings.backups()).map_err(Stop::config)?),
+        shedder: Arc::default(),
+    })
+}
+
+fn with_causes(error: impl Into<anyhow::Error>) -> String {
+    format!("{:#}", error.into())
+}
+
+/// The options of the REST API.
+pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) -> ApiOptions {
+    let settings = &config.settings;
+    ApiOptions {
+        commit: env!("FIRSTCOME_COMMIT"),
+        settings: config.changed().map(|it| format!("{} = {}", it.key, it.value)).collect(),
+        slow_request: settings.slow_request(),
+        issuers: Arc::clone(&services.issuers),
+        default_consistency: settings.default_consistency(),
+        noop_route: launch.noop_route,
+        test_clock: launch.test_clock,
+        production: settings.is_production(),
+        certificates: Arc::clone(&services.certificates),
+        max_connections: firstcome_api::fit_file_limit(settings.connections()),
+        max_connections_ip: settings.connections_ip(),
+        limits: settings.limits().clone(),
+        country: settings.country(),
+        cors: settings.cors().clone(),
+        faces: settings.faces(),
+        payments: Arc::clone(&services.payments),
+        webhooks: Arc::clone(&services.webhooks),
+        backups: Arc::clone(&services.backups),
+        shedder: Arc::clone(&services.shedder),
+        mail: settings.mail(),
+        mailer: Some(Arc::clone(&services.mailer)),
+        ..ApiOptions::default()
+    }
+}
+
+/// The options of the Raft node.
+pub(super) fn raft_options(
+    launch: Launch,
+    config: &Config,
+    (api_address, peer_listen): (SocketAddr, Option<SocketAddr>),
+    shared_key: Option<&MasterKey>,
+) -> Options {
+    let settings = &config.settings;
+    let mut options = Options::new(settings.node_name(), settings.data_dir());
+    settings.fill(&mut options);
+    options.clock_offset_ms = launch.clock_offset_ms;
+    options.verify = launch.verify;
+    options.api = settings.own_entry().map_or_else(|| api_address.to_string(), |e| e.api.clone());
+    if let Some(own) = settings.own_entry() {
+        options.peer.clone_from(&own.peer);
+        options.peer_listen = peer_listen;
+        let accepted = shared_key.filter(|_| settings.accepts_master_key());
+        options.peer_keys = accepted.map(MasterKey::peer_keys).unwrap_or_default();
+        options.bootstrap = launch.bootstrap;
+    } else {
+        options.bootstrap = true;
+    }
+    let peer = |node: &NodeEntry| Peer {
+        name: node.name.clone(),
+        api: node.api.clone(),
+        peer: node.peer.clone(),
+    };
+    options.peers = settings.nodes.iter().map(peer).collect();
+    options
+}

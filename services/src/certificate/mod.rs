@@ -1,0 +1,153 @@
+//! The certificates of a node, for clients and for peers, read again when their files change.
+//!
+//! Files that cannot be used change nothing in a running node: one may have been written before the
+//! other. The reason is in the node's report until they can.
+
+mod files;
+
+use std::os::unix::fs::MetadataExt as _;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_raft::{
+    CertificateInfo, CertificateStore, CertificateUsage as Usage, NodeCertificate, TlsReport,
+};
+use parking_lot::{Mutex, RwLock};
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::registry::Registry;
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::ServerConfig;
+
+pub use self::files::{TlsFiles, certificate_validity};
+
+/// How often a node looks whether its files have changed.
+const LOOK_PERIOD: Duration = Duration::from_secs(2);
+
+/// Seconds and nanoseconds of the last change of each file, to compare.
+type ChangedAt = Vec<Option<(i64, i64)>>;
+
+/// The certificates of a node; none by default.
+#[derive(Debug, Default)]
+pub struct Certificates {
+    peers: Option<(TlsFiles, Arc<NodeCertificate>)>,
+    api: Option<(TlsFiles, RwLock<Arc<ServerConfig>>)>,
+    /// As the files were before they were last read. Held while reading.
+    seen: Mutex<ChangedAt>,
+    report: Mutex<TlsReport>,
+}
+
+impl Certificates {
+    /// Whether the node has no certificate.
+    pub fn is_empty(&self) -> bool {
+        self.peers.is_none() && !self.has_api()
+    }
+
+    /// Reads the files for peers and those for clients. The error names the setting that is wrong.
+    pub fn load(peers: Option<TlsFiles>, api: Option<TlsFiles>) -> Result<Self, String> {
+        let seen = Mutex::new(changed_at(peers.iter().chain(&api)));
+        let mut all = Self { seen, ..Self::default() };
+        if let Some(files) = peers {
+            let (own, infos) = files.for_peers()?;
+            all.report.get_mut().certificates.extend(infos);
+            all.peers = Some((files, Arc::new(own)));
+        }
+        if let Some(files) = api {
+            let (config, infos) = files.for_clients()?;
+            all.report.get_mut().certificates.extend(infos);
+            all.api = Some((files, RwLock::new(Arc::new(config))));
+        }
+        Ok(all)
+    }
+
+    /// What peers see, if they do not go by the master key.
+    pub fn of_node(&self) -> Option<Arc<NodeCertificate>> {
+        self.peers.as_ref().map(|(_, own)| Arc::clone(own))
+    }
+
+    /// Whether clients have to use TLS.
+    pub const fn has_api(&self) -> bool {
+        self.api.is_some()
+    }
+
+    /// What speaks TLS with the next client.
+    pub fn acceptor(&self) -> Option<TlsAcceptor> {
+        self.api.as_ref().map(|(_, config)| Arc::clone(&config.read()).into())
+    }
+
+    fn files(&self) -> impl Iterator<Item = &TlsFiles> {
+        self.peers.iter().map(|it| &it.0).chain(self.api.iter().map(|it| &it.0))
+    }
+
+    /// Reads the files again whenever they change, and while they cannot be used: a certificate may
+    /// not be valid yet.
+    pub async fn run(self: Arc<Self>) {
+        loop {
+            tokio::time::sleep(LOOK_PERIOD).await;
+            let all = Arc::clone(&self);
+            let looking = tokio::task::spawn_blocking(move || {
+                let is_changed = changed_at(all.files()) != *all.seen.lock();
+                if is_changed || !all.report().errors.is_empty() {
+                    all.reload();
+                }
+            });
+            drop(looking.await);
+        }
+    }
+
+    /// Adds when each certificate expires.
+    pub fn register_metrics(&self, registry: &mut Registry) {
+        let gauges = Family::<[_; 2], Gauge>::default();
+        for CertificateInfo { usage, fingerprint, expires_at, .. } in self.report().certificates {
+            let labels = [("usage", usage.word().to_owned()), ("fingerprint", fingerprint)];
+            gauges.get_or_create(&labels).set(expires_at.get() / 1000);
+        }
+        let help = "When a certificate that this node shows or trusts expires";
+        registry.register("certificate_expiry_timestamp_seconds", help, gauges);
+    }
+}
+
+impl CertificateStore for Certificates {
+    fn report(&self) -> TlsReport {
+        self.report.lock().clone()
+    }
+
+    fn reload(&self) {
+        let mut seen = self.seen.lock();
+        *seen = changed_at(self.files());
+        let (old, mut new) = (self.report(), TlsReport::default());
+        let mut note = |usages: [Usage; 2], read: Result<Vec<CertificateInfo>, String>| match read {
+            Ok(infos) => new.certificates.extend(infos),
+            Err(error) => {
+                if !old.errors.contains(&error) {
+                    tracing::warn!(error, "a new certificate cannot be used; the old one stays");
+                }
+                new.certificates.extend(usages.into_iter().flat_map(|it| old.of(it)).cloned());
+                new.errors.push(error);
+            }
+        };
+        if let Some((files, current)) = &self.peers {
+            let read = files.for_peers().and_then(|(own, infos)| {
+                current.renew(own).map(|()| infos).map_err(|why| format!("tls.cert: {why}"))
+            });
+            note([Usage::Node, Usage::Ca], read);
+        }
+        if let Some((files, current)) = &self.api {
+            let read = files.for_clients().map(|(config, infos)| {
+                *current.write() = Arc::new(config);
+                infos
+            });
+            note([Usage::Api, Usage::ClientCa], read);
+        }
+        if new.certificates != old.certificates {
+            tracing::info!("new connections use the new certificates");
+        }
+        *self.report.lock() = new;
+    }
+}
+
+fn changed_at<'f>(files: impl Iterator<Item = &'f TlsFiles>) -> ChangedAt {
+    let at = |path: &PathBuf| path.metadata().map(|file| (file.ctime(), file.ctime_nsec())).ok();
+    files.flat_map(|it| it.ca.iter().chain([&it.cert, &it.key])).map(at).collect()
+}

@@ -1,0 +1,170 @@
+//! Replacing keys, while this node leads: the keys of the cluster enter their next state when it is
+//! time, and users move to the current keys, a few at a time.
+//!
+//! What is left to move is in two indexes of the users, so a new leader goes on where the last one
+//! stopped, and moving a user twice changes nothing.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::command::{ClusterKeysStep, RekeyedUser, UsersRekey};
+use firstcome_domain::kernel::row::Index;
+use firstcome_domain::keyring::command::REKEYED_MAX;
+use firstcome_domain::user::User;
+use firstcome_domain::user::row::{UsersByEmailKey, UsersByMaster};
+use firstcome_domain::{Action, Outcome, UserId, View, keyring};
+use firstcome_raft::Node;
+use firstcome_secrets::account::{Opened, email_indexes};
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::{Keys, Ring};
+use firstcome_secrets::seal::DataKey;
+use tokio::time::Instant;
+
+/// How often the leader looks whether there is anything to do.
+const PERIOD: Duration = Duration::from_secs(1);
+/// Between two batches: at most 640 users a second, so that purchases do not notice.
+const PAUSE: Duration = Duration::from_millis(100);
+/// Before users that this node cannot open are tried again.
+const FAILED_PAUSE: Duration = Duration::from_mins(1);
+
+/// The place of a user in an index by keys.
+type Place = (u32, UserId);
+
+const START: Place = (0, UserId::new(0));
+
+/// Replaces keys while its node leads.
+pub struct KeyRotation {
+    node: Node,
+    keyring: Keyring,
+    keys: Arc<Keys>,
+}
+
+impl std::fmt::Debug for KeyRotation {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("KeyRotation")
+    }
+}
+
+/// One pass over the users that are left to move: first by the master key, then by the key for e-mail
+/// addresses. It goes on behind those that cannot be opened, so that they hold up no others.
+struct Pass {
+    by_email: bool,
+    from: Place,
+    moved: usize,
+    failed: usize,
+    /// When it begins.
+    at: Instant,
+}
+
+impl Pass {
+    fn after(pause: Duration) -> Self {
+        Self { by_email: false, from: START, moved: 0, failed: 0, at: Instant::now() + pause }
+    }
+}
+
+impl KeyRotation {
+    /// For a node with these keys.
+    pub fn new(node: Node, keys: &Keys) -> Self {
+        let keyring = Keyring::new(node.clone(), keys);
+        Self { node, keys: keyring.keys(), keyring }
+    }
+
+    /// Runs for as long as the node does. Never returns.
+    pub async fn run(&self) {
+        let mut pass = Pass::after(Duration::ZERO);
+        loop {
+            let mut pause = PERIOD;
+            if self.node.leads() && matches!(self.keyring.follow(), Ok(true)) {
+                self.step_keys().await;
+                if pass.at <= Instant::now() && self.move_users(&mut pass).await {
+                    pause = PAUSE;
+                }
+            }
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    /// Lets the keys of the cluster enter their next state, if it is time for one of them.
+    async fn step_keys(&self) {
+        let now = self.node.log_time();
+        let row = self.node.read(|rows| rows.get::<keyring::Keyring>(()));
+        if matches!(row, Ok(Some(row)) if row.is_due(now)) {
+            self.propose(Action::ClusterKeysStep(ClusterKeysStep)).await;
+        }
+    }
+
+    /// Moves the next users; answers whether there may be more.
+    async fn move_users(&self, pass: &mut Pass) -> bool {
+        let Some(ring) = self.keys.ring() else { return false };
+        let found = self.node.read(|rows| {
+            if pass.by_email {
+                outdated::<UsersByEmailKey>(rows, ring.own.email.active.0, pass.from)
+            } else {
+                outdated::<UsersByMaster>(rows, ring.active, pass.from)
+            }
+        });
+        let Ok(found) = found else { return false };
+        let Some((key, user)) = found.last().copied() else {
+            if !pass.by_email {
+                (pass.by_email, pass.from) = (true, START);
+                return true;
+            }
+            let Pass { moved, failed, .. } = *pass;
+            if moved + failed > 0 {
+                tracing::info!(moved, failed, "users were moved to the current keys");
+            }
+            *pass = Pass::after(if failed > 0 { FAILED_PAUSE } else { PERIOD });
+            return false;
+        };
+        let users: Vec<_> =
+            found.iter().filter_map(|(_, user)| self.rekeyed(&ring, *user)).collect();
+        pass.from = (key, UserId::new(user.get().saturating_add(1)));
+        pass.failed += found.len() - users.len();
+        let moved = users.len();
+        if moved > 0 && self.propose(Action::UsersRekey(UsersRekey { users })).await {
+            pass.moved += moved;
+        }
+        true
+    }
+
+    /// What of a user depends on keys, made with the current ones. `None` if this node lacks the
+    /// version of the master key that wraps their own, or they are gone.
+    fn rekeyed(&self, ring: &Ring, id: UserId) -> Option<RekeyedUser> {
+        let user = self.node.read(|rows| rows.get::<User>(id)).ok()??;
+        let key = DataKey::of(&self.keys, Some(&user)).ok()??;
+        let email = match Opened::of(&self.keys, &user).ok()? {
+            Some(opened) => Some(email_indexes(&ring.own, &opened.email().ok()?).next()?),
+            None => None,
+        };
+        let data_key = key.wrapped_again(&self.keys)?;
+        Some(RekeyedUser { user: id, if_version: user.row.version, data_key, email })
+    }
+
+    /// Proposes as the node; answers whether it was done.
+    async fn propose(&self, action: Action) -> bool {
+        match self.keyring.propose(action).await {
+            Ok(reply) => matches!(reply.outcome, Outcome::Done(_)),
+            Err(failure) => {
+                tracing::debug!(%failure, "keys were not replaced");
+                false
+            }
+        }
+    }
+}
+
+/// Users that depend on other keys than the current one, from a place on.
+fn outdated<I: Index<Key = Place>>(rows: &impl View, current: u32, from: Place) -> Vec<Place> {
+    let before = (current.saturating_sub(1), UserId::new(u128::MAX));
+    let behind = (current.saturating_add(1), UserId::new(0));
+    let mut found =
+        if from <= before { rows.scan::<I>(from, before, REKEYED_MAX) } else { Vec::new() };
+    let left = REKEYED_MAX - found.len();
+    if left > 0 {
+        let last = (u32::MAX, UserId::new(u128::MAX));
+        found.extend(rows.scan::<I>(from.max(behind), last, left));
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,31 @@
+//! What talks to the outside or runs by itself.
+//!
+//! Each service is a module with its settings, its client, and the worker that drives it.
+//! [`Services::start`] lists the workers, and [`Workers`] stops them as one. Mail, payments and
+//! webhooks follow the outbox pattern: a rule writes what is to be done into the log, the leader's
+//! worker does it and proposes the result, and the next leader continues from the rows.
+//!
+//! [`application`] holds the hooks that Raft calls, and [`outbound`] the HTTP client that the
+//! services share.
+//!
+//! Not here: routes, or rules of the shop.
+
+pub mod after_restore;
+pub mod alarm;
+pub mod application;
+mod audit_head;
+pub mod backup;
+pub mod certificate;
+pub mod issuer;
+pub mod key_rotation;
+pub mod load_shedding;
+pub mod mail;
+pub mod order_archive;
+pub mod outbound;
+pub mod payment;
+mod start;
+pub mod webhook;
+mod workers;
+
+pub use start::Services;
+pub use workers::{WorkerEnded, Workers};

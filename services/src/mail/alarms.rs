@@ -1,0 +1,44 @@
+//! What the rows say about mail that does not leave.
+//!
+//! Only the leader talks to the mail server, but it records what stops it in the rows of the mails.
+//! So every node raises the same alarms without asking another.
+
+use std::sync::Arc;
+
+use firstcome_domain::effect::{Effect, Hold, Priority};
+use firstcome_domain::{Millis, View as _};
+use firstcome_storage::query::ReadView;
+
+/// How long a code may wait, and a server be away, before it is an alarm.
+const PATIENCE_MS: i64 = 60_000;
+/// Held mails of one priority that are looked at.
+const HELD_MAX: usize = 32;
+
+/// Why all mail is held, if it is.
+pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
+    let mut held = Priority::ALL.into_iter().flat_map(|priority| held_mails(rows, priority));
+    held.find_map(|mail| {
+        let code = mail.last_code.as_ref()?;
+        match mail.hold()? {
+            Hold::Account => Some(format!("the mail server refuses the shop's mail: {code}")),
+            Hold::Server => (now > mail.row.created.now.plus(PATIENCE_MS))
+                .then(|| format!("mail cannot be handed over: {code}")),
+        }
+    })
+}
+
+/// How long urgent mail has waited, if that is too long. A mail that the server put off because of its
+/// recipient counts from its next attempt, so a mistyped address raises no alarm.
+pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
+    let first = rows.due_mails(Priority::Urgent, false, now, 1).pop();
+    let first = first.and_then(|id| rows.get::<Effect>(id)).map(|mail| mail.next_at);
+    let held = held_mails(rows, Priority::Urgent).map(|mail| mail.row.created.now);
+    let waited_ms = now.get().saturating_sub(held.chain(first).min()?.get());
+    (waited_ms > PATIENCE_MS)
+        .then(|| format!("a code or a waitlist mail has waited for {} s", waited_ms / 1000))
+}
+
+fn held_mails(rows: &ReadView, priority: Priority) -> impl Iterator<Item = Arc<Effect>> {
+    let ids = rows.due_mails(priority, true, Millis::MAX, HELD_MAX);
+    ids.into_iter().filter_map(|id| rows.get::<Effect>(id))
+}

@@ -1,0 +1,219 @@
+//! Why a mail was not sent.
+
+use std::fmt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use firstcome_domain::effect::Hold;
+use firstcome_secrets::keys::KeyError;
+
+use crate::outbound::breaker::Verdict;
+
+/// The code of a mail that the server has got whole, but has not answered.
+const UNCONFIRMED: &str = "smtp_unconfirmed";
+
+/// What a failure is about.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum About {
+    /// This mail alone: others may well get through.
+    Mail,
+    /// The server, or the way to it.
+    Server,
+    /// A setting, or an account at the server.
+    Setup,
+}
+
+/// Why a mail was not sent. It never holds the recipient or a value of the letter, and nothing of
+/// what a server said but numbers, because servers repeat addresses.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct MailError {
+    /// Stable, for people and programs.
+    pub code: &'static str,
+    /// It will never succeed.
+    pub(crate) permanent: bool,
+    pub about: About,
+    /// When to try again, if the attempt does not count.
+    pub retry_in: Option<Duration>,
+    /// Fewer connections may help.
+    pub(super) is_overload: bool,
+    scope: Scope,
+    /// The reply of the server.
+    reply: Option<u16>,
+    /// What the operating system or the TLS library said.
+    detail: Option<String>,
+}
+
+/// What an error that seems to concern all mail means if other mails get through.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Scope {
+    /// Nothing: the server did not know the mail yet.
+    Connection,
+    /// This mail is put off.
+    DelaysOne,
+    /// This mail is refused.
+    FailsOne,
+}
+
+impl MailError {
+    const fn new(about: About, code: &'static str) -> Self {
+        Self {
+            code,
+            permanent: false,
+            about,
+            retry_in: None,
+            is_overload: false,
+            scope: Scope::Connection,
+            reply: None,
+            detail: None,
+        }
+    }
+
+    /// The server or the way to it failed.
+    pub(super) const fn server(code: &'static str) -> Self {
+        Self::new(About::Server, code)
+    }
+
+    /// The server has too much to do.
+    pub(super) fn busy() -> Self {
+        Self { is_overload: true, ..Self::server("smtp_busy") }
+    }
+
+    /// The server has the whole mail, and did not say whether it takes it.
+    pub(super) const fn unconfirmed() -> Self {
+        Self::server(UNCONFIRMED)
+    }
+
+    /// Somebody has to change something first.
+    pub(super) const fn setup(code: &'static str) -> Self {
+        Self::new(About::Setup, code)
+    }
+
+    /// This mail was not taken this time.
+    pub(super) const fn delayed(code: &'static str) -> Self {
+        Self::new(About::Mail, code)
+    }
+
+    /// This mail will never be taken.
+    pub(super) fn refused(code: &'static str) -> Self {
+        Self { permanent: true, ..Self::new(About::Mail, code) }
+    }
+
+    /// No attempt was made.
+    pub(super) fn breaker_open(retry_in: Duration) -> Self {
+        Self { retry_in: Some(retry_in), ..Self::server("breaker_open") }
+    }
+
+    /// It happened while connecting, where a server at its limit may just hang up or stay silent.
+    pub(super) fn in_greeting(self) -> Self {
+        Self { is_overload: self.about == About::Server, ..self }
+    }
+
+    /// It happened once the server knew something of the mail.
+    pub(super) fn in_transaction(self) -> Self {
+        if self.scope == Scope::Connection {
+            Self { scope: Scope::DelaysOne, ..self }
+        } else {
+            self
+        }
+    }
+
+    /// Says whether the mail has failed for good, should the error concern no other.
+    pub(super) fn final_for_one_mail(self, is_final: bool) -> Self {
+        Self { scope: if is_final { Scope::FailsOne } else { Scope::DelaysOne }, ..self }
+    }
+
+    /// The same error if it turns out to concern this mail alone; `None` if it cannot.
+    pub(super) fn of_one_mail(&self) -> Option<Self> {
+        let alone = match self.scope {
+            _ if !self.is_hold() => return None,
+            Scope::Connection => return None,
+            Scope::DelaysOne => Self::delayed("smtp_temporary"),
+            Scope::FailsOne => Self::refused("smtp_refused"),
+        };
+        Some(Self { reply: self.reply, ..alone })
+    }
+
+    /// Whether the mail waits for the server or the account, without running out of time.
+    pub(crate) fn is_hold(&self) -> bool {
+        Hold::of(self.code).is_some()
+    }
+
+    /// Whether the server closed the connection, or said that it would.
+    pub(super) fn is_closing(&self) -> bool {
+        self.reply == Some(421) || self.code == "smtp_broken"
+    }
+
+    /// Whether another attempt may be a second copy.
+    pub(crate) fn may_have_arrived(&self) -> bool {
+        self.code == UNCONFIRMED
+    }
+
+    pub(super) fn with_reply(self, reply: u16) -> Self {
+        Self { reply: Some(reply), ..self }
+    }
+
+    pub(super) fn with_detail(self, error: &std::io::Error) -> Self {
+        Self { detail: Some(error.to_string()), ..self }
+    }
+
+    /// What it says about the transport.
+    pub(super) const fn verdict(&self) -> Verdict {
+        match self.about {
+            About::Mail => Verdict::Works,
+            About::Server => Verdict::Failed,
+            About::Setup => Verdict::Misconfigured,
+        }
+    }
+}
+
+impl fmt::Display for MailError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.code)?;
+        if let Some(reply) = self.reply {
+            write!(f, ", reply {reply}")?;
+        }
+        if let Some(detail) = &self.detail {
+            write!(f, ": {detail}")?;
+        }
+        Ok(())
+    }
+}
+
+impl std::error::Error for MailError {}
+
+/// Why a node cannot send mail with its settings.
+#[derive(Debug, thiserror::Error)]
+pub enum MailSetupError {
+    /// Two settings do not fit together.
+    #[error("{key}: {what}")]
+    Contradiction {
+        /// The one to look at.
+        key: &'static str,
+        /// Why.
+        what: String,
+    },
+    /// There is no password, or others can read it as well.
+    #[error("mail.smtp.password_file cannot be used")]
+    Password(#[source] KeyError),
+    /// The file holds no password.
+    #[error("mail.smtp.password_file: {path} must hold the password on one line")]
+    NoPassword {
+        /// Which file.
+        path: PathBuf,
+    },
+    /// The authorities cannot be read.
+    #[error("mail.smtp.ca_file: cannot read {path}")]
+    Authorities {
+        /// Which file.
+        path: PathBuf,
+        /// Why not.
+        #[source]
+        source: std::io::Error,
+    },
+    /// There are no authorities to check the server against.
+    #[error(
+        "mail.smtp.ca_file: {0} has no certificates in PEM form; without this setting, those of the \
+         package ca-certificates count"
+    )]
+    NoAuthorities(String),
+}

@@ -1,0 +1,249 @@
+//! The outbox: the leader sends mail, the most urgent first, and reports the results.
+//!
+//! The queue is an index over the rows. Only mails that are being sent or reported are held here,
+//! however many wait.
+//!
+//! A mail may go out twice: when the leader changes, or dies, between sending and reporting. Both
+//! copies have the same `Message-ID`. No request waits for any of this.
+
+mod compose;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::command::{Attempt, EffectReport};
+use firstcome_domain::effect::{Effect, Lane, Priority};
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::{Action, Actor, Command, EffectId, Outcome, View as _};
+use firstcome_raft::Node;
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::Keys;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use tokio::time::{Instant, sleep};
+
+use self::compose::Unmade;
+use crate::after_restore::runs_effects;
+use crate::mail::{Capacity, MailError, Mailer};
+use crate::outbound::breaker::wait_ms;
+
+/// How often the leader looks for new mail, unless an attempt ends sooner.
+const PERIOD: Duration = Duration::from_millis(250);
+/// No more is sent while this many results are not recorded: the next leader would send them again.
+const UNSETTLED_MAX: usize = 128;
+/// How long a mail waits after an attempt that does not count.
+const REQUEUE_WAIT: Duration = Duration::from_millis(500);
+/// How long a held mail waits. The mailer's breaker decides when it is really tried.
+const HELD_WAIT_MS: i64 = 1_000;
+/// How long a parked mail waits at most: longer than the breaker pauses, so that others get a turn.
+const PARKED_TIME: Duration = Duration::from_secs(25);
+/// The longest wait between two attempts at an urgent mail, and at recording a result.
+const SHORT_WAIT_MAX_MS: i64 = 30_000;
+/// How long a report may take from its proposal until this node has applied it.
+const REPORT_TIME: Duration = Duration::from_mins(1);
+
+/// Sends mail while its node leads.
+pub struct MailWorker {
+    node: Node,
+    keyring: Keyring,
+    keys: Arc<Keys>,
+    mailer: Arc<Mailer>,
+}
+
+impl std::fmt::Debug for MailWorker {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("MailWorker")
+    }
+}
+
+/// What follows an attempt.
+enum Next {
+    /// The cluster records it.
+    Report(Attempt),
+    /// It does not count: the mail keeps its place, and is passed over for a moment.
+    Requeue,
+    /// The same until the hold ends, or for [`PARKED_TIME`].
+    Park,
+}
+
+impl MailWorker {
+    /// The outbox of a node with these keys.
+    pub fn new(node: Node, keys: &Keys, mailer: Arc<Mailer>) -> Self {
+        let keyring = Keyring::new(node.clone(), keys);
+        Self { node, keys: keyring.keys(), keyring, mailer }
+    }
+
+    /// Sends mail for as long as the node runs. Never returns.
+    pub async fn run(&self) {
+        // A mail is taken from the start of its attempt until the rows show the result.
+        let mut taken = BTreeSet::new();
+        let (mut sending, mut settling) = (FuturesUnordered::new(), FuturesUnordered::new());
+        loop {
+            if !runs_effects(&self.node) {
+                // The server may count them against the connections of the next leader.
+                self.mailer.close_idle(Duration::ZERO);
+            } else if settling.len() < UNSETTLED_MAX && matches!(self.keyring.follow(), Ok(true)) {
+                for effect in self.due(&taken, sending.len()) {
+                    taken.insert(effect.id);
+                    sending.push(async move { (self.attempt(&effect).await, effect) });
+                }
+            }
+            tokio::select! {
+                biased;
+                Some(id) = settling.next() => drop(taken.remove(&id)),
+                Some((next, effect)) = sending.next() => settling.push(self.settle(effect, next)),
+                () = self.node.pause(PERIOD, |rows| rows.has_effects(Lane::Mail)) => {
+                    self.mailer.close_idle(Mailer::IDLE_TIME);
+                }
+            }
+        }
+    }
+
+    /// The mails to begin now, beside the `in_flight` that are being sent.
+    fn due(&self, taken: &BTreeSet<EffectId>, in_flight: usize) -> Vec<Arc<Effect>> {
+        use Priority::{Normal, Urgent};
+        // Queues in their order: priority, whether held, and how many may be in flight with theirs.
+        let queues = match self.mailer.capacity() {
+            Capacity::Held => return Vec::new(),
+            // A mail that was not refused yet tells best whether the server refuses all.
+            Capacity::Probe => {
+                let one = in_flight + 1;
+                [
+                    (Urgent, false, one),
+                    (Normal, false, one),
+                    (Urgent, true, one),
+                    (Normal, true, one),
+                ]
+            }
+            Capacity::Connections(all) => {
+                // Slow notices must leave a connection for the next code.
+                let most = if all > 2 { all - 1 } else { all };
+                [
+                    (Urgent, true, all),
+                    (Urgent, false, all),
+                    (Normal, true, most),
+                    (Normal, false, most),
+                ]
+            }
+        };
+        let now = self.node.log_time();
+        let due = self.node.read(|rows| {
+            let mut due = Vec::new();
+            for (priority, is_held, limit) in queues {
+                let room = limit.saturating_sub(in_flight + due.len());
+                if room > 0 {
+                    let ids = rows.due_mails(priority, is_held, now, taken.len() + room);
+                    let free = ids.into_iter().filter(|id| !taken.contains(id)).take(room);
+                    due.extend(free.filter_map(|id| rows.get::<Effect>(id)));
+                }
+            }
+            due
+        });
+        due.unwrap_or_default()
+    }
+
+    async fn attempt(&self, effect: &Effect) -> Next {
+        let letter = match self.letter(effect) {
+            Ok(letter) => letter,
+            Err(Unmade::Failed(code)) => return failed(code),
+            Err(Unmade::KeyMissing) => return retry("key_missing", backoff_ms(effect)),
+            Err(Unmade::Unread) => return Next::Requeue,
+        };
+        match self.mailer.send(&effect.id.to_string(), &letter).await {
+            Ok(()) => Next::Report(Attempt::Done),
+            Err(error) => self.after_error(effect, &error),
+        }
+    }
+
+    fn after_error(&self, effect: &Effect, error: &MailError) -> Next {
+        // A failure that is not this mail's fault is recorded only once it holds all mail.
+        if error.retry_in.is_some() || error.is_hold() && !self.is_held() {
+            tracing::debug!(effect = %effect.id, "a mail is put back: {error}");
+            return Next::Requeue;
+        }
+        tracing::warn!(effect = %effect.id, attempts = effect.attempts, "a mail was not sent: {error}");
+        if error.permanent {
+            failed(error.code)
+        } else if error.may_have_arrived() {
+            retry(error.code, wait_ms(effect.attempts))
+        } else if !error.is_hold() {
+            retry(error.code, backoff_ms(effect))
+        } else if self.would_be_given_up(effect) {
+            Next::Park
+        } else {
+            retry(error.code, HELD_WAIT_MS)
+        }
+    }
+
+    fn is_held(&self) -> bool {
+        !matches!(self.mailer.capacity(), Capacity::Connections(_))
+    }
+
+    /// Below feature level 2, any report of a failure gives up a mail whose time is over.
+    fn would_be_given_up(&self, effect: &Effect) -> bool {
+        let reported_by = self.node.log_time().plus(SHORT_WAIT_MAX_MS);
+        effect.give_up_at <= reported_by
+            && !self.node.read(|rows| rows.level() >= Level::SECOND).unwrap_or(false)
+    }
+
+    /// Ends when the mail may be taken again.
+    async fn settle(&self, effect: Arc<Effect>, next: Next) -> EffectId {
+        match next {
+            Next::Requeue => sleep(REQUEUE_WAIT).await,
+            Next::Park => {
+                let until = Instant::now() + PARKED_TIME;
+                while self.is_held() && Instant::now() < until {
+                    sleep(REQUEUE_WAIT).await;
+                }
+            }
+            Next::Report(attempt) => {
+                self.record(EffectReport { id: effect.id, attempts: effect.attempts, attempt })
+                    .await;
+            }
+        }
+        effect.id
+    }
+
+    /// Reports until the rows show this attempt, or one of another leader. Only the report is repeated:
+    /// otherwise a mail would go out again and again while the cluster takes no writes.
+    async fn record(&self, report: EffectReport) {
+        let (id, attempts) = (report.id, report.attempts);
+        let action = Action::EffectReport(report);
+        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+        let mut failures = 0;
+        while let Err(why) = self.propose(&command).await {
+            tracing::warn!(effect = %id, why, "an attempt was not reported");
+            let wait = wait_ms(failures).min(SHORT_WAIT_MAX_MS);
+            sleep(Duration::from_millis(wait.unsigned_abs())).await;
+            failures = failures.saturating_add(1);
+            let row = self.node.read(|rows| rows.get::<Effect>(id)).ok().flatten();
+            if row.is_none_or(|row| row.attempts != attempts) {
+                return;
+            }
+        }
+    }
+
+    async fn propose(&self, command: &Command) -> Result<(), String> {
+        let reply = self.node.propose(command).await.map_err(|failure| failure.to_string())?;
+        if let Outcome::Refused(refusal) = &reply.outcome {
+            return Err(refusal.code().to_owned());
+        }
+        let applied = self.node.wait_applied(reply.decided.revision, REPORT_TIME).await;
+        applied.map_err(|failure| failure.to_string())
+    }
+}
+
+fn failed(code: &str) -> Next {
+    Next::Report(Attempt::Failed { code: code.to_owned() })
+}
+
+fn retry(code: &str, wait_ms: i64) -> Next {
+    Next::Report(Attempt::Retry { wait_ms, code: code.to_owned() })
+}
+
+/// How long a mail waits that was put off for a reason of its own.
+fn backoff_ms(effect: &Effect) -> i64 {
+    let wait = wait_ms(effect.attempts);
+    if effect.priority() == Some(Priority::Urgent) { wait.min(SHORT_WAIT_MAX_MS) } else { wait }
+}

@@ -1,0 +1,95 @@
+//! Moves old orders and ledger rows to the order archive while this node leads, and reads them back.
+//!
+//! A step keeps nothing that matters in memory. If it is cut short, the rows are still there, and
+//! the next leader finds them again.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::order::Order;
+use firstcome_domain::order_archive::select::Search;
+use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, Contents, FileId};
+use firstcome_domain::{Action, Actor, Command, OrderId, Outcome, Refusal, View as _};
+use firstcome_raft::{Failure, Node};
+
+use crate::after_restore::runs_effects;
+
+/// How often the leader looks for something to archive.
+const PERIOD: Duration = Duration::from_secs(1);
+/// Between two files, to leave most of the time to purchases.
+const PAUSE: Duration = Duration::from_millis(200);
+/// After a step has failed.
+const RETRY_PAUSE: Duration = Duration::from_secs(5);
+
+/// Why a step removed nothing.
+#[derive(Debug, thiserror::Error)]
+enum StepError {
+    #[error("the leader or a majority could not store the file: check their disks and logs")]
+    NotStored,
+    #[error("rows or settings changed in the meantime: {0:?}")]
+    Refused(Refusal),
+    #[error(transparent)]
+    Node(#[from] Failure),
+}
+
+/// Archives for as long as the node runs, but not while a restore awaits its operator.
+pub async fn archive_orders(node: Node) {
+    let mut search = Search::default();
+    loop {
+        let mut ahead = search;
+        let stepped = if runs_effects(&node) { step(&node, &mut ahead).await } else { Ok(false) };
+        let pause = match stepped {
+            Ok(has_more) => {
+                search = ahead;
+                if has_more { PAUSE } else { PERIOD }
+            }
+            Err(error) => {
+                tracing::warn!(%error, "old orders were not archived; trying again");
+                RETRY_PAUSE
+            }
+        };
+        tokio::time::sleep(pause).await;
+    }
+}
+
+/// Archives at most one file, and says whether there may be more.
+async fn step(node: &Node, search: &mut Search) -> Result<bool, StepError> {
+    let now = node.log_time();
+    let (contents, last) = node.read(|rows| (search.step(rows, now), rows.last_archive_file()))?;
+    if contents.is_empty() {
+        return Ok(!search.is_done());
+    }
+    let number = last.map_or(1, |file| file.id.number + 1);
+    let file =
+        node.store_archive_file(number, contents.clone()).await.ok_or(StepError::NotStored)?;
+    let action = Action::ArchiveCommit(contents.commit(file));
+    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+    match node.propose(command).await?.outcome {
+        Outcome::Done(_) => Ok(true),
+        Outcome::Refused(refusal) => Err(StepError::Refused(refusal)),
+    }
+}
+
+/// Why archived rows cannot be read here.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadError {
+    /// The number of a file that this node lacks.
+    #[error("file {0} of the order archive is missing or damaged on this node")]
+    Missing(u64),
+    /// The node cannot be read.
+    #[error(transparent)]
+    Node(#[from] Failure),
+}
+
+/// The rows of a file.
+pub async fn read_file(node: &Node, id: FileId) -> Result<Contents, ReadError> {
+    node.read_archive_file(id).await.ok_or(ReadError::Missing(id.number))
+}
+
+/// An order and the number of its file; `None` unless it is archived.
+pub async fn read_order(node: &Node, id: OrderId) -> Result<Option<(Arc<Order>, u64)>, ReadError> {
+    let file = node.read(|rows| rows.get::<ArchiveFile>(rows.get::<ArchivedOrder>(id)?.file))?;
+    let Some(file) = file else { return Ok(None) };
+    let orders = read_file(node, file.id).await?.orders;
+    Ok(orders.into_iter().find(|order| order.id == id).map(|order| (order, file.id.number)))
+}

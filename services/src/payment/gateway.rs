@@ -1,0 +1,265 @@
+//! What every payment provider can be asked, and what it may answer.
+//!
+//! A gateway translates; it decides nothing and keeps no state. Every call may be repeated, by this
+//! node or by the next leader, and must then move no money a second time.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Range;
+use std::time::Duration;
+
+use firstcome_domain::Millis;
+use firstcome_domain::effect::Effect;
+use firstcome_domain::id::PaymentId;
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::facts::{Charge, RefundEntry, RefundStatus, Unpayable};
+use firstcome_domain::value::{Currency, Money};
+use futures_util::future::{BoxFuture, ready};
+use http::HeaderMap;
+use zeroize::Zeroizing;
+
+use super::limiter::Permit;
+use super::news::{Claim, News};
+
+/// What a provider said, or why it said nothing that counts.
+pub(super) type Response<'a, T> = BoxFuture<'a, Result<T, CallError>>;
+
+/// A payment provider, as one shop uses it.
+pub(super) trait Gateway: Send + Sync {
+    /// Why it would refuse this total, as far as its documents say.
+    fn refusal(&self, _total: Money) -> Option<Unpayable> {
+        None
+    }
+
+    /// What the buyer's browser needs to pay.
+    fn checkout(&self, order: &Order) -> Option<Checkout<'_>>;
+
+    /// Whether a callback comes from it, as far as it signs them.
+    fn is_authentic(&self, _: &HeaderMap, _body: &[u8], _now: Millis) -> bool {
+        true
+    }
+
+    /// What a callback says about a payment, if anything.
+    fn news(&self, body: &[u8]) -> Option<News>;
+
+    /// Creates its object for a payment, if it is one that needs it before the buyer can pay.
+    fn create<'a>(&'a self, _: &'a Request<'a>, _email: Option<&'a str>) -> Response<'a, Created> {
+        Box::pin(ready(Err(CallError::refused("not_supported"))))
+    }
+
+    /// Takes the money of the current attempt.
+    fn confirm<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Progress>;
+
+    /// Reads everything that it has of a payment.
+    fn inspect<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Statement>;
+
+    /// Releases money that it set aside. Returns the charge if the money was taken after all.
+    fn void<'a>(&'a self, _: &'a Request<'a>) -> Response<'a, Option<Charge>> {
+        Box::pin(ready(Ok(None)))
+    }
+
+    /// Makes a refund of the charge with this name, unless it has it already.
+    fn refund<'a>(
+        &'a self,
+        request: &'a Request<'a>,
+        name: &'a str,
+        refund: &'a RefundEntry,
+    ) -> Response<'a, Refunded>;
+
+    /// Lists the payments of ours whose money moved in a period, by its names for them.
+    fn list<'a>(&'a self, _: &'a Permit<'a>, _: Range<Millis>) -> Response<'a, Listing> {
+        Box::pin(ready(Ok(Listing::new())))
+    }
+
+    /// Reads one of those; `None` if it took no money for us under that name.
+    fn booked<'a>(&'a self, _: &'a Permit<'a>, _name: &'a str) -> Response<'a, Option<Booked>> {
+        Box::pin(ready(Ok(None)))
+    }
+}
+
+/// One call about the payment of an order.
+pub(super) struct Request<'a> {
+    pub(super) order: &'a Order,
+    pub(super) effect: &'a Effect,
+    pub(super) permit: &'a Permit<'a>,
+    pub(super) now: Millis,
+    /// Whether the order holds its units for long enough, at the moment that it is asked.
+    pub(super) may_take_money: Box<dyn Fn() -> bool + Send + Sync + 'a>,
+}
+
+/// The code of a confirmation that was answered and took no money.
+pub(super) const NOT_EXECUTED: &str = "not_executed";
+/// The code of an attempt that the provider dropped because no confirmation came in time.
+pub(super) const TIMED_OUT: &str = "authentication_expired";
+/// The code of a refund that was refused at level 1.
+pub(super) const REFUND_REFUSED: &str = "refund_refused";
+
+impl Request<'_> {
+    /// The idempotency key of the current attempt to pay.
+    pub(super) fn attempt_key(&self) -> String {
+        self.key(format!("{}:{}", self.order.payment_id(), self.order.payment.attempt))
+    }
+
+    /// The idempotency key of a refund.
+    pub(super) fn refund_key(&self, refund: &RefundEntry) -> String {
+        self.key(refund.id.to_string())
+    }
+
+    /// A key stays the same while a request with it may be running. Providers replay failures too, so
+    /// it changes once one was answered.
+    fn key(&self, key: String) -> String {
+        match self.effect.last_code.as_deref() {
+            Some("server_error" | "temporary_error" | NOT_EXECUTED | REFUND_REFUSED) => {
+                format!("{key}:{}", self.effect.attempts)
+            }
+            _ => key,
+        }
+    }
+
+    /// How much of a refund the provider still has to be asked for, given what it has.
+    pub(super) fn left_of(&self, refund: &RefundEntry, charge: &Charge) -> i64 {
+        // Level 1 has one id for every try at a capture.
+        let has_own_id = self.order.payment.extra.refunds.iter().any(|it| it.id == refund.id);
+        let mut ours = charge.refunds.iter().filter(|it| it.id == Some(refund.id));
+        let is_made = ours.any(|it| has_own_id || it.status != RefundStatus::Failed);
+        if is_made { 0 } else { refund.amount.min(charge.kept()) }
+    }
+}
+
+/// What the buyer's browser needs to pay.
+pub struct Checkout<'g> {
+    /// The public key of the shop.
+    pub client_key: &'g str,
+    /// What the provider is to call the next attempt, if the browser tells it.
+    pub order_id: Option<String>,
+    /// Its form refuses to open with a longer e-mail address.
+    pub email_chars_max: usize,
+}
+
+/// The result of creating an object for a payment.
+pub(super) enum Created {
+    Object {
+        /// What the provider calls it.
+        reference: String,
+        /// What the buyer's browser needs; nobody else may see it.
+        client_secret: Zeroizing<String>,
+    },
+    Refused(Unpayable),
+}
+
+/// How far the current attempt is at the provider.
+#[derive(PartialEq, Debug)]
+pub(super) enum Progress {
+    /// The money was taken.
+    Captured(Charge),
+    /// The provider says that it was not, and will not be.
+    Declined { code: String, is_final: bool },
+    /// The buyer has done their part, and the money is not taken yet.
+    Authorized,
+    /// The provider is at work, or its answer does not say.
+    Processing,
+    /// The provider knows nothing of the attempt.
+    Absent,
+}
+
+impl Progress {
+    pub(super) fn declined(code: &str, is_final: bool) -> Self {
+        Self::Declined { code: code.to_owned(), is_final }
+    }
+}
+
+/// Everything that a provider has of a payment.
+pub(super) struct Statement {
+    pub(super) charges: Vec<Charge>,
+    pub(super) attempt: Progress,
+    /// Whether an attempt may still take money without another call of ours.
+    pub(super) is_open: bool,
+}
+
+/// The result of asking for a refund.
+pub(super) enum Refunded {
+    /// The charge with its refunds as they are now.
+    Charge(Charge),
+    /// The provider's reason not to make it.
+    Refused(String),
+}
+
+/// A charge in a provider's transaction list.
+pub(super) struct Listed {
+    pub(super) payment: PaymentId,
+    /// What was taken, less what went back; `None` if the list does not say.
+    pub(super) kept: Option<Money>,
+    /// What else the list says of it.
+    pub(super) claims: Vec<Claim>,
+}
+
+/// Listed charges, by what the provider calls them.
+pub(super) type Listing = BTreeMap<String, Listed>;
+
+/// A charge in full.
+pub(super) struct Booked {
+    pub(super) currency: Currency,
+    pub(super) charge: Charge,
+}
+
+/// Why a provider said nothing that counts.
+#[derive(Clone, PartialEq, Debug)]
+pub(super) struct CallError {
+    /// Stable, for people and programs; never what the provider wrote.
+    pub(super) code: &'static str,
+    pub(super) kind: Failure,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Failure {
+    /// The request did not get there: it can be repeated.
+    NotSent,
+    /// Nobody knows whether the provider acted on it.
+    Unknown,
+    /// The provider wants to be asked later.
+    Busy(Option<Duration>),
+    /// The provider works, and said no to something that has to be done: staff have to look.
+    Refused,
+    /// Somebody has to change a setting first.
+    Misconfigured,
+}
+
+impl CallError {
+    pub(super) const fn refused(code: &'static str) -> Self {
+        Self { code, kind: Failure::Refused }
+    }
+}
+
+impl fmt::Display for CallError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({:?})", self.code, self.kind)
+    }
+}
+
+/// What an order is called on the provider's pages and receipts: at most 100 characters, which is
+/// the limit of Toss.
+pub fn description(order: &Order) -> String {
+    let name = order.lines.first().map_or("", |line| &line.name);
+    let name: String = name.chars().take(90).collect();
+    match order.lines.as_slice() {
+        [line] if line.quantity > 1 => format!("{name} × {}", line.quantity),
+        [_, more @ ..] if !more.is_empty() => format!("{name} +{}", more.len()),
+        _ => name,
+    }
+}
+
+/// A provider's name for something, as part of a path. Theirs need no escapes.
+pub(super) fn name_in_path(name: &str) -> Result<&str, CallError> {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-' | b'=');
+    if !name.is_empty() && name.bytes().all(is_plain) {
+        return Ok(name);
+    }
+    Err(CallError::refused("reference_invalid"))
+}
+
+/// A provider's code in a form that is safe to store and to log.
+pub(super) fn plain_code(code: &str) -> String {
+    let plain = code.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '_');
+    let plain: String = plain.take(64).collect();
+    if plain.is_empty() { "unknown".to_owned() } else { plain.to_ascii_lowercase() }
+}

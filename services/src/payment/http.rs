@@ -1,0 +1,213 @@
+//! One request to a payment provider: one connection, one reply, no redirects.
+//!
+//! A connection is not used again: so a request either never left this node, and can be repeated, or
+//! it may have been acted on. Questions that change nothing are asked again by [`patiently`].
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::{HeaderMap, Method, Request, StatusCode, header};
+use http_body_util::{BodyExt as _, Full, Limited};
+use serde::de::DeserializeOwned;
+use tokio_rustls::TlsConnector;
+
+use super::gateway::{CallError, Failure};
+use super::limiter::Permit;
+use super::options::{PaymentSetupError, ProviderUrl};
+use crate::outbound::breaker::wait_ms;
+use crate::outbound::{self, ConnectError, Connection, WebUrl};
+
+/// From the name to the end of the TLS handshake.
+const CONNECT_TIME: Duration = Duration::from_secs(3);
+/// How often a question that changes nothing is asked.
+const ASKED_MAX: u32 = 4;
+/// The longest pause between two of them, whatever the provider asks for.
+const PAUSE_MAX: Duration = Duration::from_mins(1);
+/// A reply is a few KiB. A page of a list is about a hundred times that, and what other systems keep in
+/// the same account may add to it.
+const REPLY_BYTES_MAX: usize = 8 << 20;
+
+/// Talks to the API of one provider.
+pub(super) struct HttpClient {
+    url: WebUrl,
+    /// `None` without certificate authorities.
+    tls: Option<TlsConnector>,
+    /// Of every request.
+    headers: HeaderMap,
+}
+
+/// One request.
+pub(super) struct Outgoing<'a> {
+    /// What the provider's rate limits count it as.
+    endpoint: &'static str,
+    method: Method,
+    path: &'a str,
+    key: Option<&'a str>,
+    content: Content,
+    is_wanted: Option<&'a (dyn Fn() -> bool + Sync)>,
+}
+
+impl<'a> Outgoing<'a> {
+    pub(super) const fn get(endpoint: &'static str, path: &'a str) -> Self {
+        Self {
+            endpoint,
+            method: Method::GET,
+            path,
+            key: None,
+            content: Content::Nothing,
+            is_wanted: None,
+        }
+    }
+
+    pub(super) const fn post(endpoint: &'static str, path: &'a str, content: Content) -> Self {
+        Self { endpoint, method: Method::POST, path, key: None, content, is_wanted: None }
+    }
+
+    /// With a key that makes the provider act on it once, however often it is sent.
+    pub(super) fn keyed(self, key: &'a str) -> Self {
+        Self { key: Some(key), ..self }
+    }
+
+    /// Sent only if this still holds when its turn has come, which may take seconds.
+    pub(super) fn only_if(self, is_wanted: &'a (dyn Fn() -> bool + Sync)) -> Self {
+        Self { is_wanted: Some(is_wanted), ..self }
+    }
+}
+
+/// What a request says.
+pub(super) enum Content {
+    Nothing,
+    Json(serde_json::Value),
+    Form(String),
+}
+
+/// A whole reply.
+pub(super) struct Reply {
+    pub(super) status: StatusCode,
+    pub(super) retry_after: Option<Duration>,
+    body: Bytes,
+    /// Whether the request had an idempotency key.
+    was_keyed: bool,
+}
+
+impl Reply {
+    /// The typed body.
+    pub(super) fn json<T: DeserializeOwned>(&self) -> Result<T, CallError> {
+        serde_json::from_slice(&self.body).map_err(|_| unknown("reply_unreadable"))
+    }
+
+    /// The provider failed. Only if it will replay that does the next try get a new key: after a
+    /// read that failed, an earlier request with the old key may still be running.
+    pub(super) const fn failure(&self) -> CallError {
+        unknown(if self.was_keyed { "server_error" } else { "provider_error" })
+    }
+
+    /// The code of a refusal that will pass, with the same distinction.
+    pub(super) const fn code_of_temporary_error(&self) -> &'static str {
+        if self.was_keyed { "temporary_error" } else { "provider_error" }
+    }
+}
+
+const fn not_sent(code: &'static str) -> CallError {
+    CallError { code, kind: Failure::NotSent }
+}
+
+const fn unknown(code: &'static str) -> CallError {
+    CallError { code, kind: Failure::Unknown }
+}
+
+/// Asks a few times, for something that only reads.
+pub(super) async fn patiently<T, A>(ask: impl Fn() -> A) -> Result<T, CallError>
+where
+    A: Future<Output = Result<T, CallError>>,
+{
+    let mut asked = 0;
+    loop {
+        let answer = ask().await;
+        let Err(CallError { kind, .. }) = answer else { return answer };
+        asked += 1;
+        let wait = match kind {
+            Failure::Refused | Failure::Misconfigured => return answer,
+            _ if asked == ASKED_MAX => return answer,
+            Failure::Busy(Some(wait)) => wait,
+            Failure::Busy(None) | Failure::NotSent | Failure::Unknown => {
+                Duration::from_millis(wait_ms(asked).unsigned_abs())
+            }
+        };
+        tokio::time::sleep(wait.min(PAUSE_MAX)).await;
+    }
+}
+
+impl HttpClient {
+    /// A client that sends these headers with every request.
+    pub(super) fn new(
+        url: &ProviderUrl,
+        mut headers: HeaderMap,
+    ) -> Result<Self, PaymentSetupError> {
+        headers.values_mut().for_each(|value| value.set_sensitive(true));
+        let tls = outbound::tls();
+        if url.0.is_encrypted && tls.is_none() {
+            return Err(PaymentSetupError::NoAuthorities);
+        }
+        Ok(Self { url: url.0.clone(), tls, headers })
+    }
+
+    /// Sends a request when it is its turn. A 429 is an error, and slows its endpoint down.
+    pub(super) async fn send(
+        &self,
+        permit: &Permit<'_>,
+        outgoing: Outgoing<'_>,
+    ) -> Result<Reply, CallError> {
+        let (endpoint, url) = (outgoing.endpoint, self.url.with_path(outgoing.path));
+        let (was_keyed, is_wanted) = (outgoing.key.is_some(), outgoing.is_wanted);
+        let request = self.request(outgoing).map_err(|_| not_sent("request_invalid"))?;
+        permit.turn(endpoint).await;
+        if is_wanted.is_some_and(|is_wanted| !is_wanted()) {
+            return Err(CallError { code: "hold_ending", kind: Failure::Busy(None) });
+        }
+        // The operator chose the address, so it may be any.
+        let connecting = Connection::open(&url, self.tls.as_ref(), |_| true);
+        let connected = tokio::time::timeout(CONNECT_TIME, connecting).await;
+        let connected = connected.map_err(|_| not_sent("connect_timeout"))?;
+        let mut connection = connected.map_err(|error| match error {
+            ConnectError::Tls(_) => not_sent("tls_failed"),
+            _ => not_sent("connect_failed"),
+        })?;
+        let exchange = async {
+            let response = connection.send(&url, request).await.map_err(|_| unknown("no_reply"))?;
+            let (head, body) = response.into_parts();
+            let body = Limited::new(body, REPLY_BYTES_MAX).collect().await;
+            Ok(Reply {
+                status: head.status,
+                retry_after: outbound::retry_after(&head.headers),
+                body: body.map_err(|_| unknown("reply_incomplete"))?.to_bytes(),
+                was_keyed,
+            })
+        };
+        let reply = tokio::time::timeout(permit.answer_time(), exchange).await;
+        let reply = reply.unwrap_or(Err(unknown("timeout")))?;
+        if reply.status == StatusCode::TOO_MANY_REQUESTS {
+            permit.slow_down(endpoint, reply.retry_after);
+            return Err(CallError { code: "busy", kind: Failure::Busy(reply.retry_after) });
+        }
+        Ok(reply)
+    }
+
+    fn request(&self, outgoing: Outgoing<'_>) -> Result<Request<Full<Bytes>>, http::Error> {
+        let Outgoing { method, key, content, .. } = outgoing;
+        let mut request =
+            Request::builder().method(method).header(header::ACCEPT, "application/json");
+        for (name, value) in &self.headers {
+            request = request.header(name, value);
+        }
+        if let Some(key) = key {
+            request = request.header("idempotency-key", key);
+        }
+        let (media, body) = match content {
+            Content::Nothing => return request.body(Full::default()),
+            Content::Json(value) => ("application/json", value.to_string()),
+            Content::Form(text) => ("application/x-www-form-urlencoded", text),
+        };
+        request.header(header::CONTENT_TYPE, media).body(Full::from(body))
+    }
+}

@@ -1,0 +1,200 @@
+//! Payment providers: how they are asked to take money, and to give it back.
+//!
+//! The rows say what a provider has to be asked ([`firstcome_domain::payment::Payment::next_call`]);
+//! the leader asks it ([`worker`]) and proposes what it said. No request handler talks to a provider.
+//! Each call carries a key that depends on the payment alone, so a call that is repeated, by the same
+//! node or by another one, is the same call to the provider.
+//!
+//! - `gateway`: the one trait behind which `stripe`, `toss` and the `sandbox` stand
+//! - `options`, `credentials`: what the settings say, and the keys that they name
+//! - `limiter`, `http`: when a request may leave, and how it does
+//! - `news`: which callbacks are worth a call
+//! - `worker`: what the leader does
+//! - `reconciler`: how the leader compares a provider's transactions with the orders
+
+pub mod alarms;
+mod credentials;
+mod gateway;
+mod http;
+mod limiter;
+mod news;
+mod options;
+mod reconciler;
+mod sandbox;
+mod seeded;
+mod stripe;
+mod toss;
+mod worker;
+
+use std::fmt;
+use std::time::Duration;
+
+use ::http::HeaderMap;
+use firstcome_domain::Millis;
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::facts::Unpayable;
+use firstcome_domain::payment::{CallKind, Provider};
+use firstcome_domain::value::Money;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+pub use self::gateway::description;
+use self::gateway::{CallError, Checkout, Failure, Gateway};
+use self::limiter::Limiter;
+pub use self::news::{Claim, News};
+pub use self::options::{
+    InvalidUrl, PaymentOptions, PaymentSetupError, ProviderLimits, ProviderUrl, StripeOptions,
+    TossOptions,
+};
+pub use self::reconciler::{Reconciler, day_text};
+use self::sandbox::Sandbox;
+pub use self::sandbox::TOKENS;
+use self::stripe::Stripe;
+use self::toss::Toss;
+pub use self::toss::attempt_of;
+pub use self::worker::{NOT_ATTEMPTED, PaymentWorker};
+use crate::outbound::breaker::{Breaker, BreakerState, BreakerView};
+
+/// The providers that a node can call.
+pub struct Providers {
+    /// Whether buyers may pay with play money. Payments that have begun are finished either way.
+    offers_sandbox: bool,
+    /// In the order of [`Provider::ALL`].
+    links: [Link; Provider::ALL.len()],
+}
+
+/// One provider, and the state of this node's calls to it.
+struct Link {
+    /// `None` if the settings do not name the provider.
+    gateway: Option<Box<dyn Gateway>>,
+    limiter: Limiter,
+    /// One for each kind of call: a key may lack the permission for one kind alone.
+    breakers: [Mutex<Breaker>; CallKind::ALL.len()],
+}
+
+impl Link {
+    fn new(gateway: Option<impl Gateway + 'static>, limiter: Limiter) -> Self {
+        let gateway = gateway.map(|gateway| Box::new(gateway) as Box<dyn Gateway>);
+        Self { gateway, limiter, breakers: Default::default() }
+    }
+
+    fn sandbox() -> Self {
+        Self::new(Some(Sandbox), Limiter::new(ProviderLimits::UNPUBLISHED, Duration::ZERO))
+    }
+
+    fn gateway(&self) -> Result<&dyn Gateway, CallError> {
+        let missing = CallError { code: "not_configured", kind: Failure::Misconfigured };
+        self.gateway.as_deref().ok_or(missing)
+    }
+
+    fn breaker(&self, kind: CallKind) -> &Mutex<Breaker> {
+        &self.breakers[usize::from(kind.number())]
+    }
+}
+
+impl fmt::Debug for Providers {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Providers")
+    }
+}
+
+impl Default for Providers {
+    /// Only the sandbox.
+    fn default() -> Self {
+        Self::of(&PaymentOptions::default(), None, None)
+    }
+}
+
+impl Providers {
+    /// Reads the files that the settings name, and checks the keys.
+    pub fn new(options: &PaymentOptions) -> Result<Self, PaymentSetupError> {
+        if let Some((key, what)) = options.contradiction() {
+            return Err(PaymentSetupError::Contradiction { key, what });
+        }
+        let (toss, stripe) = (&options.toss, &options.stripe);
+        let toss = (!toss.secret_file.is_empty()).then(|| Toss::new(toss)).transpose()?;
+        let stripe = (!stripe.secret_file.is_empty()).then(|| Stripe::new(stripe)).transpose()?;
+        Ok(Self::of(options, toss, stripe))
+    }
+
+    fn of(options: &PaymentOptions, toss: Option<Toss>, stripe: Option<Stripe>) -> Self {
+        let toss = Link::new(toss, Limiter::new(options.toss.limits, toss::ANSWER_TIME));
+        let stripe = Link::new(stripe, Limiter::new(options.stripe.limits, stripe::ANSWER_TIME));
+        Self { offers_sandbox: options.sandbox, links: [Link::sandbox(), toss, stripe] }
+    }
+
+    /// The same, with shorter pauses after failures: for tests.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn pausing(mut self, pause: Duration) -> Self {
+        for link in &mut self.links {
+            link.breakers = CallKind::ALL.map(|_| Mutex::new(Breaker::pausing(pause)));
+        }
+        self
+    }
+
+    /// The same, with less time for each answer: for tests.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn answering_within(mut self, answer_time: Duration) -> Self {
+        for link in &mut self.links {
+            link.limiter.answer_time = answer_time;
+        }
+        self
+    }
+
+    fn link(&self, provider: Provider) -> &Link {
+        &self.links[usize::from(provider.number())]
+    }
+
+    fn gateway(&self, provider: Provider) -> Option<&dyn Gateway> {
+        self.link(provider).gateway.as_deref()
+    }
+
+    /// The state of the kind of call to a provider that has failed the most.
+    pub fn view(&self, provider: Provider) -> BreakerView {
+        let link = self.link(provider);
+        let views = CallKind::ALL.map(|kind| link.breaker(kind).lock().view(Instant::now()));
+        let badness = |view: &BreakerView| (view.state != BreakerState::Closed, view.failures);
+        views.into_iter().max_by_key(badness).unwrap_or(views[0])
+    }
+
+    /// Whether buyers can pay with it.
+    pub fn offers(&self, provider: Provider) -> bool {
+        self.gateway(provider).is_some() && (provider != Provider::Sandbox || self.offers_sandbox)
+    }
+
+    /// Why a provider would refuse a total, as far as that is known without asking it.
+    pub fn refusal(&self, provider: Provider, total: Money) -> Option<Unpayable> {
+        if !provider.takes(total.amount, total.currency) {
+            return Some(Unpayable::CurrencyNotSupported);
+        }
+        self.gateway(provider)?.refusal(total)
+    }
+
+    /// Whether it has an object for a payment before the buyer confirms it.
+    pub const fn is_two_phase(provider: Provider) -> bool {
+        matches!(provider, Provider::Stripe)
+    }
+
+    /// What the browser needs to pay for an order in the way that its buyer chose.
+    pub fn checkout(&self, order: &Order) -> Option<Checkout<'_>> {
+        self.gateway(order.payment.method.as_ref()?.provider)?.checkout(order)
+    }
+
+    /// Whether a callback comes from its provider, as far as that one signs them.
+    pub fn trusts(
+        &self,
+        provider: Provider,
+        headers: &HeaderMap,
+        body: &[u8],
+        now: Millis,
+    ) -> bool {
+        self.gateway(provider).is_some_and(|gateway| gateway.is_authentic(headers, body, now))
+    }
+
+    /// What a callback says about a payment, if anything.
+    pub fn news(&self, provider: Provider, body: &[u8]) -> Option<News> {
+        self.gateway(provider)?.news(body)
+    }
+}

@@ -1,0 +1,78 @@
+//! What callbacks and transaction lists claim, and whether the order knows it already.
+//!
+//! A claim is never recorded as a fact. One that is news has the provider asked; any other causes no
+//! call and no log entry, because a drop brings several callbacks for each buyer.
+
+use firstcome_domain::id::{PaymentId, RefundId};
+use firstcome_domain::order::{Order, PaymentStatus, Status};
+use firstcome_domain::payment::facts::{DisputeStatus, RefundStatus};
+use firstcome_domain::payment::{Provider, refunds};
+
+/// What a callback says.
+#[derive(PartialEq, Debug)]
+pub struct News {
+    /// Our id, if the callback has it.
+    pub payment: Option<PaymentId>,
+    /// What the provider calls the payment.
+    pub name: String,
+    /// What the provider claims has happened.
+    pub claim: Claim,
+}
+
+/// What is said to have happened at the provider.
+#[derive(PartialEq, Debug)]
+#[expect(missing_docs, reason = "each variant explains its fields")]
+pub enum Claim {
+    /// Something; it does not say what.
+    Changed,
+    /// The buyer had the money set aside.
+    Authorized,
+    /// The attempt is over, without money.
+    Ended,
+    /// The money was taken, and this much of it is going back, if it says.
+    Taken { refunded: Option<i64> },
+    /// A refund stands like this.
+    Refund { name: String, id: Option<RefundId>, status: RefundStatus },
+    /// There is a dispute, which stands like this, if it says.
+    Dispute { status: Option<DisputeStatus> },
+}
+
+impl Claim {
+    /// Whether the order would learn anything from asking about what the provider calls `name`.
+    pub fn is_news(&self, order: &Order, provider: Provider, name: &str) -> bool {
+        let payment = &order.payment;
+        let is_confirming = payment.status == PaymentStatus::Confirming;
+        let method = payment.method.as_ref().filter(|method| method.provider == provider);
+        let is_current = method.is_some_and(|method| method.reference.as_deref() == Some(name));
+        let capture = payment.position_of(name);
+        let listed = refunds::listed(order);
+        let mut refunds = listed.iter().filter(|refund| Some(refund.capture) == capture);
+        match self {
+            Self::Changed => true,
+            Self::Authorized => {
+                let waits = order.status == Status::PaymentPending;
+                is_current && waits && payment.status == PaymentStatus::Pending
+            }
+            Self::Ended => {
+                (is_confirming && payment.is_unknown) || payment.extra.open_at.contains(&provider)
+            }
+            // The answer to the confirmation is on its way.
+            Self::Taken { .. } if capture.is_none() => {
+                !(is_current && is_confirming && !payment.is_unknown)
+            }
+            Self::Taken { refunded } => refunded.is_some_and(|refunded| {
+                let going = refunds.filter(|refund| refund.status != RefundStatus::Failed);
+                refunded != going.map(|refund| refund.amount).sum::<i64>()
+            }),
+            Self::Refund { name, id, status } => !refunds.any(|ours| {
+                let is_on_its_way = ours.is_unsent() && Some(ours.id) == *id;
+                (ours.provider_ref.as_ref() == Some(name) && *status <= ours.status)
+                    || (is_on_its_way && *status != RefundStatus::Failed)
+            }),
+            Self::Dispute { status } => {
+                let ours = payment.extra.dispute.as_ref().map(|(_, dispute)| dispute.status);
+                ours.is_none() || status.is_some_and(|status| Some(status) != ours)
+            }
+        }
+    }
+}

@@ -1,0 +1,370 @@
+//! The leader compares what payment providers have in their books with the orders, day by day.
+//!
+//! Captures, refunds and disputes that an order does not know of are recorded like any others. Every
+//! difference is in the report, and in the log.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api_types::rfc3339;
+use firstcome_domain::command::{
+    PaymentReport, PaymentSettle, ProviderReport, ReconciliationReport, Settlement,
+};
+use firstcome_domain::id::PaymentId;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::order::{Order, Refund};
+use firstcome_domain::order_archive::ArchiveFile;
+use firstcome_domain::outcome::Refusal;
+use firstcome_domain::payment::{Call, CallKind, Provider};
+use firstcome_domain::reconciliation::row::{FINDINGS_MAX, ReconciliationsWanted};
+use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
+use firstcome_domain::restore::Restored;
+use firstcome_domain::value::Money;
+use firstcome_domain::{Action, Actor, Command, Millis, Outcome, View};
+use firstcome_raft::{Failure as NodeFailure, Node};
+use firstcome_storage::query::{Direction, OrderFilter, ReadView};
+
+use super::Providers;
+use super::gateway::{Booked, CallError, Listed};
+use crate::order_archive;
+
+/// How often the leader looks for a day to compare.
+const PERIOD: Duration = Duration::from_secs(1);
+/// How long it waits when a provider did not answer.
+const PAUSE: Duration = Duration::from_mins(1);
+/// A day is compared by itself when it has been over for this long: what began in it has ended.
+const SETTLED_MS: i64 = 60 * 60 * 1_000;
+/// Days back that are compared by themselves, if that was missed.
+const DAYS_BACK: u32 = 7;
+/// Days back that are compared after a restore. A backup of an empty shop has the log time 1970.
+const RESTORED_DAYS_MAX: u32 = 366;
+/// Days that staff may ask for at once; others wait.
+const WANTED_MAX: usize = 100;
+/// Orders that are read at once.
+const ORDERS_AT_ONCE: usize = 500;
+
+/// Compares the books of payment providers while its node leads.
+pub struct Reconciler {
+    node: Node,
+    providers: Arc<Providers>,
+}
+
+impl std::fmt::Debug for Reconciler {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Reconciler")
+    }
+}
+
+/// What came of comparing one charge.
+#[derive(Default)]
+struct Compared {
+    difference: Option<Difference>,
+    /// What the provider has of it.
+    there: Option<Money>,
+    /// What brings the order up to date.
+    record: Option<Action>,
+}
+
+/// Why a day has no report yet.
+#[derive(Debug, thiserror::Error)]
+enum Stopped {
+    #[error("the payment provider did not answer: {0}")]
+    Provider(CallError),
+    #[error("this node could not read or decide: {0}")]
+    Node(#[from] NodeFailure),
+    #[error(transparent)]
+    Archive(#[from] order_archive::ReadError),
+    #[error("{0} was refused: {1:?}")]
+    Refused(&'static str, Refusal),
+}
+
+impl From<CallError> for Stopped {
+    fn from(error: CallError) -> Self {
+        Self::Provider(error)
+    }
+}
+
+impl Reconciler {
+    /// For a node that can ask these providers.
+    pub const fn new(node: Node, providers: Arc<Providers>) -> Self {
+        Self { node, providers }
+    }
+
+    /// Compares for as long as the node runs. Never returns.
+    pub async fn run(&self) {
+        tokio::join!(self.follow(Provider::Toss), self.follow(Provider::Stripe));
+    }
+
+    async fn follow(&self, provider: Provider) {
+        loop {
+            let mut pause = PERIOD;
+            for day in self.due(provider).unwrap_or_default() {
+                if !self.node.leads() {
+                    break;
+                }
+                if let Err(stopped) = self.reconcile(provider, day).await {
+                    let provider = provider.as_str();
+                    tracing::warn!(provider, day = %day_text(day), "no reconciliation: {stopped}");
+                    pause = PAUSE;
+                }
+            }
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    /// The days from a restored point until `now` that were not compared since the restore.
+    pub fn owed_after_restore(rows: &ReadView, provider: Provider, now: Millis) -> Vec<u32> {
+        let Some(restored) = rows.get::<Restored>(()) else { return Vec::new() };
+        let is_owed = |day: &u32| {
+            let row = rows.get::<Reconciliation>((*day, provider.number()));
+            let report = row.as_ref().and_then(|row| row.report.as_ref());
+            report.is_none_or(|report| report.begun_at < restored.row.updated.now)
+        };
+        let today = Reconciliation::day_of(now);
+        let first =
+            Reconciliation::day_of(restored.to).max(today.saturating_sub(RESTORED_DAYS_MAX));
+        (first..=today).filter(is_owed).take(WANTED_MAX).collect()
+    }
+
+    /// Days to compare now: those that staff asked for, those since a restore, and then those that
+    /// are over and have no report, newest first.
+    fn due(&self, provider: Provider) -> Result<Vec<u32>, NodeFailure> {
+        if !self.node.leads() || !self.providers.offers(provider) {
+            return Ok(Vec::new());
+        }
+        let (now, number) = (self.node.log_time(), provider.number());
+        self.node.read(|rows| {
+            let wanted =
+                rows.scan::<ReconciliationsWanted>((number, 0), (number, u32::MAX), WANTED_MAX);
+            let mut days: Vec<u32> = wanted.into_iter().map(|(_, day)| day).collect();
+            let mut owed = Self::owed_after_restore(rows, provider, now);
+            owed.retain(|day| !days.contains(day));
+            days.extend(owed);
+            let first = rows.orders(OrderFilter::default(), Direction::Up, None, 1).items;
+            let first = first.first().map(|order| Reconciliation::day_of(order.ticket.now));
+            // With an archive, the shop is older than its oldest order.
+            let Some(first) = rows.last_archive_file().map(|_| 0).or(first) else { return days };
+            let today = Reconciliation::day_of(now.plus(-SETTLED_MS));
+            let over = today.saturating_sub(DAYS_BACK).max(first)..today;
+            let is_missing = |day: &u32| {
+                let settled_at = Reconciliation::start_of(day + 1).plus(SETTLED_MS);
+                let row = rows.get::<Reconciliation>((*day, number));
+                let report = row.as_ref().and_then(|row| row.report.as_ref());
+                report.is_none_or(|report| report.begun_at < settled_at) && !days.contains(day)
+            };
+            let missing: Vec<u32> = over.rev().filter(is_missing).collect();
+            days.extend(missing);
+            days
+        })
+    }
+
+    /// Compares a day, and keeps the report.
+    async fn reconcile(&self, provider: Provider, day: u32) -> Result<(), Stopped> {
+        let begun_at = self.node.log_time();
+        let period = Reconciliation::start_of(day)..Reconciliation::start_of(day + 1);
+        let link = self.providers.link(provider);
+        let listing =
+            link.gateway()?.list(&link.limiter.permit(CallKind::Check), period.clone()).await?;
+        // What there is to compare, by the provider's name for it.
+        let mut names: BTreeMap<String, PaymentId> =
+            listing.iter().map(|(name, listed)| (name.clone(), listed.payment)).collect();
+        names.extend(self.captures(provider, period).await?);
+        let compared = u64::try_from(names.len()).unwrap_or(u64::MAX);
+        let (mut findings, mut more, mut unheard) = (Vec::new(), 0, Vec::new());
+        for (provider_ref, payment) in names {
+            let listed = listing.get(&provider_ref);
+            let Compared { difference, there, record } =
+                self.compare(provider, payment, &provider_ref, listed).await?;
+            unheard.extend(record);
+            let Some(difference) = difference else { continue };
+            if findings.len() < FINDINGS_MAX {
+                findings.push(Finding { difference, provider_ref, payment, there });
+            } else {
+                more += 1;
+            }
+        }
+        // Not before everything was compared: a day that is compared again would not report it.
+        for action in unheard {
+            self.propose(action).await?;
+        }
+        let report = Report { begun_at, compared, findings, more };
+        let keep = ReconciliationReport { day, provider, report: report.clone() };
+        self.propose(Action::ReconciliationReport(keep)).await?;
+        // Now, because a day that could not be compared to its end is compared again.
+        log(provider, day, &report);
+        Ok(())
+    }
+
+    /// Captures of orders that were placed in a period: the list of the provider may have them on the
+    /// next day, or not at all.
+    async fn captures(
+        &self,
+        provider: Provider,
+        period: Range<Millis>,
+    ) -> Result<Vec<(String, PaymentId)>, Stopped> {
+        let (placed_after, placed_before) = (Some(period.start.plus(-1)), Some(period.end));
+        let filter = OrderFilter { placed_after, placed_before, ..OrderFilter::default() };
+        let (mut found, mut after) = (Vec::new(), None);
+        let mut add = |orders: Vec<Arc<Order>>| {
+            for order in orders.iter().filter(|order| period.contains(&order.ticket.now)) {
+                let captures = order.payment.captures.iter();
+                let of_provider = captures.filter(|it| it.provider == Some(provider));
+                found.extend(of_provider.map(|it| (it.provider_ref.clone(), order.payment_id())));
+            }
+        };
+        loop {
+            let page =
+                self.node.read(|rows| rows.orders(filter, Direction::Up, after, ORDERS_AT_ONCE))?;
+            add(page.items);
+            after = page.next;
+            if after.is_none() {
+                break;
+            }
+        }
+        // The archive comes second, because orders may move there meanwhile.
+        for file in self.node.read(|rows| rows.rows::<ArchiveFile>(0, usize::MAX))? {
+            if file.placed.is_some_and(|(first, last)| first < period.end && period.start <= last) {
+                add(order_archive::read_file(&self.node, file.id).await?.orders);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Compares one charge with its order.
+    async fn compare(
+        &self,
+        provider: Provider,
+        payment: PaymentId,
+        name: &str,
+        listed: Option<&Listed>,
+    ) -> Result<Compared, Stopped> {
+        let mut order = self.order(payment).await?;
+        if let Some(Listed { kept: kept @ Some(_), claims, .. }) = listed {
+            let has_news =
+                |order: &Order| claims.iter().any(|it| it.is_news(order, provider, name));
+            let order = order.as_deref();
+            if difference(order, name, *kept).is_none() && !order.is_some_and(has_news) {
+                return Ok(Compared::default());
+            }
+        }
+        // The list may be older than the order: ask again, until the order stays as it is meanwhile.
+        let booked = loop {
+            let booked = self.booked(provider, name).await?;
+            self.node.linearize().await?;
+            let then = std::mem::replace(&mut order, self.order(payment).await?);
+            if then == order {
+                break booked;
+            }
+        };
+        let there =
+            booked.as_ref().map(|it| Money { amount: it.charge.kept(), currency: it.currency });
+        let mut difference = difference(order.as_deref(), name, there);
+        let (Some(order), Some(Booked { charge, currency })) = (order, booked) else {
+            return Ok(Compared { difference, there, record: None });
+        };
+        if difference == Some(Difference::CaptureMissingHere)
+            && self.has_other_name(provider, &order).await?
+        {
+            difference = None;
+        }
+        let is_missing = difference == Some(Difference::CaptureMissingHere);
+        let record = if self.node.read(View::level)? < Level::SECOND {
+            let (provider_ref, amount) = (name.to_owned(), charge.kept());
+            let settlement = Settlement::Captured { provider, provider_ref, amount };
+            is_missing
+                .then_some(Action::PaymentSettle(PaymentSettle { order: order.id, settlement }))
+        } else {
+            let is_known = order.payment.position_of(name).is_some() && currency == order.currency;
+            let report = ProviderReport::Charges(vec![charge]);
+            let report = PaymentReport { order: order.id, provider, report };
+            (is_missing || is_known).then_some(Action::PaymentReport(report))
+        };
+        Ok(Compared { difference, there, record })
+    }
+
+    async fn booked(&self, provider: Provider, name: &str) -> Result<Option<Booked>, CallError> {
+        let link = self.providers.link(provider);
+        link.gateway()?.booked(&link.limiter.permit(CallKind::Check), name).await
+    }
+
+    /// Whether the order is paid with money that the provider does not know by its name: staff may have
+    /// written down another one. That is reported, and what the provider has may be the same money.
+    async fn has_other_name(&self, provider: Provider, order: &Order) -> Result<bool, Stopped> {
+        for capture in &order.payment.captures {
+            let is_kept = capture.provider == Some(provider) && capture.refund == Refund::None;
+            if is_kept && self.booked(provider, &capture.provider_ref).await?.is_none() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    async fn order(&self, payment: PaymentId) -> Result<Option<Arc<Order>>, Stopped> {
+        if let Some(order) = self.node.read(|rows| rows.get::<Order>(payment.order()))? {
+            return Ok(Some(order));
+        }
+        Ok(order_archive::read_order(&self.node, payment.order()).await?.map(|(order, _)| order))
+    }
+
+    async fn propose(&self, action: Action) -> Result<(), Stopped> {
+        let name = action.name();
+        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+        match self.node.propose(command).await?.outcome {
+            // Money for an archived order stays a finding, for staff to refund.
+            Outcome::Done(_) | Outcome::Refused(Refusal::Archived) => Ok(()),
+            Outcome::Refused(refusal) => Err(Stopped::Refused(name, refusal)),
+        }
+    }
+}
+
+fn log(provider: Provider, day: u32, report: &Report) {
+    let (provider, day) = (provider.as_str(), day_text(day));
+    for Finding { difference, provider_ref, payment, .. } in &report.findings {
+        let difference = difference.as_str();
+        tracing::error!(provider, day, %payment, provider_ref, "the payment provider's books differ: {difference}");
+    }
+    if report.more > 0 {
+        tracing::error!(provider, day, "{} more differences are not listed", report.more);
+    }
+}
+
+/// How an order differs from what a provider has under this name. What the leader is still asking the
+/// provider about is no difference yet.
+fn difference(order: Option<&Order>, name: &str, kept: Option<Money>) -> Option<Difference> {
+    let Some(order) = order else {
+        return kept.filter(|kept| kept.amount > 0).map(|_| Difference::UnknownOrder);
+    };
+    let is_asking = |call| matches!(call, Call::Confirm { .. } | Call::Lookup);
+    if order.payment.next_call().is_some_and(is_asking) {
+        return None;
+    }
+    let position = order.payment.position_of(name);
+    let capture = position.and_then(|position| order.payment.capture(position));
+    match (capture, kept) {
+        (None, None) => None,
+        (None, Some(kept)) if kept.amount <= 0 => None,
+        (None, Some(kept)) if kept.currency != order.currency => Some(Difference::AmountDiffers),
+        (None, Some(_)) => Some(Difference::CaptureMissingHere),
+        (Some(_), None) => Some(Difference::CaptureMissingThere),
+        (Some(capture), Some(kept)) => match capture.refund {
+            Refund::Pending => None,
+            Refund::Done => (kept.amount > 0).then_some(Difference::RefundMissingThere),
+            Refund::None if kept.amount <= 0 => Some(Difference::RefundedThere),
+            Refund::None => {
+                let refunded = position.map_or(0, |position| order.payment.going(position));
+                let ours = Money {
+                    amount: capture.amount.saturating_sub(refunded),
+                    currency: order.currency,
+                };
+                (kept != ours).then_some(Difference::AmountDiffers)
+            }
+        },
+    }
+}
+
+/// A day as `2026-12-21`.
+pub fn day_text(day: u32) -> String {
+    rfc3339::format(Reconciliation::start_of(day)).chars().take(10).collect()
+}

@@ -1,0 +1,303 @@
+//! Toss Payments: the buyer's browser authenticates, and the money moves when the payment is
+//! confirmed.
+//!
+//! Each attempt has an order of its own at Toss, `pay_...-1`, `pay_...-2`, so that it is found by a
+//! name that is ours, whatever a browser claimed. Callbacks are not signed; they are hints.
+
+mod codes;
+mod objects;
+
+use std::ops::Range;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use firstcome_api_types::rfc3339;
+use firstcome_domain::Millis;
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::facts::{RefundEntry, Unpayable};
+use firstcome_domain::value::{Currency, Money};
+use form_urlencoded::Serializer;
+use http::{HeaderMap, HeaderValue, StatusCode, header};
+use serde::de::DeserializeOwned;
+use serde_json::json;
+
+use self::codes::{ALREADY_DONE, DECLINED, KEY_IN_USE, KEY_REFUSED, LATER, NOT_FOUND, TEMPORARY};
+pub use self::objects::attempt_of;
+use self::objects::{ErrorBody, NO_DEPOSITS, Payment, Transaction, order_id, unlisted};
+use super::credentials::{check_pair, read_secret};
+use super::gateway::{
+    Booked, CallError, Checkout, Failure, Gateway, Listed, Listing, Progress, Refunded, Request,
+    Response, Statement, name_in_path, plain_code,
+};
+use super::http::{Content, HttpClient, Outgoing, patiently};
+use super::limiter::Permit;
+use super::news::News;
+use super::options::{PaymentSetupError, TossOptions};
+
+/// Toss asks for 60 seconds, for a confirmation and for a list of transactions.
+pub(super) const ANSWER_TIME: Duration = Duration::from_secs(65);
+/// The least that a card can pay, in won.
+const AMOUNT_MIN: i64 = 100;
+/// Transactions of one page.
+const TRANSACTIONS_MAX: usize = 1000;
+/// Korea is nine hours ahead of UTC, all year.
+const KOREA_MS: i64 = 9 * 60 * 60 * 1000;
+
+/// Toss Payments, as one shop uses it.
+pub(super) struct Toss {
+    http: HttpClient,
+    client_key: String,
+}
+
+/// What Toss said to a request that it understood: the object, or its error code.
+type Answer<T = Payment> = Result<T, String>;
+
+impl Gateway for Toss {
+    fn refusal(&self, total: Money) -> Option<Unpayable> {
+        (total.amount < AMOUNT_MIN).then_some(Unpayable::AmountTooSmall)
+    }
+
+    fn checkout(&self, order: &Order) -> Option<Checkout<'_>> {
+        let next = order_id(order.payment_id(), order.payment.attempt.saturating_add(1));
+        Some(Checkout { client_key: &self.client_key, order_id: Some(next), email_chars_max: 100 })
+    }
+
+    fn news(&self, body: &[u8]) -> Option<News> {
+        objects::news(body)
+    }
+
+    fn confirm<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Progress> {
+        Box::pin(async move {
+            let (order, key) = (request.order, request.attempt_key());
+            let ours = order_id(order.payment_id(), order.payment.attempt);
+            let body =
+                json!({ "paymentKey": chosen(order), "orderId": ours, "amount": order.total });
+            let confirm = Outgoing::post("confirm", "/v1/payments/confirm", Content::Json(body));
+            let confirm = confirm.keyed(&key).only_if(&*request.may_take_money);
+            match self.send::<Payment>(request.permit, confirm).await? {
+                Ok(found) if found.order_id != ours => {
+                    Err(CallError { code: "reply_mismatched", kind: Failure::Unknown })
+                }
+                Ok(found) => self.progress(request, &found).await,
+                Err(code) if DECLINED.contains(&code.as_str()) => {
+                    Ok(Progress::declined(&plain_code(&code), false))
+                }
+                Err(code) => {
+                    if !ALREADY_DONE.contains(&code.as_str()) {
+                        unlisted("code", &code);
+                    }
+                    Ok(Progress::Processing)
+                }
+            }
+        })
+    }
+
+    /// Reads all attempts: money may arrive for one that was given up.
+    fn inspect<'a>(&'a self, request: &'a Request<'a>) -> Response<'a, Statement> {
+        Box::pin(async move {
+            let order = request.order;
+            let mut statement =
+                Statement { charges: Vec::new(), attempt: Progress::Absent, is_open: false };
+            for attempt in (1..=order.payment.attempt).rev() {
+                let (ours, is_last) =
+                    (order_id(order.payment_id(), attempt), attempt == order.payment.attempt);
+                // Of the last attempt, what the browser authenticated is known: it may have done so twice.
+                let key = chosen(order).filter(|key| is_last && name_in_path(key).is_ok());
+                let name = key.map_or_else(|| format!("orders/{ours}"), str::to_owned);
+                let found = self.payment(request.permit, &name).await?;
+                // A browser may send the key of somebody else's payment.
+                let Some(found) = found.filter(|found| found.order_id == ours) else { continue };
+                let progress = self.progress(request, &found).await?;
+                statement.is_open |=
+                    matches!(progress, Progress::Authorized | Progress::Processing);
+                statement.charges.extend(found.charge());
+                if is_last {
+                    statement.attempt = progress;
+                }
+            }
+            Ok(statement)
+        })
+    }
+
+    fn refund<'a>(
+        &'a self,
+        request: &'a Request<'a>,
+        name: &'a str,
+        refund: &'a RefundEntry,
+    ) -> Response<'a, Refunded> {
+        Box::pin(async move {
+            let refused = |code: &str| Ok(Refunded::Refused(plain_code(code)));
+            let Ok(name) = name_in_path(name) else { return refused("not_found") };
+            let found = self.payment(request.permit, name).await?;
+            let Some((charge, found)) = found.and_then(|it| Some((it.charge()?, it))) else {
+                return refused("not_found");
+            };
+            let amount = request.left_of(refund, &charge);
+            if amount <= 0 {
+                return Ok(Refunded::Charge(charge));
+            }
+            if found.virtual_account.is_some() {
+                // Toss needs the buyer's bank account, which is not known here.
+                return refused("refund_account_required");
+            }
+            let mut body = json!({ "cancelReason": refund.id.to_string() });
+            if amount < found.balance_amount {
+                body["cancelAmount"] = amount.into();
+            }
+            let (path, key) = (cancel_path(name)?, request.refund_key(refund));
+            let cancel = Outgoing::post("cancel", &path, Content::Json(body)).keyed(&key);
+            match self.send::<Payment>(request.permit, cancel).await? {
+                Ok(found) => {
+                    found.charge().map_or(refused("not_found"), |it| Ok(Refunded::Charge(it)))
+                }
+                // Somebody was faster: the next try sees their refund.
+                Err(code) if ALREADY_DONE.contains(&code.as_str()) => {
+                    Err(CallError::refused("temporary_error"))
+                }
+                Err(code) => refused(&code),
+            }
+        })
+    }
+
+    fn list<'a>(&'a self, permit: &'a Permit<'a>, period: Range<Millis>) -> Response<'a, Listing> {
+        Box::pin(async move {
+            let (mut listing, mut after) = (Listing::new(), None);
+            loop {
+                let path = transactions_path(&period, after.as_deref());
+                let page =
+                    patiently(|| self.send(permit, Outgoing::get("transactions", &path))).await?;
+                let page: Vec<Transaction> =
+                    page.map_err(|_| CallError::refused("list_refused"))?;
+                for found in &page {
+                    let Some((payment, _)) = attempt_of(&found.order_id) else { continue };
+                    let listed = Listed { payment, kept: found.taken(), claims: Vec::new() };
+                    // With more than one transaction, only the payment says what is left.
+                    let entry = listing.entry(found.payment_key.clone());
+                    entry.and_modify(|listed| listed.kept = None).or_insert(listed);
+                }
+                let last = page.last().map(|last| last.key.clone());
+                if page.len() < TRANSACTIONS_MAX || last == after {
+                    return Ok(listing);
+                }
+                after = last;
+            }
+        })
+    }
+
+    fn booked<'a>(&'a self, permit: &'a Permit<'a>, name: &'a str) -> Response<'a, Option<Booked>> {
+        Box::pin(async move {
+            let Ok(name) = name_in_path(name) else { return Ok(None) };
+            let found = patiently(|| self.payment(permit, name)).await?;
+            let found = found.filter(|found| attempt_of(&found.order_id).is_some());
+            Ok(found.and_then(|found| {
+                Some(Booked { currency: Currency::new(&found.currency)?, charge: found.charge()? })
+            }))
+        })
+    }
+}
+
+impl Toss {
+    pub(super) fn new(options: &TossOptions) -> Result<Self, PaymentSetupError> {
+        let key = "payments.toss.secret_file";
+        let secret = read_secret(key, &options.secret_file)?;
+        check_pair((key, &secret), ("payments.toss.client_key", &options.client_key))?;
+        let credentials = format!("Basic {}", STANDARD.encode(format!("{}:", &*secret)));
+        let authorization = HeaderValue::try_from(credentials)
+            .map_err(|_| PaymentSetupError::Secret { key, expected: "a secret key" })?;
+        let headers = HeaderMap::from_iter([(header::AUTHORIZATION, authorization)]);
+        let http = HttpClient::new(&options.url, headers)?;
+        Ok(Self { http, client_key: options.client_key.clone() })
+    }
+
+    /// How far an attempt is. A virtual account is canceled before anything is paid into it: a
+    /// transfer that comes hours later would find no units, and could not be refunded without the
+    /// buyer's bank account.
+    async fn progress(
+        &self,
+        request: &Request<'_>,
+        found: &Payment,
+    ) -> Result<Progress, CallError> {
+        if found.status != "WAITING_FOR_DEPOSIT" {
+            return in_currency_of(request.order, found)?.progress();
+        }
+        // Without a key, under which Toss would replay a failure. No money can move.
+        let (path, body) = (cancel_path(&found.key)?, json!({ "cancelReason": NO_DEPOSITS }));
+        let cancel = Outgoing::post("cancel", &path, Content::Json(body));
+        match self.send::<Payment>(request.permit, cancel).await {
+            Ok(Ok(closed)) => closed.progress(),
+            // The confirmation went through, so whatever failed here is to be looked up.
+            _ => Ok(Progress::Processing),
+        }
+    }
+
+    /// A payment by its key, or by `orders/` and our name for it.
+    async fn payment(&self, permit: &Permit<'_>, name: &str) -> Result<Option<Payment>, CallError> {
+        match self.send(permit, Outgoing::get("retrieve", &format!("/v1/payments/{name}"))).await? {
+            Ok(found) => Ok(Some(found)),
+            Err(code) if NOT_FOUND.contains(&code.as_str()) => Ok(None),
+            Err(code) => Err(unlisted("code", &code)),
+        }
+    }
+
+    async fn send<T: DeserializeOwned>(
+        &self,
+        permit: &Permit<'_>,
+        request: Outgoing<'_>,
+    ) -> Result<Answer<T>, CallError> {
+        let reply = self.http.send(permit, request).await?;
+        let failed = |code, kind| Err(CallError { code, kind });
+        if reply.status == StatusCode::OK {
+            return reply.json().map(Ok);
+        }
+        if !reply.status.is_client_error() {
+            return Err(reply.failure());
+        }
+        let ErrorBody { code } = reply.json()?;
+        match code.as_str() {
+            KEY_IN_USE => failed("busy", Failure::Busy(reply.retry_after)),
+            code if LATER.contains(&code) => {
+                failed(reply.code_of_temporary_error(), Failure::Busy(reply.retry_after))
+            }
+            code if TEMPORARY.contains(&code) => {
+                failed(reply.code_of_temporary_error(), Failure::Unknown)
+            }
+            code if KEY_REFUSED.contains(&code) => {
+                failed("secret_key_refused", Failure::Misconfigured)
+            }
+            _ => Ok(Err(code)),
+        }
+    }
+}
+
+/// The payment key that the buyer's browser brought.
+fn chosen(order: &Order) -> Option<&str> {
+    let method = order.payment.method.as_ref().filter(|it| it.provider == Provider::Toss);
+    method?.reference.as_deref()
+}
+
+fn cancel_path(name: &str) -> Result<String, CallError> {
+    Ok(format!("/v1/payments/{}/cancel", name_in_path(name)?))
+}
+
+/// Staff have to look at a payment in another currency: the amounts do not compare.
+fn in_currency_of<'p>(order: &Order, found: &'p Payment) -> Result<&'p Payment, CallError> {
+    let is_same = found.currency == order.currency.as_str();
+    is_same.then_some(found).ok_or(CallError::refused("currency_differs"))
+}
+
+/// Where a page of the money that moved in a period is. Toss reads times without a zone as those of
+/// Korea, and counts the last one in.
+fn transactions_path(period: &Range<Millis>, after: Option<&str>) -> String {
+    let in_korea = |at: Millis| rfc3339::format(at.plus(KOREA_MS)).replace('Z', "");
+    let mut query = Serializer::new(String::new());
+    query
+        .append_pair("startDate", &in_korea(period.start))
+        .append_pair("endDate", &in_korea(period.end.plus(-1)))
+        .append_pair("limit", &TRANSACTIONS_MAX.to_string());
+    if let Some(after) = after {
+        query.append_pair("startingAfter", after);
+    }
+    format!("/v1/transactions?{}", query.finish())
+}

@@ -1,0 +1,166 @@
+//! The objects of Toss Payments, as far as they matter here.
+
+use firstcome_domain::id::PaymentId;
+use firstcome_domain::payment::facts::{Charge, ChargeRefund, RefundStatus};
+use firstcome_domain::value::{Currency, Money};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::Value;
+
+use super::codes::DECLINED;
+use crate::payment::gateway::{CallError, Progress, TIMED_OUT, plain_code};
+use crate::payment::news::{Claim, News};
+
+/// Why a virtual account is canceled, and the code of that decline.
+pub(super) const NO_DEPOSITS: &str = "deposit_not_supported";
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Payment {
+    #[serde(rename = "paymentKey")]
+    pub(super) key: String,
+    pub(super) order_id: String,
+    pub(super) status: String,
+    pub(super) currency: String,
+    total_amount: i64,
+    /// What was not given back.
+    pub(super) balance_amount: i64,
+    cancels: Option<Vec<Cancel>>,
+    pub(super) virtual_account: Option<IgnoredAny>,
+    failure: Option<ErrorBody>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Cancel {
+    transaction_key: String,
+    #[serde(rename = "cancelAmount")]
+    amount: i64,
+    /// Of a refund that was requested here, its id.
+    #[serde(rename = "cancelReason")]
+    reason: Option<String>,
+    #[serde(rename = "cancelStatus")]
+    status: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct ErrorBody {
+    pub(super) code: String,
+}
+
+/// Money that moved, in a list.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Transaction {
+    #[serde(rename = "transactionKey")]
+    pub(super) key: String,
+    pub(super) payment_key: String,
+    pub(super) order_id: String,
+    status: String,
+    currency: String,
+    /// Some currencies have decimals here; the one that payments of ours are in has none.
+    amount: serde_json::Number,
+}
+
+/// What Toss calls an attempt.
+pub(super) fn order_id(payment: PaymentId, attempt: u32) -> String {
+    format!("{payment}-{attempt}")
+}
+
+/// The attempt that Toss calls this.
+pub fn attempt_of(order_id: &str) -> Option<(PaymentId, u32)> {
+    let (payment, attempt) = order_id.rsplit_once('-')?;
+    Some((payment.parse().ok()?, attempt.parse().ok()?))
+}
+
+impl Payment {
+    /// The money that was taken, with its refunds. The amounts count, not the status: a whole refund
+    /// may be `PARTIAL_CANCELED`.
+    pub(super) fn charge(&self) -> Option<Charge> {
+        if !matches!(self.status.as_str(), "DONE" | "CANCELED" | "PARTIAL_CANCELED") {
+            return None;
+        }
+        let refunds = self.cancels.iter().flatten().filter(|it| it.amount > 0).map(Cancel::fact);
+        let (provider_ref, amount) = (self.key.clone(), self.total_amount);
+        let mut charge = Charge { provider_ref, amount, refunds: refunds.collect(), dispute: None };
+        let unlisted = charge.kept().saturating_sub(self.balance_amount.max(0));
+        if unlisted > 0 {
+            charge.refunds.push(ChargeRefund {
+                provider_ref: "balance".to_owned(),
+                id: None,
+                amount: unlisted,
+                status: RefundStatus::Succeeded,
+                failure_code: None,
+            });
+        }
+        Some(charge)
+    }
+
+    pub(super) fn progress(&self) -> Result<Progress, CallError> {
+        let failure = self.failure.as_ref().map(|failure| failure.code.as_str());
+        let is_closed_account = |it: &Cancel| it.reason.as_deref() == Some(NO_DEPOSITS);
+        Ok(match (self.status.as_str(), self.charge()) {
+            (_, Some(charge)) if charge.kept() > 0 => Progress::Captured(charge),
+            (_, Some(_)) if self.cancels.iter().flatten().any(is_closed_account) => {
+                Progress::declined(NO_DEPOSITS, false)
+            }
+            (_, Some(_)) => Progress::declined("canceled_at_provider", false),
+            ("ABORTED" | "EXPIRED", _) => {
+                let code = failure.filter(|code| DECLINED.contains(code));
+                Progress::declined(&plain_code(code.unwrap_or(TIMED_OUT)), false)
+            }
+            ("READY", _) => Progress::Absent,
+            ("IN_PROGRESS" | "WAITING_FOR_DEPOSIT", _) => Progress::Authorized,
+            (status, _) => return Err(unlisted("status", status)),
+        })
+    }
+}
+
+impl Cancel {
+    fn fact(&self) -> ChargeRefund {
+        let status = match self.status.as_deref() {
+            None | Some("DONE") => RefundStatus::Succeeded,
+            Some("ABORTED") => RefundStatus::Failed,
+            Some(_) => RefundStatus::Pending,
+        };
+        ChargeRefund {
+            provider_ref: self.transaction_key.clone(),
+            id: self.reason.as_ref().and_then(|reason| reason.parse().ok()),
+            amount: self.amount,
+            status,
+            failure_code: (status == RefundStatus::Failed).then(|| "aborted".to_owned()),
+        }
+    }
+}
+
+impl Transaction {
+    /// What was taken, if nothing but that happened.
+    pub(super) fn taken(&self) -> Option<Money> {
+        let currency = Currency::new(&self.currency)?;
+        let amount = self.amount.as_i64()?;
+        (self.status == "DONE").then_some(Money { amount, currency })
+    }
+}
+
+/// What a callback says about a payment. That of a deposit has no `data` around its fields.
+pub(super) fn news(body: &[u8]) -> Option<News> {
+    let callback: Value = serde_json::from_slice(body).ok()?;
+    let data = callback.get("data").unwrap_or(&callback);
+    let (payment, _) = attempt_of(data["orderId"].as_str()?)?;
+    let amounts = data["totalAmount"].as_i64().zip(data["balanceAmount"].as_i64());
+    let refunded = amounts.map(|(total, balance)| total.saturating_sub(balance));
+    let claim = match (data["status"].as_str().unwrap_or_default(), refunded) {
+        ("READY" | "IN_PROGRESS" | "WAITING_FOR_DEPOSIT", _) => return None,
+        ("ABORTED" | "EXPIRED", _) => Claim::Ended,
+        ("DONE", _) | ("CANCELED" | "PARTIAL_CANCELED", Some(_)) => Claim::Taken { refunded },
+        _ => Claim::Changed,
+    };
+    let name = data["paymentKey"].as_str().unwrap_or_default().to_owned();
+    Some(News { payment: Some(payment), name, claim })
+}
+
+/// Toss said something that this release does not know.
+pub(super) fn unlisted(what: &str, word: &str) -> CallError {
+    tracing::error!("Toss sent a {what} that is not known here: {:?}", plain_code(word));
+    CallError::refused("unlisted_code")
+}

@@ -1,0 +1,163 @@
+//! The leader makes the calls that the rows ask for, as fast as each provider allows.
+//!
+//! Each provider has a queue for each kind of call. The queues are an index over the rows, so nothing
+//! but the calls in flight is held here, and a provider that is down or slow holds up no other.
+
+mod call;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::effect::row::CallsByQueue;
+use firstcome_domain::effect::{Effect, Lane, PaymentCall, Work};
+use firstcome_domain::order::Order;
+use firstcome_domain::payment::{CallKind, Provider};
+use firstcome_domain::{EffectId, Millis, View as _};
+use firstcome_raft::Node;
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::Keys;
+use firstcome_storage::query::ReadView;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+
+pub use self::call::NOT_ATTEMPTED;
+use self::call::ProviderCall;
+use super::Providers;
+use crate::after_restore::runs_effects;
+use crate::outbound::breaker::Attempt;
+
+/// How often the leader looks for calls that are due.
+const PERIOD: Duration = Duration::from_millis(20);
+/// Calls of level 1 name no provider, so all of a kind share a queue. This many are looked at beyond
+/// those in flight, to find some for a provider that has room.
+const SHARED_QUEUE_LOOK: usize = 512;
+
+/// The calls in flight, by kind and provider.
+type InFlight = BTreeMap<(CallKind, u8), BTreeSet<EffectId>>;
+
+/// Calls payment providers while its node leads.
+pub struct PaymentWorker {
+    node: Node,
+    keyring: Keyring,
+    providers: Arc<Providers>,
+}
+
+impl std::fmt::Debug for PaymentWorker {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("PaymentWorker")
+    }
+}
+
+impl PaymentWorker {
+    /// The runner of a node that can call these providers.
+    pub fn new(node: Node, keys: &Keys, providers: Arc<Providers>) -> Self {
+        let keyring = Keyring::new(node.clone(), keys);
+        Self { node, keyring, providers }
+    }
+
+    /// Calls for as long as the node runs. Never returns.
+    pub async fn run(&self) {
+        let mut calls = FuturesUnordered::new();
+        let mut in_flight = InFlight::new();
+        loop {
+            for call in self.admit(&mut in_flight) {
+                calls.push(async move {
+                    let done = ((call.wanted.call.kind(), call.provider.number()), call.effect.id);
+                    call.make().await;
+                    done
+                });
+            }
+            let pause = self.node.pause(PERIOD, |rows| rows.has_effects(Lane::Payment));
+            tokio::pin!(pause);
+            loop {
+                tokio::select! {
+                    () = &mut pause => break,
+                    Some((queue, id)) = calls.next(), if !calls.is_empty() => {
+                        in_flight.entry(queue).or_default().remove(&id);
+                    }
+                }
+            }
+        }
+    }
+
+    /// The calls that are due and that their providers have room for, the most urgent kind first.
+    fn admit(&self, in_flight: &mut InFlight) -> Vec<ProviderCall<'_>> {
+        let mut admitted = Vec::new();
+        if !runs_effects(&self.node) {
+            return admitted;
+        }
+        let now = self.node.log_time();
+        let read = self.node.read(|rows| {
+            if !rows.has_effects(Lane::Payment) {
+                return;
+            }
+            for kind in CallKind::ALL {
+                for queue in [None].into_iter().chain(Provider::ALL.map(Some)) {
+                    self.admit_from(rows, (queue, kind), now, in_flight, &mut admitted);
+                }
+            }
+        });
+        if let Err(failure) = read {
+            // The node stops, and what was read may be wrong.
+            tracing::debug!(%failure, "calls to payment providers cannot be read");
+            admitted.clear();
+        }
+        admitted
+    }
+
+    fn admit_from<'r>(
+        &'r self,
+        rows: &ReadView,
+        (queue, kind): (Option<Provider>, CallKind),
+        now: Millis,
+        in_flight: &mut InFlight,
+        admitted: &mut Vec<ProviderCall<'r>>,
+    ) {
+        let room = |provider| self.providers.link(provider).limiter.room(kind);
+        let wanted = queue.map_or(SHARED_QUEUE_LOOK, room);
+        if wanted == 0 {
+            return;
+        }
+        let of_kind = (kind, 0)..=(kind, u8::MAX);
+        let running: usize = in_flight.range(of_kind).map(|(_, ids)| ids.len()).sum();
+        let key = PaymentCall::queue(queue, kind);
+        let first = (key, Millis::new(i64::MIN), EffectId::new(0));
+        let last = (key, now, EffectId::new(u128::MAX));
+        for (.., id) in rows.scan::<CallsByQueue>(first, last, running + wanted) {
+            let is_running = |provider: Provider| {
+                in_flight.get(&(kind, provider.number())).is_some_and(|ids| ids.contains(&id))
+            };
+            if queue.map_or_else(|| Provider::ALL.into_iter().any(is_running), is_running) {
+                continue;
+            }
+            let Some(effect) = rows.get::<Effect>(id) else { continue };
+            let Work::Payment(wanted) = effect.work else { continue };
+            let Some(order) = rows.get::<Order>(wanted.payment.order()) else { continue };
+            let Some(provider) = order.payment.provider_of(wanted.call) else { continue };
+            let link = self.providers.link(provider);
+            let breaker = (room(provider) > 0).then(|| Attempt::begin(link.breaker(kind)).ok());
+            let Some(breaker) = breaker.flatten() else {
+                if queue.is_some() {
+                    return;
+                }
+                continue;
+            };
+            in_flight.entry((kind, provider.number())).or_default().insert(id);
+            admitted.push(ProviderCall {
+                node: &self.node,
+                keyring: &self.keyring,
+                link,
+                provider,
+                permit: link.limiter.permit(kind),
+                breaker: Some(breaker),
+                effect,
+                wanted,
+                order,
+            });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,413 @@
+//! One call to a provider, from the row that asks for it to the log entry that records the answer.
+//!
+//! Before a call that may move money, the leader proposes that the call begins. That was decided, so a
+//! majority follows this node, the call is still wanted, and the next leader knows that it may have
+//! happened. That one repeats the call with the same key, and the provider gives its first answer.
+//!
+//! An attempt ends with what the provider says, never with a timeout or a backlog of ours.
+
+use std::sync::Arc;
+
+use firstcome_domain::command::{
+    Attempt, EffectReport, PaymentLook, PaymentReport, PaymentSettle, ProviderReport, Settlement,
+};
+use firstcome_domain::effect::{Effect, PaymentCall, Work};
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::order::{Order, Status};
+use firstcome_domain::payment::calls::LAST_START_MS;
+use firstcome_domain::payment::facts::{Charge, RefundStatus};
+use firstcome_domain::payment::{Call, CallKind, PaymentStatus, Provider, hold, refunds};
+use firstcome_domain::user::User;
+use firstcome_domain::{Action, Actor, Command, Done, Outcome, Revision, View};
+use firstcome_fault::{Point, reach};
+use firstcome_raft::Node;
+use firstcome_secrets::account::Opened;
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::seal::DataKey;
+
+use crate::outbound::breaker::{Attempt as Admitted, Verdict, wait_ms};
+use crate::payment::gateway::{
+    CallError, Created, Failure, Gateway, NOT_EXECUTED, Progress, REFUND_REFUSED, Refunded,
+    Request, Response, TIMED_OUT,
+};
+use crate::payment::limiter::Permit;
+use crate::payment::{Link, sandbox, seeded};
+
+/// The longest wait, whatever a provider asks for.
+const WAIT_MAX_MS: i64 = 60 * 60 * 1_000;
+/// The longest wait between two tries of a call that a buyer waits for.
+const BUYER_WAIT_MAX_MS: i64 = 5_000;
+/// The longest wait before a provider is asked again whether it took the money.
+const LOOK_WAIT_MAX_MS: i64 = 60 * 1_000;
+/// The wait after a 429 without `Retry-After`. The limiter has slowed down already.
+const BUSY_WAIT_MS: i64 = 500;
+/// The code of a call that has to be made again because something is still open at the provider.
+const OPEN: &str = "open_at_provider";
+/// What level 1 calls the decline of an attempt that never reached the provider.
+pub const NOT_ATTEMPTED: &str = "not_attempted";
+
+/// A call that was admitted.
+pub(super) struct ProviderCall<'r> {
+    pub(super) node: &'r Node,
+    pub(super) keyring: &'r Keyring,
+    pub(super) link: &'r Link,
+    pub(super) provider: Provider,
+    pub(super) permit: Permit<'r>,
+    pub(super) breaker: Option<Admitted<'r>>,
+    pub(super) effect: Arc<Effect>,
+    pub(super) wanted: PaymentCall,
+    pub(super) order: Arc<Order>,
+}
+
+/// What is proposed after a call.
+enum Next {
+    Settle(Settlement),
+    Report(ProviderReport),
+    /// The same call is made again later.
+    Retry(&'static str),
+    /// The same call is made again in a day. Only level 1 needs that, for lack of a report.
+    RetryTomorrow(&'static str),
+    /// Nothing: the call is not wanted any more, or nobody follows this node.
+    Nothing,
+}
+
+impl ProviderCall<'_> {
+    /// Makes the call, and records what came of it.
+    pub(super) async fn make(mut self) {
+        let result = match self.wanted.call {
+            Call::Create => self.create().await,
+            Call::Confirm { .. } => self.confirm().await,
+            Call::Lookup if self.order.payment.status == PaymentStatus::Confirming => {
+                self.look_up().await
+            }
+            Call::Lookup | Call::Poll { .. } => self.check(None).await,
+            Call::Check { news, .. } => self.check(Some(news)).await,
+            Call::Void => self.void().await,
+            Call::Refund { capture } => self.refund(capture).await,
+        };
+        if let Some(breaker) = self.breaker.take() {
+            // The sandbox plays its failures: they say nothing about the next payment.
+            let is_played = self.provider == Provider::Sandbox;
+            breaker.end(if is_played { Verdict::Works } else { verdict(&result) });
+        }
+        match result {
+            Ok(next) => self.finish(next).await,
+            Err(error) => self.fail(&error).await,
+        }
+    }
+
+    async fn create(&self) -> Result<Next, CallError> {
+        let not_ready = || CallError::refused("not_ready");
+        self.keyring.follow().map_err(|_| not_ready())?;
+        let keys = self.keyring.keys();
+        let user = self.node.read(|rows| rows.get::<User>(self.order.customer)).ok().flatten();
+        let key = DataKey::of(&keys, user.as_deref()).ok().flatten().ok_or_else(not_ready)?;
+        let email = user.as_deref().and_then(|user| Opened::of(&keys, user).ok()??.email().ok());
+        let email = email.as_ref().map(EmailAddress::as_str);
+        let request = self.request();
+        Ok(match self.begun(self.gateway()?.create(&request, email)).await? {
+            Some(Created::Object { reference, client_secret }) => {
+                let sealed = key.seal_client_secret(self.order.payment_id(), &client_secret);
+                let client_secret = Some(sealed.map_err(|_| not_ready())?);
+                Next::Settle(Settlement::Created { reference, client_secret })
+            }
+            Some(Created::Refused(cause)) if self.is_level_1() => {
+                Next::RetryTomorrow(cause.as_str())
+            }
+            Some(Created::Refused(cause)) => Next::Report(ProviderReport::Unpayable(cause)),
+            None => Next::Nothing,
+        })
+    }
+
+    async fn confirm(&self) -> Result<Next, CallError> {
+        let unknown = Next::Settle(Settlement::Unknown { attempt: self.order.payment.attempt });
+        if !self.may_take_money() {
+            return Ok(if self.wanted.begun_at.is_some() { unknown } else { self.give_up() });
+        }
+        for _ in 0..sandbox::callbacks(&self.order) {
+            let look = PaymentLook { order: self.order.id, reason: None };
+            self.propose(Action::PaymentLook(look)).await;
+        }
+        let request = self.request();
+        let progress = self.begun(self.gateway()?.confirm(&request)).await?;
+        Ok(progress.map_or(Next::Nothing, |progress| self.outcome(progress).unwrap_or(unknown)))
+    }
+
+    /// Finds out what became of an attempt. One that the provider has not carried out is sent again.
+    async fn look_up(&self) -> Result<Next, CallError> {
+        let (gateway, request) = (self.gateway()?, self.request());
+        let statement = observed(gateway.inspect(&request)).await?;
+        if let Some(charge) = self.unrecorded(&statement.charges) {
+            return Ok(self.captured(charge.clone()));
+        }
+        Ok(match statement.attempt {
+            Progress::Authorized | Progress::Absent if self.may_take_money() => {
+                match self.begun(gateway.confirm(&request)).await? {
+                    Some(progress) => self.outcome(progress).unwrap_or(Next::Retry(NOT_EXECUTED)),
+                    None => Next::Nothing,
+                }
+            }
+            Progress::Authorized | Progress::Absent if !statement.is_open && self.is_over() => {
+                self.give_up()
+            }
+            // We did not reach the provider while the order lasted: that is not its decline.
+            Progress::Declined { code, .. }
+                if code == TIMED_OUT && self.order.status != Status::PaymentPending =>
+            {
+                self.give_up()
+            }
+            progress => self.outcome(progress).unwrap_or(Next::Retry(OPEN)),
+        })
+    }
+
+    /// Brings in everything that the provider has of the payment.
+    async fn check(&self, news: Option<Revision>) -> Result<Next, CallError> {
+        let request = self.request();
+        let inspected = self.gateway()?.inspect(&request);
+        // A callback that comes before the call has begun needs no call of its own.
+        let statement = if news.is_some() {
+            self.begun(inspected).await?
+        } else {
+            Some(observed(inspected).await?)
+        };
+        let Some(statement) = statement else { return Ok(Next::Nothing) };
+        if self.is_level_1() {
+            let charge = self.unrecorded(&statement.charges).cloned();
+            return Ok(charge.map_or(Next::Settle(Settlement::NoNews), |it| self.captured(it)));
+        }
+        let method = self.order.payment.method.as_ref().filter(|method| method.two_phase);
+        if let (Progress::Authorized, Some(reference)) =
+            (&statement.attempt, method.and_then(|method| method.reference.clone()))
+        {
+            let report = self.report(ProviderReport::Authorized { reference });
+            if self.propose(report).await.is_none() {
+                return Ok(Next::Nothing);
+            }
+        }
+        let (charges, is_open) = (statement.charges, statement.is_open);
+        Ok(Next::Report(ProviderReport::Checked { news, charges, is_open }))
+    }
+
+    async fn void(&self) -> Result<Next, CallError> {
+        let request = self.request();
+        let voided = self.begun(self.gateway()?.void(&request)).await?;
+        let Some(charge) = voided else { return Ok(Next::Nothing) };
+        let charge = self.unrecorded(charge.as_slice()).cloned();
+        Ok(charge.map_or(Next::Settle(Settlement::Voided), |charge| self.captured(charge)))
+    }
+
+    async fn refund(&self, position: u32) -> Result<Next, CallError> {
+        let capture = self.order.payment.capture(position);
+        let Some((capture, refund)) = capture.zip(refunds::unsent(&self.order, position)) else {
+            return Ok(Next::Retry(OPEN));
+        };
+        let (request, name) = (self.request(), &capture.provider_ref);
+        let refunded = self.begun(self.gateway()?.refund(&request, name, &refund)).await?;
+        let Some(refunded) = refunded else { return Ok(Next::Nothing) };
+        if let Refunded::Refused(code) = &refunded {
+            tracing::error!(payment = %self.order.payment_id(), code, "a refund was refused");
+        }
+        Ok(match (refunded, self.is_level_1()) {
+            (Refunded::Charge(charge), false) => {
+                Next::Report(ProviderReport::Charges(vec![charge]))
+            }
+            (Refunded::Refused(code), false) => {
+                Next::Report(ProviderReport::RefundRefused { refund: refund.id, code })
+            }
+            (Refunded::Charge(charge), true) if charge.kept() <= 0 => {
+                if charge.refunds.iter().any(|it| it.status == RefundStatus::Pending) {
+                    Next::Retry(OPEN)
+                } else {
+                    Next::Settle(Settlement::Refunded { provider_ref: charge.provider_ref })
+                }
+            }
+            (_, true) => Next::RetryTomorrow(REFUND_REFUSED),
+        })
+    }
+
+    /// Money is not asked for when the hold could end before the provider answers.
+    fn may_take_money(&self) -> bool {
+        let start_by = hold::answer_by(&self.order).map(|end| end.plus(-LAST_START_MS));
+        let is_held = self.order.status == Status::PaymentPending;
+        seeded::ignores_fence() || (is_held && Some(self.node.log_time()) <= start_by)
+    }
+
+    /// Whether no request for the money can be on its way any more.
+    fn is_over(&self) -> bool {
+        let answer_ms = i64::try_from(self.permit.answer_time().as_millis()).unwrap_or(i64::MAX);
+        self.wanted.begun_at.is_none_or(|at| at.plus(answer_ms) <= self.node.log_time())
+    }
+
+    /// Closes an attempt that took no money, once its order has ended: until then staff or an outage
+    /// may extend the hold.
+    fn give_up(&self) -> Next {
+        let attempt = self.order.payment.attempt;
+        if self.order.status == Status::PaymentPending {
+            Next::Retry(NOT_ATTEMPTED)
+        } else if self.is_level_1() {
+            Next::Settle(Settlement::Declined {
+                attempt,
+                code: NOT_ATTEMPTED.into(),
+                is_final: false,
+            })
+        } else {
+            Next::Report(ProviderReport::NotAttempted { attempt })
+        }
+    }
+
+    /// What ends the attempt, if the provider has said so.
+    fn outcome(&self, progress: Progress) -> Option<Next> {
+        let attempt = self.order.payment.attempt;
+        match progress {
+            Progress::Captured(charge) => Some(self.captured(charge)),
+            Progress::Declined { code, is_final } => {
+                Some(Next::Settle(Settlement::Declined { attempt, code, is_final }))
+            }
+            Progress::Authorized | Progress::Processing | Progress::Absent => None,
+        }
+    }
+
+    /// Money that the provider holds and the order does not know of.
+    fn unrecorded<'c>(&self, charges: &'c [Charge]) -> Option<&'c Charge> {
+        let is_new =
+            |charge: &&Charge| self.order.payment.position_of(&charge.provider_ref).is_none();
+        charges.iter().filter(is_new).find(|charge| charge.kept() > 0)
+    }
+
+    fn captured(&self, charge: Charge) -> Next {
+        if !self.is_level_1() {
+            return Next::Report(ProviderReport::Charges(vec![charge]));
+        }
+        let (provider, amount) = (self.provider, charge.kept());
+        Next::Settle(Settlement::Captured { provider, provider_ref: charge.provider_ref, amount })
+    }
+
+    async fn finish(&self, next: Next) {
+        let action = match next {
+            Next::Settle(settlement) => {
+                Action::PaymentSettle(PaymentSettle { order: self.order.id, settlement })
+            }
+            Next::Report(report) => self.report(report),
+            Next::Retry(code) => return self.retry(code, None).await,
+            Next::RetryTomorrow(code) => {
+                self.report_attempt(Attempt::Failed { code: code.into() }).await;
+                return;
+            }
+            Next::Nothing => return,
+        };
+        // A call that is still wanted waits for its next turn, instead of being made again at once.
+        match self.propose(action).await {
+            Some(Outcome::Done(Done::Order(order)))
+                if order.payment.next_call() == Some(self.wanted.call) =>
+            {
+                self.retry(OPEN, None).await;
+            }
+            Some(Outcome::Refused(refusal)) => {
+                tracing::error!(payment = %self.order.payment_id(), ?refusal, "a provider's answer cannot be recorded");
+                self.retry("reply_unusable", None).await;
+            }
+            _ => {}
+        }
+    }
+
+    async fn fail(&self, error: &CallError) {
+        let call = self.wanted.call;
+        if !matches!(error.kind, Failure::Busy(_)) {
+            tracing::warn!(payment = %self.order.payment_id(), call = call.as_str(), "a payment provider did not answer: {error}");
+        }
+        match (call, error.kind) {
+            (Call::Confirm { attempt }, Failure::Unknown | Failure::Refused) => {
+                self.finish(Next::Settle(Settlement::Unknown { attempt })).await;
+            }
+            (_, Failure::Busy(wait)) => {
+                let wait_ms = wait.map(|wait| i64::try_from(wait.as_millis()).unwrap_or(i64::MAX));
+                self.retry(error.code, Some(wait_ms.unwrap_or(BUSY_WAIT_MS))).await;
+            }
+            _ => self.retry(error.code, None).await,
+        }
+    }
+
+    /// Has the call made again, after the wait that the provider asked for or a growing one.
+    async fn retry(&self, code: &str, asked_ms: Option<i64>) {
+        let attempts = self.effect.attempts;
+        let backoff_ms = match self.wanted.call.kind() {
+            CallKind::Confirm | CallKind::Create => wait_ms(attempts).min(BUYER_WAIT_MAX_MS),
+            CallKind::Lookup => wait_ms(attempts).min(LOOK_WAIT_MAX_MS),
+            _ if code == OPEN => wait_ms(attempts.saturating_add(3)),
+            CallKind::Refund | CallKind::Void | CallKind::Check => wait_ms(attempts),
+        };
+        let wait_ms = asked_ms.unwrap_or(backoff_ms).min(WAIT_MAX_MS);
+        self.report_attempt(Attempt::Retry { wait_ms, code: code.to_owned() }).await;
+    }
+
+    /// Makes a call once the log has decided that it begins; `None` if it has not.
+    async fn begun<T>(&self, call: Response<'_, T>) -> Result<Option<T>, CallError> {
+        if !seeded::asks_without_leave() {
+            let begun = self.report_attempt(Attempt::Begun).await;
+            if !matches!(begun, Some(Outcome::Done(Done::Accepted))) || !self.node.leads() {
+                return Ok(None);
+            }
+        }
+        observed(call).await.map(Some)
+    }
+
+    /// Reports on the effect, unless it stands for another call by now.
+    async fn report_attempt(&self, attempt: Attempt) -> Option<Outcome> {
+        let (id, attempts) = (self.effect.id, self.effect.attempts);
+        let effect = self.node.read(|rows| rows.get::<Effect>(id)).ok()??;
+        if !matches!(effect.work, Work::Payment(now) if now.call == self.wanted.call) {
+            return None;
+        }
+        self.propose(Action::EffectReport(EffectReport { id, attempts, attempt })).await
+    }
+
+    fn report(&self, report: ProviderReport) -> Action {
+        Action::PaymentReport(PaymentReport {
+            order: self.order.id,
+            provider: self.provider,
+            report,
+        })
+    }
+
+    /// Proposes what a provider said. What does not get through is asked again.
+    async fn propose(&self, action: Action) -> Option<Outcome> {
+        let name = action.name();
+        let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+        let reply = self.node.propose(command).await;
+        let reply = reply.inspect_err(|failure| tracing::warn!(%failure, "{name} was not decided"));
+        reply.ok().map(|reply| reply.outcome)
+    }
+
+    fn gateway(&self) -> Result<&dyn Gateway, CallError> {
+        self.link.gateway()
+    }
+
+    fn request(&self) -> Request<'_> {
+        let (order, effect, permit) = (&self.order, &self.effect, &self.permit);
+        let may_take_money = Box::new(|| self.may_take_money());
+        Request { order, effect, permit, now: self.node.log_time(), may_take_money }
+    }
+
+    fn is_level_1(&self) -> bool {
+        self.node.read(View::level).is_ok_and(|level| level < Level::SECOND)
+    }
+}
+
+/// Makes a call between the two points at which tests may stop a node.
+async fn observed<T>(call: Response<'_, T>) -> Result<T, CallError> {
+    reach(Point::PaymentCallBefore);
+    let answer = call.await;
+    reach(Point::PaymentCallAfter);
+    answer
+}
+
+/// What a result says about the provider. A decline is an answer like any other.
+const fn verdict(result: &Result<Next, CallError>) -> Verdict {
+    match result {
+        Ok(Next::Nothing) | Err(CallError { kind: Failure::Busy(_), .. }) => Verdict::Unknown,
+        Ok(_) | Err(CallError { kind: Failure::Refused, .. }) => Verdict::Works,
+        Err(CallError { kind: Failure::Misconfigured, .. }) => Verdict::Misconfigured,
+        Err(CallError { kind: Failure::NotSent | Failure::Unknown, .. }) => Verdict::Failed,
+    }
+}

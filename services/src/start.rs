@@ -1,0 +1,81 @@
+//! The list of a node's workers, and what they share with the API.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use firstcome_raft::Node;
+use firstcome_secrets::keys::Keys;
+
+use crate::alarm::log_alarms;
+use crate::audit_head::log_audit_head;
+use crate::backup::Backups;
+use crate::certificate::Certificates;
+use crate::issuer::Issuers;
+use crate::key_rotation::KeyRotation;
+use crate::load_shedding::LoadShedder;
+use crate::mail::{MailWorker, Mailer};
+use crate::order_archive::archive_orders;
+use crate::payment::{PaymentWorker, Providers, Reconciler};
+use crate::webhook::{WebhookSender, WebhookWorker};
+use crate::workers::Workers;
+
+/// What a node's workers and its API share.
+#[derive(Clone, Debug)]
+pub struct Services {
+    /// Makes scheduled backups.
+    pub backups: Arc<Backups>,
+    /// The certificates of the API and of the peer protocol.
+    pub certificates: Arc<Certificates>,
+    /// Whose tokens make their bearers customers.
+    pub issuers: Arc<Issuers>,
+    /// Sends mail.
+    pub mailer: Arc<Mailer>,
+    /// The payment providers.
+    pub payments: Arc<Providers>,
+    /// Refuses anonymous reads under load.
+    pub shedder: Arc<LoadShedder>,
+    /// Delivers events.
+    pub webhooks: Arc<WebhookSender>,
+}
+
+impl Services {
+    /// Starts the workers that a node needs before it is up: it may wait long for its peers, and
+    /// need a renewed certificate to reach them.
+    pub fn start_early(&self) -> Workers {
+        let mut workers = Workers::default();
+        if !self.certificates.is_empty() {
+            workers.spawn("certificates", Arc::clone(&self.certificates).run());
+        }
+        workers
+    }
+
+    /// Starts all other workers. Call it on the runtime of the API, whose lag one of them measures.
+    pub fn start(self, workers: &mut Workers, node: &Node, keys: &Keys, data_dir: &Path) {
+        let Self { backups, issuers, mailer, payments, shedder, webhooks, .. } = self;
+
+        let mail = MailWorker::new(node.clone(), keys, mailer);
+        workers.spawn("mail", async move { mail.run().await });
+        let reconciler = Reconciler::new(node.clone(), Arc::clone(&payments));
+        workers.spawn("reconciler", async move { reconciler.run().await });
+        let payments = PaymentWorker::new(node.clone(), keys, payments);
+        workers.spawn("payments", async move { payments.run().await });
+        let webhooks = WebhookWorker::new(node.clone(), keys, webhooks);
+        workers.spawn("webhooks", async move { webhooks.run().await });
+        let rotation = KeyRotation::new(node.clone(), keys);
+        workers.spawn("key rotation", async move { rotation.run().await });
+        workers.spawn("order archive", archive_orders(node.clone()));
+        workers.spawn("alarms", log_alarms(node.clone()));
+        workers.spawn("audit head", log_audit_head(node.clone()));
+        let measured = node.clone();
+        workers.spawn("load shedding", async move { shedder.run(&measured).await });
+
+        if backups.is_scheduled() {
+            let node = node.clone();
+            workers.spawn("backups", async move { backups.run(&node).await });
+        }
+        if !issuers.is_empty() {
+            let data_dir = data_dir.to_owned();
+            workers.spawn("issuer keys", async move { issuers.run(&data_dir).await });
+        }
+    }
+}

@@ -1,0 +1,293 @@
+//! Sends events to a shop's own server, signed as <https://www.standardwebhooks.com> says.
+//!
+//! `webhook-signature` is HMAC-SHA256 over `webhook-id`, `webhook-timestamp` and the body, once for
+//! each secret that is valid. What the server sends back does not matter, apart from the status.
+//! When and what is sent is up to [`worker`].
+
+mod worker;
+
+use std::net::IpAddr;
+use std::sync::OnceLock;
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use firstcome_api_types::event::EventBody;
+use firstcome_domain::event::EventPosition;
+use firstcome_domain::id::EventId;
+use firstcome_domain::journal::Journal;
+use firstcome_domain::value::{Millis, WEBHOOKS_MAX};
+use firstcome_domain::webhook::{Delivery, Webhook, WebhookProgress};
+use firstcome_domain::{View, WebhookId};
+use firstcome_secrets::keys::{Keys, mac};
+use firstcome_secrets::seal::{WEBHOOK_SECRET_BYTES, open_webhook_secret};
+use firstcome_secrets::token::access;
+use firstcome_storage::query::ReadView;
+use hmac::Mac as _;
+use http::header::{self, HeaderName, HeaderValue};
+use http::{Method, Request, StatusCode};
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper::body::Incoming;
+use ipnet::IpNet;
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::registry::Registry;
+use tokio::time::Instant;
+use tokio_rustls::TlsConnector;
+
+pub use self::worker::WebhookWorker;
+use crate::outbound::{self, ConnectError, Connection, WebUrl, is_public, retry_after};
+
+/// For one event, from the name of the server to the head of its response. Shorter than our own clients
+/// wait for the result of a test.
+const TIME_MAX: Duration = Duration::from_secs(8);
+/// A body up to this size is read, so that the connection can be used again.
+const REPLY_BYTES_MAX: usize = 16 << 10;
+/// How long its last byte may take.
+const REPLY_TIME_MAX: Duration = Duration::from_secs(1);
+
+const ID: HeaderName = HeaderName::from_static("webhook-id");
+const TIMESTAMP: HeaderName = HeaderName::from_static("webhook-timestamp");
+const SIGNATURE: HeaderName = HeaderName::from_static("webhook-signature");
+
+/// How the secrets of webhooks begin.
+const SECRET_PREFIX: &str = "whsec_";
+
+/// What sends events from this node, to addresses that it may reach.
+#[derive(Default)]
+pub struct WebhookSender {
+    /// Private networks in which endpoints may be.
+    private: Vec<IpNet>,
+    /// `None` without certificate authorities.
+    tls: OnceLock<Option<TlsConnector>>,
+    attempts: Family<[(&'static str, &'static str); 1], Counter>,
+}
+
+impl std::fmt::Debug for WebhookSender {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("WebhookSender")
+    }
+}
+
+/// What is sent: the same id and bytes in every attempt.
+pub struct Message {
+    /// The `webhook-id`.
+    pub id: EventId,
+    body: Bytes,
+}
+
+impl Message {
+    /// Serializes an event.
+    pub fn new(id: EventId, event: &EventBody) -> Self {
+        // Maps and lists of texts and numbers always have a JSON form.
+        Self { id, body: serde_json::to_vec(event).unwrap_or_default().into() }
+    }
+}
+
+/// Where a webhook is, and with what its messages are signed.
+pub struct Endpoint {
+    url: WebUrl,
+    secrets: Vec<[u8; WEBHOOK_SECRET_BYTES]>,
+}
+
+impl Endpoint {
+    /// `None` if this node cannot open the secret.
+    pub fn of(keys: &Keys, webhook: &Webhook, now: Millis) -> Option<Self> {
+        let open = |sealed| open_webhook_secret(keys, webhook.id, sealed);
+        let mut secrets = vec![open(&webhook.secret)?];
+        let old = webhook.old_secret.as_ref().filter(|(_, until)| now < *until);
+        secrets.extend(old.and_then(|(sealed, _)| open(sealed)));
+        Some(Self { url: WebUrl::parse(&webhook.url)?, secrets })
+    }
+}
+
+/// What became of an attempt.
+pub struct Attempt {
+    /// How long the attempt took.
+    pub took: Duration,
+    /// The status of the response, if there was one.
+    pub status: Option<StatusCode>,
+    /// Why it failed; `None` for a success.
+    pub code: Option<&'static str>,
+    /// How long the server wants to be left alone.
+    pub retry_after: Option<Duration>,
+}
+
+impl WebhookSender {
+    /// A sender that also reaches endpoints in these private networks.
+    pub fn new(private: Vec<IpNet>) -> Self {
+        let sender = Self { private, ..Self::default() };
+        for result in ["delivered", "failed"] {
+            drop(sender.attempts.get_or_create(&[("result", result)]));
+        }
+        sender
+    }
+
+    /// Why a webhook cannot have this address, as far as that can be told without asking for the
+    /// name.
+    pub fn objection(&self, url: &str) -> Option<&'static str> {
+        let Some(parsed) = WebUrl::parse(url).filter(|_| !url.contains('#')) else {
+            return Some("must be a URL such as https://shop.example/events, without a password");
+        };
+        if !parsed.is_encrypted && self.private.is_empty() {
+            return Some("must begin with https://");
+        }
+        let is_refused = |address| !self.allows(&parsed, address);
+        parsed.address().is_some_and(is_refused).then_some(
+            "is an address that nodes do not send to: see webhooks.private_networks in cluster.toml",
+        )
+    }
+
+    /// Whether an endpoint may be at this address. Without encryption, only in a private network.
+    fn allows(&self, url: &WebUrl, address: IpAddr) -> bool {
+        let address = address.to_canonical();
+        self.private.iter().any(|network| network.contains(&address))
+            || (url.is_encrypted && is_public(address))
+    }
+
+    /// Sends a message, over the last connection if it still works.
+    pub async fn send(
+        &self,
+        connection: &mut Option<Connection>,
+        endpoint: &Endpoint,
+        message: &Message,
+    ) -> Attempt {
+        let started = Instant::now();
+        let sent = self.exchange(connection, endpoint, message);
+        let sent = tokio::time::timeout(TIME_MAX, sent).await;
+        let (status, retry_after, code) = match sent {
+            Ok(Ok((status, _))) if status.is_success() => (Some(status), None, None),
+            Ok(Ok((status, wait))) => (Some(status), wait, Some("status")),
+            Ok(Err(error)) => (None, None, Some(code_of(&error))),
+            Err(_) => (None, None, Some("timeout")),
+        };
+        let result = if code.is_none() { "delivered" } else { "failed" };
+        self.attempts.get_or_create(&[("result", result)]).inc();
+        Attempt { took: started.elapsed(), status, code, retry_after }
+    }
+
+    async fn exchange(
+        &self,
+        kept: &mut Option<Connection>,
+        endpoint: &Endpoint,
+        message: &Message,
+    ) -> Result<(StatusCode, Option<Duration>), ConnectError> {
+        let url = &endpoint.url;
+        let mut sent = None;
+        let mut connection = kept.take();
+        if let Some(connection) = &mut connection {
+            // The server may have closed it: then a new one is made, and the id tells if the
+            // message got through nevertheless.
+            sent = connection.send(url, request(endpoint, message)).await.ok();
+        }
+        let (response, connection) = if let Some(sent) = sent.zip(connection) {
+            sent
+        } else {
+            let tls = self.tls.get_or_init(outbound::tls).as_ref();
+            let allowed = |address| self.allows(url, address);
+            let mut connection = Connection::open(url, tls, allowed).await?;
+            (connection.send(url, request(endpoint, message)).await?, connection)
+        };
+        let (status, wait) = (response.status(), retry_after(response.headers()));
+        if is_read(response.into_body()).await {
+            *kept = Some(connection);
+        }
+        Ok((status, wait))
+    }
+
+    /// Adds what this node sent, and how far all webhooks are.
+    pub fn register_metrics(&self, rows: &ReadView, now: Millis, registry: &mut Registry) {
+        let help = "Attempts of this node to deliver events to webhooks";
+        registry.register("webhook_attempts", help, self.attempts.clone());
+        let (enabled, lags) =
+            (Family::<_, Gauge>::default(), Family::<_, Gauge<f64, AtomicU64>>::default());
+        for webhook in View::rows::<Webhook>(rows, WebhookId::new(0), WEBHOOKS_MAX) {
+            let Some(progress) = rows.get::<WebhookProgress>(webhook.id) else { continue };
+            let next = rows.events(progress.after.revision, 2).items;
+            let end = |entry: &Journal| EventPosition::end_of(entry.stamp.revision);
+            let next = next.iter().find(|entry| progress.after < end(entry));
+            let behind_ms = next.map_or(0, |entry| now.get().saturating_sub(entry.stamp.now.get()));
+            let behind = Duration::from_millis(u64::try_from(behind_ms).unwrap_or(0));
+            let labels = [("webhook", webhook.id.to_string())];
+            enabled.get_or_create(&labels).set(webhook.disabled.is_none().into());
+            lags.get_or_create(&labels).set(behind.as_secs_f64());
+        }
+        registry.register("webhook_enabled", "1 if the webhook is told of events", enabled);
+        let help = "Age of the oldest event that the webhook was not told of";
+        registry.register("webhook_lag_seconds", help, lags);
+    }
+}
+
+/// An attempt as it is kept.
+pub fn delivery(event: EventId, place: EventPosition, at: Millis, attempt: &Attempt) -> Delivery {
+    Delivery {
+        event,
+        place,
+        at,
+        took_ms: u32::try_from(attempt.took.as_millis()).unwrap_or(u32::MAX),
+        status: attempt.status.map(|status| status.as_u16()),
+        code: attempt.code.map(str::to_owned),
+    }
+}
+
+/// The text of a secret, as its owner keeps it.
+pub fn secret_text(secret: &[u8; WEBHOOK_SECRET_BYTES]) -> String {
+    format!("{SECRET_PREFIX}{}", STANDARD.encode(secret))
+}
+
+fn request(endpoint: &Endpoint, message: &Message) -> Request<Full<Bytes>> {
+    let (id, timestamp) = (message.id.to_string(), access::now().to_string());
+    let signatures = endpoint.secrets.iter();
+    let signatures = signatures.map(|secret| signature(secret, &id, &timestamp, &message.body));
+    let signatures = signatures.collect::<Vec<_>>().join(" ");
+    let mut request = Request::new(Full::new(message.body.clone()));
+    *request.method_mut() = Method::POST;
+    let headers = request.headers_mut();
+    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    for (name, value) in [(ID, id), (TIMESTAMP, timestamp), (SIGNATURE, signatures)] {
+        // Letters, digits and base64 are always valid.
+        headers.extend(HeaderValue::try_from(value).ok().map(|value| (name, value)));
+    }
+    request
+}
+
+fn signature(secret: &[u8], id: &str, timestamp: &str, body: &[u8]) -> String {
+    let mut mac = mac(secret);
+    for part in [id.as_bytes(), b".", timestamp.as_bytes(), b".", body] {
+        mac.update(part);
+    }
+    format!("v1,{}", STANDARD.encode(mac.finalize().into_bytes()))
+}
+
+/// Reads a short body to its end; answers whether it was short.
+async fn is_read(body: Incoming) -> bool {
+    let whole = Limited::new(body, REPLY_BYTES_MAX).collect();
+    matches!(tokio::time::timeout(REPLY_TIME_MAX, whole).await, Ok(Ok(_)))
+}
+
+const fn code_of(error: &ConnectError) -> &'static str {
+    match error {
+        ConnectError::Resolve(_) => "name_unknown",
+        ConnectError::NotAllowed(_) => "address_not_allowed",
+        ConnectError::Connect(_) => "not_reachable",
+        ConnectError::Tls(_) => "tls",
+        ConnectError::Broken(_) => "connection_broken",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// From the tests of the reference libraries: <https://github.com/standard-webhooks/standard-webhooks>.
+    #[test]
+    fn signatures_are_those_of_standard_webhooks() {
+        let secret = STANDARD.decode("MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").unwrap();
+        let body = br#"{"test": 2432232314}"#;
+        let made = signature(&secret, "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", body);
+        assert_eq!(made, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
+    }
+}

@@ -1,0 +1,314 @@
+//! The leader tells webhooks of events.
+//!
+//! Each webhook has a position in the events, which is a row. A round sends what is behind it, one
+//! event after the other, and then reports how far it came. Rounds of different webhooks run side by
+//! side, and hold nothing but a connection and a page of events, so a slow endpoint delays only
+//! itself. A round that was not reported, because its node stopped leading or died, is done again by
+//! the next leader: the same events, with the same ids.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api_types::event::{EventBody, position_text};
+use firstcome_domain::command::{RoundEnd, WebhookReport};
+use firstcome_domain::event::EventPosition;
+use firstcome_domain::id::EventId;
+use firstcome_domain::value::{Revision, Stamp, WEBHOOKS_MAX};
+use firstcome_domain::webhook::row::DELIVERIES_MAX;
+use firstcome_domain::webhook::{Webhook, WebhookProgress};
+use firstcome_domain::{Action, Actor, Command, Outcome, View, WebhookId};
+use firstcome_raft::Node;
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::Keys;
+use firstcome_storage::query::ReadView;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use http::StatusCode;
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+use tokio::time::Instant;
+
+use super::{Attempt, Endpoint, Message, WebhookSender, delivery};
+use crate::after_restore::runs_effects;
+use crate::outbound::breaker::wait_ms;
+
+/// How often the leader looks for new events.
+const PERIOD: Duration = Duration::from_millis(50);
+/// Log entries whose events are read at once.
+const ENTRIES: usize = 20;
+/// From its first delivery on, a round lasts this long: so each webhook costs one log entry a second
+/// at most, and a crash repeats the events of a second.
+const ROUND: Duration = Duration::from_secs(1);
+/// The same for a round in which nothing was wanted.
+const QUIET_ROUND: Duration = Duration::from_secs(10);
+/// A position this old is moved on even if nothing happened. Otherwise retention could pass it, and
+/// it would look as if events had been missed.
+const POSITION_MS_MAX: i64 = 10 * 60 * 1000;
+/// Failures after which a report is no longer repeated more slowly: every 8 seconds.
+const REPORT_FAILURES_MAX: u32 = 3;
+
+/// Tells webhooks of events while its node leads.
+pub struct WebhookWorker {
+    node: Node,
+    keyring: Keyring,
+    keys: Arc<Keys>,
+    sender: Arc<WebhookSender>,
+}
+
+impl std::fmt::Debug for WebhookWorker {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("WebhookWorker")
+    }
+}
+
+/// Something to send.
+struct Item {
+    message: Message,
+    place: EventPosition,
+    /// Where the webhook is once it has this.
+    then: EventPosition,
+    /// Events up to this revision are missing.
+    missed_until: Option<Revision>,
+}
+
+/// What a webhook wants of the next events.
+struct Page {
+    items: Vec<Item>,
+    /// Where it is once it has them.
+    then: EventPosition,
+    /// There are no more events.
+    is_last: bool,
+    /// What the rows are of.
+    applied: Revision,
+}
+
+impl WebhookWorker {
+    /// The runner of a node with these keys.
+    pub fn new(node: Node, keys: &Keys, sender: Arc<WebhookSender>) -> Self {
+        let keyring = Keyring::new(node.clone(), keys);
+        Self { node, keys: keyring.keys(), keyring, sender }
+    }
+
+    /// Runs for as long as the node does. Never returns.
+    pub async fn run(&self) {
+        let mut rounds = FuturesUnordered::new();
+        let mut busy = BTreeSet::new();
+        loop {
+            for (webhook, progress) in self.due() {
+                if busy.insert(webhook.id) {
+                    rounds.push(async move {
+                        self.round(&webhook, &progress).await;
+                        webhook.id
+                    });
+                }
+            }
+            let pause = self.node.pause(PERIOD, |rows| {
+                !View::rows::<Webhook>(rows, WebhookId::new(0), 1).is_empty()
+            });
+            tokio::pin!(pause);
+            loop {
+                tokio::select! {
+                    () = &mut pause => break,
+                    Some(id) = rounds.next(), if !rounds.is_empty() => {
+                        busy.remove(&id);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Webhooks that may be told something now, those that are being told included.
+    fn due(&self) -> Vec<(Arc<Webhook>, Arc<WebhookProgress>)> {
+        if !runs_effects(&self.node) || !matches!(self.keyring.follow(), Ok(true)) {
+            return Vec::new();
+        }
+        let now = self.node.log_time();
+        let due = self.node.read(|rows| {
+            let webhooks = View::rows::<Webhook>(rows, WebhookId::new(0), WEBHOOKS_MAX);
+            let enabled = webhooks.into_iter().filter(|webhook| webhook.disabled.is_none());
+            let due = enabled.filter_map(|webhook| {
+                let progress = rows.get::<WebhookProgress>(webhook.id)?;
+                (progress.next_at <= now).then_some((webhook, progress))
+            });
+            due.collect()
+        });
+        due.unwrap_or_default()
+    }
+
+    /// Whether this node may still send, and nobody changed the webhook or had events sent again.
+    fn is_current(&self, webhook: &Webhook, progress: &WebhookProgress) -> bool {
+        let id = webhook.id;
+        let rows = self.node.read(|rows| {
+            Some((rows.get::<Webhook>(id)?.row, rows.get::<WebhookProgress>(id)?.row))
+        });
+        runs_effects(&self.node)
+            && matches!(rows, Ok(Some(rows)) if rows == (webhook.row, progress.row))
+    }
+
+    /// Sends the events behind the position of a webhook until there are no more, one fails, or it is
+    /// time to report.
+    async fn round(&self, webhook: &Webhook, progress: &WebhookProgress) {
+        let mut report = WebhookReport {
+            id: webhook.id,
+            if_version: progress.row.version,
+            after: progress.after,
+            missed_until: None,
+            deliveries: Vec::new(),
+            end: RoundEnd::Fine,
+        };
+        let Some(endpoint) = Endpoint::of(&self.keys, webhook, self.node.log_time()) else {
+            tracing::error!(webhook = %webhook.id, "the secret of a webhook cannot be opened: replace it");
+            report.end = RoundEnd::Failed { wait_ms: wait_ms(progress.failures) };
+            return self.report(report).await;
+        };
+        let mut connection = None;
+        let mut ends_at = Instant::now() + QUIET_ROUND;
+        'round: loop {
+            let Ok(page) = self.node.read(|rows| page(rows, webhook, report.after)) else { return };
+            for item in page.items {
+                if !self.is_current(webhook, progress) {
+                    break 'round;
+                }
+                let at = self.node.log_time();
+                let attempt = self.sender.send(&mut connection, &endpoint, &item.message).await;
+                let is_first = report.deliveries.is_empty();
+                report.end = end_of(&attempt, if is_first { progress.failures } else { 0 });
+                if report.deliveries.len() == DELIVERIES_MAX {
+                    report.deliveries.remove(0);
+                }
+                report.deliveries.push(delivery(item.message.id, item.place, at, &attempt));
+                if let Some(code) = attempt.code {
+                    let status = attempt.status.map_or(0, |status| status.as_u16());
+                    tracing::warn!(webhook = %webhook.id, event = %item.message.id, code, status, "an event was not delivered");
+                    break 'round;
+                }
+                report.after = item.then;
+                report.missed_until = item.missed_until.or(report.missed_until);
+                if is_first {
+                    ends_at = ends_at.min(Instant::now() + ROUND);
+                }
+                if Instant::now() >= ends_at {
+                    break 'round;
+                }
+            }
+            report.after = report.after.max(page.then);
+            if report.after == progress.after {
+                let age = self.node.log_time().get().saturating_sub(progress.row.updated.now.get());
+                if age < POSITION_MS_MAX || page.applied <= progress.after.revision {
+                    return;
+                }
+                report.after = EventPosition::end_of(page.applied);
+                break;
+            }
+            if Instant::now() >= ends_at || !self.is_current(webhook, progress) {
+                break;
+            }
+            if page.is_last {
+                tokio::time::sleep(PERIOD).await;
+            } else {
+                // Many events that are not wanted must not hold up other rounds.
+                tokio::task::yield_now().await;
+            }
+        }
+        self.report(report).await;
+    }
+
+    /// Reports a round. Only the report is repeated, not the round: otherwise events would go out
+    /// again and again while the cluster takes no writes.
+    async fn report(&self, report: WebhookReport) {
+        let mut failures = 0;
+        while self.node.leads() {
+            let action = Action::WebhookReport(report.clone());
+            let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+            match self.node.propose(command).await {
+                Ok(reply) => {
+                    if let Outcome::Refused(refusal) = &reply.outcome {
+                        let code = refusal.code();
+                        tracing::error!(webhook = %report.id, code, "a report was refused");
+                    }
+                    return;
+                }
+                Err(failure) => {
+                    tracing::warn!(webhook = %report.id, %failure, "deliveries were not reported");
+                }
+            }
+            let wait = wait_ms(failures).unsigned_abs();
+            tokio::time::sleep(Duration::from_millis(wait)).await;
+            failures = REPORT_FAILURES_MAX.min(failures + 1);
+        }
+    }
+}
+
+/// What a webhook wants of the events behind its position.
+fn page(rows: &ReadView, webhook: &Webhook, after: EventPosition) -> Page {
+    let applied = rows.applied();
+    let stamp = Stamp { revision: applied.revision.unwrap_or_default(), now: applied.now };
+    let removed = EventPosition::end_of(rows.events_removed_until());
+    let mut items = Vec::new();
+    items.extend((after < removed).then(|| missed(webhook, after, removed, stamp)));
+    let mut then = after.max(removed);
+    let entries = rows.events(then.revision, ENTRIES);
+    let is_last = entries.items.len() < ENTRIES && entries.next.is_none();
+    for entry in &entries.items {
+        let revision = entry.stamp.revision;
+        let places = (0_u16..).zip(&entry.facts).map(|(offset, fact)| {
+            (EventPosition { revision, offset: offset.into() }, offset, fact)
+        });
+        let wanted = places.filter(|(place, _, fact)| *place > then && webhook.wants(fact.name()));
+        let first = items.len();
+        items.extend(wanted.map(|(place, offset, fact)| {
+            let message =
+                Message::new(entry.event_id(offset), &EventBody::of(entry, offset, fact, rows));
+            Item { message, place, then: place, missed_until: None }
+        }));
+        then = then.max(EventPosition::end_of(revision));
+        if let Some(last) = items.get_mut(first..).and_then(<[Item]>::last_mut) {
+            last.then = then;
+        }
+    }
+    if let Some(next) = entries.next {
+        // Entries without events were skipped.
+        then = then.max(EventPosition::end_of(Revision::new(next.get().saturating_sub(1))));
+    }
+    Page { items, then, is_last, applied: stamp.revision }
+}
+
+/// Tells a webhook that events are gone which it never got.
+fn missed(webhook: &Webhook, after: EventPosition, removed: EventPosition, now: Stamp) -> Item {
+    // The same for every attempt, and for this webhook only.
+    let mut hash = Sha256::new();
+    hash.update(webhook.id.get().to_be_bytes());
+    for place in [after, removed] {
+        hash.update(place.revision.get().to_be_bytes());
+        hash.update(place.offset.to_be_bytes());
+    }
+    let mut bits = [0; 16];
+    bits.iter_mut().zip(hash.finalize()).for_each(|(to, from)| *to = from);
+    let id = EventId::new(u128::from_be_bytes(bits));
+    let until = removed.revision;
+    let data = json!({ "after": position_text(after), "until_revision": until.get() });
+    let body = EventBody::notice(id, "webhook.events_missed", now, data);
+    Item {
+        message: Message::new(id, &body),
+        place: removed,
+        then: removed,
+        missed_until: Some(until),
+    }
+}
+
+/// What an attempt means for the next one.
+fn end_of(attempt: &Attempt, failures: u32) -> RoundEnd {
+    match attempt.code {
+        None => RoundEnd::Fine,
+        Some(_) if attempt.status == Some(StatusCode::GONE) => RoundEnd::Gone,
+        Some(_) => {
+            let asked = attempt.retry_after.map_or(0, |wait| wait.as_millis());
+            let asked = i64::try_from(asked).unwrap_or(i64::MAX).min(RETRY_AFTER_MS_MAX);
+            RoundEnd::Failed { wait_ms: wait_ms(failures).max(asked) }
+        }
+    }
+}
+
+/// The longest time for which a server can ask to be left alone.
+const RETRY_AFTER_MS_MAX: i64 = 60 * 60 * 1000;

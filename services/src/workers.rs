@@ -1,0 +1,76 @@
+//! Background tasks that start, stop and report failure as one.
+//!
+//! A worker runs for as long as its node does, and keeps what matters in the log. So it can be
+//! stopped at any `await`, and one that ends by itself is a bug.
+
+use std::collections::HashMap;
+use std::future::pending;
+
+use tokio::task::{Id, JoinSet};
+
+/// The running workers of a node. Dropping it stops them.
+#[derive(Debug, Default)]
+pub struct Workers {
+    tasks: JoinSet<()>,
+    names: HashMap<Id, &'static str>,
+}
+
+/// A worker returned or panicked.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("the worker {0} ended by itself")]
+pub struct WorkerEnded(&'static str);
+
+impl Workers {
+    /// Starts a worker on the current runtime.
+    pub(crate) fn spawn(
+        &mut self,
+        name: &'static str,
+        work: impl Future<Output = ()> + Send + 'static,
+    ) {
+        tracing::debug!(worker = name, "worker started");
+        self.names.insert(self.tasks.spawn(work).id(), name);
+    }
+
+    /// Waits until a worker ends, which none should. Cancel safe.
+    pub async fn failed(&mut self) -> WorkerEnded {
+        let id = match self.tasks.join_next_with_id().await {
+            Some(Ok((id, ()))) => id,
+            Some(Err(error)) => error.id(),
+            None => pending().await,
+        };
+        WorkerEnded(self.names.remove(&id).unwrap_or_default())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use tokio::sync::oneshot;
+    use tokio::time::timeout;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_worker_that_returns_or_panics_is_named() {
+        let mut workers = Workers::default();
+        workers.spawn("steady", pending());
+        workers.spawn("returns", async {});
+        assert_eq!(workers.failed().await, WorkerEnded("returns"));
+        workers.spawn("panics", async { panic!("as the test wants") });
+        assert_eq!(workers.failed().await, WorkerEnded("panics"));
+        assert!(timeout(Duration::from_hours(1), workers.failed()).await.is_err());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn dropping_the_set_stops_its_workers() {
+        let (held, released) = oneshot::channel::<()>();
+        let mut workers = Workers::default();
+        workers.spawn("holds", async move {
+            let _held = held;
+            pending::<()>().await;
+        });
+        drop(workers);
+        assert!(timeout(Duration::from_hours(1), released).await.unwrap().is_err());
+    }
+}
