@@ -3,9 +3,8 @@
 //! Every route names one [`Permission`]; there is no default. `docs/permissions.md` shows the
 //! roles and the routes. `decide` checks the role again for every change of state.
 
-pub(crate) use firstcome_domain::Permission;
 use firstcome_domain::command::Scopes;
-use firstcome_domain::{Actor, ApiKeyId, Role, SessionId, UserId};
+use firstcome_domain::{Actor, ApiKeyId, Permission, Role, SessionId, UserId};
 
 /// The caller, as the token and the rows name them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -41,7 +41,7 @@ pub(crate) fn size(body: &Body, bytes_max: usize) -> Result<usize, Problem> {
 }
 
 /// Reads the whole body.
-pub(crate) async fn read(body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
+pub async fn read(body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
     in_time(collect(body, bytes_max), bytes_max).await
 }
 

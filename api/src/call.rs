@@ -13,8 +13,8 @@ use firstcome_domain::throttle::Device;
 use firstcome_domain::user::User;
 use firstcome_domain::value::{EmailIndex, Language};
 use firstcome_domain::{
-    Action, Actor, Command, Done, Millis, Outcome, Refusal, Revision, Role, UserId, View as _,
-    find_receipt,
+    Action, Actor, Command, Done, Millis, Outcome, Permission, Refusal, Revision, Role, UserId,
+    View as _, find_receipt,
 };
 use firstcome_raft::{Executed, Failure, FailureReason, Reply};
 use firstcome_secrets::account;
@@ -28,15 +28,14 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::access::{Caller, Permission};
+use crate::access::Caller;
 use crate::app::App;
 use crate::json::Json;
-use crate::language::prefers_korean;
 use crate::paging::{ListName, Position};
 use crate::problem::{Code, Problem};
 use crate::query::{Consistency, Query};
 use crate::spec::{Reads, Spec, Success};
-use crate::{bearer, body, idempotency, identity, stream};
+use crate::{bearer, body, idempotency, identity, prefers_korean, stream};
 
 /// How long a node may need to apply what was decided for one of its clients.
 const DECIDED_WAIT: Duration = Duration::from_secs(5);

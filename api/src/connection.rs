@@ -41,9 +41,9 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use self::slots::Slot;
-use crate::door::{self, Door};
+use crate::PeerAddress;
+use crate::door::{self, StartupGate};
 use crate::problem::{Code, Problem};
-use crate::rate::PeerAddress;
 use crate::stream::MEDIA;
 
 const HEAD_TIME: Duration = Duration::from_secs(5);
@@ -74,7 +74,7 @@ pub(crate) async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: Option<IpAddr>,
     mut slot: Slot,
-    door: Door,
+    door: StartupGate,
     mut stopping: watch::Receiver<bool>,
 ) {
     let phase = Arc::new(Phase::default());
@@ -230,7 +230,7 @@ impl Phase {
 /// What answers the requests of a connection, and notes its phases.
 #[derive(Clone)]
 struct Requests {
-    door: Door,
+    door: StartupGate,
     /// `None` while the node is starting.
     routes: Option<Router>,
     scope: Scope,
@@ -518,7 +518,7 @@ mod tests {
         let (stop, stopping) = watch::channel(false);
         let peer = IpAddr::from([192, 0, 2, 1]);
         let slot = crate::ApiOptions::default().slots().take(peer).unwrap();
-        tokio::spawn(serve(server, Some(peer), slot, Door::from(routes), stopping));
+        tokio::spawn(serve(server, Some(peer), slot, StartupGate::from(routes), stopping));
         stop
     }
 

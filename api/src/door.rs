@@ -15,7 +15,7 @@ const HEALTH: [&str; 3] = [LIVE, "/readyz", "/metrics"];
 /// Takes requests from the moment its port is open, so that monitoring can tell a node that waits
 /// for its peers from one that hangs.
 #[derive(Clone)]
-pub struct Door {
+pub struct StartupGate {
     inner: Arc<Inner>,
     /// Whether its requests come over TLS.
     pub(crate) is_encrypted: bool,
@@ -26,7 +26,7 @@ struct Inner {
     waits_for: Box<dyn Fn() -> String + Send + Sync>,
 }
 
-impl Door {
+impl StartupGate {
     /// A closed door. `waits_for` says what the node is waiting for.
     pub fn new(waits_for: impl Fn() -> String + Send + Sync + 'static) -> Self {
         let inner = Arc::new(Inner { routes: OnceLock::new(), waits_for: Box::new(waits_for) });
@@ -59,7 +59,7 @@ impl Door {
     }
 }
 
-impl From<Router> for Door {
+impl From<Router> for StartupGate {
     fn from(routes: Router) -> Self {
         let door = Self::new(String::new);
         door.open(routes);

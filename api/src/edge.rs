@@ -16,7 +16,7 @@ use axum::body::{Body, HttpBody as _};
 use axum::extract::RawPathParams;
 use axum::response::Response;
 use bytes::Bytes;
-use firstcome_domain::Revision;
+use firstcome_domain::{Permission, Revision};
 use firstcome_raft::Executed;
 use firstcome_secrets::token::access::Bearer;
 use futures_util::FutureExt as _;
@@ -25,17 +25,17 @@ use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri, header};
 use parking_lot::Mutex;
 
-use crate::access::{Caller, Permission};
+use crate::access::Caller;
 use crate::app::App;
 use crate::budget::{Budget, Place};
 use crate::call::{Answer, Call};
-use crate::language::prefers_korean;
-use crate::negotiate::Wishes;
 use crate::problem::{Code, Problem};
 use crate::query::Query;
-use crate::rate::{Checked, PeerAddress, is_refunded, tighter};
+use crate::rate::{Checked, is_refunded, tighter};
 use crate::spec::{SETUP, Spec, Verb};
-use crate::{bearer, body, idempotency, identity, pages, stream};
+use crate::{
+    Accept, HTML_POLICY, PeerAddress, bearer, body, idempotency, identity, prefers_korean, stream,
+};
 
 const URI_BYTES_MAX: usize = 8 * 1024;
 /// Header fields of most responses.
@@ -172,7 +172,7 @@ struct Sent {
     request_id: Option<HeaderValue>,
     traceparent: Option<HeaderValue>,
     in_korean: bool,
-    wishes: Wishes,
+    accept: Accept,
     /// The site whose script asks.
     origin: Option<HeaderValue>,
 }
@@ -186,7 +186,7 @@ impl Sent {
             request_id: request_id_of(&parts.headers),
             traceparent: traceparent_of(&parts.headers),
             in_korean: prefers_korean(&parts.headers),
-            wishes: Wishes::of(&parts.method, &parts.headers),
+            accept: Accept::of(&parts.method, &parts.headers),
             origin: parts.headers.get(header::ORIGIN).cloned(),
         }
     }
@@ -453,7 +453,7 @@ fn success(app: &App, sent: &Sent, known: &Known<'_>, answer: Answer) -> Result<
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(answer.media));
     }
     if answer.media.starts_with("text/html") {
-        let policy = HeaderValue::from_static(pages::POLICY);
+        let policy = HeaderValue::from_static(HTML_POLICY);
         headers.insert(header::CONTENT_SECURITY_POLICY, policy);
     }
     if answer.media == stream::MEDIA {
@@ -481,7 +481,7 @@ fn success(app: &App, sent: &Sent, known: &Known<'_>, answer: Answer) -> Result<
     *response.body_mut() = if let Some(stream) = answer.stream {
         stream
     } else {
-        let body = sent.wishes.grant(&mut response, answer.body);
+        let body = sent.accept.grant(&mut response, answer.body);
         // What was done must be told, however large it is.
         let is_read = sent.method == Method::GET || sent.method == Method::HEAD;
         let has_token = known.caller.is_some();

@@ -5,7 +5,7 @@ use std::str::FromStr as _;
 use http::{HeaderMap, header};
 
 /// Whether the client prefers Korean to English.
-pub(crate) fn prefers_korean(headers: &HeaderMap) -> bool {
+pub fn prefers_korean(headers: &HeaderMap) -> bool {
     let sent = headers.get(header::ACCEPT_LANGUAGE).and_then(|value| value.to_str().ok());
     let weight = |language: &str| {
         let ranges = sent.unwrap_or_default().split(',');

@@ -47,7 +47,6 @@ mod openapi;
 mod options;
 #[cfg(feature = "otlp")]
 mod otlp;
-mod pages;
 mod paging;
 mod problem;
 mod query;
@@ -61,22 +60,25 @@ mod spec;
 mod stream;
 mod user_body;
 
+pub use body::read as read_body;
 pub use connection::file_limit::fit_file_limit;
 pub use connection::slots::Connections;
-pub use door::Door;
+pub use door::StartupGate;
 use firstcome_raft::Node;
 use firstcome_secrets::keys::Keys;
-pub use negotiate::{NoOrigin, Origins};
-pub use options::{ApiOptions, Faces};
+pub use language::prefers_korean;
+pub use negotiate::{Accept, HTML_POLICY, NoOrigin, Origins};
+pub use options::ApiOptions;
 #[cfg(feature = "otlp")]
 pub use otlp::Traces;
 pub use problem::CODES;
 pub use query::Consistency;
-pub use rate::{Rate, RateLimits};
+pub use rate::{PeerAddress, Rate, RateLimits};
 pub use recent_log::keep_log_line;
+pub use route::router_and_keys;
 pub use serve::{serve, serve_health};
 
 /// Builds the router of all routes over one node.
 pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> axum::Router {
-    route::router(node, keys, options)
+    router_and_keys(node, keys, options).0
 }

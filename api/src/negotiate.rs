@@ -1,4 +1,4 @@
-//! What a response owes to the client's headers: compression, 304 for what it has, and CORS.
+//! Content negotiation: compression, 304 for what it has, and CORS.
 
 use std::fmt;
 use std::io::Write as _;
@@ -10,6 +10,12 @@ use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::{GzDecoder, GzEncoder};
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+
+/// Only files of this site, no script inside a page, and no page inside that of another site.
+/// Pictures of products may be anywhere on the web.
+pub const HTML_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
+                      img-src 'self' data: https: http:; connect-src 'self'; form-action 'self'; \
+                      base-uri 'none'; frame-ancestors 'none'";
 
 /// Shorter bodies are not worth the work.
 const COMPRESSED_FROM: usize = 1024;
@@ -26,7 +32,7 @@ const RESPONSE_HEADERS: &str = "etag, idempotency-replayed, location, ratelimit,
 
 /// What a read says about the form of its response.
 #[derive(Debug, Default)]
-pub(crate) struct Wishes {
+pub struct Accept {
     takes_zstd: bool,
     takes_gzip: bool,
     /// Tags of what the client has.
@@ -72,9 +78,9 @@ impl Encoding {
     }
 }
 
-impl Wishes {
+impl Accept {
     /// Only reads have any: the response to a write is what a retry must get again.
-    pub(crate) fn of(method: &Method, headers: &HeaderMap) -> Self {
+    pub fn of(method: &Method, headers: &HeaderMap) -> Self {
         if *method != Method::GET && *method != Method::HEAD {
             return Self::default();
         }
@@ -91,7 +97,7 @@ impl Wishes {
 
     /// Turns the response to a read into what the client wants, and returns the body to send: none if
     /// the client has it, a compressed one if it is long. A body with a `Content-Encoding` is gzip already.
-    pub(crate) fn grant(&self, response: &mut Response, body: Bytes) -> Bytes {
+    pub fn grant(&self, response: &mut Response, body: Bytes) -> Bytes {
         let headers = response.headers_mut();
         if let (Some(known), Some(tag)) = (&self.known, headers.get(header::ETAG))
             && names(known, tag)
@@ -237,7 +243,7 @@ mod tests {
         let wanted = |text: &'static str| {
             let mut headers = HeaderMap::new();
             headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(text));
-            Wishes::of(&Method::GET, &headers).encoding()
+            Accept::of(&Method::GET, &headers).encoding()
         };
         assert_eq!(wanted("gzip, deflate, br, zstd"), Some(Encoding::Zstd));
         assert_eq!(wanted("zstd;q=0, GZIP;q=0.5"), Some(Encoding::Gzip));

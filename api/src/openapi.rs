@@ -5,11 +5,11 @@ mod schemas;
 
 use std::collections::BTreeMap;
 
+use firstcome_domain::Permission;
 use firstcome_domain::kernel::version::RELEASE;
 use schemas::{Schemas, describe, id_of, list_name, reference};
 use serde_json::{Map, Value, json};
 
-use crate::access::Permission;
 use crate::problem::{Code, Problem};
 use crate::spec::{self, Form, IfMatch, KeyRule, Parameter, Spec, Success};
 

@@ -18,15 +18,6 @@ use crate::negotiate::Origins;
 use crate::query::Consistency;
 use crate::rate::RateLimits;
 
-/// Which pages a node serves.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Faces {
-    /// The shop, for buyers.
-    pub store: bool,
-    /// The console, for staff.
-    pub console: bool,
-}
-
 /// Settings of the HTTP side of one node.
 #[derive(Clone, Debug)]
 pub struct ApiOptions {
@@ -68,8 +59,6 @@ pub struct ApiOptions {
     pub payments: Arc<Providers>,
     /// Where an address is that does not say so.
     pub country: Country,
-    /// The pages that are served beside the API.
-    pub faces: Faces,
     /// What mail says of the shop, and how it is sent.
     pub mail: MailOptions,
     /// What tells webhooks of events on this node.
@@ -110,7 +99,6 @@ impl Default for ApiOptions {
             cors: Origins::default(),
             payments: Arc::default(),
             country: Country::default(),
-            faces: Faces::default(),
             mail: MailOptions::default(),
             webhooks: Arc::default(),
             backups: Arc::default(),

@@ -110,7 +110,7 @@ impl Default for RateLimits {
 
 /// The other end of a connection.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct PeerAddress(pub(crate) IpAddr);
+pub struct PeerAddress(pub(crate) IpAddr);
 
 /// Whom a limit counts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

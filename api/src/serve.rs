@@ -17,7 +17,7 @@ use tokio_rustls::TlsAcceptor;
 
 use crate::connection::slots::{Slot, Slots};
 use crate::connection::{self, FULL};
-use crate::door::Door;
+use crate::door::StartupGate;
 use crate::options::ApiOptions;
 use crate::problem::{Code, Problem};
 
@@ -29,7 +29,7 @@ const UNSENT_BYTES: u32 = 64 * 1024;
 /// Serves until `shutdown` resolves, then waits up to 10 s for in-flight requests.
 pub async fn serve(
     listener: TcpListener,
-    door: impl Into<Door>,
+    door: impl Into<StartupGate>,
     options: ApiOptions,
     shutdown: impl Future<Output = ()>,
 ) -> io::Result<()> {
@@ -39,7 +39,7 @@ pub async fn serve(
 /// Serves health checks and metrics alone, on a port that customers do not reach.
 pub async fn serve_health(
     listener: TcpListener,
-    door: impl Into<Door>,
+    door: impl Into<StartupGate>,
     shutdown: impl Future<Output = ()>,
 ) -> io::Result<()> {
     let slots = Slots::of_health_port();
@@ -48,7 +48,7 @@ pub async fn serve_health(
 
 async fn accept_all(
     listener: TcpListener,
-    door: Door,
+    door: StartupGate,
     slots: Slots,
     tls: &Certificates,
     shutdown: impl Future<Output = ()>,
@@ -114,7 +114,7 @@ async fn encrypted(
     stream: TcpStream,
     peer: IpAddr,
     slot: Slot,
-    door: Door,
+    door: StartupGate,
     stopping: watch::Receiver<bool>,
     slots: Arc<Slots>,
 ) {

@@ -6,11 +6,11 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+use firstcome_domain::Permission;
 use utoipa::ToSchema;
 use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::Schema;
 
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::problem::Code;
 

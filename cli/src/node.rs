@@ -19,7 +19,7 @@ use std::future::pending;
 use std::path::Path;
 
 use anyhow::Context as _;
-use firstcome_api::Door;
+use firstcome_api::StartupGate;
 use firstcome_raft::{Join, Node, Options};
 use firstcome_secrets::keyring::Keyring;
 use firstcome_services::application::Shop;
@@ -105,7 +105,7 @@ async fn serve(
     let mut workers = services.start_early();
     let starting = options.starting.clone();
     let waits_for = move || starting.reason();
-    let door = Door::new(waits_for.clone());
+    let door = StartupGate::new(waits_for.clone());
     if let Some(address) = addresses.ops {
         let listener = listen("node.listen.ops", address)?;
         tokio::spawn(firstcome_api::serve_health(listener, door.clone(), pending()));
@@ -122,7 +122,7 @@ async fn serve(
     let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;
     let keys = credentials::derive(&master)?;
     let scheme = if services.certificates.has_api() { "https" } else { "http" };
-    door.open(firstcome_api::router(node.clone(), &keys, api));
+    door.open(firstcome_web::router(node.clone(), &keys, api, settings.faces()));
     services.start(&mut workers, &node, &keys, &data_dir);
     tracing::info!(address = %api_address, "serving");
     welcome(settings, &format!("{scheme}://{api_address}"));

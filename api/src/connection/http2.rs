@@ -32,9 +32,9 @@ use tower::ServiceExt as _;
 
 use super::slots::Slot;
 use super::{IDLE_TIME, LIFE_TIME, LINGER_BYTES, LINGER_TIME, Requests, UNUSED_TIME, WRITE_TIME};
-use crate::door::{self, Door};
+use crate::PeerAddress;
+use crate::door::{self, StartupGate};
 use crate::problem::{Code, Problem};
-use crate::rate::PeerAddress;
 use crate::stream::MEDIA;
 
 const STREAMS_MAX: u32 = 100;
@@ -57,7 +57,7 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: IpAddr,
     slot: Slot,
-    door: Door,
+    door: StartupGate,
     mut stopping: watch::Receiver<bool>,
     another: impl Fn() -> Option<P>,
 ) {

@@ -24,7 +24,7 @@ pub(crate) struct FieldError {
 
 /// Anything that is not a success. Boxed, because it is rare and large.
 #[derive(Debug)]
-pub(crate) struct Problem(Box<Inner>);
+pub struct Problem(Box<Inner>);
 
 #[derive(Debug)]
 struct Inner {
@@ -120,7 +120,7 @@ impl Problem {
         self.0.code
     }
 
-    pub(crate) fn status(&self) -> StatusCode {
+    pub fn status(&self) -> StatusCode {
         self.0.code.status()
     }
 

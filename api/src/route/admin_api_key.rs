@@ -7,7 +7,7 @@ use firstcome_api_types::password::Password;
 use firstcome_domain::api_key::{ApiKey, Network};
 use firstcome_domain::command::{ApiKeyCreate, ApiKeyRevoke, Scopes};
 use firstcome_domain::value::NAME_CHARS_MAX;
-use firstcome_domain::{Action, ApiKeyId, Done, Outcome, View as _};
+use firstcome_domain::{Action, ApiKeyId, Done, Outcome, Permission, View as _};
 use firstcome_secrets::token::api_key;
 use ipnet::IpNet;
 use serde::Deserialize;
@@ -16,7 +16,6 @@ use uuid::Uuid;
 
 use super::me::require_password;
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, unexpected};
 use crate::fields::Fields;

@@ -6,13 +6,12 @@ use firstcome_api_types::payment::PaymentDetailsBody;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::order::Order;
 use firstcome_domain::order_archive::ArchiveFile;
-use firstcome_domain::{OrderId, View as _};
+use firstcome_domain::{OrderId, Permission, View as _};
 use firstcome_services::order_archive::{read_file, read_order};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest};
 use crate::paging::ListName;

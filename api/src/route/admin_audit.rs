@@ -9,7 +9,7 @@ use firstcome_domain::command::{OrderReveal, UserReveal};
 use firstcome_domain::order::Order;
 use firstcome_domain::user::{User, UserStatus};
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{Action, Done, OrderId, Outcome, UserId, View as _};
+use firstcome_domain::{Action, Done, OrderId, Outcome, Permission, UserId, View as _};
 use firstcome_raft::Executed;
 use firstcome_secrets::account::Opened;
 use firstcome_secrets::seal::{DataKey, open_reason, seal_reason};
@@ -18,7 +18,6 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::address::open_address;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read, unexpected};

@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use firstcome_domain::command::ClockAdvance;
-use firstcome_domain::{Action, View};
+use firstcome_domain::{Action, Permission, View};
 use serde::Deserialize;
 use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::catalogue::TimeBody;
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::fields::Fields;

@@ -6,13 +6,12 @@ use firstcome_domain::command::MailResend;
 use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Work, resendable};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::{Action, Done, Outcome, View as _};
+use firstcome_domain::{Action, Done, Outcome, Permission, View as _};
 use firstcome_services::outbound::breaker::{BreakerState, BreakerView};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, Read, unexpected};

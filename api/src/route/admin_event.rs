@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::event::{EventBody, event_position};
+use firstcome_domain::Permission;
 use firstcome_domain::event::EventPosition;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::value::Revision;
 use firstcome_storage::query::{Page, ReadView};
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest};
 use crate::paging::ListName;

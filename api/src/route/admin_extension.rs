@@ -4,13 +4,12 @@ use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::{Extended, OrderExtend};
 use firstcome_domain::extension::MoreTime;
-use firstcome_domain::{Action, Done, Outcome};
+use firstcome_domain::{Action, Done, Outcome, Permission};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::order::answer;
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
 use crate::fields::Fields;

@@ -15,7 +15,7 @@ use firstcome_domain::order::{Order, Status};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::product::Product;
 use firstcome_domain::value::TRACKING_CHARS_MAX;
-use firstcome_domain::{Action, View as _};
+use firstcome_domain::{Action, Permission, View as _};
 use firstcome_raft::{Executed, Reply};
 use futures_util::future::join_all;
 use serde::Serialize;
@@ -25,7 +25,6 @@ use uuid::Builder;
 
 use super::admin_product::NewProduct;
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::fields::Fields;

@@ -11,7 +11,7 @@ use firstcome_domain::keyring::{Keyring, MasterVersion, Purpose};
 use firstcome_domain::registry::Declared;
 use firstcome_domain::user::row::UsersByMaster;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{Action, Done, EffectId, Outcome, UserId, View as _};
+use firstcome_domain::{Action, Done, EffectId, Outcome, Permission, UserId, View as _};
 use firstcome_raft::Reply;
 use firstcome_secrets::keyring::{next_key, wrap_again};
 use firstcome_storage::query::ReadView;
@@ -19,7 +19,6 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};

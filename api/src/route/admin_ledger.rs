@@ -2,16 +2,15 @@
 
 use firstcome_api_types::ledger::LedgerRowBody;
 use firstcome_api_types::words::pool_of;
-use firstcome_domain::View as _;
 use firstcome_domain::journal::LedgerRow;
 use firstcome_domain::order_archive::CarryForward;
 use firstcome_domain::stock::{Accounts, LedgerKey, Pool, PoolId};
+use firstcome_domain::{Permission, View as _};
 use firstcome_storage::query::{Page, ReadView};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest};
 use crate::paging::ListName;

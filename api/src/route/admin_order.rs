@@ -13,7 +13,7 @@ use firstcome_domain::order::Order;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::User;
 use firstcome_domain::value::{NOTE_CHARS_MAX, Revision, TRACKING_CHARS_MAX};
-use firstcome_domain::{Action, View as _};
+use firstcome_domain::{Action, Permission, View as _};
 use firstcome_secrets::account::external_name;
 use firstcome_storage::query::OrderFilter;
 use serde::Deserialize;
@@ -21,7 +21,6 @@ use utoipa::ToSchema;
 
 use super::order::{NewLine, NewOrder, STATUS, answer, current, read_order, status_of};
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest};

@@ -7,7 +7,7 @@ use firstcome_domain::command::{
 };
 use firstcome_domain::id::{OrderId, PaymentId};
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{Action, Done, Outcome};
+use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_storage::query::Attention;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -15,7 +15,6 @@ use utoipa::ToSchema;
 use super::admin_audit::sealed_reason;
 use super::order::{answer, read_order};
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, unexpected};
 use crate::fields::Fields;

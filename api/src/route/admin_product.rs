@@ -6,14 +6,13 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_domain::command::{ProductCreate, ProductSetStatus, ProductUpdate};
 use firstcome_domain::id::ProductId;
 use firstcome_domain::value::{DESCRIPTION_CHARS_MAX, IMAGE_URL_CHARS_MAX, NAME_CHARS_MAX};
-use firstcome_domain::{Action, Done, Outcome};
+use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_raft::Reply;
 use serde::Deserialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
 use crate::fields::Fields;

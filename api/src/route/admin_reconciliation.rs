@@ -5,13 +5,12 @@ use firstcome_api_types::{rfc3339, words};
 use firstcome_domain::command::ReconciliationRequest;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::reconciliation::{Finding, Reconciliation, Report};
-use firstcome_domain::{Action, Done, Outcome};
+use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_services::payment::day_text;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, unexpected};
 use crate::fields::Fields;

@@ -11,7 +11,7 @@ use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::sale::{Disclosure, Sale};
 use firstcome_domain::settings::PAY_WITHIN_MS;
 use firstcome_domain::value::{NOTE_CHARS_MAX, TITLE_CHARS_MAX};
-use firstcome_domain::{Action, Done, Outcome, View as _};
+use firstcome_domain::{Action, Done, Outcome, Permission, View as _};
 use firstcome_raft::Reply;
 use http::header::IF_MATCH;
 use serde::Deserialize;
@@ -19,7 +19,6 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};

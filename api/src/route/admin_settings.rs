@@ -4,12 +4,11 @@ use firstcome_api_types::patch::nullable;
 use firstcome_api_types::settings::SettingsBody;
 use firstcome_domain::command::SettingsUpdate;
 use firstcome_domain::settings::{OutOfRange, Settings};
-use firstcome_domain::{Action, Done, Outcome, View};
+use firstcome_domain::{Action, Done, Outcome, Permission, View};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
 use crate::problem::Problem;

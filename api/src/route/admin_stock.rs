@@ -6,12 +6,11 @@ use firstcome_api_types::stock::StockBody;
 use firstcome_domain::command::{Adjustment, StockAdjust};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::NOTE_CHARS_MAX;
-use firstcome_domain::{Action, Done, Outcome};
+use firstcome_domain::{Action, Done, Outcome, Permission};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, unexpected};
 use crate::fields::Fields;

@@ -10,7 +10,7 @@ use firstcome_domain::command::{
     AdminBootstrap, SessionClose, SessionIssue, UserErase, UserManage,
 };
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Done, Outcome, Role, SessionId, UserId, View as _};
+use firstcome_domain::{Action, Done, Outcome, Permission, Role, SessionId, UserId, View as _};
 use firstcome_raft::Reply;
 use firstcome_secrets::account;
 use firstcome_secrets::email::EmailAddress;
@@ -23,7 +23,6 @@ use uuid::Uuid;
 
 use super::me::sessions_of;
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, Customer, PageRequest, Read, unexpected};
 use crate::credentials::{NewAccount, email_index};

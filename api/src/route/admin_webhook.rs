@@ -9,7 +9,7 @@ use firstcome_domain::event::{EVENT_NAMES, EventPosition};
 use firstcome_domain::id::EventId;
 use firstcome_domain::value::WEBHOOK_URL_CHARS_MAX;
 use firstcome_domain::webhook::{Delivery, Webhook, WebhookProgress};
-use firstcome_domain::{Action, Done, Outcome, View as _, WebhookId};
+use firstcome_domain::{Action, Done, Outcome, Permission, View as _, WebhookId};
 use firstcome_raft::Reply;
 use firstcome_secrets::keys::random_key;
 use firstcome_secrets::seal::seal_webhook_secret;
@@ -20,7 +20,6 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest, unexpected};
 use crate::fields::Fields;

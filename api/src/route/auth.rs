@@ -21,7 +21,7 @@ use firstcome_domain::throttle::Device;
 use firstcome_domain::user::User;
 use firstcome_domain::value::{EmailIndex, Sealed};
 use firstcome_domain::{
-    Action, Actor, AddressId, Done, EffectId, Outcome, SessionId, UserId, View as _,
+    Action, Actor, AddressId, Done, EffectId, Outcome, Permission, SessionId, UserId, View as _,
 };
 use firstcome_raft::Reply;
 use firstcome_secrets::account::Opened;
@@ -39,7 +39,6 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::address::{clean_address, seal_address};
 use crate::body::EmptyBody;
 use crate::budget::Budget;

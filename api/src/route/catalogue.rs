@@ -12,14 +12,14 @@ use firstcome_domain::product::row::words;
 use firstcome_domain::sale::{Phase, Sale};
 use firstcome_domain::stock::{Accounts, Pool, PoolId};
 use firstcome_domain::value::RowStamp;
-use firstcome_domain::{Millis, Revision, View as _};
+use firstcome_domain::{Millis, Permission, Revision, View as _};
 use firstcome_storage::query::ReadView;
 use serde::Serialize;
 use unicode_normalization::UnicodeNormalization as _;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::{Caller, Permission};
+use crate::access::Caller;
 use crate::budget::Budget;
 use crate::call::{Answer, Call, PageRequest};
 use crate::paging::ListName;

@@ -11,16 +11,15 @@ use std::io;
 use axum::body::Body;
 use bytes::Bytes;
 use firstcome_api_types::cluster::{ClusterBody, HashBody, MemberBody};
-use firstcome_domain::Action;
 use firstcome_domain::command::{ClusterChange, ClusterRequest};
 use firstcome_domain::value::Revision;
+use firstcome_domain::{Action, Permission};
 use firstcome_raft::ClusterStatus;
 use futures_util::stream;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::body::EmptyBody;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};

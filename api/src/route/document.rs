@@ -7,11 +7,10 @@ use std::fmt::Write as _;
 use std::sync::OnceLock;
 
 use bytes::Bytes;
-use maud::{DOCTYPE, PreEscaped, html};
+use firstcome_domain::Permission;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::openapi;
@@ -117,20 +116,12 @@ fn errors_page(markdown: &str) -> String {
         Event::SoftBreak => Some(Event::HardBreak),
         part => Some(part),
     });
-    let mut body = String::new();
-    pulldown_cmark::html::push_html(&mut body, parts);
-    let page = html! {
-        (DOCTYPE)
-        html lang="en" {
-            head {
-                meta charset="utf-8";
-                meta name="viewport" content="width=device-width, initial-scale=1";
-                title { "Error codes" }
-                link rel="icon" href="data:,";
-                link rel="stylesheet" href="/docs/errors.css";
-            }
-            body { (PreEscaped(body)) }
-        }
-    };
-    page.into_string()
+    let mut page = String::from(concat!(
+        r#"<!DOCTYPE html><html lang="en"><head><meta charset="utf-8">"#,
+        r#"<meta name="viewport" content="width=device-width, initial-scale=1">"#,
+        r#"<title>Error codes</title><link rel="icon" href="data:,">"#,
+        r#"<link rel="stylesheet" href="/docs/errors.css"></head><body>"#,
+    ));
+    pulldown_cmark::html::push_html(&mut page, parts);
+    page + "</body></html>"
 }

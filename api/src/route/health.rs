@@ -1,6 +1,7 @@
 //! Health and counters, for monitoring. Tokens are ignored.
 
 use firstcome_api_types::words;
+use firstcome_domain::Permission;
 use firstcome_domain::kernel::version::RELEASE;
 use firstcome_services::alarm;
 use prometheus_client::encoding::prometheus_text;
@@ -10,7 +11,6 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::metrics::{process, sales};

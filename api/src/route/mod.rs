@@ -48,7 +48,6 @@ use routes::Routes;
 
 use crate::app::App;
 use crate::options::ApiOptions;
-use crate::pages;
 use crate::spec::Spec;
 
 fn routes() -> Routes {
@@ -77,23 +76,23 @@ pub(crate) fn specs() -> Vec<&'static Spec> {
     bench::register(routes()).specs()
 }
 
-/// The router of all routes over one node.
-pub(crate) fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
+/// Builds the router of all routes over one node. Also returns the node's keys, which follow the
+/// keyring of the cluster as requests are served.
+pub fn router_and_keys(node: Node, keys: &Keys, options: ApiOptions) -> (Router, Arc<Keys>) {
     let routes = if options.noop_route { bench::register(routes()) } else { routes() };
-    let (faces, shop_name) = (options.faces, options.mail.shop_name.to_string());
     let app = Arc::new(App::new(node, keys, options, specs()));
     let keys = Arc::clone(&app.keys);
-    pages::with_pages(routes.into_router(app), keys, faces, &shop_name)
+    (routes.into_router(app), keys)
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
 
+    use firstcome_domain::Permission;
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::access::Permission;
     use crate::openapi;
     use crate::spec::{KeyRule, Verb};
 

@@ -4,13 +4,12 @@
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::command::{FeatureLevelRaise, OrderAnnotate};
 use firstcome_domain::kernel::version::RELEASE;
-use firstcome_domain::{Action, OrderId};
+use firstcome_domain::{Action, OrderId, Permission};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::order::answer;
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::problem::Problem;

@@ -13,7 +13,7 @@ use firstcome_domain::order::Order;
 use firstcome_domain::order::row::{OrdersByCharge, charge_key};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::payment::{Call as ProviderCall, Provider};
-use firstcome_domain::{Action, Actor, View as _};
+use firstcome_domain::{Action, Actor, Permission, View as _};
 use firstcome_services::payment::{Claim, News};
 use firstcome_storage::query::ReadView;
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,6 @@ use utoipa::ToSchema;
 
 use super::payment::provider_of;
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::problem::{Code, Problem};

@@ -1,6 +1,7 @@
 //! Which payment providers a buyer can choose.
 
 use firstcome_api_types::words;
+use firstcome_domain::Permission;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::value::{Currency, Money};
@@ -8,7 +9,6 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::routes::Routes;
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::problem::Problem;

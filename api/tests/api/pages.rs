@@ -8,8 +8,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use firstcome_api::{ApiOptions, Faces};
+use firstcome_api::ApiOptions;
+use firstcome_secrets::keys::MasterKey;
 use firstcome_services::payment::{PaymentOptions, Providers};
+use firstcome_web::Faces;
 use serde_json::json;
 
 use crate::accounts::{PASSWORD, login, signed_up};
@@ -22,12 +24,7 @@ async fn shop() -> Site {
 
 async fn shop_with(payments: &PaymentOptions) -> Site {
     let payments = Arc::new(Providers::new(payments).unwrap());
-    Site::start_with(ApiOptions {
-        faces: Faces { store: true, console: true },
-        payments,
-        ..ApiOptions::default()
-    })
-    .await
+    Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await
 }
 
 /// Follows redirects, and keeps cookies.
@@ -277,6 +274,14 @@ async fn files_of_pages_are_kept_for_good_and_pages_for_a_second() {
     }
     assert!(bytes < 60_000, "a first page has {bytes} bytes");
     assert_eq!(site.get("/assets/shop-0.css").send().await.status, 404);
-    let without = Site::start().await;
+    let (master, dir) = (MasterKey::generate().unwrap(), tempfile::tempdir().unwrap());
+    let without = Site::serving_faces(
+        site.node.clone(),
+        &master,
+        dir,
+        ApiOptions::default(),
+        Faces::default(),
+    )
+    .await;
     without.get("/").send().await.is_problem(404, "not_found");
 }

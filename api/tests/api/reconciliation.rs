@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use firstcome_api::{ApiOptions, Providers};
+use firstcome_api::ApiOptions;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::reconciliation::Reconciliation;
 use firstcome_services::payment::Providers;

@@ -18,6 +18,7 @@ use firstcome_services::order_archive::archive_orders;
 use firstcome_services::payment::{PaymentWorker, Reconciler};
 use firstcome_services::webhook::WebhookWorker;
 use firstcome_storage::{DataDir, Log, LogOptions, State, StateOptions};
+use firstcome_web::Faces;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -193,6 +194,17 @@ impl Site {
         dir: TempDir,
         options: ApiOptions,
     ) -> Self {
+        Self::serving_faces(node, master, dir, options, Faces { store: true, console: true }).await
+    }
+
+    /// The same, with only some of the pages.
+    pub(crate) async fn serving_faces(
+        node: Node,
+        master: &MasterKey,
+        dir: TempDir,
+        options: ApiOptions,
+        faces: Faces,
+    ) -> Self {
         let keys = Arc::new(Keys::new(master).unwrap());
         let keyring = Keyring::new(node.clone(), &keys);
         let watching = tokio::spawn(async move { keyring.watch().await }).abort_handle();
@@ -210,7 +222,7 @@ impl Site {
         let upkeep = KeyRotation::new(node.clone(), &keys);
         let replacing = tokio::spawn(async move { upkeep.run().await }).abort_handle();
         let options = ApiOptions { noop_route: true, mailer: Some(mailer), ..options };
-        let router = firstcome_api::router(node.clone(), &keys, options.clone());
+        let router = firstcome_web::router(node.clone(), &keys, options.clone(), faces);
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let serving = firstcome_api::serve(listener, router, options, std::future::pending());

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use firstcome_api::{ApiOptions, Consistency, Faces, Origins, RateLimits};
+use firstcome_api::{ApiOptions, Consistency, Origins, RateLimits};
 use firstcome_api_types::country::Country;
 use firstcome_raft::{ArchiveOptions, Options};
 use firstcome_services::backup::BackupOptions;
@@ -15,6 +15,7 @@ use firstcome_services::certificate::TlsFiles;
 use firstcome_services::issuer::IssuerOptions;
 use firstcome_services::mail::MailOptions;
 use firstcome_services::payment::PaymentOptions;
+use firstcome_web::Faces;
 use ipnet::IpNet;
 
 use super::field::Field;

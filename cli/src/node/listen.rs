@@ -3,7 +3,7 @@
 use crate::config::settings::Settings;
 use crate::config::{self};
 use crate::exit::{Exit, Stop};
-use firstcome_api::{ApiOptions, Door};
+use firstcome_api::{ApiOptions, StartupGate};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -72,7 +72,7 @@ pub(super) struct Server {
 }
 
 impl Server {
-    pub(super) fn start(listener: TcpListener, door: Door, options: ApiOptions) -> Self {
+    pub(super) fn start(listener: TcpListener, door: StartupGate, options: ApiOptions) -> Self {
         let (stop, mut stopped) = watch::channel(false);
         let shutdown = async move {
             // An error means that the sender is gone, which also means stop.

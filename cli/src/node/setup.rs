@@ -60,7 +60,6 @@ pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) 
         limits: settings.limits().clone(),
         country: settings.country(),
         cors: settings.cors().clone(),
-        faces: settings.faces(),
         payments: Arc::clone(&services.payments),
         webhooks: Arc::clone(&services.webhooks),
         backups: Arc::clone(&services.backups),

@@ -2,12 +2,12 @@
 
 use firstcome_api_types::cluster::{Alarm, ClusterBody, QuorumBody};
 use firstcome_api_types::rfc3339;
+use firstcome_domain::Permission;
 use firstcome_services::alarm;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{READ, whole_list};
-use crate::access::Permission;
 use crate::call::{Answer, Call};
 use crate::cluster_body::{cluster_body, quorum_body};
 use crate::problem::Problem;

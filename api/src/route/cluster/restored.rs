@@ -1,11 +1,10 @@
 //! The one alarm that an operator ends by hand.
 
-use firstcome_domain::Action;
 use firstcome_domain::command::EffectsRelease;
 use firstcome_domain::payment::Provider;
+use firstcome_domain::{Action, Permission};
 use firstcome_services::payment::{Reconciler, day_text};
 
-use crate::access::Permission;
 use crate::budget::Budget;
 use crate::call::{Answer, Call};
 use crate::problem::{Code, Problem};

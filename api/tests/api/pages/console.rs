@@ -1,6 +1,5 @@
 //! The console without script.
 
-use firstcome_api::Faces;
 use firstcome_domain::Role;
 use firstcome_domain::kernel::version::Level;
 use serde_json::json;
@@ -168,8 +167,7 @@ async fn a_change_of_members_that_would_be_refused_has_no_button() {
 
 #[tokio::test]
 async fn a_failed_mail_is_resent_from_the_outbox() {
-    let faces = Faces { store: true, console: true };
-    let (site, relay) = mail::start_at(Level::KNOWN, |options| options.faces = faces).await;
+    let (site, relay) = mail::start_at(Level::KNOWN, |_| ()).await;
     relay.refuse(|step, _| (step == "RCPT").then_some("550 5.1.1 unknown"));
     mail::ask_for_code(&site, "ann").await;
     mail::none_waits(&site).await;

@@ -4,7 +4,7 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api::{ApiOptions, Faces, Rate, RateLimits};
+use firstcome_api::{ApiOptions, Rate, RateLimits};
 use firstcome_secrets::password::pool::PasswordPool;
 use futures_util::future::join_all;
 use serde_json::json;
@@ -16,8 +16,8 @@ use crate::site::Site;
 const EMAIL: &str = "kim@example.com";
 
 async fn shop(limits: RateLimits) -> (Site, Arc<PasswordPool>) {
-    let (faces, passwords) = (Faces { store: true, console: true }, Arc::default());
-    let options = ApiOptions { faces, limits, passwords, ..ApiOptions::default() };
+    let passwords = Arc::default();
+    let options = ApiOptions { limits, passwords, ..ApiOptions::default() };
     let passwords = Arc::clone(&options.passwords);
     (Site::start_with(options).await, passwords)
 }

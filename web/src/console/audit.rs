@@ -1,0 +1,101 @@
+//! The audit log. Each page recomputes its hashes, and hands the next page the hash to begin with.
+
+use firstcome_api_types::audit::read_audit_entry;
+use firstcome_domain::audit::AuditEntry;
+use maud::html;
+use serde_json::Value;
+
+use super::{cell, link, more, or_dash, table, titled};
+use crate::Page;
+use crate::look::exact_time;
+use crate::model::List;
+use crate::visit::{PageError, Visit};
+use crate::words::word;
+
+pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
+    let list: List<Value> = v.own(&format!("/v1/admin/audit-log?limit=100{}", v.cursor())).await?;
+    let entries: Option<Vec<_>> = list.data.iter().map(read_audit_entry).collect();
+    let entries = entries.ok_or(PageError::Late)?;
+    let broken = first_break(&entries, v.parameter("hash"), list.next_cursor.is_none());
+    let rows = entries.iter().zip(&list.data).map(|(entry, shown)| {
+        [
+            cell(entry.seq),
+            or_dash(shown["at"].as_str().map(exact_time)),
+            if entry.actor == AuditEntry::CLUSTER {
+                cell(word(v, "cluster"))
+            } else {
+                link(&entry.actor.to_string())
+            },
+            html! { code { (entry.action) } },
+            link(&entry.target),
+            or_dash(shown["reason"].as_str()),
+        ]
+    });
+    let body = html! {
+        @if let Some(seq) = broken {
+            p.refused role="alert" { strong { (v.say("The chain is broken at entry ", "체인이 끊어진 항목: ")) (seq) } }
+        } @else if let (Some(newest), Some(oldest)) = (entries.first(), entries.last()) {
+            div.won {
+                strong { (v.say("Chain verified: entries ", "체인 검증 완료: 항목 ")) (oldest.seq) "–" (newest.seq) }
+                p.hint { (v.say("To check the whole log from outside: ", "외부에서 전체 기록 검증: "))
+                    code { "firstcome audit verify --head " (newest.seq) ":" (hex::encode(newest.hash)) } }
+            }
+        }
+        (table(v, ["number", "time", "actor", "action", "target", "reason"], rows))
+        @if let Some(oldest) = entries.last() { (more(v, &list, &format!("&hash={}", hex::encode(oldest.previous)))) }
+    };
+    Ok(titled(&word(v, "audit"), &body))
+}
+
+/// The newest entry that was changed, or that is not the one its successor names.
+fn first_break(
+    newest_first: &[AuditEntry],
+    mut named: Option<String>,
+    is_last_page: bool,
+) -> Option<u64> {
+    for entry in newest_first {
+        if entry.chained() != entry.hash || named.is_some_and(|it| it != hex::encode(entry.hash)) {
+            return Some(entry.seq);
+        }
+        named = Some(hex::encode(entry.previous));
+    }
+    newest_first.last().map(|oldest| oldest.seq).filter(|seq| is_last_page && *seq != 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_domain::{Millis, Revision, Stamp, UserId};
+
+    use super::*;
+
+    #[test]
+    fn a_changed_or_missing_entry_breaks_the_chain() {
+        let mut previous = [0; 32];
+        let [one, two, three] = [1, 2, 3].map(|seq| {
+            let mut entry = AuditEntry {
+                seq,
+                stamp: Stamp { revision: Revision::new(seq), now: Millis::new(1) },
+                actor: UserId::new(5),
+                api_key: None,
+                action: "SalePause".to_owned(),
+                target: "sal_x".to_owned(),
+                reason: None,
+                previous,
+                hash: [0; 32],
+            };
+            entry.hash = entry.chained();
+            previous = entry.hash;
+            entry
+        });
+        let changed = AuditEntry { target: "sal_y".to_owned(), ..two.clone() };
+        for (log, broken) in [
+            (vec![&three, &two, &one], None),
+            (vec![&three, &changed, &one], Some(2)),
+            (vec![&three, &one], Some(1)),
+            (vec![&three, &two], Some(2)),
+        ] {
+            let log: Vec<_> = log.into_iter().cloned().collect();
+            assert_eq!(first_break(&log, None, true), broken);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! Sales and products, as staff see them.
+
+use maud::html;
+
+use super::drop::{bar, figures, links};
+use super::{cell, edit, more, or_dash, require_staff, table, titled, verb};
+use crate::Page;
+use crate::look::{money, time};
+use crate::model::{List, Now, Product, Sale};
+use crate::visit::{PageError, Visit};
+use crate::words::{badge, word};
+
+pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
+    require_staff(v).await?;
+    let sales: List<Sale> = v.own(&format!("/v1/sales?limit=50{}", v.cursor())).await?;
+    let products: List<Product> = v.own("/v1/products?limit=100").await?;
+    let rows = sales.data.iter().map(|sale| {
+        [
+            html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },
+            badge(v, &sale.state),
+            time(&sale.opens_at),
+            or_dash(sale.stock.available),
+            bar(v, &sale.stock),
+        ]
+    });
+    let sales_table = table(v, ["title", "status", "opening", "available", "stock"], rows);
+    let new_sale = new_sale(v, &products.data).await?;
+    let body = html! {
+        div.steps { (new_sale) }
+        section data-live { (sales_table) }
+        (more(v, &sales, ""))
+    };
+    Ok(titled(&word(v, "sales"), &body))
+}
+
+/// The form for a sale of one of these products.
+async fn new_sale(v: &Visit, products: &[Product]) -> Result<maud::Markup, PageError> {
+    if products.is_empty() {
+        let label = v.say("Start with a product", "상품부터 만들기");
+        return Ok(html! { a.button href="/console/products" { (label) } });
+    }
+    let Now { now } = v.public("/v1/time").await?;
+    let given = html! {
+        input type="hidden" name="now" value=(now);
+        label { span { (word(v, "product_id")) }
+            select name="product_id" required { @for product in products {
+                option value=(product.id) { (product.name) " (" (or_dash(product.stock.available)) ")" }
+            } }
+        }
+    };
+    Ok(verb::button_with(v, "sales", v.path(), &given))
+}
+
+pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
+    require_staff(v).await?;
+    let filter = v.parameters(&["q", "status"]);
+    let path = format!("/v1/products?limit=50&consistency=linearizable{filter}{}", v.cursor());
+    let products: List<Product> = v.own(&path).await?;
+    let rows = products.data.iter().map(|product| {
+        [
+            html! { a href={ "/console/products/" (product.id) } { (product.name) } },
+            badge(v, &product.status),
+            cell(money(v, &product.price)),
+            or_dash(product.stock.available),
+        ]
+    });
+    let body = html! {
+        div.steps { (verb::button(v, "products")) }
+        (super::search(v, ("q", &word(v, "name")), ("status", &["available", "out_of_stock", "discontinued"])))
+        (table(v, ["name", "status", "price", "available"], rows))
+        (more(v, &products, &filter))
+    };
+    Ok(titled(&word(v, "products"), &body))
+}
+
+pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
+    require_staff(v).await?;
+    let product: Product = v.own(&format!("/v1/products/{id}")).await?;
+    let new_sale = new_sale(v, std::slice::from_ref(&product)).await?;
+    let body = html! {
+        section data-live {
+            p.facts { (badge(v, &product.status)) span { (money(v, &product.price)) } (links(v, id)) }
+            (figures(v, &product.stock))
+        }
+        div.steps { (edit::button(v)) (verb::button(v, &format!("products/{id}/stock-adjustments"))) (new_sale) }
+    };
+    Ok(titled(&product.name, &body))
+}

@@ -1,0 +1,134 @@
+//! The live view of a drop, and the verbs to steer it.
+//!
+//! The page has the figures of this second. The script keeps them, and draws the charts.
+
+use maud::{Markup, html};
+use serde_json::json;
+
+use super::cluster::{self, Cluster};
+use super::{cell, edit, if_allowed, orders, table, titled, traffic, verb};
+use crate::look::{countdown, money};
+use crate::model::{List, Order, Sale, Stock};
+use crate::visit::{PageError, Visit};
+use crate::words::{badge, word};
+use crate::{Page, look};
+
+/// One sale as it happens. Reads are local, so it goes on during an election.
+pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let id = look::escaped(id);
+    let orders = format!("/v1/admin/orders?sale_id={id}&limit=8&consistency=local");
+    let orders: List<Order> = v.own(&orders).await?;
+    let sale: Sale = match v.own(&format!("/v1/sales/{id}?consistency=local")).await {
+        Ok(sale) => sale,
+        // A sale that was just created may not have reached this node.
+        Err(_) => v.own(&format!("/v1/sales/{id}?consistency=linearizable")).await?,
+    };
+    let is_over = ["closed", "discontinued"].contains(&sale.state.as_str());
+    let cluster: Option<Cluster> = if_allowed(v, cluster::LOCAL).await?;
+    let Stock { sold, held, available, .. } = sale.stock;
+    let mut sample = json!({ "sold": sold, "held": held, "available": available });
+    if let Some(cluster) = &cluster {
+        sample["node"] = json!(cluster.node);
+        sample["leader"] = json!(cluster.leader);
+        sample["nodes"] = json!(traffic::of(v, cluster).await);
+    }
+    let button = |step: &str| verb::button(v, &format!("sales/{id}/{step}"));
+    let body = html! {
+        section data-live {
+            p.facts {
+                (badge(v, &sale.state))
+                @if sale.state == "scheduled" { (countdown(&sale.opens_at)) }
+                span { (money(v, &sale.price)) }
+                (links(v, &id))
+            }
+        }
+        div.steps data-live={ (is_over) "," (sale.paused) } {
+            @if !is_over {
+                (button(if sale.paused { "resumptions" } else { "pauses" }))
+                (edit::button(v))
+                @for step in ["allotments", "stock-adjustments", "extensions", "closures"] { (button(step)) }
+            }
+        }
+        section data-live data-sample=(sample.to_string()) { (figures(v, &sale.stock)) }
+        div.charts hidden {
+            (chart(v, "units", v.say("Units", "수량"), ["sold", "held", "available"]))
+            @if cluster.is_some() {
+                (chart(v, "rates", v.say("Per second, whole shop", "초당 건수 (쇼핑몰 전체)"), ["orders", "refusals", "expiries"]))
+            }
+        }
+        @if let Some(cluster) = &cluster { section data-live { (nodes(v, cluster)) } }
+        section data-live {
+            h2 { (v.say("Latest orders", "최근 주문")) }
+            (orders::rows(v, &orders.data))
+        }
+    };
+    Ok(titled(&sale.title, &body))
+}
+
+fn chart(v: &Visit, id: &str, title: &str, series: [&str; 3]) -> Markup {
+    html! {
+        figure id=(id) data-leads=(v.say("{} leads", "리더 {}")) data-ago=(v.say("{} s ago", "{}초 전")) {
+            figcaption {
+                strong { (title) }
+                @for name in series { span.legend.(name) { (word(v, name)) " " b data-now=(name) {} } }
+            }
+            svg aria-hidden="true" {}
+        }
+    }
+}
+
+fn nodes(v: &Visit, cluster: &Cluster) -> Markup {
+    let rows = cluster.members.iter().map(|member| {
+        let rate = |name: &str| html! { span data-node=(member.name) data-rate=(name) { "–" } };
+        [cell(&member.name), badge(v, cluster.role(member)), rate("requests"), rate("refusals")]
+    });
+    html! {
+        h2 { (v.say("Traffic per second", "노드별 초당 트래픽")) }
+        (table(v, ["node", "role", "requests", "refusals"], rows))
+    }
+}
+
+/// Other views of a sale or product.
+pub(super) fn links(v: &Visit, id: &str) -> Markup {
+    html! {
+        a href={ "/console/orders?q=" (id) } { (word(v, "orders")) }
+        a href={ "/console" (look::page_of(id)) "/ledger" } { (word(v, "ledger")) }
+        a href=(look::page_of(id)) { (v.say("As buyers see it", "구매자 화면")) }
+    }
+}
+
+pub(super) fn figures(v: &Visit, stock: &Stock) -> Markup {
+    let Stock { sold, held, available, waiting, .. } = *stock;
+    html! {
+        dl.figures {
+            @for (name, units) in [("sold", sold), ("held", held), ("available", available), ("waiting", waiting)] {
+                div { dt { (word(v, name)) } dd { (units.unwrap_or_default()) } }
+            }
+        }
+        (bar(v, stock))
+    }
+}
+
+/// Sold, held and free units as one bar.
+pub(super) fn bar(v: &Visit, stock: &Stock) -> Markup {
+    let part = |units: Option<u64>| {
+        let all = stock.stocked.unwrap_or_default().max(1);
+        units.unwrap_or_default().saturating_mul(1000).checked_div(all).unwrap_or_default()
+    };
+    let (sold, held) = (part(stock.sold), part(stock.held));
+    html! {
+        svg.bar viewBox="0 0 1000 10" preserveAspectRatio="none" role="img" aria-label=(units(v, stock)) {
+            rect.sold width=(sold) height="10" {}
+            rect.held x=(sold) width=(held) height="10" {}
+        }
+    }
+}
+
+fn units(v: &Visit, stock: &Stock) -> String {
+    let figures = [
+        (stock.sold, v.say("paid", "결제")),
+        (stock.held, v.say("held", "대기")),
+        (stock.available, v.say("left", "남음")),
+    ];
+    figures.map(|(units, what)| format!("{} {what}", units.unwrap_or_default())).join(", ")
+}

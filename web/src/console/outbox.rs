@@ -1,0 +1,109 @@
+//! What the shop still has to tell others: mail, calls to payment providers, and webhooks.
+
+use maud::html;
+use serde::Deserialize;
+
+use super::delivery::{Delivery, deliveries};
+use super::{cell, edit, link, more, or_dash, table, titled, verb};
+use crate::Page;
+use crate::look::exact_time;
+use crate::model::List;
+use crate::visit::{PageError, Visit};
+use crate::words::{badge, word};
+
+#[derive(Deserialize)]
+struct Effect {
+    id: String,
+    kind: String,
+    subject: String,
+    state: String,
+    attempts: u32,
+    last_code: Option<String>,
+    next_at: Option<String>,
+    order_id: Option<String>,
+    user_id: Option<String>,
+    resendable: bool,
+}
+
+#[derive(Deserialize)]
+struct Webhook {
+    id: String,
+    url: String,
+    events: Vec<String>,
+    enabled: bool,
+    failures: u32,
+    retry_at: Option<String>,
+}
+
+impl Webhook {
+    const fn state(&self) -> &'static str {
+        match (self.enabled, self.failures) {
+            (false, _) => "disabled",
+            (true, 0) => "active",
+            (true, _) => "failing",
+        }
+    }
+}
+
+pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
+    let filter = v.parameters(&["state"]);
+    let path = format!("/v1/admin/effects?limit=50&consistency=local{filter}{}", v.cursor());
+    let effects: List<Effect> = v.own(&path).await?;
+    let rows = effects.data.iter().map(|it| {
+        [
+            html! { (word(v, &it.kind)) ": " (word(v, &it.subject)) },
+            or_dash(it.order_id.as_deref().or(it.user_id.as_deref()).map(link)),
+            badge(v, &it.state),
+            cell(it.attempts),
+            or_dash(it.last_code.as_ref()),
+            if it.resendable {
+                verb::button(v, &format!("effects/{}/resends", it.id))
+            } else {
+                or_dash(it.next_at.as_deref().map(exact_time))
+            },
+        ]
+    });
+    let body = html! {
+        p.facts {
+            span { (v.say("Mail and payment calls that are not done yet.", "아직 끝나지 않은 메일과 결제 요청입니다.")) }
+            @for state in ["waiting", "failed"] { a href={ "?state=" (state) } { (word(v, state)) } }
+        }
+        section data-live { (table(v, ["kind", "target", "status", "attempts", "last_error", "next_attempt"], rows)) }
+        (more(v, &effects, &filter))
+    };
+    Ok(titled(&word(v, "outbox"), &body))
+}
+
+pub(super) async fn webhooks(v: &Visit) -> Result<Page, PageError> {
+    let hooks: List<Webhook> = v.own(&format!("/v1/admin/webhooks?limit=50{}", v.cursor())).await?;
+    let rows = hooks.data.iter().map(|hook| {
+        [
+            html! { a href={ "/console/webhooks/" (hook.id) } { (hook.url) } },
+            badge(v, hook.state()),
+            cell(hook.failures),
+            or_dash(hook.retry_at.as_deref().map(exact_time)),
+        ]
+    });
+    let body = html! {
+        div.steps { (verb::button(v, "webhooks")) }
+        (table(v, ["url", "status", "failures", "next_attempt"], rows))
+        (more(v, &hooks, ""))
+    };
+    Ok(titled(&word(v, "webhooks"), &body))
+}
+
+pub(super) async fn webhook(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let hook: Webhook = v.own(&format!("/v1/admin/webhooks/{id}")).await?;
+    let latest: List<Delivery> = v.own(&format!("/v1/admin/webhooks/{id}/deliveries")).await?;
+    let body = html! {
+        p.facts { (badge(v, hook.state())) code { (hook.events.join(" ")) } }
+        div.steps {
+            (edit::button(v))
+            @for step in ["tests", "secret-rotations"] { (verb::button(v, &format!("webhooks/{id}/{step}"))) }
+            (verb::button_with(v, &format!("webhooks/{id}/removal"), "/console/webhooks", &html! {}))
+        }
+        h2 { (v.say("Latest deliveries", "최근 전송")) }
+        (deliveries(v, latest.data))
+    };
+    Ok(titled(&hook.url, &body))
+}

@@ -1,0 +1,104 @@
+//! Who has access: users with their roles and sessions, and API keys.
+
+use maud::html;
+use serde::Deserialize;
+
+use super::field::ROLES;
+use super::{cell, edit, link, more, or_dash, search, table, titled, verb};
+use crate::Page;
+use crate::look::time;
+use crate::model::List;
+use crate::visit::{PageError, Visit};
+use crate::words::{badge, word};
+
+#[derive(Deserialize)]
+struct User {
+    id: String,
+    email: Option<String>,
+    external_subject: Option<String>,
+    role: String,
+    status: String,
+    created_at: Option<String>,
+}
+
+impl User {
+    fn name(&self) -> &str {
+        self.email.as_ref().or(self.external_subject.as_ref()).unwrap_or(&self.id)
+    }
+}
+
+#[derive(Deserialize)]
+struct Session {
+    id: String,
+    created_at: String,
+    last_used_at: String,
+}
+
+#[derive(Deserialize)]
+struct ApiKey {
+    id: String,
+    name: String,
+    owner_id: String,
+    scopes: Vec<String>,
+    expires_at: String,
+}
+
+pub(super) async fn users(v: &Visit) -> Result<Page, PageError> {
+    let filter = v.parameters(&["email", "role"]);
+    let users: List<User> =
+        v.own(&format!("/v1/admin/users?limit=50{filter}{}", v.cursor())).await?;
+    let rows = users.data.iter().map(|user| {
+        [
+            html! { a href={ "/console/users/" (user.id) } { (user.name()) } },
+            cell(word(v, &user.role)),
+            badge(v, &user.status),
+            or_dash(user.created_at.as_deref().map(time)),
+        ]
+    });
+    let body = html! {
+        (search(v, ("email", &word(v, "email")), ("role", ROLES)))
+        (table(v, ["user", "role", "status", "created"], rows))
+        (more(v, &users, &filter))
+    };
+    Ok(titled(&word(v, "users"), &body))
+}
+
+pub(super) async fn user(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let user: User = v.own(&format!("/v1/admin/users/{id}")).await?;
+    let sessions: List<Session> =
+        v.own(&format!("/v1/admin/users/{id}/sessions?limit=50{}", v.cursor())).await?;
+    let rows = sessions.data.iter().map(|session| {
+        let end = verb::button(v, &format!("users/{id}/sessions/{}/removal", session.id));
+        [time(&session.created_at), time(&session.last_used_at), end]
+    });
+    let body = html! {
+        p.facts {
+            (badge(v, &user.status)) span { (word(v, &user.role)) } code { (id) }
+            a href={ "/console/orders?q=" (id) } { (word(v, "orders")) }
+        }
+        div.steps { (edit::button(v)) (verb::button(v, &format!("users/{id}/reveals"))) }
+        h2 { (v.say("Sessions", "세션")) }
+        (table(v, ["created", "last_used", "action"], rows))
+        (more(v, &sessions, ""))
+    };
+    Ok(titled(user.name(), &body))
+}
+
+pub(super) async fn api_keys(v: &Visit) -> Result<Page, PageError> {
+    let keys: List<ApiKey> = v.own(&format!("/v1/admin/api-keys?limit=50{}", v.cursor())).await?;
+    let rows = keys.data.iter().map(|key| {
+        [
+            cell(&key.name),
+            html! { code { (key.scopes.join(" ")) } },
+            link(&key.owner_id),
+            time(&key.expires_at),
+            verb::button(v, &format!("api-keys/{}/removal", key.id)),
+        ]
+    });
+    let body = html! {
+        div.steps { (verb::button(v, "api-keys")) }
+        (table(v, ["name", "scopes", "user", "expires", "action"], rows))
+        (more(v, &keys, ""))
+    };
+    Ok(titled(&word(v, "api-keys"), &body))
+}

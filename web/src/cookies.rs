@@ -1,0 +1,132 @@
+//! The session of a browser: the tokens of a login, in cookies that no script can read.
+
+use std::net::IpAddr;
+
+use http::{HeaderMap, HeaderValue, header};
+
+use crate::model::Tokens;
+
+/// The access token ends earlier than the cookie may say; then the other one gets a new one.
+const REFRESH: &str = "fc_rt";
+const ACCESS: &str = "fc_at";
+/// Stays when the customer logs out.
+const DEVICE: &str = "fc_dt";
+/// No session lives longer without a visit.
+const REFRESH_SECONDS: u64 = 400 * 24 * 60 * 60;
+
+/// The cookies of one visit.
+pub(super) struct Cookies {
+    /// Whether the site has no name that another site could share a part of: `localhost`, or an
+    /// address. Browsers take a `__Host-` cookie from those only over TLS.
+    is_nameless: bool,
+    pub(super) access: Option<String>,
+    pub(super) refresh: Option<String>,
+    pub(super) device: Option<String>,
+    set: Vec<HeaderValue>,
+}
+
+impl Cookies {
+    /// Those that the browser sent.
+    pub(super) fn sent(headers: &HeaderMap) -> Self {
+        let is_nameless = headers.get(header::HOST).is_some_and(is_nameless);
+        let mut cookies =
+            Self { is_nameless, access: None, refresh: None, device: None, set: Vec::new() };
+        let [access, refresh, device] = [ACCESS, REFRESH, DEVICE].map(|name| cookies.name(name));
+        let lines = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
+        for (name, value) in
+            lines.flat_map(|line| line.split(';')).filter_map(|c| c.split_once('='))
+        {
+            let kept = Some(value.trim().to_owned()).filter(|value| !value.is_empty());
+            match name.trim() {
+                name if name == access => cookies.access = kept,
+                name if name == refresh => cookies.refresh = kept,
+                name if name == device => cookies.device = kept,
+                _ => {}
+            }
+        }
+        cookies
+    }
+
+    fn name(&self, name: &str) -> String {
+        if self.is_nameless { name.to_owned() } else { format!("__Host-{name}") }
+    }
+
+    /// Keeps the tokens of a session.
+    pub(super) fn keep(&mut self, tokens: &Tokens) {
+        self.set(ACCESS, &tokens.access_token, tokens.expires_in_seconds);
+        self.set(REFRESH, &tokens.refresh_token, REFRESH_SECONDS);
+        self.access = Some(tokens.access_token.clone());
+        self.refresh = Some(tokens.refresh_token.clone());
+    }
+
+    /// Keeps what the next login on this device shows.
+    pub(super) fn keep_device(&mut self, token: &str) {
+        self.set(DEVICE, token, REFRESH_SECONDS);
+    }
+
+    /// Forgets the session.
+    pub(super) fn clear(&mut self) {
+        self.set(ACCESS, "", 0);
+        self.set(REFRESH, "", 0);
+        (self.access, self.refresh) = (None, None);
+    }
+
+    fn set(&mut self, name: &str, value: &str, seconds: u64) {
+        let name = self.name(name);
+        let secure = if self.is_nameless { "" } else { "; Secure" };
+        let text =
+            format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}");
+        self.set.extend(HeaderValue::try_from(text).ok());
+    }
+
+    /// The `Set-Cookie` headers of the response.
+    pub(super) fn changes(&self) -> impl Iterator<Item = &HeaderValue> {
+        self.set.iter()
+    }
+}
+
+fn is_nameless(host: &HeaderValue) -> bool {
+    let authority = host.to_str().ok().and_then(|text| text.parse::<http::uri::Authority>().ok());
+    authority.is_some_and(|authority| {
+        let host = authority.host().trim_matches(['[', ']']);
+        host == "localhost" || host.parse::<IpAddr>().is_ok()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn sent(host: &'static str, cookie: &'static str) -> Cookies {
+        let mut headers = HeaderMap::new();
+        headers.insert(header::HOST, HeaderValue::from_static(host));
+        headers.insert(header::COOKIE, HeaderValue::from_static(cookie));
+        Cookies::sent(&headers)
+    }
+
+    /// Story: any site below the same domain can set a cookie for all of it, but not one of these.
+    #[test]
+    fn a_site_with_a_name_takes_only_cookies_of_its_own() {
+        let both = "fc_at=planted; __Host-fc_at=own; __Host-fc_rt=r";
+        assert_eq!(sent("shop.example", both).access.as_deref(), Some("own"));
+        assert_eq!(sent("shop.example", "fc_at=planted").access, None);
+        for host in ["localhost:7400", "127.0.0.1:7400", "[::1]:7400", "192.0.2.1"] {
+            assert_eq!(sent(host, "fc_at=a; fc_rt=r").access.as_deref(), Some("a"), "{host}");
+        }
+    }
+
+    #[test]
+    fn tokens_are_out_of_reach_of_scripts_and_other_sites() {
+        let mut cookies = sent("shop.example", "x=y");
+        let tokens = Tokens {
+            access_token: "a".to_owned(),
+            refresh_token: "r".to_owned(),
+            expires_in_seconds: 900,
+        };
+        cookies.keep(&tokens);
+        let set: Vec<_> = cookies.changes().map(|value| value.to_str().unwrap()).collect();
+        let rest = "Path=/; Max-Age=900; HttpOnly; SameSite=Lax; Secure";
+        assert_eq!(set[0], format!("__Host-fc_at=a; {rest}"));
+        assert!(set[1].starts_with("__Host-fc_rt=r; "), "{set:?}");
+    }
+}
