@@ -5,80 +5,47 @@
 //! through [`firstcome_raft::Node`]. The response is built from the outcome alone, so a replay is
 //! equal byte for byte. Everything that goes wrong becomes a [`problem`] document.
 //!
-//! Imports run in one direction, and no two files need each other:
+//! A module uses only those above it:
 //!
-//! | layer | files |
+//! | module | job |
 //! |---|---|
-//! | tables and values | [`options`], [`words`], [`problem`], [`access`], [`budget`], [`coalesce`], [`spec`], [`rfc3339`], [`language`], [`negotiate`], [`keys`], [`issuer`], [`breaker`], [`outbound`], [`mail`], [`payment`] |
-//! | parts of a request | [`token`], [`api_key`], [`body`], [`query`], [`paging`], [`fields`], [`email`], [`password`], [`secret`], [`refresh`], [`seal`], [`account`], [`keyring`], [`json`], [`idempotency`], [`sheet`] |
-//! | what a handler works with | [`resource`] (response bodies), [`stream`], [`feed`], [`app`], [`identity`], [`call`], [`credentials`] |
-//! | what every request passes through | [`serve`], [`connection`], [`door`], [`edge`] |
-//! | the list of routes and their handlers | [`route`] |
-//! | web pages, which ask those routes like any client | [`pages`] |
-//! | what the leader does by itself | [`shop`], [`outbox`], [`payment`], [`webhook`], [`order_archive`] |
+//! | [`caller`], [`problem`] | who calls, and what can go wrong |
+//! | [`limit`] | limits on connections, rates and requests in flight |
+//! | [`openapi`] | the `Spec` of a route, which serves, authorises and documents it |
+//! | [`request`], [`response`], [`telemetry`] | parsing, bodies and streams, metrics |
+//! | [`app`] | what all requests to a node share |
+//! | [`pipeline`] | what every request passes through, and the `Call` that a handler gets |
+//! | [`route`] | the list of routes and their handlers |
+//! | [`server`] | sockets, TLS and HTTP connections |
 //!
-//! Not here: rules of the shop (domain), rows and files (storage), agreement (raft). Nothing right
-//! of this crate names an HTTP status.
+//! Not here: rules of the shop (domain), keys (secrets), workers (services), pages (web).
 
-mod access;
-mod address;
 mod app;
-mod bearer;
-mod body;
-mod budget;
-mod call;
-mod cluster_body;
-mod coalesce;
-mod connection;
-mod credentials;
-mod door;
-mod edge;
-mod feed;
-mod fields;
-#[doc(hidden)]
-pub mod fuzz;
-mod idempotency;
-mod identity;
-mod json;
-mod language;
-mod metrics;
-mod negotiate;
+mod caller;
+mod limit;
 mod openapi;
-mod options;
-#[cfg(feature = "otlp")]
-mod otlp;
-mod paging;
+mod pipeline;
 mod problem;
-mod query;
-mod rate;
-mod recent_log;
-mod route;
-mod seeded;
-mod serve;
-mod sheet;
-mod spec;
-mod stream;
-mod user_body;
+mod request;
+mod response;
+pub mod route;
+pub mod server;
+mod telemetry;
 
-pub use body::read as read_body;
-pub use connection::file_limit::fit_file_limit;
-pub use connection::slots::Connections;
-pub use door::StartupGate;
-use firstcome_raft::Node;
-use firstcome_secrets::keys::Keys;
-pub use language::prefers_korean;
-pub use negotiate::{Accept, HTML_POLICY, NoOrigin, Origins};
-pub use options::ApiOptions;
-#[cfg(feature = "otlp")]
-pub use otlp::Traces;
+pub use app::options::ApiOptions;
+pub use limit::connections::Connections;
+pub use limit::file_limit::fit_file_limit;
+pub use limit::rate::{PeerAddress, Rate, RateLimits};
 pub use problem::CODES;
-pub use query::Consistency;
-pub use rate::{PeerAddress, Rate, RateLimits};
-pub use recent_log::keep_log_line;
-pub use route::router_and_keys;
-pub use serve::{serve, serve_health};
-
-/// Builds the router of all routes over one node.
-pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> axum::Router {
-    router_and_keys(node, keys, options).0
-}
+pub use request::body::read as read_body;
+pub use request::language::prefers_korean;
+pub use request::query::Consistency;
+pub use response::negotiation::{Accept, HTML_POLICY, NoOrigin, Origins};
+#[doc(hidden)]
+pub use route::fuzz;
+pub use route::{router, router_and_keys};
+pub use server::startup_gate::StartupGate;
+pub use server::{serve, serve_health};
+#[cfg(feature = "otlp")]
+pub use telemetry::otlp::Traces;
+pub use telemetry::recent_log::keep_log_line;

@@ -105,12 +105,12 @@ async fn serve(
     let mut workers = services.start_early();
     let starting = options.starting.clone();
     let waits_for = move || starting.reason();
-    let door = StartupGate::new(waits_for.clone());
+    let gate = StartupGate::new(waits_for.clone());
     if let Some(address) = addresses.ops {
         let listener = listen("node.listen.ops", address)?;
-        tokio::spawn(firstcome_api::serve_health(listener, door.clone(), pending()));
+        tokio::spawn(firstcome_api::serve_health(listener, gate.clone(), pending()));
     }
-    let server = Server::start(listener, door.clone(), api.clone());
+    let server = Server::start(listener, gate.clone(), api.clone());
 
     let node = tokio::select! {
         started = runtimes.on_raft(Node::start(options, Shop)) => started??,
@@ -122,7 +122,7 @@ async fn serve(
     let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;
     let keys = credentials::derive(&master)?;
     let scheme = if services.certificates.has_api() { "https" } else { "http" };
-    door.open(firstcome_web::router(node.clone(), &keys, api, settings.faces()));
+    gate.open(firstcome_web::router(node.clone(), &keys, api, settings.faces()));
     services.start(&mut workers, &node, &keys, &data_dir);
     tracing::info!(address = %api_address, "serving");
     welcome(settings, &format!("{scheme}://{api_address}"));

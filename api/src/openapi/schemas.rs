@@ -9,7 +9,7 @@ use firstcome_domain::kernel::id::{
 };
 use serde_json::{Map, Value, json};
 
-use crate::spec::{SchemaOf, Spec, Success};
+use crate::openapi::spec::{SchemaOf, Spec, Success};
 
 /// What ids begin with, and the words for what they name: in `order_id`, in `/orders/{id}`, and in the
 /// `object` that has an `id`.

@@ -1,43 +1,14 @@
 //! The list of all routes, each with its [`Spec`]: what it requires, what it responds with, and so
 //! what the OpenAPI document says about it.
 
-mod address;
-mod admin_api_key;
-mod admin_archive;
-mod admin_audit;
-mod admin_clock;
-mod admin_effect;
-mod admin_event;
-mod admin_export;
-mod admin_extension;
-mod admin_import;
-mod admin_keys;
-mod admin_ledger;
-mod admin_order;
-mod admin_payment;
-mod admin_product;
-mod admin_reconciliation;
-mod admin_sale;
-mod admin_settings;
-mod admin_stock;
-mod admin_user;
-mod admin_webhook;
-mod auth;
-mod bench;
-mod catalogue;
+mod account;
+mod admin;
 mod cluster;
-mod document;
-mod health;
-mod me;
-#[cfg(feature = "next")]
-mod next;
-pub(crate) mod order;
-mod payment;
-mod payment_callback;
-mod payment_method;
+#[doc(hidden)]
+pub mod fuzz;
+mod meta;
 mod routes;
-mod waitlist;
-mod wishlist;
+mod shop;
 
 use std::sync::Arc;
 
@@ -47,39 +18,44 @@ use firstcome_secrets::keys::Keys;
 use routes::Routes;
 
 use crate::app::App;
-use crate::options::ApiOptions;
-use crate::spec::Spec;
+use crate::app::options::ApiOptions;
+use crate::openapi::spec::Spec;
 
 fn routes() -> Routes {
-    let routes = order::register(catalogue::register(Routes::new()));
-    let routes = me::register(auth::register(routes));
-    let routes = address::register(wishlist::register(routes));
-    let routes = admin_extension::register(waitlist::register(routes));
-    let routes = admin_sale::register(admin_product::register(routes));
-    let routes = admin_order::register(admin_stock::register(routes));
-    let routes = payment_method::register(payment::register(routes));
-    let routes = admin_payment::register(payment_callback::register(routes));
-    let routes = admin_event::register(admin_ledger::register(routes));
-    let routes = admin_archive::register(admin_reconciliation::register(routes));
-    let routes = admin_clock::register(admin_api_key::register(admin_audit::register(routes)));
-    let routes = admin_effect::register(admin_user::register(routes));
-    let routes = admin_webhook::register(routes);
-    let routes = admin_export::register(admin_import::register(routes));
-    let routes = cluster::register(admin_settings::register(admin_keys::register(routes)));
+    let routes = shop::order::register(shop::catalogue::register(Routes::new()));
+    let routes = account::me::register(account::auth::register(routes));
+    let routes = account::address::register(shop::wishlist::register(routes));
+    let routes = admin::extension::register(shop::waitlist::register(routes));
+    let routes = admin::sale::register(admin::product::register(routes));
+    let routes = admin::order::register(admin::stock::register(routes));
+    let routes = shop::payment_method::register(shop::payment::register(routes));
+    let routes = admin::payment::register(shop::payment_callback::register(routes));
+    let routes = admin::event::register(admin::ledger::register(routes));
+    let routes = admin::archive::register(admin::reconciliation::register(routes));
+    let routes = admin::clock::register(admin::api_key::register(admin::audit::register(routes)));
+    let routes = admin::effect::register(admin::user::register(routes));
+    let routes = admin::webhook::register(routes);
+    let routes = admin::export::register(admin::import::register(routes));
+    let routes = cluster::register(admin::settings::register(admin::keys::register(routes)));
     #[cfg(feature = "next")]
-    let routes = next::register(routes);
-    document::register(health::register(routes))
+    let routes = meta::next::register(routes);
+    meta::document::register(meta::health::register(routes))
 }
 
 /// Every route, in the order of the counters.
 pub(crate) fn specs() -> Vec<&'static Spec> {
-    bench::register(routes()).specs()
+    meta::bench::register(routes()).specs()
 }
 
-/// Builds the router of all routes over one node. Also returns the node's keys, which follow the
+/// Builds the router of all routes over one node.
+pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
+    router_and_keys(node, keys, options).0
+}
+
+/// Like [`router`], and also returns the node's keys, which follow the
 /// keyring of the cluster as requests are served.
 pub fn router_and_keys(node: Node, keys: &Keys, options: ApiOptions) -> (Router, Arc<Keys>) {
-    let routes = if options.noop_route { bench::register(routes()) } else { routes() };
+    let routes = if options.noop_route { meta::bench::register(routes()) } else { routes() };
     let app = Arc::new(App::new(node, keys, options, specs()));
     let keys = Arc::clone(&app.keys);
     (routes.into_router(app), keys)
@@ -94,7 +70,7 @@ mod tests {
 
     use super::*;
     use crate::openapi;
-    use crate::spec::{KeyRule, Verb};
+    use crate::openapi::spec::{KeyRule, Verb};
 
     #[test]
     fn ref05_every_route_declares_its_sender() {

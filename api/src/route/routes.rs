@@ -9,26 +9,28 @@ use axum::routing::{MethodFilter, on};
 use futures_util::FutureExt as _;
 
 use crate::app::App;
-use crate::call::{Answer, Call};
-use crate::edge::{self, Handler};
+use crate::openapi::spec::{Spec, Verb};
+use crate::pipeline;
+use crate::pipeline::Handler;
+use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::spec::{Spec, Verb};
+use crate::response::answer::Answer;
 
 /// The routes registered so far.
-pub(super) struct Routes {
+pub(crate) struct Routes {
     router: Router<Arc<App>>,
     specs: Vec<&'static Spec>,
 }
 
 impl Routes {
     /// No routes yet.
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { router: Router::new(), specs: Vec::new() }
     }
 
     /// Adds one route.
     #[must_use]
-    pub(super) fn with<H, F>(self, spec: &'static Spec, handler: H) -> Self
+    pub(crate) fn with<H, F>(self, spec: &'static Spec, handler: H) -> Self
     where
         H: Fn(Call) -> F + Send + Sync + 'static,
         F: Future<Output = Result<Answer, Problem>> + Send + 'static,
@@ -46,7 +48,7 @@ impl Routes {
             Verb::Delete => MethodFilter::DELETE,
         };
         let serve = move |State(app): State<Arc<App>>, path: Path, request: Request<Body>| {
-            edge::serve(app, spec, slot, path.0, request, Arc::clone(&handler))
+            pipeline::serve(app, spec, slot, path.0, request, Arc::clone(&handler))
         };
         self.router = self.router.route(spec.path, on(filter, serve));
         self.specs.push(spec);
@@ -54,17 +56,17 @@ impl Routes {
     }
 
     /// The specs, in the order of registration.
-    pub(super) fn specs(&self) -> Vec<&'static Spec> {
+    pub(crate) fn specs(&self) -> Vec<&'static Spec> {
         self.specs.clone()
     }
 
     /// The router; requests that match no route get a problem document too.
-    pub(super) fn into_router(self, app: Arc<App>) -> Router {
+    pub(crate) fn into_router(self, app: Arc<App>) -> Router {
         let unknown = |State(app): State<Arc<App>>, request: Request<Body>| async move {
-            edge::unmatched(&app, request, Code::NotFound).await
+            pipeline::unmatched(&app, request, Code::NotFound).await
         };
         let wrong_method = |State(app): State<Arc<App>>, request: Request<Body>| async move {
-            edge::unmatched(&app, request, Code::MethodNotAllowed).await
+            pipeline::unmatched(&app, request, Code::MethodNotAllowed).await
         };
         self.router.fallback(unknown).method_not_allowed_fallback(wrong_method).with_state(app)
     }

@@ -2,7 +2,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use firstcome_api::fuzz;
+use firstcome_api::route::fuzz;
 use firstcome_domain::View as _;
 use firstcome_services::issuer::{IssuerAlgorithm, IssuerOptions, Issuers, KeySource};
 use serde_json::{Value, json};

@@ -72,13 +72,13 @@ pub(super) struct Server {
 }
 
 impl Server {
-    pub(super) fn start(listener: TcpListener, door: StartupGate, options: ApiOptions) -> Self {
+    pub(super) fn start(listener: TcpListener, gate: StartupGate, options: ApiOptions) -> Self {
         let (stop, mut stopped) = watch::channel(false);
         let shutdown = async move {
             // An error means that the sender is gone, which also means stop.
             drop(stopped.wait_for(|stop| *stop).await);
         };
-        Self { stop, task: tokio::spawn(firstcome_api::serve(listener, door, options, shutdown)) }
+        Self { stop, task: tokio::spawn(firstcome_api::serve(listener, gate, options, shutdown)) }
     }
 
     /// Closes the port, and returns whether in-flight requests finished within `limit`.

@@ -8,11 +8,12 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{CHANGE, READ, record};
-use crate::body::EmptyBody;
-use crate::call::{Answer, Call};
+use crate::openapi::spec::{Reads, Spec, Success, schema_of};
+use crate::pipeline::call::Call;
 use crate::problem::Problem;
+use crate::request::body::EmptyBody;
+use crate::response::answer::Answer;
 use crate::route::routes::Routes;
-use crate::spec::{Reads, Spec, Success, schema_of};
 
 const STATUS: Spec = Spec {
     path: "/v1/cluster/certs",

@@ -8,13 +8,14 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{READ, whole_list};
-use crate::call::{Answer, Call};
-use crate::cluster_body::{cluster_body, quorum_body};
+use crate::openapi::spec::{Reads, Spec, Success, schema_of};
+use crate::pipeline::call::Call;
 use crate::problem::Problem;
-use crate::recent_log;
-use crate::route::health::metrics_text;
+use crate::response::answer::Answer;
+use crate::response::cluster::{cluster_body, quorum_body};
+use crate::route::meta::health::metrics_text;
 use crate::route::routes::Routes;
-use crate::spec::{Reads, Spec, Success, schema_of};
+use crate::telemetry::recent_log;
 
 const ALARMS: Spec = Spec {
     path: "/v1/cluster/alarms",

@@ -10,14 +10,15 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{CHANGE, READ, record, rejected};
-use crate::body::EmptyBody;
-use crate::call::{Answer, Call};
-use crate::cluster_body::quorum_body;
-use crate::fields::Fields;
+use crate::openapi::spec::{Form, Parameter, Reads, Spec, Success, Verb, parameter, schema_of};
+use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::query;
+use crate::request::body::EmptyBody;
+use crate::request::fields::Fields;
+use crate::request::query;
+use crate::response::answer::Answer;
+use crate::response::cluster::quorum_body;
 use crate::route::routes::Routes;
-use crate::spec::{Form, Parameter, Reads, Spec, Success, Verb, parameter, schema_of};
 
 const ADD: Spec = Spec {
     path: "/v1/cluster/members",

@@ -5,11 +5,12 @@ use firstcome_domain::payment::Provider;
 use firstcome_domain::{Action, Permission};
 use firstcome_services::payment::{Reconciler, day_text};
 
-use crate::budget::Budget;
-use crate::call::{Answer, Call};
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, IfMatch, Spec, parameter};
+use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
+use crate::response::answer::Answer;
 use crate::route::routes::Routes;
-use crate::spec::{Form, IfMatch, Spec, parameter};
 
 const CLEAR: Spec = Spec {
     path: "/v1/cluster/alarms/restored",

@@ -9,12 +9,13 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{CHANGE, READ, rejected};
-use crate::body::EmptyBody;
-use crate::call::{Answer, Call};
-use crate::cluster_body::member_body;
+use crate::openapi::spec::{Reads, Spec, Success, schema_of};
+use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
+use crate::request::body::EmptyBody;
+use crate::response::answer::Answer;
+use crate::response::cluster::member_body;
 use crate::route::routes::Routes;
-use crate::spec::{Reads, Spec, Success, schema_of};
 
 const STATUS: Spec = Spec {
     path: "/v1/cluster/upgrade",

@@ -1,0 +1,74 @@
+//! What all requests to one node share: the node, its keys, settings, counters and budgets.
+
+pub(crate) mod options;
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use firstcome_raft::{ClusterStatus, Failure, Node};
+use firstcome_secrets::keyring::Keyring;
+use firstcome_secrets::keys::Keys;
+use firstcome_secrets::password::pool::PasswordPool;
+use http::HeaderValue;
+use parking_lot::Mutex;
+
+use crate::app::options::ApiOptions;
+use crate::limit::budget::Budgets;
+use crate::limit::rate::Limits;
+use crate::openapi::spec::Spec;
+use crate::response::coalesce::SharedRound;
+use crate::response::feed::Feed;
+use crate::response::stream::Streams;
+use crate::telemetry::metrics::Metrics;
+
+/// The shared state of the router.
+pub(crate) struct App {
+    pub(crate) node: Node,
+    pub(crate) keys: Arc<Keys>,
+    /// What the keys have to fit.
+    pub(crate) keyring: Keyring,
+    pub(crate) options: ApiOptions,
+    pub(crate) metrics: Metrics,
+    pub(crate) budgets: Budgets,
+    pub(crate) limits: Limits,
+    pub(crate) passwords: Arc<PasswordPool>,
+    pub(crate) streams: Streams,
+    pub(crate) feed: Feed,
+    /// When a slow request was last logged.
+    pub(crate) slow_logged_at: Mutex<Option<Instant>>,
+    /// Asks every member how far it is.
+    pub(crate) cluster_status: SharedRound<Result<ClusterStatus, Failure>>,
+    /// Every route, in the order of the counters.
+    pub(crate) specs: Vec<&'static Spec>,
+    /// The node's name, as `X-Served-By` carries it.
+    pub(crate) served_by: HeaderValue,
+}
+
+impl App {
+    /// Ties a node, its keys and the routes together.
+    pub(crate) fn new(
+        node: Node,
+        keys: &Keys,
+        options: ApiOptions,
+        specs: Vec<&'static Spec>,
+    ) -> Self {
+        let keyring = Keyring::new(node.clone(), keys);
+        let served_by = HeaderValue::from_str(node.name());
+        Self {
+            metrics: Metrics::new(&specs),
+            budgets: Budgets::new(options.purchase_slots),
+            limits: Limits::new(&options.limits),
+            passwords: Arc::clone(&options.passwords),
+            streams: Streams::new(options.max_connections, options.max_connections_ip),
+            feed: Feed::default(),
+            slow_logged_at: Mutex::default(),
+            cluster_status: SharedRound::new(),
+            served_by: served_by.unwrap_or(HeaderValue::from_static("unnamed")),
+            node,
+            keys: keyring.keys(),
+            keyring,
+            options,
+            specs,
+        }
+    }
+}

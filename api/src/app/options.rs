@@ -1,0 +1,108 @@
+//! Settings of the HTTP side of one node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api_types::country::Country;
+use firstcome_secrets::password::pool::PasswordPool;
+use firstcome_services::backup::Backups;
+use firstcome_services::certificate::Certificates;
+use firstcome_services::issuer::Issuers;
+use firstcome_services::load_shedding::LoadShedder;
+use firstcome_services::mail::{MailOptions, Mailer};
+use firstcome_services::payment::Providers;
+use firstcome_services::webhook::WebhookSender;
+
+use crate::limit::connections::{Connections, Slots};
+use crate::limit::rate::RateLimits;
+use crate::request::query::Consistency;
+use crate::response::negotiation::Origins;
+
+/// Settings of the HTTP side of one node.
+#[derive(Clone, Debug)]
+pub struct ApiOptions {
+    /// What this program was built from.
+    pub commit: &'static str,
+    /// The settings that differ from their defaults, as `key = value`, for a dump.
+    pub settings: Vec<String>,
+    /// Requests that take longer are logged.
+    pub slow_request: Duration,
+    /// Default consistency of reads, except the catalogue lists, which are local.
+    pub default_consistency: Consistency,
+    /// Offers `POST /v1/bench/noop`, which does everything except propose. Never in production.
+    pub noop_route: bool,
+    /// Lets admins move log time, for tests. Never in production.
+    pub test_clock: bool,
+    /// Refuses tokens of `firstcome token`, except for making the first admin.
+    pub production: bool,
+    /// Maximum number of open connections. Further ones replace idle ones, or get 503 at once.
+    pub max_connections: usize,
+    /// Maximum number of open connections of one client address.
+    pub max_connections_ip: usize,
+    /// The connections that are open, for `/readyz` and the metrics.
+    pub connections: Arc<Connections>,
+    /// What refuses anonymous reads under load.
+    pub shedder: Arc<LoadShedder>,
+    /// Where passwords are hashed.
+    pub passwords: Arc<PasswordPool>,
+    /// Maximum number of in-flight purchases; further ones wait up to 500 ms, then get 503.
+    pub purchase_slots: usize,
+    /// With a certificate for the API, clients have to use TLS.
+    pub certificates: Arc<Certificates>,
+    /// How many requests a client may send.
+    pub limits: RateLimits,
+    /// Whose tokens make their bearers customers.
+    pub issuers: Arc<Issuers>,
+    /// Other sites whose scripts may use the API.
+    pub cors: Origins,
+    /// The payment providers that this node can ask.
+    pub payments: Arc<Providers>,
+    /// Where an address is that does not say so.
+    pub country: Country,
+    /// What mail says of the shop, and how it is sent.
+    pub mail: MailOptions,
+    /// What tells webhooks of events on this node.
+    pub webhooks: Arc<WebhookSender>,
+    /// What makes backups on this node.
+    pub backups: Arc<Backups>,
+    /// What sends mail on this node, for its state to be shown.
+    pub mailer: Option<Arc<Mailer>>,
+}
+
+impl ApiOptions {
+    /// The connection slots of the API's port.
+    pub(crate) fn slots(&self) -> Slots {
+        let per_client = (self.max_connections_ip, self.limits.clone());
+        Slots::of_api(Arc::clone(&self.connections), self.max_connections, per_client)
+    }
+}
+
+impl Default for ApiOptions {
+    fn default() -> Self {
+        Self {
+            commit: "unknown",
+            settings: Vec::new(),
+            slow_request: Duration::from_secs(1),
+            default_consistency: Consistency::Linearizable,
+            noop_route: false,
+            test_clock: false,
+            production: false,
+            max_connections: 10_000,
+            max_connections_ip: 1_000,
+            connections: Arc::default(),
+            shedder: Arc::default(),
+            passwords: Arc::default(),
+            purchase_slots: 2048,
+            certificates: Arc::default(),
+            limits: RateLimits::default(),
+            issuers: Arc::default(),
+            cors: Origins::default(),
+            payments: Arc::default(),
+            country: Country::default(),
+            mail: MailOptions::default(),
+            webhooks: Arc::default(),
+            backups: Arc::default(),
+            mailer: None,
+        }
+    }
+}

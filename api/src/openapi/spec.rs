@@ -1,0 +1,307 @@
+//! What a route promises: one constant per route, which serves it and documents it.
+//!
+//! A route can be registered only with its [`Spec`], so every route declares its permission and
+//! appears in the OpenAPI document.
+
+use std::borrow::Cow;
+use std::time::Duration;
+
+use firstcome_domain::Permission;
+use utoipa::ToSchema;
+use utoipa::openapi::RefOr;
+use utoipa::openapi::schema::Schema;
+
+use crate::limit::budget::Budget;
+use crate::problem::Code;
+
+/// Maximum size of a JSON body.
+pub(crate) const JSON_BYTES_MAX: usize = 64 * 1024;
+
+/// An HTTP method.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Verb {
+    Get,
+    Post,
+    Put,
+    Patch,
+    Delete,
+}
+
+impl Verb {
+    /// The method on the wire.
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::Get => "GET",
+            Self::Post => "POST",
+            Self::Put => "PUT",
+            Self::Patch => "PATCH",
+            Self::Delete => "DELETE",
+        }
+    }
+}
+
+/// What a route does with an `Idempotency-Key`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum KeyRule {
+    /// Not a POST that changes rows.
+    Unused,
+    /// Optional. A retry with the same key gets the same response.
+    Accepted,
+    /// Required, because the route moves stock or money.
+    Required,
+}
+
+/// What a route does with `If-Match`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum IfMatch {
+    /// Nothing.
+    Unused,
+    /// Optional: the change is refused if the object has another version.
+    Accepted,
+    /// Required, because people edit what others edit too.
+    Required,
+}
+
+/// The default consistency of a route.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Reads {
+    /// It writes, or reads no rows.
+    None,
+    /// What this node has applied.
+    Local,
+    /// As `ApiOptions::default_consistency` says.
+    Default,
+}
+
+/// One query parameter.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Parameter {
+    pub(crate) name: &'static str,
+    pub(crate) form: Form,
+    pub(crate) text: &'static str,
+}
+
+/// What the value of a parameter looks like, for the OpenAPI document. The handler checks it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Form {
+    Text,
+    /// The id of a `sale`, or of what a path calls `sales`.
+    Id(&'static str),
+    /// `true` or `false`.
+    Flag,
+    /// One of these.
+    Words(&'static [&'static str]),
+    /// A whole number from the first to the second.
+    Whole(u64, u64),
+    /// An RFC 3339 instant.
+    Instant,
+    /// What a regular expression matches.
+    Pattern(&'static str),
+}
+
+/// Makes a parameter.
+pub(crate) const fn parameter(name: &'static str, form: Form, text: &'static str) -> Parameter {
+    Parameter { name, form, text }
+}
+
+const PAGING: [Parameter; 2] = [
+    parameter("limit", Form::Whole(1, 100), "Maximum number of rows; default 20."),
+    parameter(
+        "cursor",
+        Form::Pattern("^[A-Za-z0-9_-]+$"),
+        "`next_cursor` of the previous page, with the same filters.",
+    ),
+];
+const ORDER: Parameter =
+    parameter("order", Form::Words(&["desc", "asc"]), "`desc`: newest first, the default.");
+const CONSISTENCY: Parameter = parameter(
+    "consistency",
+    Form::Words(&["linearizable", "local"]),
+    "`linearizable` sees every acknowledged write; `local` may be behind.",
+);
+
+/// The schema of a type, and its name.
+#[derive(Clone, Copy)]
+pub(crate) struct SchemaOf {
+    pub(crate) name: fn() -> Cow<'static, str>,
+    pub(crate) schema: fn() -> RefOr<Schema>,
+    pub(crate) nested: fn(&mut Vec<(String, RefOr<Schema>)>),
+}
+
+/// The schema of a type.
+pub(crate) const fn schema_of<T: ToSchema>() -> SchemaOf {
+    SchemaOf { name: T::name, schema: <T as utoipa::PartialSchema>::schema, nested: T::schemas }
+}
+
+/// What a success carries.
+#[derive(Clone, Copy)]
+pub(crate) enum Success {
+    /// Nothing.
+    Empty,
+    /// One object.
+    One(SchemaOf),
+    /// A page of objects.
+    List(SchemaOf),
+    /// A document of another media type.
+    Media(&'static str),
+}
+
+/// The operation that makes the first admin: it takes tokens of `firstcome token` even in production.
+pub(crate) const SETUP: &str = "create_first_admin";
+
+/// One route.
+#[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about one route")]
+pub(crate) struct Spec {
+    pub(crate) verb: Verb,
+    pub(crate) path: &'static str,
+    /// Unique name; also the scope of idempotency keys.
+    pub(crate) operation: &'static str,
+    /// Section of the OpenAPI document.
+    pub(crate) tag: &'static str,
+    pub(crate) summary: &'static str,
+    pub(crate) permission: Permission,
+    pub(crate) budget: Budget,
+    pub(crate) key: KeyRule,
+    pub(crate) if_match: IfMatch,
+    pub(crate) reads: Reads,
+    /// Path parameters that are not ids of objects.
+    pub(crate) names: &'static [Parameter],
+    pub(crate) query: &'static [Parameter],
+    /// Whether the list takes `order=asc|desc`.
+    pub(crate) sortable: bool,
+    pub(crate) body: Option<SchemaOf>,
+    pub(crate) body_media: &'static str,
+    pub(crate) body_bytes_max: usize,
+    /// Whether an empty body counts as `{}`.
+    pub(crate) body_optional: bool,
+    pub(crate) status: u16,
+    pub(crate) success: Success,
+    /// Codes beyond those that the other fields imply.
+    pub(crate) codes: &'static [Code],
+    /// Whether anyone may keep the response for a moment: the public catalogue.
+    pub(crate) is_cacheable: bool,
+    /// Left out of the OpenAPI document.
+    pub(crate) hidden: bool,
+    /// Each wait inside a handler has its own, shorter limit. This one bounds their sum.
+    pub(crate) time_max: Duration,
+}
+
+impl Spec {
+    /// A linearizable read of one object.
+    pub(crate) const GET: Self = Self {
+        verb: Verb::Get,
+        path: "",
+        operation: "",
+        tag: "",
+        summary: "",
+        permission: Permission::Own,
+        budget: Budget::Customer,
+        key: KeyRule::Unused,
+        if_match: IfMatch::Unused,
+        reads: Reads::Default,
+        names: &[],
+        query: &[],
+        sortable: false,
+        body: None,
+        body_media: "application/json",
+        body_bytes_max: JSON_BYTES_MAX,
+        body_optional: false,
+        status: 200,
+        success: Success::Empty,
+        codes: &[],
+        is_cacheable: false,
+        hidden: false,
+        time_max: Duration::from_secs(15),
+    };
+    /// A write that responds with 201.
+    pub(crate) const POST: Self = Self {
+        verb: Verb::Post,
+        key: KeyRule::Accepted,
+        reads: Reads::None,
+        status: 201,
+        ..Self::GET
+    };
+    /// A replacement that responds with 200.
+    pub(crate) const PUT: Self = Self { verb: Verb::Put, reads: Reads::None, ..Self::GET };
+    /// A conditional change that responds with 200.
+    pub(crate) const PATCH: Self =
+        Self { verb: Verb::Patch, if_match: IfMatch::Required, reads: Reads::None, ..Self::GET };
+    /// A conditional removal that responds with 204.
+    pub(crate) const DELETE: Self = Self { verb: Verb::Delete, status: 204, ..Self::PATCH };
+
+    /// Every parameter in the path.
+    pub(crate) fn path_parameters(&self) -> impl Iterator<Item = Parameter> {
+        let parts = self.path.split('/').zip(self.path.split('/').skip(1));
+        parts.filter_map(|(folder, part)| {
+            let name = part.strip_prefix('{')?.strip_suffix('}')?;
+            let named = self.names.iter().find(|known| known.name == name).copied();
+            let of = if name == "id" { folder } else { name.trim_end_matches("_id") };
+            Some(named.unwrap_or(parameter(name, Form::Id(of), "Another kind of ID gives 404.")))
+        })
+    }
+
+    /// Every query parameter of the route.
+    pub(crate) fn parameters(&self) -> impl Iterator<Item = Parameter> {
+        let paging = match self.success {
+            Success::List(_) => PAGING.as_slice(),
+            _ => &[],
+        };
+        let consistency = (self.reads != Reads::None).then_some(CONSISTENCY);
+        let order = self.sortable.then_some(ORDER);
+        self.query.iter().chain(paging).copied().chain(order).chain(consistency)
+    }
+
+    /// Every code that the route can respond with.
+    pub(crate) fn all_codes(&self) -> Vec<Code> {
+        let mut codes = vec![Code::UnknownParameter, Code::ValidationFailed, Code::UriTooLong];
+        codes.push(Code::Internal);
+        if self.permission != Permission::Open {
+            codes.extend([Code::TokenInvalid, Code::TokenExpired, Code::TokenRevoked]);
+            codes.extend([Code::UserBlocked, Code::StaleNode, Code::RevisionNotReached]);
+        }
+        if !self.permission.is_public() {
+            codes.extend([Code::TokenMissing, Code::PermissionDenied]);
+        }
+        if self.path_parameters().next().is_some() {
+            codes.push(Code::NotFound);
+        }
+        if self.path.contains("/orders/{id}") || self.path.contains("/payments/{id}") {
+            codes.push(Code::Archived);
+        }
+        if matches!(self.success, Success::List(_)) {
+            codes.push(Code::CursorInvalid);
+        }
+        if self.budget != Budget::Unbounded {
+            codes.extend([Code::Overloaded, Code::NoQuorum, Code::NodeDraining]);
+            codes.push(Code::RateLimited);
+        }
+        if self.verb != Verb::Get {
+            codes.extend([Code::OutcomeUnknown, Code::BodyTooLarge, Code::RequestTimeout]);
+            codes.extend([Code::DiskLow, Code::FeatureUnavailable]);
+        }
+        if self.body.is_some() {
+            codes.extend([Code::MalformedJson, Code::UnsupportedMediaType]);
+        }
+        match self.key {
+            KeyRule::Unused => {}
+            KeyRule::Accepted => {
+                codes.extend([Code::IdempotencyKeyInvalid, Code::IdempotencyKeyReused]);
+            }
+            KeyRule::Required => codes.extend([
+                Code::IdempotencyKeyRequired,
+                Code::IdempotencyKeyInvalid,
+                Code::IdempotencyKeyReused,
+            ]),
+        }
+        match self.if_match {
+            IfMatch::Unused => {}
+            IfMatch::Accepted => codes.push(Code::VersionMismatch),
+            IfMatch::Required => {
+                codes.extend([Code::PreconditionRequired, Code::VersionMismatch]);
+            }
+        }
+        codes.extend(self.codes);
+        codes
+    }
+}

@@ -1,0 +1,169 @@
+//! What a handler works with: the checked request, the node behind it, and the response.
+
+mod customer;
+mod propose;
+mod read;
+mod respond;
+
+use std::net::IpAddr;
+use std::str::FromStr;
+use std::sync::{Arc, OnceLock};
+
+use bytes::Bytes;
+use firstcome_domain::command::Newcomer;
+use firstcome_domain::receipt::ReceiptKey;
+use firstcome_domain::throttle::Device;
+use firstcome_domain::value::{EmailIndex, Language};
+use firstcome_domain::{Millis, find_receipt};
+use firstcome_secrets::keys::Mac;
+use http::HeaderMap;
+use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
+
+pub(crate) use self::customer::Customer;
+pub(crate) use self::propose::unexpected;
+pub(crate) use self::read::Read;
+pub(crate) use self::respond::PageRequest;
+use crate::app::App;
+use crate::caller::Caller;
+use crate::openapi::spec::Spec;
+use crate::pipeline::idempotency;
+use crate::prefers_korean;
+use crate::problem::{Code, Problem};
+use crate::request::body;
+use crate::request::json::Json;
+use crate::request::query::Query;
+use crate::response::stream;
+
+/// A request that passed all checks of the edge.
+pub(crate) struct Call {
+    pub(crate) app: Arc<App>,
+    pub(crate) route: &'static Spec,
+    pub(crate) caller: Option<Caller>,
+    /// Where the client is, if rate limits apply to it.
+    pub(crate) address: Option<IpAddr>,
+    /// The id in the path; empty if the route has none.
+    pub(crate) path_id: String,
+    /// The second id in the path, of something that belongs to the first.
+    pub(crate) inner_id: String,
+    pub(crate) headers: HeaderMap,
+    pub(crate) query: Query,
+    pub(crate) body: Bytes,
+    pub(crate) key: Option<String>,
+    /// What the next proposal leaves behind of a customer of whom nothing was kept so far.
+    pub(crate) newcomer: Mutex<Option<Box<Newcomer>>>,
+    /// Of a keyed request, once its body was typed.
+    pub(crate) fingerprint: OnceLock<[u8; 32]>,
+}
+
+impl Call {
+    /// The caller. Routes that are not public always have one.
+    pub(crate) fn caller(&self) -> Result<Caller, Problem> {
+        self.caller.ok_or_else(|| Problem::new(Code::TokenMissing))
+    }
+
+    /// The `{id}` of the path. Text that is not an id gives 404, like an unknown id.
+    pub(crate) fn id<T: FromStr>(&self) -> Result<T, Problem> {
+        self.path_id.parse().map_err(|_| Problem::new(Code::NotFound))
+    }
+
+    /// The second id of the path.
+    pub(crate) fn inner_id<T: FromStr>(&self) -> Result<T, Problem> {
+        self.inner_id.parse().map_err(|_| Problem::new(Code::NotFound))
+    }
+
+    /// The typed body. If the request has a key, the same parse gives its fingerprint.
+    pub(crate) fn json<T: DeserializeOwned>(&self) -> Result<T, Problem> {
+        let mac = self.key.as_ref().map(|_| self.fingerprint_key()).transpose()?;
+        body::parse(&self.headers, &self.body, self.route.body_optional, |tree| {
+            if let Some(mac) = mac {
+                self.fingerprint.get_or_init(|| self.fingerprint_with(mac, tree));
+            }
+        })
+    }
+
+    fn fingerprint_key(&self) -> Result<Mac, Problem> {
+        // The edge has seen to it that the keyring is known before a write comes here.
+        self.app.keys.fingerprint().ok_or_else(|| Problem::new(Code::NotReady))
+    }
+
+    fn fingerprint_with(&self, mac: Mac, body: &Json<'_>) -> [u8; 32] {
+        idempotency::fingerprint(mac, self.route, &self.path_id, body)
+    }
+
+    /// The receipt key of a keyed request.
+    fn receipt_key(&self, principal: &[u8]) -> Result<Option<ReceiptKey>, Problem> {
+        let Some(key) = self.key.as_deref() else { return Ok(None) };
+        let mac = self.fingerprint_key()?;
+        let fingerprint = self.fingerprint.get_or_init(|| {
+            // The handler did not read the body, but it is still part of the request.
+            let tree = serde_json::from_slice(&self.body).unwrap_or(Json::Null);
+            self.fingerprint_with(mac, &tree)
+        });
+        let scope = idempotency::scope(principal, self.route, key.as_bytes());
+        Ok(Some(ReceiptKey { scope, fingerprint: *fingerprint }))
+    }
+
+    /// Whether a request with this key has an outcome, which a repeat gets again. The rows of this
+    /// node must be current.
+    pub(crate) fn is_repeat(&self, principal: &[u8]) -> Result<bool, Problem> {
+        let Some(key) = self.receipt_key(principal)? else { return Ok(false) };
+        let now = self.now();
+        let receipt = self.app.node.read(|rows| find_receipt(rows, key.scope))?;
+        Ok(receipt.is_some_and(|(receipt, _)| now < receipt.expires_at))
+    }
+
+    /// The version that `If-Match` names, on a route that requires one.
+    pub(crate) fn if_match(&self) -> Result<u64, Problem> {
+        self.if_match_sent()?.ok_or_else(|| Problem::new(Code::PreconditionRequired))
+    }
+
+    /// The version that `If-Match` names, if it is sent: of a weak tag too, since only versions are
+    /// compared. A foreign tag matches no version.
+    pub(crate) fn if_match_sent(&self) -> Result<Option<u64>, Problem> {
+        let mut sent = self.headers.get_all(http::header::IF_MATCH).iter();
+        let Some(tag) = sent.next() else { return Ok(None) };
+        let tag = tag.to_str().map(str::trim).unwrap_or_default();
+        if tag.is_empty() || tag == "*" || tag.contains(',') || sent.next().is_some() {
+            let detail = "send exactly one ETag, that of the object you read, such as \"3\"";
+            return Err(Problem::field("/header/If-Match", "invalid", detail));
+        }
+        let tag = tag.strip_prefix("W/").unwrap_or(tag);
+        let tag = tag.strip_prefix('"').and_then(|tag| tag.strip_suffix('"')).unwrap_or(tag);
+        let digits = tag.split_once('-').map_or(tag, |(version, _)| version);
+        Ok(Some(digits.parse().unwrap_or(u64::MAX)))
+    }
+
+    /// The `id` of the last event that a client got before it came back.
+    pub(crate) fn last_event_id(&self) -> Option<&str> {
+        self.headers.get("last-event-id")?.to_str().ok()
+    }
+
+    /// Whether the client wants server-sent events.
+    pub(crate) fn wants_stream(&self) -> bool {
+        let accept = self.headers.get(http::header::ACCEPT).and_then(|value| value.to_str().ok());
+        accept.is_some_and(|text| text.contains(stream::MEDIA))
+    }
+
+    /// The language that the client prefers.
+    pub(crate) fn language(&self) -> Language {
+        if prefers_korean(&self.headers) { Language::Korean } else { Language::English }
+    }
+
+    /// Refuses a request that names an e-mail address too often.
+    pub(crate) fn limit_email(&self, email: EmailIndex, device: Device) -> Result<(), Problem> {
+        let checked = self.address.and_then(|_| self.app.limits.check_email(email, device));
+        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
+    }
+
+    /// Refuses a client that has too many mails sent.
+    pub(crate) fn limit_mail(&self) -> Result<(), Problem> {
+        let checked = self.address.and_then(|client| self.app.limits.check_mail(client));
+        checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
+    }
+
+    /// Log time as this node sees it.
+    pub(crate) fn now(&self) -> Millis {
+        self.app.node.log_time()
+    }
+}

@@ -1,0 +1,85 @@
+//! Whose personal data a request carries, and the key that seals it.
+
+use firstcome_domain::command::Newcomer;
+use firstcome_domain::user::User;
+use firstcome_domain::{UserId, View as _};
+use firstcome_secrets::account;
+use firstcome_secrets::external::ExternalName;
+use firstcome_secrets::seal::DataKey;
+
+use super::Call;
+use crate::pipeline::bearer;
+use crate::problem::Problem;
+
+/// Whose personal data a request brings.
+pub(crate) struct Customer {
+    pub(crate) id: UserId,
+    /// How a shop's own user is called there, if that may not be kept yet.
+    pub(crate) name: Option<ExternalName>,
+}
+
+impl Customer {
+    /// The caller.
+    pub(crate) fn caller(call: &Call) -> Result<Self, Problem> {
+        let caller = call.caller()?;
+        let token = || bearer::sent(&call.headers).ok().flatten();
+        let name = || call.app.options.issuers.name_in(token()?);
+        Ok(Self { id: caller.id, name: caller.is_new.then(name).flatten() })
+    }
+
+    /// The customer whom staff or a shop's server name: by the id in `field`, or by the name that
+    /// they have in the shop.
+    pub(crate) fn named(
+        call: &Call,
+        (field, id): (&str, Option<&str>),
+        issuer: Option<&str>,
+        subject: Option<&str>,
+    ) -> Result<Self, Problem> {
+        match (id, subject) {
+            (Some(id), None) if issuer.is_none() => {
+                let invalid =
+                    |_| Problem::field(format!("/{field}"), "invalid", "must be a usr_... id");
+                Ok(Self { id: id.parse().map_err(invalid)?, name: None })
+            }
+            (None, Some(subject)) => {
+                let name = call.app.options.issuers.customer(issuer, subject);
+                let name = name.map_err(|(field, detail)| {
+                    Problem::field(format!("/{field}"), "invalid", detail)
+                })?;
+                Ok(Self { id: name.id(), name: Some(name) })
+            }
+            _ => {
+                let detail = format!("name the customer by {field} or by external_subject");
+                Err(Problem::field(format!("/{field}"), "required", detail))
+            }
+        }
+    }
+}
+
+impl Call {
+    /// The key that opens a user's personal data, read from the rows of this node: a user has it
+    /// before any row with such data.
+    pub(crate) fn data_key(&self, id: UserId) -> Result<Option<DataKey>, Problem> {
+        let user = self.app.node.read(|rows| rows.get::<User>(id))?;
+        Ok(DataKey::of(&self.app.keys, user.as_deref())?)
+    }
+
+    /// The key that seals a customer's personal data in this request. For a customer without a key,
+    /// it is a new one. That key, and the name of a shop's own user, are stored with the next
+    /// proposal: see [`Call::propose_sealed`].
+    pub(crate) fn data_key_or_create(&self, customer: Customer) -> Result<DataKey, Problem> {
+        let Customer { id, name } = customer;
+        let keys = &self.app.keys;
+        let user = self.app.node.read(|rows| rows.get::<User>(id))?;
+        let known = DataKey::of(keys, user.as_deref())?;
+        let name = name.filter(|_| user.is_none_or(|user| user.external.is_none()));
+        let is_known = known.is_some() && name.is_none();
+        let key = known.map_or_else(|| DataKey::draw(keys, id), Ok)?;
+        if !is_known {
+            let external = name.map(|name| account::seal_name(&key, &name)).transpose()?;
+            let newcomer = Newcomer { id, data_key: key.wrapped.clone(), external };
+            *self.newcomer.lock() = Some(Box::new(newcomer));
+        }
+        Ok(key)
+    }
+}

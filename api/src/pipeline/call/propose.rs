@@ -1,0 +1,140 @@
+//! Proposes commands as the caller, and turns refusals into problems.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::receipt::ReceiptKey;
+use firstcome_domain::user::User;
+use firstcome_domain::{
+    Action, Actor, Command, Done, Outcome, Permission, Refusal, Role, View as _,
+};
+use firstcome_raft::{Executed, Failure, FailureReason, Reply};
+
+use super::Call;
+use crate::pipeline::idempotency;
+use crate::problem::{Code, Problem};
+
+/// How long a node may need to apply what was decided for one of its clients.
+const DECIDED_WAIT: Duration = Duration::from_secs(5);
+
+/// How often a change without `If-Match` is proposed.
+const ATTEMPTS_MAX: u32 = 5;
+
+impl Call {
+    /// Proposes an action as the caller. The reply is never a refusal: that becomes a problem.
+    pub(crate) fn propose(&self, action: Action) -> impl Future<Output = Result<Reply, Problem>> {
+        // Outside /v1/admin everyone acts as a customer: staff reach other customers' rows only
+        // there.
+        let role =
+            if self.route.permission == Permission::Own { Role::Customer } else { Role::Admin };
+        let command = self.caller().and_then(|caller| {
+            let receipt = self.receipt_key(caller.id.to_string().as_bytes())?;
+            Ok(self.command(caller.actor(role), receipt, action))
+        });
+        async { self.decide(command?).await }
+    }
+
+    /// Proposes an action that has personal data. If that was sealed with a key that is no longer
+    /// right, because another request of the customer or a change of the master key was first, it is
+    /// made once more.
+    pub(crate) async fn propose_sealed(
+        &self,
+        make: impl Fn() -> Result<Action, Problem>,
+    ) -> Result<Reply, Problem> {
+        match self.propose(make()?).await {
+            Err(problem) if problem.code() == Code::NotReady => {
+                self.app.keyring.follow()?;
+                self.propose(make()?).await
+            }
+            reply => reply,
+        }
+    }
+
+    /// Proposes a change of an object; `make` reads it as it is now. Without `If-Match`, a change that
+    /// came second is made anew.
+    pub(crate) async fn propose_change<F>(
+        &self,
+        if_version: Option<u64>,
+        make: impl Fn() -> F,
+    ) -> Result<Reply, Problem>
+    where
+        F: Future<Output = Result<Action, Problem>>,
+    {
+        for _ in 1..ATTEMPTS_MAX {
+            match self.propose(make().await?).await {
+                Err(problem) if problem.code() == Code::VersionMismatch && if_version.is_none() => {
+                }
+                reply => return reply,
+            }
+        }
+        self.propose(make().await?).await
+    }
+
+    /// Proposes an action; `principal` says whose the `Idempotency-Key` is, if there is one.
+    pub(crate) async fn propose_as(
+        &self,
+        actor: Actor,
+        principal: &[u8],
+        action: Action,
+    ) -> Result<Reply, Problem> {
+        let receipt = self.receipt_key(principal)?;
+        self.decide(self.command(actor, receipt, action)).await
+    }
+
+    /// Proposes one of the many actions of a request, once per `part`: a request that is repeated
+    /// gets the first outcome.
+    pub(crate) async fn propose_part(
+        &self,
+        part: [u8; 32],
+        action: Action,
+    ) -> Result<Reply, Problem> {
+        let caller = self.caller()?;
+        let scope = idempotency::scope(caller.id.to_string().as_bytes(), self.route, &part);
+        let receipt = ReceiptKey { scope, fingerprint: part };
+        self.decide(self.command(caller.actor(Role::Admin), Some(receipt), action)).await
+    }
+
+    /// Boxed: a command is large, and each future on its way would hold a copy.
+    fn command(&self, actor: Actor, receipt: Option<ReceiptKey>, action: Action) -> Box<Command> {
+        Box::new(Command { actor, receipt, newcomer: self.newcomer.lock().take(), action })
+    }
+
+    async fn decide(&self, command: Box<Command>) -> Result<Reply, Problem> {
+        let receipt = command.receipt;
+        let reply = self.app.node.propose(command).await?;
+        let Outcome::Refused(refusal) = &reply.outcome else { return Ok(reply) };
+        let is_retired = *refusal == Refusal::KeyVersionRetired;
+        let is_retired = is_retired && self.route.permission != Permission::KeysRotate;
+        if is_retired || *refusal == Refusal::DataKeyDiffers {
+            // Sealed by a node that lags behind; nothing happened. A repeat follows the rows.
+            self.app.node.linearize().await?;
+            return Err(Problem::new(Code::NotReady));
+        }
+        let problem = Problem::refused(refusal, reply.decided, reply.early);
+        let seed = receipt.and_then(|key| key.scope.0.first_chunk().copied());
+        Err(problem.replay(reply.replayed).seeded(seed.map(u128::from_be_bytes)))
+    }
+
+    /// The user whom a decision was about, as this node has them once it has applied it. Outcomes only
+    /// name users, so that nothing of a person outlives them in a receipt.
+    pub(crate) async fn decided_user(&self, reply: &Reply) -> Result<Arc<User>, Problem> {
+        let Outcome::Done(Done::User(id)) = reply.outcome else { return Err(unexpected(reply)) };
+        let applied = self.app.node.wait_applied(reply.decided.revision, DECIDED_WAIT).await;
+        // It was decided, so the client must not take it for undone.
+        let unknown = Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe };
+        applied.map_err(|_| unknown)?;
+        let user = self.app.node.read(|rows| rows.get::<User>(id))?;
+        user.ok_or_else(|| unexpected(reply))
+    }
+}
+
+/// The outcome does not fit the command that was proposed: a bug.
+pub(crate) fn unexpected(reply: &Reply) -> Problem {
+    // Only the kind is logged: outcomes hold rows, and those may hold personal data.
+    let kind = match &reply.outcome {
+        Outcome::Done(done) => std::mem::discriminant(done),
+        Outcome::Refused(_) => return Problem::new(Code::Internal),
+    };
+    tracing::error!(outcome = ?kind, "outcome does not fit its command");
+    Problem::new(Code::Internal)
+}

@@ -1,0 +1,68 @@
+//! Reads rows with the consistency that a request asks for.
+
+use firstcome_domain::Revision;
+use firstcome_storage::query::ReadView;
+
+use super::Call;
+use crate::openapi::spec::Reads;
+use crate::pipeline::identity;
+use crate::problem::Problem;
+use crate::request::query::Consistency;
+
+/// What one read returned, and the revision it was served at.
+pub(crate) struct Read<R> {
+    pub(crate) value: R,
+    pub(crate) revision: Revision,
+}
+
+impl Call {
+    /// Reads rows, with the consistency the request asks for.
+    pub(crate) async fn read<R>(
+        &self,
+        read: impl FnOnce(&ReadView) -> R,
+    ) -> Result<Read<R>, Problem> {
+        if self.consistency()? == Consistency::Linearizable {
+            self.linearize().await?;
+            // A node that just joined may have met the keyring only now.
+            self.app.keyring.follow()?;
+        }
+        self.read_applied(read)
+    }
+
+    /// Reads rows that a write depends on: as they are, whatever reads default to.
+    pub(crate) async fn read_current<R>(
+        &self,
+        read: impl FnOnce(&ReadView) -> R,
+    ) -> Result<Read<R>, Problem> {
+        self.linearize().await?;
+        self.read_applied(read)
+    }
+
+    /// Waits until this node has applied everything that was acknowledged before. That may have
+    /// ended the session of the caller or changed their role.
+    async fn linearize(&self) -> Result<(), Problem> {
+        self.app.node.linearize().await?;
+        let Some(caller) = self.caller else { return Ok(()) };
+        identity::permitted(self.route, identity::again(&self.app, caller)?).map(drop)
+    }
+
+    /// Reads rows as this node has applied them.
+    pub(crate) fn read_applied<R>(
+        &self,
+        read: impl FnOnce(&ReadView) -> R,
+    ) -> Result<Read<R>, Problem> {
+        Ok(self.app.node.read(|view| Read {
+            revision: view.applied().revision.unwrap_or_default(),
+            value: read(view),
+        })?)
+    }
+
+    /// The consistency of this read.
+    pub(crate) fn consistency(&self) -> Result<Consistency, Problem> {
+        let default = match self.route.reads {
+            Reads::Local => Consistency::Local,
+            Reads::Default | Reads::None => self.app.options.default_consistency,
+        };
+        Ok(self.query.consistency()?.unwrap_or(default))
+    }
+}

@@ -1,0 +1,72 @@
+//! Builds the response of a handler: one object, or a page of a list.
+
+use firstcome_domain::{Revision, View as _};
+use firstcome_raft::Reply;
+use firstcome_storage::query::Direction;
+use serde::Serialize;
+
+use super::Call;
+use crate::problem::Problem;
+use crate::request::paging::{ListName, Position};
+use crate::response::answer::Answer;
+
+/// The page that a request asks for.
+pub(crate) struct PageRequest<P> {
+    pub(crate) list: ListName,
+    /// `Down` unless the route is sortable and the request asks for `asc`.
+    pub(crate) direction: Direction,
+    /// The last row of the previous page.
+    pub(crate) after: Option<P>,
+    /// Maximum number of rows.
+    pub(crate) limit: usize,
+}
+
+#[derive(Serialize)]
+struct ListBody<'a, T> {
+    object: &'static str,
+    data: &'a [T],
+    next_cursor: Option<String>,
+}
+
+impl Call {
+    /// The page of a list that this request asks for. `filters` are query parameters.
+    pub(crate) fn page_of<P: Position>(
+        &self,
+        list: ListName,
+        filters: &[&str],
+    ) -> Result<PageRequest<P>, Problem> {
+        let (direction, limit) = (self.query.direction()?, self.query.limit()?);
+        let list = list.filters(&self.query, filters).direction(direction);
+        let after = list.after(&self.app.keys, self.query.get("cursor"))?;
+        Ok(PageRequest { list, direction, after, limit })
+    }
+
+    /// A page of a list.
+    pub(crate) fn page<T: Serialize>(
+        &self,
+        list: &ListName,
+        items: &[T],
+        next: Option<&impl Position>,
+        revision: Revision,
+    ) -> Result<Answer, Problem> {
+        let next_cursor = next.and_then(|key| list.cursor(&self.app.keys, key));
+        let page = ListBody { object: "list", data: items, next_cursor };
+        Answer::json(self.route, &page).map(|answer| answer.at(revision))
+    }
+
+    /// The response to a read of one object.
+    pub(crate) fn shown<T: Serialize>(
+        &self,
+        body: &T,
+        revision: Revision,
+    ) -> Result<Answer, Problem> {
+        Ok(Answer::json(self.route, body)?.at(revision))
+    }
+
+    /// The response to a write. It depends on the outcome alone, so a replay is equal byte for byte.
+    pub(crate) fn wrote<T: Serialize>(&self, body: &T, reply: &Reply) -> Result<Answer, Problem> {
+        let mut answer = Answer::json(self.route, body)?.at(reply.decided.revision);
+        answer.replayed = reply.replayed;
+        Ok(answer)
+    }
+}

@@ -1,0 +1,205 @@
+//! The caller: a verified token, checked against the session and user rows of this node.
+//!
+//! Closed sessions, blocked users and changed roles take effect as soon as this node has applied
+//! them. `decide` looks at the same rows again for every change of state.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use firstcome_domain::api_key::{ApiKey, Network, granted};
+use firstcome_domain::session::{Session, acting_role};
+use firstcome_domain::user::User;
+use firstcome_domain::value::same;
+use firstcome_domain::{ApiKeyId, Refusal, Role, SessionId, UserId, View as _};
+use firstcome_secrets::external::External;
+use firstcome_secrets::token::access::{Bearer, SessionClaim};
+use firstcome_secrets::token::api_key::KeyClaim;
+use ipnet::IpNet;
+
+use crate::app::App;
+use crate::caller::{Caller, KeyGrant};
+use crate::openapi::spec::Spec;
+use crate::pipeline::seeded;
+use crate::problem::{Code, Problem};
+
+/// How long the token of a session waits for the log entry that opened it.
+const OPENED_WAIT: Duration = Duration::from_millis(500);
+/// After this long without a leader, a node no longer knows which sessions are open.
+const SILENCE_MAX: Duration = Duration::from_secs(10);
+
+/// The caller, if they have the permission of the route.
+pub(crate) fn permitted(route: &Spec, caller: Caller) -> Result<Caller, Problem> {
+    if caller.may(route.permission) {
+        Ok(caller)
+    } else {
+        let needed = format!("This route needs the permission {}.", route.permission.as_str());
+        Err(Problem::new(Code::PermissionDenied).detail(needed))
+    }
+}
+
+/// The caller that a token stands for. `from` is the address that the request comes from.
+pub(crate) async fn caller(
+    app: &App,
+    bearer: Bearer,
+    from: impl FnOnce() -> Option<IpAddr>,
+) -> Result<Caller, Problem> {
+    match bearer {
+        Bearer::Tool { id, role } => {
+            user(app, id)?;
+            Ok(Caller::new(id, role))
+        }
+        Bearer::External(external) => of_issuer(app, external),
+        Bearer::Session(claim) => of_session(app, claim).await,
+        Bearer::ApiKey(claim) => of_key(app, claim, from()).await,
+    }
+}
+
+/// A user of a shop's own issuer. Blocking one ends the tokens from before.
+fn of_issuer(app: &App, External { id, issued_at }: External) -> Result<Caller, Problem> {
+    let user = user(app, id)?;
+    let since = user.as_ref().and_then(|user| user.epoch_at);
+    let issued_ms = i64::try_from(issued_at).unwrap_or(i64::MAX).saturating_mul(1_000);
+    if since.is_some_and(|since| issued_ms < since.get()) {
+        return Err(Problem::new(Code::TokenRevoked));
+    }
+    let is_new = user.is_none_or(|user| user.external.is_none());
+    Ok(Caller { is_new, ..Caller::new(id, Role::Customer) })
+}
+
+/// Refuses to look at rows that may say of a closed session or a revoked key that it is open.
+fn require_fresh(app: &App) -> Result<(), Problem> {
+    let is_fresh = app.node.heard_leader_within(SILENCE_MAX);
+    if is_fresh { Ok(()) } else { Err(Problem::new(Code::StaleNode)) }
+}
+
+async fn of_session(app: &App, claim: SessionClaim) -> Result<Caller, Problem> {
+    require_fresh(app)?;
+    if app.node.applied().revision < claim.revision {
+        app.node.wait_applied(claim.revision, OPENED_WAIT).await?;
+    }
+    claim.life.check(app.node.log_time())?;
+    let (caller, epoch) = in_session(app, claim.user, claim.session)?;
+    if epoch == claim.epoch { Ok(caller) } else { Err(Problem::new(Code::TokenRevoked)) }
+}
+
+/// The user of an open session with the role that they have now, and the epoch of the session.
+fn in_session(app: &App, id: UserId, session: SessionId) -> Result<(Caller, u32), Problem> {
+    let now = app.node.log_time();
+    let rows = app.node.read(|rows| (rows.get::<Session>(session), rows.get::<User>(id)))?;
+    let (row, user) = (rows.0.filter(|row| !seeded::is_closed_here(row.id)), rows.1);
+    let role =
+        acting_role(row.as_deref(), id, user.as_deref(), now).map_err(|why| refused(&why))?;
+    let epoch = row.map_or(0, |row| row.epoch);
+    Ok((Caller { session: Some(session), ..Caller::new(id, role) }, epoch))
+}
+
+/// A program with an API key.
+async fn of_key(app: &App, claim: KeyClaim, from: Option<IpAddr>) -> Result<Caller, Problem> {
+    require_fresh(app)?;
+    let row = || app.node.read(|rows| rows.get::<ApiKey>(claim.id));
+    let mut key = row()?;
+    if key.is_none() {
+        // It may have been created a moment ago, through another node.
+        app.node.linearize().await?;
+        key = row()?;
+    }
+    let key = key.ok_or_else(|| Problem::new(Code::TokenRevoked))?;
+    if !same(&key.secret, &claim.secret) {
+        return Err(Problem::new(Code::TokenInvalid));
+    }
+    let caller = with_key(app, claim.id)?;
+    let is_near = |from: IpAddr| key.networks.iter().any(|network| contains(network, from));
+    if !key.networks.is_empty() && !from.is_some_and(is_near) {
+        let detail = "This API key may not be used from this address.";
+        return Err(Problem::new(Code::PermissionDenied).detail(detail));
+    }
+    Ok(caller)
+}
+
+fn contains(network: &Network, address: IpAddr) -> bool {
+    IpNet::new(network.address, network.prefix).is_ok_and(|net| net.contains(&address))
+}
+
+/// The owner of an API key, with what the key may do now.
+fn with_key(app: &App, id: ApiKeyId) -> Result<Caller, Problem> {
+    let now = app.node.log_time();
+    let (key, owner) = app.node.read(|rows| {
+        let key = rows.get::<ApiKey>(id);
+        let owner = key.as_ref().and_then(|key| rows.get::<User>(key.owner));
+        (key, owner)
+    })?;
+    if key.as_ref().is_some_and(|key| key.expires_at <= now) {
+        let detail = "This API key has expired. Ask an admin for another one.";
+        return Err(Problem::new(Code::TokenExpired).detail(detail));
+    }
+    let (role, scopes) =
+        granted(key.as_deref(), owner.as_deref(), now).map_err(|why| refused(&why))?;
+    let owner = key.map_or(UserId::new(0), |key| key.owner);
+    Ok(Caller { key: Some(KeyGrant { id, scopes }), ..Caller::new(owner, role) })
+}
+
+fn refused(refusal: &Refusal) -> Problem {
+    let is_blocked = *refusal == Refusal::UserBlocked;
+    Problem::new(if is_blocked { Code::UserBlocked } else { Code::TokenRevoked })
+}
+
+/// A caller once more, after this node has applied what it had not when the request came in.
+pub(crate) fn again(app: &App, caller: Caller) -> Result<Caller, Problem> {
+    match (caller.key, caller.session) {
+        (Some(key), _) => with_key(app, key.id),
+        (None, Some(session)) => Ok(in_session(app, caller.id, session)?.0),
+        (None, None) => user(app, caller.id).map(|_| caller),
+    }
+}
+
+/// The user's row, if they have one; blocked ones are refused.
+fn user(app: &App, id: UserId) -> Result<Option<std::sync::Arc<User>>, Problem> {
+    let user = app.node.read(|rows| rows.get::<User>(id))?;
+    if user.as_ref().is_some_and(|user| !user.is_active()) {
+        return Err(Problem::new(Code::UserBlocked));
+    }
+    Ok(user)
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_domain::{Revision, SessionId};
+    use firstcome_raft::{Node, Options};
+    use firstcome_secrets::keys::{Keys, MasterKey};
+    use firstcome_secrets::token::access::Life;
+    use firstcome_services::application::Shop;
+
+    use super::*;
+    use crate::app::options::ApiOptions;
+
+    #[tokio::test]
+    async fn token_ahead_of_node_waits_then_503() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut options = Options::new("n1", dir.path().to_owned());
+        options.bootstrap = true;
+        let node = Node::start(options, Shop).await.unwrap();
+        let led = async {
+            while node.linearize().await.is_err() {
+                tokio::task::yield_now().await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(20), led).await.unwrap();
+        let keys = Keys::new(&MasterKey::generate().unwrap()).unwrap();
+        let app = App::new(node.clone(), &keys, ApiOptions::default(), Vec::new());
+        let claim = |revision: u64| {
+            let (user, session) = (UserId::new(1), SessionId::new(2));
+            let life = Life::new(node.log_time(), 600);
+            SessionClaim { user, session, epoch: 0, revision: Revision::new(revision), life }
+        };
+        let applied = app.node.applied().revision.get();
+        let since = std::time::Instant::now();
+        let ahead = of_session(&app, claim(applied + 1_000)).await.unwrap_err();
+        assert_eq!((ahead.code(), ahead.status().as_u16()), (Code::RevisionNotReached, 503));
+        assert!(since.elapsed() >= OPENED_WAIT);
+        // The entry comes while the request waits: then the rows tell.
+        let keyring = firstcome_secrets::keyring::Keyring::new(node.clone(), &keys);
+        let (decided, _) = tokio::join!(of_session(&app, claim(applied + 1)), keyring.ensure());
+        assert_eq!(decided.unwrap_err().code(), Code::TokenRevoked);
+        node.shutdown().await;
+    }
+}

@@ -1,0 +1,548 @@
+//! What every request passes through, in one function and in this order: rate limits, token and
+//! permission, query, `Idempotency-Key`, `Min-Revision`, budget, body, handler; then headers,
+//! counters and one log line. So nobody makes a node wait for a body, or keep one, who may not send
+//! it.
+//!
+//! There are no tower layers: a purchase is the hot path, and each boxed layer costs an allocation.
+//! Identity comes from the token and from no other header. The log line has ids, codes and
+//! durations, never headers, query strings or bodies.
+
+pub(crate) mod bearer;
+pub(crate) mod call;
+pub(crate) mod idempotency;
+pub(crate) mod identity;
+pub(crate) mod seeded;
+
+use std::net::IpAddr;
+use std::panic::AssertUnwindSafe;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use axum::body::{Body, HttpBody as _};
+use axum::extract::RawPathParams;
+use axum::response::Response;
+use bytes::Bytes;
+use firstcome_domain::{Permission, Revision};
+use firstcome_raft::Executed;
+use firstcome_secrets::token::access::Bearer;
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use http::request::Parts;
+use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri, header};
+use parking_lot::Mutex;
+
+use crate::app::App;
+use crate::caller::Caller;
+use crate::limit::budget::{Budget, Place};
+use crate::limit::rate::{Checked, is_refunded, tighter};
+use crate::openapi::spec::{SETUP, Spec, Verb};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::body;
+use crate::request::query::Query;
+use crate::response::answer::Answer;
+use crate::response::stream;
+use crate::{Accept, HTML_POLICY, PeerAddress, prefers_korean};
+
+const URI_BYTES_MAX: usize = 8 * 1024;
+/// Header fields of most responses.
+const HEADERS_USUAL: usize = 12;
+const REQUEST_ID_BYTES_MAX: usize = 128;
+/// Maximum wait for `Min-Revision`.
+const MIN_REVISION_WAIT: Duration = Duration::from_secs(2);
+
+const IDEMPOTENCY_REPLAYED: HeaderName = HeaderName::from_static("idempotency-replayed");
+const REQUEST_ID: HeaderName = HeaderName::from_static("request-id");
+/// The trace that a request belongs to (<https://www.w3.org/TR/trace-context/>).
+const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
+/// nginx holds a response back until its buffer is full, unless this says `no`.
+const X_ACCEL_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
+const X_LEADER: HeaderName = HeaderName::from_static("x-leader");
+const X_REVISION: HeaderName = HeaderName::from_static("x-revision");
+const X_SERVED_BY: HeaderName = HeaderName::from_static("x-served-by");
+
+/// The handler of a route. Its future is boxed so that this file is compiled once, not for each route.
+pub(crate) type Handler =
+    Arc<dyn Fn(Call) -> BoxFuture<'static, Result<Answer, Problem>> + Send + Sync>;
+
+/// Serves one request of a route. `slot` is the index of the route's counters.
+pub(crate) async fn serve(
+    app: Arc<App>,
+    route: &'static Spec,
+    slot: usize,
+    path: Option<RawPathParams>,
+    request: Request<Body>,
+    handler: Handler,
+) -> Response {
+    let (parts, body) = request.into_parts();
+    let sent = Sent::of(&parts);
+    let mut ids = path.iter().flat_map(RawPathParams::iter).map(|(_, id)| id.to_owned());
+    let (path_id, inner_id) = (ids.next(), ids.next());
+    let shared = Arc::clone(&app);
+    let mut known = Known::default();
+    // Boxed, because this future is large and would be copied by each one that wraps it.
+    let work = Box::pin(async {
+        let ids = (path_id.unwrap_or_default(), inner_id.unwrap_or_default());
+        let (takes_body, bytes_max) = (route.verb != Verb::Get, route.body_bytes_max);
+        let size = if takes_body { body::size(&body, bytes_max) } else { Ok(0) };
+        let admitted = admit(&shared, route, parts, ids, size, &mut known).await;
+        if admitted.is_err() || !takes_body {
+            known.leaves_body = !body::discard(body).await;
+            if matches!(&admitted, Err(problem) if problem.code() == Code::RateLimited) {
+                shared.options.shedder.hold_back().await;
+            }
+            let (call, _place, _room) = admitted?;
+            return handler(call).await;
+        }
+        let (mut call, place, _room) = admitted?;
+        known.leaves_body = !body.is_end_stream();
+        let enter = || shared.budgets.enter(route.budget);
+        let (read, _place) = body::read_in_place(body, bytes_max, place, enter).await?;
+        known.leaves_body = false;
+        call.body = read;
+        handler(call).await
+    });
+    let guarded = AssertUnwindSafe(tokio::time::timeout(route.time_max, work)).catch_unwind();
+    let result = match guarded.await {
+        Ok(Ok(result)) => result,
+        Ok(Err(_)) if route.verb == Verb::Get => Err(Problem::new(Code::Overloaded)),
+        Ok(Err(_)) => Err(Problem::outcome_unknown()),
+        Err(_) => Err(Problem::new(Code::Internal)),
+    };
+    let result = result.map_err(|problem| in_doubt(problem, route.verb));
+    if let (Err(problem), Some(address)) = (&result, known.address)
+        && is_refunded(route.budget, problem.code())
+    {
+        app.limits.refund(route.budget, address, known.caller);
+        known.limit = None;
+    }
+    let response = respond(&app, slot, &sent, &known, result);
+    #[cfg(feature = "otlp")]
+    if known.caller.is_some() {
+        let (status, took) = (response.status().as_u16(), sent.since.elapsed());
+        crate::telemetry::otlp::record(route, sent.traceparent.as_ref(), status, took);
+    }
+    response
+}
+
+/// What the response says about the request, also if it was refused.
+#[derive(Default)]
+struct Known<'a> {
+    caller: Option<Caller>,
+    /// Where the client is, if rate limits apply to it.
+    address: Option<IpAddr>,
+    /// The rate limit that is closest to being reached.
+    limit: Option<Checked<'a>>,
+    /// The body was not read to its end.
+    leaves_body: bool,
+}
+
+impl<'a> Known<'a> {
+    /// Takes note of a limit, and refuses the request if it is over.
+    fn keep_to(&mut self, checked: Option<Checked<'a>>) -> Result<(), Problem> {
+        let refusal = checked.as_ref().and_then(Checked::refusal);
+        self.limit = tighter(self.limit.take(), checked);
+        refusal.map_or(Ok(()), Err)
+    }
+}
+
+/// An internal error of a write may come after the command was decided.
+fn in_doubt(problem: Problem, verb: Verb) -> Problem {
+    if problem.code() == Code::Internal && verb != Verb::Get {
+        problem.executed(Executed::Maybe)
+    } else {
+        problem
+    }
+}
+
+/// Responds to a request that matches no route.
+pub(crate) async fn unmatched(app: &App, request: Request<Body>, code: Code) -> Response {
+    let (parts, body) = request.into_parts();
+    let sent = Sent::of(&parts);
+    let known = Known { leaves_body: !body::discard(body).await, ..Known::default() };
+    if let Some(response) = app.options.cors.preflight(&parts.method, &parts.headers) {
+        return response;
+    }
+    let code = if uri_is_too_long(&sent.uri) { Code::UriTooLong } else { code };
+    respond(app, usize::MAX, &sent, &known, Err(Problem::new(code)))
+}
+
+fn uri_is_too_long(uri: &Uri) -> bool {
+    uri.path_and_query().map_or(0, |all| all.as_str().len()) > URI_BYTES_MAX
+}
+
+/// What the response needs from the request.
+struct Sent {
+    since: Instant,
+    method: Method,
+    uri: Uri,
+    request_id: Option<HeaderValue>,
+    traceparent: Option<HeaderValue>,
+    in_korean: bool,
+    accept: Accept,
+    /// The site whose script asks.
+    origin: Option<HeaderValue>,
+}
+
+impl Sent {
+    fn of(parts: &Parts) -> Self {
+        Self {
+            since: Instant::now(),
+            method: parts.method.clone(),
+            uri: parts.uri.clone(),
+            request_id: request_id_of(&parts.headers),
+            traceparent: traceparent_of(&parts.headers),
+            in_korean: prefers_korean(&parts.headers),
+            accept: Accept::of(&parts.method, &parts.headers),
+            origin: parts.headers.get(header::ORIGIN).cloned(),
+        }
+    }
+}
+
+fn request_id_of(headers: &HeaderMap) -> Option<HeaderValue> {
+    let sent = headers.get(REQUEST_ID)?;
+    let bytes = sent.as_bytes();
+    let plain = bytes.iter().all(u8::is_ascii_graphic);
+    (plain && (1..=REQUEST_ID_BYTES_MAX).contains(&bytes.len())).then(|| sent.clone())
+}
+
+/// Only what looks like one: anything else may be personal data.
+fn traceparent_of(headers: &HeaderMap) -> Option<HeaderValue> {
+    let sent = headers.get(TRACEPARENT)?;
+    let mut parts = sent.as_bytes().split(|byte| *byte == b'-');
+    let mut has = |length| {
+        let is_hex = |part: &[u8]| part.len() == length && part.iter().all(u8::is_ascii_hexdigit);
+        parts.next().is_some_and(is_hex)
+    };
+    (has(2) && has(32) && has(16) && has(2) && parts.next().is_none()).then(|| sent.clone())
+}
+
+/// Checks a request, and takes a place for it and room for its body. `known` gets what it turns out to be, as soon as that
+/// is clear.
+async fn admit<'a>(
+    app: &'a Arc<App>,
+    route: &'static Spec,
+    parts: Parts,
+    (path_id, inner_id): (String, String),
+    body_size: Result<usize, Problem>,
+    known: &mut Known<'a>,
+) -> Result<(Call, Place<'a>, Place<'a>), Problem> {
+    app.options.shedder.count();
+    let peer = parts.extensions.get::<PeerAddress>().copied();
+    let address = app.limits.address(peer, &parts.headers);
+    known.address = address;
+    known.keep_to(address.and_then(|address| app.limits.check_address(route.budget, address)))?;
+    if uri_is_too_long(&parts.uri) {
+        return Err(Problem::new(Code::UriTooLong));
+    }
+    let has_keyring = route.permission == Permission::Open || app.keyring.follow()?;
+    let caller = authenticate(app, route, peer, &parts.headers).await?;
+    known.caller = caller;
+    if let (Some(caller), Some(_)) = (caller, address) {
+        known.keep_to(app.limits.check_account(route.budget, caller))?;
+    }
+    if caller.is_some() || route.verb != Verb::Get {
+        app.options.shedder.give_way();
+    } else if route.budget == Budget::PublicRead {
+        if !app.options.shedder.admit().await {
+            return Err(Problem::new(Code::Overloaded));
+        }
+    }
+    let body_size = body_size?;
+    let query = Query::parse(parts.uri.query(), route)?;
+    let key = idempotency::header(&parts.headers, route.key)?;
+    wait_min_revision(app, route, caller.is_some(), &parts.headers).await?;
+    if !has_keyring && route.verb != Verb::Get {
+        Box::pin(app.keyring.ensure()).await?;
+    }
+    // First, because waiting for it must not keep a place from others.
+    let room = app.budgets.room(body_size, caller.is_some()).await?;
+    let place = app.budgets.enter(route.budget).await?;
+    let call = Call {
+        app: Arc::clone(app),
+        route,
+        caller,
+        address,
+        path_id,
+        inner_id,
+        newcomer: Mutex::default(),
+        headers: parts.headers,
+        query,
+        body: Bytes::new(),
+        key,
+        fingerprint: OnceLock::new(),
+    };
+    Ok((call, place, room))
+}
+
+async fn authenticate(
+    app: &App,
+    route: &Spec,
+    peer: Option<PeerAddress>,
+    headers: &HeaderMap,
+) -> Result<Option<Caller>, Problem> {
+    if route.permission.ignores_tokens() {
+        return Ok(None);
+    }
+    let Some(bearer) = bearer(app, headers)? else {
+        let public = route.permission.is_public();
+        return if public { Ok(None) } else { Err(Problem::new(Code::TokenMissing)) };
+    };
+    if app.options.production
+        && matches!(bearer, Bearer::Tool { .. })
+        && !takes_master_key(app, route)
+    {
+        let detail =
+            "This cluster is in production and takes no tokens of `firstcome token`: log in.";
+        return Err(Problem::new(Code::TokenInvalid).detail(detail));
+    }
+    let from = || Some(app.limits.client(peer?, headers));
+    identity::permitted(route, identity::caller(app, bearer, from).await?).map(Some)
+}
+
+/// Whether a node in production takes a token of `firstcome token`: for the first admin, and to look at
+/// a cluster that has no leader, where nobody can log in.
+fn takes_master_key(app: &App, route: &Spec) -> bool {
+    route.operation == SETUP
+        || (route.permission == Permission::ClusterRead && app.node.leader_name().is_none())
+}
+
+/// Whom the token of a request stands for, if it has one.
+pub(crate) fn bearer(app: &App, headers: &HeaderMap) -> Result<Option<Bearer>, Problem> {
+    let Some(text) = bearer::sent(headers)? else { return Ok(None) };
+    Ok(Some(bearer::verify(&app.keys, &app.options.issuers, text)?))
+}
+
+async fn wait_min_revision(
+    app: &App,
+    route: &Spec,
+    has_token: bool,
+    headers: &HeaderMap,
+) -> Result<(), Problem> {
+    if route.permission == Permission::Open {
+        return Ok(());
+    }
+    let Some(wanted) = headers.get("min-revision") else { return Ok(()) };
+    let wanted: Option<u64> = wanted.to_str().ok().and_then(|text| text.trim().parse().ok());
+    let wanted = wanted.ok_or_else(|| {
+        Problem::field(
+            "/header/Min-Revision",
+            "invalid",
+            "must be the X-Revision of an earlier response",
+        )
+    })?;
+    let wanted = Revision::new(wanted);
+    if app.node.applied().revision >= wanted {
+        return Ok(());
+    }
+    let _place = app.budgets.wait(has_token)?;
+    Ok(app.node.wait_applied(wanted, MIN_REVISION_WAIT).await?)
+}
+
+fn respond(
+    app: &App,
+    slot: usize,
+    sent: &Sent,
+    known: &Known<'_>,
+    result: Result<Answer, Problem>,
+) -> Response {
+    let responded = result.and_then(|answer| success(app, sent, known, answer));
+    let (mut response, code) = match responded {
+        Ok(response) => (response, None),
+        Err(problem) => {
+            let id = request_id(sent, problem.request_seed());
+            (failure(app, sent, &problem, id), Some(problem.code()))
+        }
+    };
+    let headers = response.headers_mut();
+    if let Some(limit) = &known.limit {
+        limit.show(headers);
+    }
+    if known.caller.is_some_and(|caller| caller.may(Permission::ClusterRead)) {
+        headers.insert(X_SERVED_BY, app.served_by.clone());
+        let leader = app.node.leader_name().and_then(|name| HeaderValue::try_from(name).ok());
+        if let Some(leader) = leader {
+            headers.insert(X_LEADER, leader);
+        }
+    }
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
+    if !headers.contains_key(header::CONTENT_SECURITY_POLICY) {
+        let policy = HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'");
+        headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+    }
+    // What only the caller may see is never stored, and neither is an error.
+    let is_public = known.caller.is_none() && code.is_none();
+    if !headers.contains_key(header::CACHE_CONTROL) || !is_public {
+        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    }
+    // A client of a drained node connects again, and its load balancer picks another node.
+    if known.leaves_body || app.node.is_drained() {
+        headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
+    }
+    app.options.cors.allow(sent.origin.as_ref(), &mut response);
+    let took = sent.since.elapsed();
+    app.metrics.count(slot, response.status().as_u16(), code, took);
+    log(app, slot, sent, &response, code, took);
+    response
+}
+
+/// At most one slow request a second is logged: when one is slow, thousands are.
+fn may_log_slow(app: &App) -> bool {
+    let mut last = app.slow_logged_at.lock();
+    let may = last.is_none_or(|at| at.elapsed() >= Duration::from_secs(1));
+    if may {
+        *last = Some(Instant::now());
+    }
+    may
+}
+
+fn log(
+    app: &App,
+    slot: usize,
+    sent: &Sent,
+    response: &Response,
+    code: Option<Code>,
+    took: Duration,
+) {
+    let status = response.status().as_u16();
+    let code = code.map_or("", Code::as_str);
+    let request_id = response.headers().get(REQUEST_ID).and_then(|id| id.to_str().ok());
+    let request_id = request_id.unwrap_or_default();
+    let traceparent = sent.traceparent.as_ref().and_then(|sent| sent.to_str().ok());
+    let (node, method, us) = (app.node.name(), sent.method.as_str(), took.as_micros());
+    if took > app.options.slow_request && may_log_slow(app) {
+        let route = app.specs.get(slot).map(|spec| spec.path);
+        tracing::warn!(request_id, traceparent, method, route, status, code, us, "slow request");
+    }
+    if status == 500 {
+        tracing::error!(
+            node,
+            request_id,
+            traceparent,
+            method,
+            path = sent.uri.path(),
+            status,
+            code,
+            us,
+            "answered"
+        );
+    } else {
+        tracing::debug!(
+            node,
+            request_id,
+            traceparent,
+            method,
+            path = sent.uri.path(),
+            status,
+            code,
+            us,
+            "answered"
+        );
+    }
+}
+
+/// The client's id, or the one that all repeats of a keyed request share, or a random one.
+fn request_id(sent: &Sent, seed: Option<u128>) -> HeaderValue {
+    if let Some(id) = &sent.request_id {
+        return id.clone();
+    }
+    let bits = seed.unwrap_or_else(rand::random::<u128>);
+    HeaderValue::try_from(format!("{bits:032x}")).unwrap_or(HeaderValue::from_static("none"))
+}
+
+fn success(app: &App, sent: &Sent, known: &Known<'_>, answer: Answer) -> Result<Response, Problem> {
+    let mut response = Response::new(Body::empty());
+    *response.status_mut() = answer.status;
+    let headers = response.headers_mut();
+    headers.reserve(HEADERS_USUAL);
+    if answer.status != StatusCode::NO_CONTENT {
+        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(answer.media));
+    }
+    if answer.media.starts_with("text/html") {
+        let policy = HeaderValue::from_static(HTML_POLICY);
+        headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+    }
+    if answer.media == stream::MEDIA {
+        headers.insert(X_ACCEL_BUFFERING, HeaderValue::from_static("no"));
+    }
+    if answer.is_packed {
+        headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+    }
+    if let Some(tag) = answer.tag().and_then(|tag| HeaderValue::try_from(tag).ok()) {
+        headers.insert(header::ETAG, tag);
+    }
+    if let Some(location) = answer.location.and_then(|at| HeaderValue::try_from(at).ok()) {
+        headers.insert(header::LOCATION, location);
+    }
+    if answer.is_cacheable {
+        let control = HeaderValue::from_static("public, max-age=1");
+        headers.insert(header::CACHE_CONTROL, control);
+    }
+    if answer.replayed {
+        headers.insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
+    }
+    headers.insert(REQUEST_ID, request_id(sent, None));
+    let revision = answer.revision.unwrap_or_else(|| app.node.applied().revision);
+    headers.insert(X_REVISION, HeaderValue::from(revision.get()));
+    *response.body_mut() = if let Some(stream) = answer.stream {
+        stream
+    } else {
+        let body = sent.accept.grant(&mut response, answer.body);
+        // What was done must be told, however large it is.
+        let is_read = sent.method == Method::GET || sent.method == Method::HEAD;
+        let has_token = known.caller.is_some();
+        Body::from(if is_read { app.budgets.unsent(body, has_token)? } else { body })
+    };
+    Ok(response)
+}
+
+fn failure(app: &App, sent: &Sent, problem: &Problem, request_id: HeaderValue) -> Response {
+    let id = request_id.to_str().unwrap_or_default();
+    let document = problem.to_json(sent.uri.path(), id, sent.in_korean);
+    let mut response = Response::new(Body::from(document));
+    *response.status_mut() = problem.status();
+    let headers = response.headers_mut();
+    headers.reserve(HEADERS_USUAL);
+    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
+    let language = if sent.in_korean { "ko" } else { "en" };
+    headers.insert(header::CONTENT_LANGUAGE, HeaderValue::from_static(language));
+    if problem.status() == StatusCode::UNAUTHORIZED {
+        let challenge = match problem.code() {
+            Code::TokenMissing => "Bearer realm=\"firstcome\"",
+            _ => "Bearer realm=\"firstcome\", error=\"invalid_token\"",
+        };
+        headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static(challenge));
+    }
+    if let Some(seconds) = problem.retry_after_seconds() {
+        headers.insert(header::RETRY_AFTER, HeaderValue::from(seconds));
+    }
+    if problem.replayed() {
+        headers.insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
+    }
+    headers.insert(REQUEST_ID, request_id);
+    let revision = problem.revision().unwrap_or_else(|| app.node.applied().revision);
+    headers.insert(X_REVISION, HeaderValue::from(revision.get()));
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Story: a write that failed after its command was decided claimed that it had not run.
+    #[test]
+    fn an_internal_error_of_a_write_is_in_doubt() {
+        let executed = |code, verb| {
+            let problem = in_doubt(Problem::new(code), verb);
+            let document: serde_json::Value =
+                serde_json::from_slice(&problem.to_json("/", "r-1", false)).unwrap();
+            document["executed"].as_str().map(str::to_owned)
+        };
+        for verb in [Verb::Post, Verb::Put, Verb::Patch, Verb::Delete] {
+            assert_eq!(executed(Code::Internal, verb).as_deref(), Some("maybe"));
+            assert_eq!(executed(Code::SoldOut, verb).as_deref(), Some("no"));
+        }
+        assert_eq!(executed(Code::Internal, Verb::Get).as_deref(), Some("no"));
+    }
+}

@@ -1,0 +1,168 @@
+//! Delivery addresses in requests: validated, then sealed for their owner.
+
+use std::fmt::Display;
+
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::country::Country;
+use firstcome_domain::value::Sealed;
+use firstcome_secrets::seal::{DataKey, SealError};
+
+use crate::problem::Problem;
+use crate::request::fields::{Fields, phone};
+
+/// Trims and checks every field, fills in the country, and records invalid fields in `fields`.
+pub(crate) fn clean_address(
+    sent: DeliveryAddress,
+    at: &str,
+    default: Country,
+    fields: &mut Fields,
+) -> DeliveryAddress {
+    let pointer = |name| format!("{at}/{name}");
+    let phone = phone(pointer("phone"), &sent.phone, fields);
+    let country = sent.country.map_or(Ok(default), |code| code.parse::<Country>());
+    if let Err(wrong) = country {
+        fields.wrong(pointer("country"), "invalid", &wrong.to_string());
+    }
+    DeliveryAddress {
+        label: fields.optional_text(pointer("label"), sent.label, 50, false),
+        recipient: fields.text(pointer("recipient"), &sent.recipient, 50, false),
+        phone,
+        country: country.ok().map(|country| country.code().to_owned()),
+        postcode: fields.optional_text(pointer("postcode"), sent.postcode, 20, false),
+        region: fields.optional_text(pointer("region"), sent.region, 100, false),
+        city: fields.optional_text(pointer("city"), sent.city, 100, false),
+        line1: fields.text(pointer("line1"), &sent.line1, 200, false),
+        line2: fields.optional_text(pointer("line2"), sent.line2, 200, false),
+    }
+}
+
+/// Seals an address for its owner. `at` is its pointer in the request.
+pub(crate) fn seal_address(
+    owner: &DataKey,
+    address: &DeliveryAddress,
+    at: &str,
+) -> Result<Sealed, Problem> {
+    owner.seal_address(address).map_err(|error| match error {
+        SealError::TooLong => Problem::field(at, "too_long", "the address as a whole is too long"),
+        other => other.into(),
+    })
+}
+
+/// Opens the address of the row `of`. Fails if it is damaged, or its owner has another key or none.
+pub(crate) fn open_address(
+    owner: Option<&DataKey>,
+    sealed: &Sealed,
+    of: impl Display,
+) -> Result<DeliveryAddress, Problem> {
+    owner.and_then(|owner| owner.open_address(sealed)).ok_or_else(|| {
+        tracing::error!(row = %of, "cannot open an address");
+        SealError::Failed.into()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn address() -> DeliveryAddress {
+        DeliveryAddress {
+            label: Some("home".to_owned()),
+            recipient: "Kim".to_owned(),
+            phone: "010-1234-5678".to_owned(),
+            country: Some("KR".to_owned()),
+            postcode: Some("04524".to_owned()),
+            region: None,
+            city: Some("Seoul".to_owned()),
+            line1: "Sejong-daero 110".to_owned(),
+            line2: None,
+        }
+    }
+
+    /// What is wrong with an address, as pointer and code.
+    fn wrong(address: DeliveryAddress) -> Vec<(String, String)> {
+        let mut fields = Fields::default();
+        let _clean = clean_address(address, "/address", Country::default(), &mut fields);
+        let Err(problem) = fields.finish() else { return Vec::new() };
+        let document: serde_json::Value =
+            serde_json::from_slice(&problem.to_json("/", "r", false)).unwrap();
+        let errors = document["errors"].as_array().unwrap().iter();
+        let text = |value: &serde_json::Value| value.as_str().unwrap().to_owned();
+        errors.map(|error| (text(&error["pointer"]), text(&error["code"]))).collect()
+    }
+
+    #[test]
+    fn every_field_has_its_limits() {
+        type Place = fn(&mut DeliveryAddress) -> &mut Option<String>;
+        let optional: [(&str, usize, Place); 5] = [
+            ("label", 50, |address| &mut address.label),
+            ("postcode", 20, |address| &mut address.postcode),
+            ("region", 100, |address| &mut address.region),
+            ("city", 100, |address| &mut address.city),
+            ("line2", 200, |address| &mut address.line2),
+        ];
+        let with = |place: Place, text: Option<String>| {
+            let mut address = address();
+            *place(&mut address) = text;
+            address
+        };
+        let letters = |count| "\u{d55c}".repeat(count);
+        let at = |name: &str, code: &str| vec![(format!("/address/{name}"), code.to_owned())];
+        for (name, most, place) in optional {
+            for right in [None, Some("a".to_owned()), Some(letters(most))] {
+                assert_eq!(wrong(with(place, right)), [], "{name}");
+            }
+            for (text, code) in [
+                (String::new(), "required"),
+                (" \t".to_owned(), "required"),
+                (letters(most + 1), "too_long"),
+                ("a\nb".to_owned(), "invalid"),
+                ("a\u{0}".to_owned(), "invalid"),
+            ] {
+                assert_eq!(wrong(with(place, Some(text))), at(name, code));
+            }
+        }
+        for (recipient, line1) in [(50, 200), (1, 1)] {
+            let (recipient, line1) = (letters(recipient), letters(line1));
+            assert_eq!(wrong(DeliveryAddress { recipient, line1, ..address() }), []);
+        }
+        let both = DeliveryAddress { recipient: letters(51), line1: letters(201), ..address() };
+        assert_eq!(
+            wrong(both),
+            [at("recipient", "too_long"), at("line1", "too_long")].concat(),
+            "all wrong fields at once"
+        );
+        for phone in ["12345678", "+82-10-1234-5678-000", "01012345678"] {
+            assert_eq!(wrong(DeliveryAddress { phone: phone.to_owned(), ..address() }), []);
+        }
+        let digits = "1".repeat(21);
+        for phone in ["", "1234567", "12 345 678", &digits, "010\u{ff11}2345678", "phone-number"] {
+            let bad = DeliveryAddress { phone: phone.to_owned(), ..address() };
+            assert_eq!(wrong(bad), at("phone", "invalid"), "{phone}");
+        }
+        for country in ["", "kr", "KOR", "UK", "ZZ", "K\u{555}"] {
+            let bad = DeliveryAddress { country: Some(country.to_owned()), ..address() };
+            assert_eq!(wrong(bad), at("country", "invalid"), "{country}");
+        }
+    }
+
+    #[test]
+    fn an_address_is_in_the_country_of_the_deployment_unless_it_says_otherwise() {
+        let japan: Country = "JP".parse().unwrap();
+        for (sent, kept) in [(None, "JP"), (Some("FR"), "FR")] {
+            let address = DeliveryAddress { country: sent.map(str::to_owned), ..address() };
+            let clean = clean_address(address, "", japan, &mut Fields::default());
+            assert_eq!(clean.country.as_deref(), Some(kept));
+        }
+    }
+
+    #[test]
+    fn text_is_trimmed_and_composed() {
+        let sent = DeliveryAddress {
+            recipient: "  Rene\u{301}e ".to_owned(),
+            line2: Some("\u{3000}B1 ".to_owned()),
+            ..address()
+        };
+        let clean = clean_address(sent, "", Country::default(), &mut Fields::default());
+        assert_eq!((clean.recipient.as_str(), clean.line2.as_deref()), ("Ren\u{e9}e", Some("B1")));
+    }
+}

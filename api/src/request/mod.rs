@@ -1,0 +1,10 @@
+//! Parsing and validation of the parts of a request.
+
+pub(crate) mod address;
+pub(crate) mod body;
+pub(crate) mod fields;
+pub(crate) mod json;
+pub(crate) mod language;
+pub(crate) mod paging;
+pub(crate) mod query;
+pub(crate) mod sheet;

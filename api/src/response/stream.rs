@@ -1,0 +1,241 @@
+//! Server-sent events: responses that go on until the client leaves or the node stops
+//! (<https://html.spec.whatwg.org/multipage/server-sent-events.html>).
+//!
+//! A client that comes back sends the `id` of the last event that it got as `Last-Event-ID`.
+//!
+//! A stream keeps its connection for as long as it likes, so streams get only a share of them: half
+//! for watchers, and a tenth for staff, whose downloads count as well. The rest is left to buyers.
+
+use std::collections::HashMap;
+use std::net::IpAddr;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use bytes::Bytes;
+use firstcome_domain::UserId;
+use futures_util::stream;
+use parking_lot::Mutex;
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
+use prometheus_client::registry::Registry;
+use serde::Serialize;
+
+use crate::caller::Caller;
+use crate::limit::rate::network;
+use crate::problem::{Code, Problem};
+
+/// Proxies close connections that are silent for a minute, and some earlier.
+pub(crate) const HEARTBEAT: Duration = Duration::from_secs(15);
+/// The media type.
+pub(crate) const MEDIA: &str = "text/event-stream";
+
+/// When a refused client should come back. Streams last, so sooner would not help.
+const RETRY_SECONDS: RangeInclusive<u32> = 30..=60;
+/// Streams of one account.
+const ACCOUNT_MAX: usize = 5;
+/// Streams of one address without a token: a family, or an office.
+const ADDRESS_MAX: usize = 20;
+
+/// Who has a stream.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum Client {
+    Account(UserId),
+    /// Those at an address who have no token.
+    Anonymous(IpAddr),
+    /// All watchers at an address, who share its connections with its buyers.
+    Address(IpAddr),
+}
+
+/// The open streams of a node.
+pub(crate) struct Streams {
+    open: Arc<Mutex<Open>>,
+    address_max: usize,
+}
+
+struct Open {
+    watchers: Share,
+    staff: Share,
+    by_client: HashMap<Client, usize>,
+}
+
+struct Share {
+    open: usize,
+    max: usize,
+    refusals: u64,
+}
+
+impl Open {
+    const fn share(&mut self, is_staff: bool) -> &mut Share {
+        if is_staff { &mut self.staff } else { &mut self.watchers }
+    }
+}
+
+/// A place among the streams, until it is dropped.
+pub(crate) struct Place {
+    open: Arc<Mutex<Open>>,
+    is_staff: bool,
+    clients: Vec<Client>,
+}
+
+impl Streams {
+    /// The shares of a node with these limits on connections, in all and for one address.
+    pub(crate) fn new(connections: usize, connections_ip: usize) -> Self {
+        let share = |max: usize| Share { open: 0, max, refusals: 0 };
+        let (watchers, staff) = (share(connections / 2), share(connections.div_ceil(10)));
+        let open = Open { watchers, staff, by_client: HashMap::new() };
+        Self { open: Arc::new(Mutex::new(open)), address_max: connections_ip.div_ceil(2) }
+    }
+
+    /// Takes a place for a client. Clients on this machine are not counted one by one.
+    pub(crate) fn enter(
+        &self,
+        caller: Option<Caller>,
+        address: Option<IpAddr>,
+    ) -> Result<Place, Problem> {
+        let is_staff = caller.is_some_and(Caller::is_staff);
+        let mut limits = Vec::new();
+        if let Some(address) = address.map(network) {
+            limits.push(match caller {
+                Some(caller) => (Client::Account(caller.id), ACCOUNT_MAX),
+                None => (Client::Anonymous(address), ADDRESS_MAX),
+            });
+            limits.extend((!is_staff).then_some((Client::Address(address), self.address_max)));
+        }
+        let later = |problem: Problem| problem.retry_after(rand::random_range(RETRY_SECONDS));
+        let mut open = self.open.lock();
+        for (client, max) in &limits {
+            if open.by_client.get(client).is_some_and(|own| own >= max) {
+                let detail = format!("You have {max} streams open. Close one first.");
+                return Err(later(Problem::new(Code::RateLimited).detail(detail)));
+            }
+        }
+        let share = open.share(is_staff);
+        if share.open >= share.max {
+            share.refusals += 1;
+            let detail = if is_staff {
+                "This node has as many streams and downloads open as it allows. Use another node, or retry later."
+            } else {
+                "This node has as many streams open as it allows. Poll GET /v1/sales/{id}?consistency=local instead."
+            };
+            return Err(later(Problem::new(Code::Overloaded).detail(detail)));
+        }
+        share.open += 1;
+        let clients: Vec<_> = limits.into_iter().map(|(client, _)| client).collect();
+        for client in &clients {
+            *open.by_client.entry(*client).or_default() += 1;
+        }
+        Ok(Place { open: Arc::clone(&self.open), is_staff, clients })
+    }
+
+    /// Adds how many there are, and how full the shares are.
+    pub(crate) fn register_metrics(&self, registry: &mut Registry) {
+        let open = self.open.lock();
+        let all = ConstGauge::new(open.watchers.open + open.staff.open);
+        registry.register("event_streams", "Open streams of events", all);
+        let (used, sizes) = (Family::<_, Gauge>::default(), Family::<_, Gauge>::default());
+        let refusals = Family::<_, Counter>::default();
+        for (name, share) in [("watchers", &open.watchers), ("staff", &open.staff)] {
+            let (labels, number) = ([("share", name)], |n| i64::try_from(n).unwrap_or(i64::MAX));
+            used.get_or_create(&labels).set(number(share.open));
+            sizes.get_or_create(&labels).set(number(share.max));
+            refusals.get_or_create(&labels).inc_by(share.refusals);
+        }
+        registry.register("streams", "Open streams and downloads, by share", used);
+        registry.register("streams_max", "How many there may be, by share", sizes);
+        registry.register(
+            "streams_refused",
+            "Streams refused because their share was full",
+            refusals,
+        );
+    }
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        let mut open = self.open.lock();
+        open.share(self.is_staff).open -= 1;
+        for client in &self.clients {
+            match open.by_client.get_mut(client) {
+                Some(own) if *own > 1 => *own -= 1,
+                _ => drop(open.by_client.remove(client)),
+            }
+        }
+    }
+}
+
+/// One event; `name` says what happened.
+pub(crate) fn event(id: &str, name: &str, data: &impl Serialize) -> String {
+    // JSON has no line feeds, so one line of data is enough.
+    let data = serde_json::to_string(data).unwrap_or_default();
+    format!("id: {id}\nevent: {name}\ndata: {data}\n\n")
+}
+
+/// A comment, which keeps the connection open.
+pub(crate) fn heartbeat() -> String {
+    ": still here\n\n".to_owned()
+}
+
+/// A body of what `next` gives, part by part, until it gives nothing. The place is kept as long.
+pub(crate) fn body<S, F>(place: Place, state: S, next: impl FnMut(S) -> F + Send + 'static) -> Body
+where
+    S: Send + 'static,
+    F: Future<Output = Option<(String, S)>> + Send + 'static,
+{
+    let mut next = next;
+    let parts = stream::unfold((place, state), move |(place, state)| {
+        let step = next(state);
+        async move {
+            let (text, state) = step.await?;
+            Some((Ok::<_, std::convert::Infallible>(Bytes::from(text)), (place, state)))
+        }
+    });
+    Body::from_stream(parts)
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_domain::Role;
+
+    use super::*;
+
+    fn customer(id: u128) -> Caller {
+        Caller::new(UserId::new(id), Role::Customer)
+    }
+
+    #[test]
+    fn a_client_has_a_few_streams_and_gets_a_place_back() {
+        let streams = Streams::new(100, 100);
+        let address = Some("203.0.113.7".parse().unwrap());
+        let mut own: Vec<_> = (0..5).map(|_| streams.enter(Some(customer(1)), address)).collect();
+        assert!(own.iter().all(Result::is_ok));
+        assert!(streams.enter(Some(customer(1)), address).is_err());
+        assert!(streams.enter(Some(customer(2)), address).is_ok(), "somebody else");
+        own.pop();
+        let again = streams.enter(Some(customer(1)), address);
+        assert!(again.is_ok());
+        assert_eq!(streams.open.lock().watchers.open, 5);
+        drop((own, again));
+        let open = streams.open.lock();
+        assert_eq!((open.watchers.open, open.by_client.len()), (0, 0));
+    }
+
+    #[test]
+    fn the_watchers_of_a_network_leave_half_of_its_connections_to_its_buyers() {
+        let streams = Streams::new(100, 6);
+        let enter = |id| {
+            let address = format!("2001:db8::{id}").parse().unwrap();
+            streams.enter(Some(customer(id)), Some(address))
+        };
+        let open: Vec<_> = (0..6).map_while(|id| enter(id).ok()).collect();
+        assert_eq!(open.len(), 3);
+    }
+
+    #[test]
+    fn an_event_is_three_lines_and_an_empty_one() {
+        let text = event("7", "stock.changed", &serde_json::json!({ "text": "a\nb" }));
+        assert_eq!(text, "id: 7\nevent: stock.changed\ndata: {\"text\":\"a\\nb\"}\n\n");
+    }
+}

@@ -1,0 +1,256 @@
+//! The caller's saved addresses. Another customer's gives the same 404 as none.
+//!
+//! The log carries sealed bodies only: a change of single fields opens the body on this node and
+//! proposes a new one for the version that was opened, so that no other change is lost.
+
+use std::time::Duration;
+
+use firstcome_api_types::address::{AddressBody, DeliveryAddress};
+use firstcome_api_types::patch::nullable;
+use firstcome_domain::address::Address;
+use firstcome_domain::command::{AddressAdd, AddressRemove, AddressUpdate};
+use firstcome_domain::id::AddressId;
+use firstcome_domain::{Action, Done, Outcome, View as _};
+use firstcome_raft::Reply;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::openapi::spec::{IfMatch, Spec, Success, schema_of};
+use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
+use crate::problem::{Code, Problem};
+use crate::request::address::{clean_address, open_address, seal_address};
+use crate::request::fields::Fields;
+use crate::request::paging::ListName;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+use crate::route::shop::order::no_address;
+
+const TAG: &str = "addresses";
+
+const ADD: Spec = Spec {
+    path: "/v1/me/addresses",
+    operation: "add_address",
+    tag: TAG,
+    summary: "Saves an address, of 20 at most. The first one becomes the default.",
+    body: Some(schema_of::<DeliveryAddress>()),
+    success: Success::One(schema_of::<AddressBody>()),
+    codes: &[Code::AddressLimit, Code::IdInUse],
+    ..Spec::POST
+};
+const LIST: Spec = Spec {
+    path: "/v1/me/addresses",
+    operation: "list_addresses",
+    tag: TAG,
+    summary: "Lists the caller's addresses, newest first by default.",
+    sortable: true,
+    success: Success::List(schema_of::<AddressBody>()),
+    ..Spec::GET
+};
+const GET: Spec = Spec {
+    path: "/v1/me/addresses/{id}",
+    operation: "get_address",
+    tag: TAG,
+    summary: "Returns one of the caller's addresses.",
+    success: Success::One(schema_of::<AddressBody>()),
+    ..Spec::GET
+};
+const UPDATE: Spec = Spec {
+    path: "/v1/me/addresses/{id}",
+    operation: "update_address",
+    tag: TAG,
+    summary: "Changes fields of an address, or makes it the default. Orders keep the address they were sent to.",
+    if_match: IfMatch::Accepted,
+    body: Some(schema_of::<AddressChange>()),
+    success: Success::One(schema_of::<AddressBody>()),
+    ..Spec::PATCH
+};
+const REMOVE: Spec = Spec {
+    path: "/v1/me/addresses/{id}",
+    operation: "remove_address",
+    tag: TAG,
+    summary: "Removes an address. If it was the default, the oldest one left becomes it.",
+    if_match: IfMatch::Accepted,
+    ..Spec::DELETE
+};
+
+/// How long a response waits until its node has applied what was decided.
+const APPLY_MAX: Duration = Duration::from_secs(2);
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes
+        .with(&ADD, add)
+        .with(&LIST, list)
+        .with(&GET, get)
+        .with(&UPDATE, update)
+        .with(&REMOVE, remove)
+}
+
+/// The fields to change; all others keep their values.
+#[derive(Clone, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "is_default": true }))]
+#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
+struct AddressChange {
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 50)]
+    label: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = String, required = false, min_length = 1, max_length = 50)]
+    recipient: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = String, required = false, min_length = 8, max_length = 20)]
+    phone: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = String, required = false, example = "KR", pattern = "^[A-Z]{2}$")]
+    country: Option<Option<String>>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 20)]
+    postcode: Option<Option<String>>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
+    region: Option<Option<String>>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
+    city: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = String, required = false, min_length = 1, max_length = 200)]
+    line1: Option<Option<String>>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 200)]
+    line2: Option<Option<String>>,
+    /// `true` takes the default from the address that has it. The default itself cannot be `false`.
+    #[serde(default, deserialize_with = "nullable")]
+    #[schema(value_type = bool, required = false)]
+    is_default: Option<Option<bool>>,
+}
+
+impl AddressChange {
+    /// The address with the changed fields, unchecked but for those that cannot be removed.
+    fn of(self, old: DeliveryAddress, fields: &mut Fields) -> DeliveryAddress {
+        DeliveryAddress {
+            label: self.label.unwrap_or(old.label),
+            recipient: kept("/recipient", self.recipient, fields).unwrap_or(old.recipient),
+            phone: kept("/phone", self.phone, fields).unwrap_or(old.phone),
+            country: kept("/country", self.country, fields).or(old.country),
+            postcode: self.postcode.unwrap_or(old.postcode),
+            region: self.region.unwrap_or(old.region),
+            city: self.city.unwrap_or(old.city),
+            line1: kept("/line1", self.line1, fields).unwrap_or(old.line1),
+            line2: self.line2.unwrap_or(old.line2),
+        }
+    }
+}
+
+/// The new value of a field that every address has, if one was sent.
+#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
+fn kept<T>(pointer: &str, sent: Option<Option<T>>, fields: &mut Fields) -> Option<T> {
+    fields.check(!matches!(sent, Some(None)), pointer, "required", "must not be null");
+    sent.flatten()
+}
+
+async fn add(call: Call) -> Result<Answer, Problem> {
+    let mut fields = Fields::default();
+    let address: DeliveryAddress = call.json()?;
+    let address = clean_address(address, "", call.app.options.country, &mut fields);
+    fields.finish()?;
+    let id = AddressId::new(Uuid::now_v7().as_u128());
+    let reply = call.propose_sealed(|| {
+        let body = seal_address(&call.data_key_or_create(Customer::caller(&call)?)?, &address, "")?;
+        Ok(Action::AddressAdd(AddressAdd { id, body }))
+    });
+    let reply = reply.await?;
+    // The key of a new customer came with the address. To show it, this node needs both.
+    let applied = call.app.node.wait_applied(reply.decided.revision, APPLY_MAX).await;
+    applied.map_err(|_| Problem::outcome_unknown())?;
+    let (address, answer) = answer(&call, &reply)?;
+    Ok(answer.located(format!("{}/{}", ADD.path, address.id)))
+}
+
+/// The address after a write.
+fn answer<'r>(call: &Call, reply: &'r Reply) -> Result<(&'r Address, Answer), Problem> {
+    let Outcome::Done(Done::Address(address)) = &reply.outcome else {
+        return Err(unexpected(reply));
+    };
+    let answer = call.wrote(&shown(call, address)?, reply)?;
+    Ok((address, answer.tagged(address.row.version)))
+}
+
+fn shown(call: &Call, address: &Address) -> Result<AddressBody, Problem> {
+    let owner = call.data_key(address.customer)?;
+    let body = open_address(owner.as_ref(), &address.body, address.id)?;
+    Ok(AddressBody::of(address, body))
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let customer = call.caller()?.id;
+    let list = ListName::new("addresses").filter("customer", Some(&customer.to_string()));
+    let PageRequest { list, direction, after, limit } = call.page_of(list, &[])?;
+    let read = call.read(|view| view.addresses(customer, direction, after, limit)).await?;
+    let items = read.value.items.iter().map(|address| shown(&call, address));
+    let items = items.collect::<Result<Vec<_>, _>>()?;
+    call.page(&list, &items, read.value.next.as_ref(), read.revision)
+}
+
+async fn get(call: Call) -> Result<Answer, Problem> {
+    let key = (call.caller()?.id, call.id::<AddressId>()?);
+    let Read { value, revision } = call.read(|view| view.get::<Address>(key)).await?;
+    let address = value.ok_or_else(|| no_address().at(revision))?;
+    Ok(call.shown(&shown(&call, &address)?, revision)?.tagged(address.row.version))
+}
+
+async fn update(call: Call) -> Result<Answer, Problem> {
+    let id: AddressId = call.id()?;
+    let if_version = call.if_match_sent()?;
+    let change: AddressChange = call.json()?;
+    let make = || changed(&call, id, if_version, change.clone());
+    let reply = call.propose_change(if_version, make).await?;
+    Ok(answer(&call, &reply)?.1)
+}
+
+/// The command that makes the change to the address as it is now.
+async fn changed(
+    call: &Call,
+    id: AddressId,
+    if_version: Option<u64>,
+    change: AddressChange,
+) -> Result<Action, Problem> {
+    let owner = call.caller()?.id;
+    let Read { value, revision } =
+        call.read_current(|view| view.get::<Address>((owner, id))).await?;
+    let address = value.ok_or_else(|| no_address().at(revision))?;
+    let current = address.row.version;
+    if if_version.is_some_and(|seen| seen != current) {
+        let problem = Problem::new(Code::VersionMismatch).at(revision);
+        return Err(problem.member("current_version", current));
+    }
+    let mut fields = Fields::default();
+    let is_default = kept("/is_default", change.is_default, &mut fields);
+    let loses_it = address.is_default && is_default == Some(false);
+    let detail = "make another address the default instead";
+    fields.check(!loses_it, "/is_default", "invalid", detail);
+    let owner = call.data_key(owner)?;
+    let old = open_address(owner.as_ref(), &address.body, id)?;
+    let owner = owner.ok_or_else(|| Problem::new(Code::Internal))?;
+    let new = clean_address(change.of(old, &mut fields), "", call.app.options.country, &mut fields);
+    fields.finish()?;
+    Ok(Action::AddressUpdate(AddressUpdate {
+        id,
+        if_version: current,
+        body: seal_address(&owner, &new, "")?,
+        make_default: is_default == Some(true),
+    }))
+}
+
+async fn remove(call: Call) -> Result<Answer, Problem> {
+    let command = AddressRemove { id: call.id()?, if_version: call.if_match_sent()? };
+    let reply = call.propose(Action::AddressRemove(command)).await?;
+    let Outcome::Done(Done::AddressRemoved) = reply.outcome else { return Err(unexpected(&reply)) };
+    call.wrote(&(), &reply)
+}

@@ -1,0 +1,551 @@
+//! Sign-up, login, renewal and logout, and the codes that come by mail.
+//!
+//! Everything that is slow or secret happens here, before proposing: passwords are hashed and
+//! compared, codes and tokens are generated, personal data is sealed. The log holds no secret and
+//! no personal data in plain text.
+
+use std::sync::Arc;
+
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::password::Password;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::session::{LoginBody, TokensBody, VerificationBody};
+use firstcome_api_types::user::UserBody;
+use firstcome_domain::command::{
+    AddressAdd, EmailCodeConfirm, EmailCodeRequest, PasswordReset, SessionClose, SessionOpen,
+    SessionRotate, UserSignUp,
+};
+use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::session::Session;
+use firstcome_domain::throttle::Device;
+use firstcome_domain::user::User;
+use firstcome_domain::value::{EmailIndex, Sealed};
+use firstcome_domain::{
+    Action, Actor, AddressId, Done, EffectId, Outcome, Permission, SessionId, UserId, View as _,
+};
+use firstcome_raft::Reply;
+use firstcome_secrets::account::Opened;
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::keys::{Mac, Ring};
+use firstcome_secrets::seal::{AccountField, DataKey, seal_letter};
+use firstcome_secrets::token::access::{Bearer, Life, SessionClaim};
+use firstcome_secrets::token::device;
+use firstcome_secrets::token::one_time::{OneTimeCode, draw_secret, hash_of};
+use firstcome_secrets::token::refresh::{RefreshToken, refresh_token};
+use firstcome_secrets::{account, password};
+use firstcome_services::mail::{Letter, Template};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::limit::budget::Budget;
+use crate::limit::rate::is_refunded;
+use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::pipeline;
+use crate::pipeline::call::{Call, Read, unexpected};
+use crate::pipeline::seeded;
+use crate::problem::{Code, Problem};
+use crate::request::address::{clean_address, seal_address};
+use crate::request::body::EmptyBody;
+use crate::request::fields::Fields;
+use crate::response::answer::Answer;
+use crate::response::user::user_body;
+use crate::route::account::credentials::{NewAccount, email_index, verify_password};
+use crate::route::routes::Routes;
+
+const TAG: &str = "accounts and sessions";
+
+/// Common to all routes of this file.
+const BASE: Spec = Spec {
+    tag: TAG,
+    permission: Permission::AuthPublic,
+    budget: Budget::Auth,
+    key: KeyRule::Unused,
+    ..Spec::POST
+};
+const VERIFY: Spec = Spec {
+    path: "/v1/auth/email-verifications",
+    operation: "request_email_verification",
+    summary: "Mails a code to an address. The response is the same whether or not it has an account.",
+    body: Some(schema_of::<EmailRequest>()),
+    status: 202,
+    success: Success::One(schema_of::<EmptyBody>()),
+    codes: &[Code::EmailCodeTooSoon, Code::EmailCodeTooMany],
+    ..BASE
+};
+const CONFIRM: Spec = Spec {
+    path: "/v1/auth/email-verifications/confirm",
+    operation: "confirm_email_verification",
+    summary: "Exchanges the code from the mail for a token that signs up with its address.",
+    body: Some(schema_of::<CodeRequest>()),
+    status: 200,
+    success: Success::One(schema_of::<VerificationBody>()),
+    codes: &[Code::EmailCodeInvalid],
+    ..BASE
+};
+const SIGN_UP: Spec = Spec {
+    path: "/v1/auth/sign-up",
+    operation: "sign_up",
+    summary: "Creates an account with a verified e-mail address.",
+    key: KeyRule::Accepted,
+    body: Some(schema_of::<SignUpRequest>()),
+    success: Success::One(schema_of::<UserBody>()),
+    codes: &[Code::EmailUnverified, Code::EmailTaken, Code::IdInUse, Code::AuthBusy],
+    ..BASE
+};
+const LOGIN: Spec = Spec {
+    path: "/v1/auth/login",
+    operation: "log_in",
+    summary: "Opens a session. A user has at most 10; the oldest one ends.",
+    body: Some(schema_of::<LoginRequest>()),
+    status: 200,
+    success: Success::One(schema_of::<LoginBody>()),
+    codes: &[Code::LoginRefused, Code::LoginThrottled, Code::IdInUse, Code::AuthBusy],
+    ..BASE
+};
+const REFRESH: Spec = Spec {
+    path: "/v1/auth/refresh",
+    operation: "refresh_session",
+    summary: "Renews a session. The same token gives the same successor for 30 seconds; later, it ends the session.",
+    body: Some(schema_of::<RefreshRequest>()),
+    status: 200,
+    success: Success::One(schema_of::<TokensBody>()),
+    codes: &[Code::TokenInvalid, Code::TokenRevoked, Code::SessionReuse],
+    ..BASE
+};
+const LOGOUT: Spec = Spec {
+    path: "/v1/auth/logout",
+    operation: "log_out",
+    summary: "Ends the session of the access token, on every node. Repeatable.",
+    body: Some(schema_of::<EmptyBody>()),
+    body_optional: true,
+    status: 204,
+    success: Success::Empty,
+    codes: &[Code::TokenMissing, Code::TokenInvalid, Code::TokenExpired],
+    ..BASE
+};
+const RESET: Spec = Spec {
+    path: "/v1/auth/password-resets",
+    operation: "request_password_reset",
+    summary: "Mails a link for a new password, if the address has an account. The response is always the same.",
+    body: Some(schema_of::<EmailRequest>()),
+    status: 202,
+    success: Success::One(schema_of::<EmptyBody>()),
+    ..BASE
+};
+const RESET_CONFIRM: Spec = Spec {
+    path: "/v1/auth/password-resets/confirm",
+    operation: "confirm_password_reset",
+    summary: "Sets a new password with the token from the mail, and ends every session.",
+    body: Some(schema_of::<ResetRequest>()),
+    status: 204,
+    success: Success::Empty,
+    codes: &[Code::EmailCodeInvalid, Code::AuthBusy],
+    ..BASE
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes
+        .with(&VERIFY, verify)
+        .with(&CONFIRM, confirm)
+        .with(&SIGN_UP, sign_up)
+        .with(&LOGIN, log_in)
+        .with(&REFRESH, refresh)
+        .with(&LOGOUT, log_out)
+        .with(&RESET, reset)
+        .with(&RESET_CONFIRM, confirm_reset)
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct EmailRequest {
+    /// 3 to 254 bytes.
+    #[schema(min_length = 3, max_length = 254)]
+    email: String,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct CodeRequest {
+    #[schema(min_length = 3, max_length = 254)]
+    email: String,
+    /// Six digits.
+    #[schema(pattern = "^[0-9]{6}$", example = "123456")]
+    code: String,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct SignUpRequest {
+    #[schema(min_length = 3, max_length = 254)]
+    email: String,
+    /// 8 to 128 characters.
+    #[schema(value_type = String, min_length = 8, max_length = 128)]
+    password: Password,
+    /// 1 to 50 characters.
+    #[schema(min_length = 1, max_length = 50)]
+    name: String,
+    /// 8 to 20 digits, `+` and `-`.
+    #[schema(min_length = 8, max_length = 20)]
+    phone: String,
+    /// From the confirmation of the address.
+    verification_token: String,
+    /// A first saved address.
+    #[serde(default)]
+    address: Option<DeliveryAddress>,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct LoginRequest {
+    #[schema(min_length = 3, max_length = 254)]
+    email: String,
+    #[schema(value_type = String, max_length = 128)]
+    password: Password,
+    /// From the last login on this device. With it, wrong passwords that were tried elsewhere do not
+    /// delay this login.
+    #[serde(default)]
+    device_token: Option<String>,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct RefreshRequest {
+    refresh_token: String,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct ResetRequest {
+    /// From the mail.
+    reset_token: String,
+    /// 8 to 128 characters.
+    #[schema(value_type = String, min_length = 8, max_length = 128)]
+    new_password: Password,
+}
+
+/// Does the work of a request that names an e-mail address, within the limit of that address. It
+/// does not count if the node was too busy for it.
+async fn limited(
+    call: &Call,
+    (email, device): (EmailIndex, Device),
+    work: impl Future<Output = Result<Answer, Problem>>,
+) -> Result<Answer, Problem> {
+    call.limit_email(email, device)?;
+    work.await.inspect_err(|problem| {
+        if call.address.is_some() && is_refunded(call.route.budget, problem.code()) {
+            call.app.limits.refund_email(email, device);
+        }
+    })
+}
+
+/// An address that somebody names who is not logged in, and its keyed hash.
+async fn read_email(call: &Call, typed: &str) -> Result<(EmailAddress, EmailIndex), Problem> {
+    let mut fields = Fields::default();
+    let email = fields.accept("/email", EmailAddress::parse(typed));
+    fields.finish()?;
+    let email = email.ok_or_else(|| Problem::new(Code::Internal))?;
+    let index = email_index(call, &email).await?;
+    Ok((email, index))
+}
+
+/// The cluster's own keys. The edge has seen to it that they are known before a write comes here.
+fn ring(call: &Call) -> Result<Arc<Ring>, Problem> {
+    call.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))
+}
+
+async fn verify(call: Call) -> Result<Answer, Problem> {
+    let EmailRequest { email } = call.json()?;
+    let (email, index) = read_email(&call, &email).await?;
+    let work = async {
+        let code = OneTimeCode::draw().map_err(|_| Problem::new(Code::Internal))?;
+        let mac = code_mac(&ring(&call)?.own.code.active.1, &code, index);
+        let template = Template::SignUpCode { code: code.as_str().to_owned() };
+        let reply = request(&call, CodePurpose::SignUp, (&email, index), mac, template).await?;
+        call.wrote(&EmptyBody {}, &reply)
+    };
+    limited(&call, (index, Device::Unknown), work).await
+}
+
+fn code_mac(key: &Mac, code: &OneTimeCode, email: EmailIndex) -> [u8; 32] {
+    code.mac(key.clone(), &email.0, "sign_up")
+}
+
+/// The MAC of a code as it was typed. While the key is being replaced, the code may have been sent
+/// with the one before.
+async fn typed_mac(
+    call: &Call,
+    code: &OneTimeCode,
+    email: EmailIndex,
+) -> Result<[u8; 32], Problem> {
+    let ring = ring(call)?;
+    let mac = |(_, key): &(u32, Mac)| code_mac(key, code, email);
+    let newest = mac(&ring.own.code.active);
+    if !ring.own.code.is_changing() {
+        return Ok(newest);
+    }
+    let key = EmailCode::key_of((CodePurpose::SignUp, email));
+    let sent = call.read_current(|rows| rows.get::<EmailCode>(key)).await?.value;
+    let right = sent.and_then(|sent| ring.own.code.all().map(mac).find(|mac| sent.matches(mac)));
+    Ok(right.unwrap_or(newest))
+}
+
+/// Asks for a mail with a code.
+async fn request(
+    call: &Call,
+    purpose: CodePurpose,
+    (address, email): (&EmailAddress, EmailIndex),
+    mac: [u8; 32],
+    template: Template,
+) -> Result<Reply, Problem> {
+    call.limit_mail()?;
+    let effect = EffectId::new(Uuid::now_v7().as_u128());
+    let recipient = address.as_str().to_owned();
+    let letter = Letter { recipient, language: call.language(), template };
+    let letter = serde_json::to_vec(&letter).map_err(|_| Problem::new(Code::Internal))?;
+    let letter = seal_letter(&call.app.keys, effect, &letter)?;
+    let ask = EmailCodeRequest { purpose, email, mac, effect, letter };
+    call.propose_as(Actor::Anyone, &email.0, Action::EmailCodeRequest(ask)).await
+}
+
+async fn confirm(call: Call) -> Result<Answer, Problem> {
+    let CodeRequest { email, code } = call.json()?;
+    let (_, email) = read_email(&call, &email).await?;
+    let work = async {
+        // Anything but six digits cannot be the code, so it needs no log entry.
+        let code = OneTimeCode::parse(&code).filter(|_| !seeded::is_used_up_here(email));
+        let code = code.ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
+        let mac = typed_mac(&call, &code, email).await?;
+        let token = draw_secret().map_err(|_| Problem::new(Code::Internal))?;
+        let ask = EmailCodeConfirm { email, mac, proof: hash_of(&token) };
+        let reply = call.propose_as(Actor::Anyone, &email.0, Action::EmailCodeConfirm(ask)).await?;
+        call.wrote(&VerificationBody::new(&token), &reply)
+    };
+    limited(&call, (email, Device::Unknown), work).await
+}
+
+async fn sign_up(call: Call) -> Result<Answer, Problem> {
+    let body: SignUpRequest = call.json()?;
+    let mut fields = Fields::default();
+    let SignUpRequest { email, password, name, phone, verification_token, address } = body;
+    let new = NewAccount { email: &email, password: &password, name: &name, phone: &phone };
+    let (email, profile) = new.check(&call, &mut fields);
+    let clean = |address: DeliveryAddress| {
+        clean_address(address, "/address", call.app.options.country, &mut fields)
+    };
+    let address = address.map(clean);
+    fields.finish()?;
+    let email = email.ok_or_else(|| Problem::new(Code::Internal))?;
+    let index = email_index(&call, &email).await?;
+    let work = async {
+        let proof = hash_of(&verification_token);
+        // Hashing and the log are not for strangers. A repeat has used its proof, but has a receipt.
+        let code = EmailCode::key_of((CodePurpose::SignUp, index));
+        let Read { value: code, revision } =
+            call.read_current(|rows| rows.get::<EmailCode>(code)).await?;
+        let is_proven = code.is_some_and(|code| code.proves(&proof, call.now()));
+        if !is_proven && !call.is_repeat(&index.0)? {
+            return Err(Problem::new(Code::EmailUnverified).at(revision));
+        }
+        let hash = call.app.passwords.hash(password).await?;
+        let id = UserId::new(Uuid::now_v7().as_u128());
+        let keys = &call.app.keys;
+        let key = DataKey::draw(keys, id)?;
+        let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;
+        let address = address.map(|address| {
+            let body = seal_address(&key, &address, "/address")?;
+            Ok::<_, Problem>(AddressAdd { id: AddressId::new(Uuid::now_v7().as_u128()), body })
+        });
+        let address = address.transpose()?;
+        let ask = UserSignUp { id, data_key: key.wrapped, account, proof, address };
+        let reply = call.propose_as(Actor::Anyone, &index.0, Action::UserSignUp(ask)).await?;
+        let user = call.decided_user(&reply).await?;
+        let answer = call.wrote(&user_body(keys, &user)?, &reply)?;
+        Ok(answer.located("/v1/me".to_owned()).tagged(user.row.version))
+    };
+    limited(&call, (index, Device::Unknown), work).await
+}
+
+async fn log_in(call: Call) -> Result<Answer, Problem> {
+    let LoginRequest { email, password, device_token } = call.json()?;
+    let (address, email) = read_email(&call, &email).await?;
+    let keys = ring(&call)?;
+    let device = device::read(&keys.own, email, device_token.as_deref());
+    let work = async {
+        let user = call.read_current(|rows| account::find(rows, &keys.own, &address)).await?.value;
+        // A blocked user is told no more than somebody without an account.
+        let user = user.filter(|user| user.is_active());
+        let opened =
+            user.as_ref().map(|user| Opened::of(&call.app.keys, user)).transpose()?.flatten();
+        let rehashed = verify_password(&call, (email, device), opened.as_ref(), password).await?;
+        let (Some(user), Some(opened)) = (&user, &opened) else {
+            return Err(Problem::new(Code::LoginRefused));
+        };
+        let open = SessionOpen {
+            id: SessionId::new(Uuid::now_v7().as_u128()),
+            user: user.id,
+            password_version: opened.account.password_version,
+            refresh_key: ring(&call)?.own.refresh.active.0,
+            rehashed,
+            device,
+        };
+        let reply = call.propose_as(Actor::Anyone, &email.0, Action::SessionOpen(open)).await?;
+        let tokens = tokens_of(&call, decided_session(&reply)?)?;
+        call.wrote(&LoginBody { tokens, device_token: device::token(&keys.own, email) }, &reply)
+    };
+    limited(&call, (email, device), work).await
+}
+
+/// A session as a decision left it.
+fn decided_session(reply: &Reply) -> Result<&Session, Problem> {
+    match &reply.outcome {
+        Outcome::Done(Done::Session(session)) => Ok(session),
+        _ => Err(unexpected(reply)),
+    }
+}
+
+fn tokens_of(call: &Call, session: &Session) -> Result<TokensBody, Problem> {
+    let access_ms = call.app.node.read(|rows| rows.settings().access_token_ms)?;
+    let seconds = u64::try_from(access_ms / 1_000).unwrap_or_default();
+    let claim = SessionClaim {
+        user: session.user,
+        session: session.id,
+        epoch: session.epoch,
+        revision: session.row.created.revision,
+        life: Life::new(call.now(), seconds),
+    };
+    let access_token = call.app.keys.mint_for(&claim);
+    // Renewing a session does not change the key that its tokens are made with.
+    let refresh = ring(call)?.own.refresh.get(session.refresh_key).cloned();
+    let refresh = refresh.ok_or_else(|| Problem::new(Code::NotReady))?;
+    Ok(TokensBody {
+        access_token: access_token.ok_or_else(|| Problem::new(Code::NotReady))?,
+        token_type: "Bearer".into(),
+        expires_in_seconds: seconds,
+        refresh_token: refresh_token(refresh, &session.id.to_string(), session.generation),
+        refresh_expires_at: rfc3339::format(session.ends_at()),
+        session_id: session.id.to_string(),
+        user_id: session.user.to_string(),
+    })
+}
+
+async fn refresh(call: Call) -> Result<Answer, Problem> {
+    let RefreshRequest { refresh_token } = call.json()?;
+    let ring = ring(&call)?;
+    let invalid = || Problem::new(Code::TokenInvalid).detail("This is not a refresh token.");
+    let is_ours =
+        |token: &RefreshToken<'_>| ring.own.refresh.all().any(|(_, mac)| token.verify(mac.clone()));
+    let token = RefreshToken::parse(&refresh_token).filter(is_ours);
+    let token = token.ok_or_else(invalid)?;
+    let id: SessionId = token.session().parse().map_err(|_| invalid())?;
+    let rotate = SessionRotate { id, generation: token.generation };
+    let principal = id.to_string();
+    let action = Action::SessionRotate(rotate);
+    let reply = call.propose_as(Actor::Anyone, principal.as_bytes(), action).await?;
+    call.wrote(&tokens_of(&call, decided_session(&reply)?)?, &reply)
+}
+
+/// Verifies the token but not that its session is open, so that logging out twice succeeds.
+async fn log_out(call: Call) -> Result<Answer, Problem> {
+    let bearer = pipeline::bearer(&call.app, &call.headers)?;
+    let bearer = bearer.ok_or_else(|| Problem::new(Code::TokenMissing))?;
+    let EmptyBody {} = call.json()?;
+    let Bearer::Session(SessionClaim { user, session: id, life, .. }) = bearer else {
+        let detail = "Only the token of a session can log out.";
+        return Err(Problem::new(Code::TokenInvalid).detail(detail));
+    };
+    life.check(call.now())?;
+    let close = Action::SessionClose(SessionClose { id: seeded::closed(id), user });
+    let principal = user.to_string();
+    let reply = call.propose_as(Actor::Anyone, principal.as_bytes(), close).await?;
+    call.wrote(&(), &reply)
+}
+
+/// What a reset token begins with.
+const RESET_PREFIX: &str = "rst_";
+
+async fn reset(call: Call) -> Result<Answer, Problem> {
+    let EmailRequest { email } = call.json()?;
+    let (email, index) = read_email(&call, &email).await?;
+    let work = async {
+        let keys = ring(&call)?;
+        let user = call.read_current(|rows| account::find(rows, &keys.own, &email)).await?.value;
+        // Without an account no mail is sent; the rest must look the same.
+        let index = user
+            .as_ref()
+            .and_then(|user| Some(user.account.as_ref()?.email_index))
+            .unwrap_or(index);
+        let user = user.map_or_else(|| UserId::new(Uuid::now_v7().as_u128()), |user| user.id);
+        let secret = draw_secret().map_err(|_| Problem::new(Code::Internal))?;
+        let user = user.to_string();
+        let user = user.strip_prefix(UserId::PREFIX).unwrap_or_default();
+        let token = format!("{RESET_PREFIX}{user}.{}", *secret);
+        let mac = hash_of(&secret);
+        let template = Template::PasswordReset { token };
+        let asked =
+            request(&call, CodePurpose::PasswordReset, (&email, index), mac, template).await;
+        match asked {
+            Ok(reply) => call.wrote(&EmptyBody {}, &reply),
+            // Any other response would reveal that the account exists.
+            Err(problem)
+                if matches!(problem.code(), Code::EmailCodeTooSoon | Code::EmailCodeTooMany) =>
+            {
+                Answer::json(call.route, &EmptyBody {})
+            }
+            Err(problem) => Err(problem),
+        }
+    };
+    limited(&call, (index, Device::Unknown), work).await
+}
+
+/// The user and the secret of a reset token.
+fn reset_parts(token: &str) -> Option<(UserId, &str)> {
+    let (user, secret) = token.strip_prefix(RESET_PREFIX)?.split_once('.')?;
+    Some((format!("{}{user}", UserId::PREFIX).parse().ok()?, secret))
+}
+
+async fn confirm_reset(call: Call) -> Result<Answer, Problem> {
+    let ResetRequest { reset_token, new_password } = call.json()?;
+    let invalid = || Problem::new(Code::EmailCodeInvalid);
+    let (id, secret) = reset_parts(&reset_token).ok_or_else(invalid)?;
+    let secret = hash_of(secret);
+    let read = call.read_current(|rows| {
+        let user = rows.get::<User>(id)?;
+        let email = user.account.as_ref()?.email_index;
+        let code = EmailCode::key_of((CodePurpose::PasswordReset, email));
+        Some((user, rows.get::<EmailCode>(code)?))
+    });
+    let (user, code) = read.await?.value.ok_or_else(invalid)?;
+    if !code.is_live(call.now()) || !code.matches(&secret) {
+        return Err(invalid());
+    }
+    let opened = Opened::of(&call.app.keys, &user)?.ok_or_else(invalid)?;
+    let hash = new_password_hash(&call, new_password, "/new_password", &opened).await?;
+    let password = seal_password(&opened.key, &hash)?;
+    let ask = PasswordReset { user: id, secret, password };
+    let principal = id.to_string();
+    let action = Action::PasswordReset(ask);
+    let reply = call.propose_as(Actor::Anyone, principal.as_bytes(), action).await?;
+    call.wrote(&(), &reply)
+}
+
+/// Checks a new password for an account, and hashes it.
+pub(crate) async fn new_password_hash(
+    call: &Call,
+    password: Password,
+    at: &str,
+    opened: &Opened<'_>,
+) -> Result<String, Problem> {
+    let email = opened.email()?;
+    let mut fields = Fields::default();
+    let context = [email.local(), call.app.options.mail.shop_name.as_str()];
+    fields.accept(at, password::check(password.as_ref(), &context));
+    fields.finish()?;
+    Ok(call.app.passwords.hash(password).await?)
+}
+
+/// Seals the hash of a password.
+pub(crate) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem> {
+    Ok(key.seal(AccountField::Password, hash.as_bytes())?)
+}

@@ -1,0 +1,87 @@
+//! Checks what a person types to sign up or to log in.
+
+use firstcome_api_types::password::Password;
+use firstcome_domain::command::LoginFail;
+use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::throttle::{Device, LoginFailures};
+use firstcome_domain::user::by_email;
+use firstcome_domain::value::{EmailIndex, Sealed};
+use firstcome_domain::{Action, Actor, View as _};
+use firstcome_secrets::account::{Opened, Profile, email_indexes};
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::password;
+use firstcome_secrets::seal::AccountField;
+
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::fields::{Fields, phone};
+
+/// The hash under which rows about an address are: its account, or else a code that was sent to it.
+pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<EmailIndex, Problem> {
+    let not_ready = || Problem::new(Code::NotReady);
+    let ring = call.app.keys.ring().ok_or_else(not_ready)?;
+    let newest = email_indexes(&ring.own, email).next().map(|(_, index)| index);
+    let newest = newest.ok_or_else(not_ready)?;
+    if !ring.own.email.is_changing() {
+        return Ok(newest);
+    }
+    call.read_current(|_| ()).await?;
+    call.app.keyring.follow()?;
+    let ring = call.app.keys.ring().ok_or_else(not_ready)?;
+    let all: Vec<_> = email_indexes(&ring.own, email).map(|(_, index)| index).collect();
+    let found = call.app.node.read(|rows| {
+        let has_code = |index: &&EmailIndex| {
+            let key = |purpose| EmailCode::key_of((purpose, **index));
+            let purposes = [CodePurpose::SignUp, CodePurpose::PasswordReset];
+            purposes.into_iter().any(|purpose| rows.get::<EmailCode>(key(purpose)).is_some())
+        };
+        let with_account = all.iter().find(|index| by_email(rows, **index).is_some());
+        with_account.or_else(|| all.iter().find(has_code)).copied()
+    })?;
+    Ok(found.or_else(|| all.first().copied()).unwrap_or(newest))
+}
+
+/// What a person enters for a new account.
+pub(crate) struct NewAccount<'b> {
+    pub(crate) email: &'b str,
+    pub(crate) password: &'b Password,
+    pub(crate) name: &'b str,
+    pub(crate) phone: &'b str,
+}
+
+impl NewAccount<'_> {
+    /// Checks every field. There is no address only if `fields` says so.
+    pub(crate) fn check(self, call: &Call, fields: &mut Fields) -> (Option<EmailAddress>, Profile) {
+        let email = fields.accept("/email", EmailAddress::parse(self.email));
+        let local = email.as_ref().map_or("", EmailAddress::local);
+        let shop_name = call.app.options.mail.shop_name.as_str();
+        fields.accept("/password", password::check(self.password.as_ref(), &[local, shop_name]));
+        let name = fields.text("/name", self.name, 50, false);
+        (email, Profile { name, phone: phone("/phone", self.phone, fields) })
+    }
+}
+
+/// Checks a password that was typed for an address, with an account or without: both take as long,
+/// are counted the same way, and get the same responses. Returns the hash to store from now on if
+/// the one of the account is outdated. The rows of this node must be current.
+pub(crate) async fn verify_password(
+    call: &Call,
+    (email, device): (EmailIndex, Device),
+    opened: Option<&Opened<'_>>,
+    password: Password,
+) -> Result<Option<Sealed>, Problem> {
+    let (now, slot) = (call.now(), LoginFailures::slot_of(email, device));
+    let failures = call.app.node.read(|rows| rows.get::<LoginFailures>(slot))?;
+    if let Some(until) = failures.and_then(|row| row.wait(now)) {
+        return Err(Problem::new(Code::LoginThrottled).retry_from(until, now));
+    }
+    let hash = opened.map(Opened::password).transpose()?;
+    let verified = call.app.passwords.verify(password, hash).await?;
+    let (Some(opened), true) = (opened, verified.ok) else {
+        let fail = Action::LoginFail(LoginFail { email, device });
+        call.propose_as(Actor::Anyone, &email.0, fail).await?;
+        return Err(Problem::new(Code::LoginRefused));
+    };
+    let rehashed = verified.rehashed.as_ref();
+    Ok(rehashed.map(|hash| opened.key.seal(AccountField::Password, hash.as_bytes())).transpose()?)
+}

@@ -1,0 +1,361 @@
+//! The caller's account and sessions.
+
+use std::sync::Arc;
+
+use firstcome_api_types::address::AddressBody;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::password::Password;
+use firstcome_api_types::session::SessionBody;
+use firstcome_api_types::user::UserBody;
+use firstcome_api_types::waitlist::WaitlistEntryBody;
+use firstcome_api_types::words;
+use firstcome_domain::address::Address;
+use firstcome_domain::command::{PasswordChange, SessionClose, UserErase, UserUpdate};
+use firstcome_domain::session::SessionKind;
+use firstcome_domain::throttle::Device;
+use firstcome_domain::user::User;
+use firstcome_domain::value::{ADDRESSES_MAX, WAITLIST_ENTRIES_MAX, WISHLIST_ITEMS_MAX};
+use firstcome_domain::waitlist::WaitlistEntry;
+use firstcome_domain::wishlist::WishlistItem;
+use firstcome_domain::{Action, SessionId, UserId, View as _};
+use firstcome_secrets::account::{Opened, Profile, seal_profile};
+use firstcome_secrets::seal::DataKey;
+use firstcome_storage::query::{Direction, OrderFilter, ReadView};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::auth::{new_password_hash, seal_password};
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
+use crate::pipeline::call::{Call, PageRequest, Read};
+use crate::problem::{Code, Problem};
+use crate::request::address::open_address;
+use crate::request::fields::{Fields, phone};
+use crate::request::paging::ListName;
+use crate::response::answer::Answer;
+use crate::response::user::user_body;
+use crate::route::account::credentials::verify_password;
+use crate::route::routes::Routes;
+use crate::route::shop::waitlist;
+
+const TAG: &str = "accounts and sessions";
+
+const GET: Spec = Spec {
+    path: "/v1/me",
+    operation: "get_me",
+    tag: TAG,
+    summary: "Returns the caller.",
+    success: Success::One(schema_of::<UserBody>()),
+    ..Spec::GET
+};
+const UPDATE: Spec = Spec {
+    path: "/v1/me",
+    operation: "update_me",
+    tag: TAG,
+    summary: "Changes the caller's name or phone number.",
+    if_match: IfMatch::Accepted,
+    body: Some(schema_of::<ProfileChange>()),
+    success: Success::One(schema_of::<UserBody>()),
+    codes: &[Code::NotFound],
+    ..Spec::PATCH
+};
+const ERASE: Spec = Spec {
+    path: "/v1/me",
+    operation: "erase_me",
+    tag: TAG,
+    summary: "Erases the caller: account, addresses, wishlist, places in line and sessions. The facts of their orders stay, without a name or an address.",
+    if_match: IfMatch::Accepted,
+    codes: &[Code::NotFound, Code::OrdersOpen, Code::LastAdmin],
+    ..Spec::DELETE
+};
+const EXPORT: Spec = Spec {
+    path: "/v1/me/export",
+    operation: "export_me",
+    tag: TAG,
+    summary: "Returns what is kept of the caller: profile, addresses, wishlist, places in line, sessions, and the newest 1,000 orders.",
+    success: Success::One(schema_of::<ExportBody>()),
+    ..Spec::GET
+};
+const PASSWORD: Spec = Spec {
+    path: "/v1/me/password",
+    operation: "change_password",
+    tag: TAG,
+    summary: "Sets a new password, and ends all other sessions.",
+    budget: Budget::Auth,
+    key: KeyRule::Unused,
+    body: Some(schema_of::<PasswordRequest>()),
+    status: 204,
+    success: Success::Empty,
+    codes: &[
+        Code::LoginRefused,
+        Code::LoginThrottled,
+        Code::NotFound,
+        Code::VersionMismatch,
+        Code::AuthBusy,
+    ],
+    ..Spec::POST
+};
+const SESSIONS: Spec = Spec {
+    path: "/v1/me/sessions",
+    operation: "list_sessions",
+    tag: TAG,
+    summary: "Lists the caller's open sessions, newest first by default.",
+    sortable: true,
+    success: Success::List(schema_of::<SessionBody>()),
+    ..Spec::GET
+};
+const END_SESSION: Spec = Spec {
+    path: "/v1/me/sessions/{id}",
+    operation: "end_session",
+    tag: TAG,
+    summary: "Ends one of the caller's sessions, on every node.",
+    if_match: IfMatch::Unused,
+    ..Spec::DELETE
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes
+        .with(&GET, get)
+        .with(&UPDATE, update)
+        .with(&ERASE, erase)
+        .with(&EXPORT, export)
+        .with(&PASSWORD, change_password)
+        .with(&SESSIONS, sessions)
+        .with(&END_SESSION, end_session)
+}
+
+#[derive(Clone, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "phone": "010-1234-5678" }))]
+struct ProfileChange {
+    /// 1 to 50 characters.
+    #[serde(default)]
+    #[schema(min_length = 1, max_length = 50)]
+    name: Option<String>,
+    /// 8 to 20 digits, `+` and `-`.
+    #[serde(default)]
+    #[schema(min_length = 8, max_length = 20)]
+    phone: Option<String>,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct PasswordRequest {
+    #[schema(value_type = String, max_length = 128)]
+    current_password: Password,
+    /// 8 to 128 characters.
+    #[schema(value_type = String, min_length = 8, max_length = 128)]
+    new_password: Password,
+}
+
+async fn get(call: Call) -> Result<Answer, Problem> {
+    let caller = call.caller()?;
+    let Read { value, revision } = call.read(|rows| rows.get::<User>(caller.id)).await?;
+    let unknown = || User { role: caller.role, ..User::unknown(caller.id) };
+    let user = value.unwrap_or_else(|| Arc::new(unknown()));
+    let shown = call.shown(&user_body(&call.app.keys, &user)?, revision)?;
+    Ok(shown.tagged(user.row.version))
+}
+
+/// The caller's current row; 404 without an account.
+async fn current(call: &Call) -> Result<Arc<User>, Problem> {
+    let id: UserId = call.caller()?.id;
+    let Read { value, revision } = call.read_current(|rows| rows.get::<User>(id)).await?;
+    let user = value.filter(|user| user.account.is_some());
+    let none = || Problem::new(Code::NotFound).at(revision).detail("There is no such account.");
+    user.ok_or_else(none)
+}
+
+async fn update(call: Call) -> Result<Answer, Problem> {
+    let if_version = call.if_match_sent()?;
+    let change: ProfileChange = call.json()?;
+    let make = || changed(&call, if_version, change.clone());
+    let reply = call.propose_change(if_version, make).await?;
+    let user = call.decided_user(&reply).await?;
+    Ok(call.wrote(&user_body(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))
+}
+
+/// The command that makes the change to the profile as it is now.
+async fn changed(
+    call: &Call,
+    if_version: Option<u64>,
+    change: ProfileChange,
+) -> Result<Action, Problem> {
+    let user = current(call).await?;
+    let current = user.row.version;
+    if if_version.is_some_and(|seen| seen != current) {
+        return Err(Problem::new(Code::VersionMismatch).member("current_version", current));
+    }
+    let opened = Opened::of(&call.app.keys, &user)?.ok_or_else(|| Problem::new(Code::NotFound))?;
+    let old = opened.profile()?;
+    let mut fields = Fields::default();
+    let name = fields.text("/name", &change.name.unwrap_or(old.name), 50, false);
+    let phone = phone("/phone", &change.phone.unwrap_or(old.phone), &mut fields);
+    fields.finish()?;
+    let profile = seal_profile(&opened.key, &Profile { name, phone })?;
+    Ok(Action::UserUpdate(UserUpdate { if_version: current, profile }))
+}
+
+async fn erase(call: Call) -> Result<Answer, Problem> {
+    let (id, if_version) = (call.caller()?.id, call.if_match_sent()?);
+    let reply = call.propose(Action::UserErase(UserErase { id, if_version })).await?;
+    call.wrote(&(), &reply)
+}
+
+/// What is kept of a person.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Export)]
+struct ExportBody {
+    /// Always `export`.
+    #[schema(example = "export")]
+    object: &'static str,
+    user: UserBody,
+    addresses: Vec<AddressBody>,
+    wishlist: Vec<ExportedWish>,
+    /// Places in line; the newest 100 of those that have ended.
+    waitlist_entries: Vec<WaitlistEntryBody>,
+    sessions: Vec<SessionBody>,
+    /// Newest first.
+    orders: Vec<OrderBody>,
+}
+
+/// What the caller keeps for later.
+#[derive(Serialize, ToSchema)]
+struct ExportedWish {
+    /// `sal_...` or `prd_...`
+    target_id: String,
+    quantity: u32,
+}
+
+/// Orders of an export.
+const EXPORTED_ORDERS_MAX: usize = 1_000;
+/// Sessions of an export: all there can be.
+const SESSIONS_MAX: usize = SessionKind::Login.most() + SessionKind::Issued.most();
+/// Rows that one read takes up.
+const EXPORT_STEP: usize = 100;
+
+async fn export(call: Call) -> Result<Answer, Problem> {
+    let caller = call.caller()?;
+    let (id, down) = (caller.id, Direction::Down);
+    let read = call.read(|rows| {
+        let user = rows.get::<User>(id);
+        let addresses = rows.addresses(id, down, None, ADDRESSES_MAX).items;
+        let wishes = rows.wishlist(id, down, None, WISHLIST_ITEMS_MAX).items;
+        let places = [(false, WAITLIST_ENTRIES_MAX), (true, EXPORT_STEP)].map(|(ended, most)| {
+            let page = rows.waitlist_entries(id, Some(ended), down, None, most);
+            page.items.into_iter().map(|entry| (waitlist::show(rows, &entry), entry))
+        });
+        let places: Vec<_> = places.into_iter().flatten().collect();
+        (user, addresses, wishes, places, rows.sessions(id, down, None, SESSIONS_MAX).items)
+    });
+    let Read { value: (user, addresses, wishes, places, logins), revision } = read.await?;
+    let (keys, now) = (&call.app.keys, call.now());
+    let owner = DataKey::of(keys, user.as_deref())?;
+    let address = |row: &Arc<Address>| {
+        let body = open_address(owner.as_ref(), &row.body, row.id)?;
+        Ok::<_, Problem>(AddressBody::of(row, body))
+    };
+    let place = |(shown, row): (WaitlistEntryBody, Arc<WaitlistEntry>)| {
+        let address = row.address.as_ref();
+        let address = address.map(|sealed| open_address(owner.as_ref(), sealed, row.id));
+        Ok::<_, Problem>(shown.with_address(address.transpose()?))
+    };
+    let open = logins.iter().filter(|session| session.is_open(user.as_deref(), now));
+    let wish = |item: &Arc<WishlistItem>| ExportedWish {
+        target_id: words::pool_text(item.target),
+        quantity: item.quantity,
+    };
+    let body = ExportBody {
+        object: "export",
+        addresses: addresses.iter().map(address).collect::<Result<_, _>>()?,
+        wishlist: wishes.iter().map(wish).collect(),
+        waitlist_entries: places.into_iter().map(place).collect::<Result<_, _>>()?,
+        sessions: open.map(|session| SessionBody::of(session, caller.session)).collect(),
+        orders: exported_orders(&call, id, owner.as_ref()).await?,
+        user: user_body(keys, &user.unwrap_or_else(|| Arc::new(User::unknown(id))))?,
+    };
+    call.shown(&body, revision)
+}
+
+/// The newest orders of the caller, read in steps so that other requests are served in between.
+async fn exported_orders(
+    call: &Call,
+    customer: UserId,
+    owner: Option<&DataKey>,
+) -> Result<Vec<OrderBody>, Problem> {
+    let filter = OrderFilter { customer: Some(customer), ..OrderFilter::default() };
+    let (mut orders, mut after) = (Vec::new(), None);
+    loop {
+        let page = |rows: &ReadView| rows.orders(filter, Direction::Down, after, EXPORT_STEP);
+        let page = call.app.node.read(page)?;
+        for order in &page.items {
+            let address = order.address.as_ref();
+            let address = address.map(|sealed| open_address(owner, sealed, order.id));
+            orders.push(OrderBody::of(order).with_address(address.transpose()?));
+        }
+        after = page.next;
+        if after.is_none() || orders.len() >= EXPORTED_ORDERS_MAX {
+            return Ok(orders);
+        }
+        tokio::task::yield_now().await;
+    }
+}
+
+/// Checks the caller's password, so that a stolen session is not enough.
+pub(crate) async fn require_password(call: &Call, password: Password) -> Result<(), Problem> {
+    let user = current(call).await?;
+    let opened = Opened::of(&call.app.keys, &user)?.ok_or_else(|| Problem::new(Code::NotFound))?;
+    verify(call, password, &opened).await
+}
+
+async fn verify(call: &Call, password: Password, opened: &Opened<'_>) -> Result<(), Problem> {
+    // Only somebody who is logged in gets here.
+    let from = (opened.account.email_index, Device::Known);
+    let verified = verify_password(call, from, Some(opened), password).await;
+    verified.map(drop).map_err(|problem| match problem.code() {
+        Code::LoginRefused => problem.detail("The current password is wrong."),
+        _ => problem,
+    })
+}
+
+async fn change_password(call: Call) -> Result<Answer, Problem> {
+    let PasswordRequest { current_password, new_password } = call.json()?;
+    let user = current(&call).await?;
+    let opened = Opened::of(&call.app.keys, &user)?.ok_or_else(|| Problem::new(Code::NotFound))?;
+    verify(&call, current_password, &opened).await?;
+    let hash = new_password_hash(&call, new_password, "/new_password", &opened).await?;
+    let ask = PasswordChange {
+        password_version: opened.account.password_version,
+        password: seal_password(&opened.key, &hash)?,
+        session: call.caller()?.session,
+    };
+    let reply = call.propose(Action::PasswordChange(ask)).await?;
+    call.wrote(&(), &reply)
+}
+
+async fn sessions(call: Call) -> Result<Answer, Problem> {
+    let user = call.caller()?.id;
+    sessions_of(&call, user).await
+}
+
+/// The open sessions of a user.
+pub(crate) async fn sessions_of(call: &Call, id: UserId) -> Result<Answer, Problem> {
+    let list = ListName::new("sessions").filter("user", Some(&id.to_string()));
+    let PageRequest { list, direction, after, limit } = call.page_of(list, &[])?;
+    let read = call.read(|rows| {
+        let user = rows.get::<User>(id);
+        (rows.sessions(id, direction, after, limit), user)
+    });
+    let Read { value: (page, user), revision } = read.await?;
+    let (now, current) = (call.now(), call.caller()?.session);
+    let open = page.items.iter().filter(|session| session.is_open(user.as_deref(), now));
+    let items: Vec<_> = open.map(|session| SessionBody::of(session, current)).collect();
+    call.page(&list, &items, page.next.as_ref(), revision)
+}
+
+async fn end_session(call: Call) -> Result<Answer, Problem> {
+    let (id, user): (SessionId, _) = (call.id()?, call.caller()?.id);
+    let reply = call.propose(Action::SessionClose(SessionClose { id, user })).await?;
+    call.wrote(&(), &reply)
+}

@@ -1,0 +1,6 @@
+//! Routes for a user's own account: sign-up, login, profile and addresses.
+
+pub(crate) mod address;
+pub(crate) mod auth;
+pub(crate) mod credentials;
+pub(crate) mod me;

@@ -1,0 +1,200 @@
+//! Staff: keys for programs, such as a shop's own server.
+
+use std::net::IpAddr;
+
+use firstcome_api_types::api_key::{ApiKeyBody, NewApiKeyBody};
+use firstcome_api_types::password::Password;
+use firstcome_domain::api_key::{ApiKey, Network};
+use firstcome_domain::command::{ApiKeyCreate, ApiKeyRevoke, Scopes};
+use firstcome_domain::value::NAME_CHARS_MAX;
+use firstcome_domain::{Action, ApiKeyId, Done, Outcome, Permission, View as _};
+use firstcome_secrets::token::api_key;
+use ipnet::IpNet;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
+use crate::pipeline::call::{Call, PageRequest, unexpected};
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::request::paging::ListName;
+use crate::response::answer::Answer;
+use crate::route::account::me::require_password;
+use crate::route::routes::Routes;
+
+const TAG: &str = "staff: API keys";
+
+const CREATE: Spec = Spec {
+    path: "/v1/admin/api-keys",
+    operation: "create_api_key",
+    tag: TAG,
+    summary: "Creates a key for a program. The response is the only one that shows it.",
+    permission: Permission::ApiKeysManage,
+    // It checks a password.
+    budget: Budget::Auth,
+    // A receipt would not have the key.
+    key: KeyRule::Unused,
+    body: Some(schema_of::<ApiKeyRequest>()),
+    success: Success::One(schema_of::<NewApiKeyBody<'_>>()),
+    codes: &[Code::LoginRefused, Code::LoginThrottled, Code::AuthBusy, Code::IdInUse],
+    ..Spec::POST
+};
+const LIST: Spec = Spec {
+    path: "/v1/admin/api-keys",
+    operation: "list_api_keys",
+    tag: TAG,
+    summary: "Lists API keys, newest first by default; expired ones for 30 days.",
+    permission: Permission::ApiKeysManage,
+    budget: Budget::Admin,
+    sortable: true,
+    success: Success::List(schema_of::<ApiKeyBody>()),
+    ..Spec::GET
+};
+const GET: Spec = Spec {
+    path: "/v1/admin/api-keys/{id}",
+    operation: "get_api_key",
+    tag: TAG,
+    summary: "Returns an API key, without its secret.",
+    permission: Permission::ApiKeysManage,
+    budget: Budget::Admin,
+    success: Success::One(schema_of::<ApiKeyBody>()),
+    ..Spec::GET
+};
+const REVOKE: Spec = Spec {
+    path: "/v1/admin/api-keys/{id}",
+    operation: "revoke_api_key",
+    tag: TAG,
+    summary: "Revokes an API key, on every node.",
+    permission: Permission::ApiKeysManage,
+    budget: Budget::Admin,
+    if_match: IfMatch::Unused,
+    ..Spec::DELETE
+};
+
+/// How long a key lasts unless the request says: 90 days.
+const TTL_SECONDS: i64 = 90 * 24 * 60 * 60;
+const TTL_SECONDS_MAX: i64 = 365 * 24 * 60 * 60;
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&CREATE, create).with(&LIST, list).with(&GET, get).with(&REVOKE, revoke)
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({
+    "name": "web", "scopes": ["orders:create"], "current_password": "correct horse battery",
+}))]
+struct ApiKeyRequest {
+    /// What it is for, 1 to 100 characters.
+    #[schema(min_length = 1, max_length = 100, example = "web")]
+    name: String,
+    /// Permissions of staff that it may use. No key may have `users:manage`, `apikeys:manage` or
+    /// `keys:rotate`.
+    #[schema(min_items = 1, example = json!(["orders:create", "tokens:issue"]))]
+    scopes: Vec<String>,
+    /// Addresses and networks from which it may be used, 32 at most; from anywhere unless sent.
+    #[serde(default)]
+    #[schema(max_items = 32, example = json!(["203.0.113.0/24"]))]
+    networks: Vec<String>,
+    /// The user whose permissions it uses; the caller unless sent.
+    #[serde(default)]
+    owner_id: Option<String>,
+    /// 1 to 31536000, which is 365 days; 90 days unless sent.
+    #[serde(default)]
+    #[schema(minimum = 1, maximum = 31_536_000)]
+    ttl_seconds: Option<i64>,
+    /// The caller's password; required unless the token is one of `firstcome token`.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    current_password: Option<Password>,
+}
+
+async fn create(call: Call) -> Result<Answer, Problem> {
+    let body: ApiKeyRequest = call.json()?;
+    let caller = call.caller()?;
+    let mut fields = Fields::default();
+    let name = fields.text("/name", &body.name, NAME_CHARS_MAX, false);
+    let scopes = scopes(&body.scopes, &mut fields);
+    let networks = networks(&body.networks, &mut fields);
+    let owner = body.owner_id.map_or(Some(caller.id), |id| id.parse().ok());
+    fields.check(owner.is_some(), "/owner_id", "invalid", "must be a usr_... id");
+    let ttl_seconds = body.ttl_seconds.unwrap_or(TTL_SECONDS);
+    let in_range = (1..=TTL_SECONDS_MAX).contains(&ttl_seconds);
+    fields.check(in_range, "/ttl_seconds", "out_of_range", "must be 1 to 31536000");
+    let is_user = caller.session.is_some();
+    let has_password = !is_user || body.current_password.is_some();
+    fields.check(has_password, "/current_password", "required", "must be your password");
+    fields.finish()?;
+    if let Some(password) = body.current_password.filter(|_| is_user) {
+        require_password(&call, password).await?;
+    }
+    let id = ApiKeyId::new(Uuid::now_v7().as_u128());
+    let (text, claim) = api_key::draw(id).map_err(|_| Problem::new(Code::Internal))?;
+    let ask = ApiKeyCreate {
+        id,
+        owner: owner.unwrap_or(caller.id),
+        name,
+        secret: claim.secret,
+        scopes,
+        networks,
+        life_ms: ttl_seconds.saturating_mul(1_000),
+    };
+    let reply = call.propose(Action::ApiKeyCreate(ask)).await?;
+    let Outcome::Done(Done::ApiKey(key)) = &reply.outcome else { return Err(unexpected(&reply)) };
+    let body = NewApiKeyBody { api_key: ApiKeyBody::of(key), key: text.as_str().into() };
+    Ok(call.wrote(&body, &reply)?.located(format!("{}/{id}", LIST.path)))
+}
+
+fn scopes(names: &[String], fields: &mut Fields) -> Scopes {
+    fields.check(!names.is_empty(), "/scopes", "required", "must have at least one permission");
+    let mut scopes = Scopes::default();
+    for (at, name) in names.iter().enumerate() {
+        let mut known = Permission::ALL.iter().copied().filter(|known| known.is_scope());
+        if let Some(scope) = known.find(|known| known.as_str() == name) {
+            scopes = scopes.with(scope);
+        } else {
+            let detail = "is no permission that an API key may have; see docs/permissions.md";
+            fields.wrong(format!("/scopes/{at}"), "invalid", detail);
+        }
+    }
+    scopes
+}
+
+/// Networks such as `203.0.113.0/24`, and single addresses.
+fn networks(texts: &[String], fields: &mut Fields) -> Vec<Network> {
+    let mut networks = Vec::new();
+    for (at, text) in texts.iter().enumerate() {
+        let network = text.parse().map(|net: IpNet| net.trunc());
+        if let Ok(net) = network.or_else(|_| text.parse::<IpAddr>().map(IpNet::from)) {
+            networks.push(Network { address: net.addr(), prefix: net.prefix_len() });
+        } else {
+            let detail = "must be an IP address or a network such as 203.0.113.0/24";
+            fields.wrong(format!("/networks/{at}"), "invalid", detail);
+        }
+    }
+    networks
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let PageRequest { list, direction, after, limit } =
+        call.page_of(ListName::new("api_keys"), &[])?;
+    let read = call.read(|rows| rows.api_keys(direction, after, limit)).await?;
+    let items: Vec<_> = read.value.items.iter().map(|key| ApiKeyBody::of(key)).collect();
+    call.page(&list, &items, read.value.next.as_ref(), read.revision)
+}
+
+async fn get(call: Call) -> Result<Answer, Problem> {
+    let id: ApiKeyId = call.id()?;
+    let read = call.read(|rows| rows.get::<ApiKey>(id)).await?;
+    let key = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
+    call.shown(&ApiKeyBody::of(&key), read.revision)
+}
+
+async fn revoke(call: Call) -> Result<Answer, Problem> {
+    let id = call.id()?;
+    let reply = call.propose(Action::ApiKeyRevoke(ApiKeyRevoke { id })).await?;
+    call.wrote(&(), &reply)
+}

@@ -1,0 +1,245 @@
+//! Staff: personal data with a reason, and the log of what staff did.
+
+use std::sync::Arc;
+
+use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::rfc3339;
+use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::command::{OrderReveal, UserReveal};
+use firstcome_domain::order::Order;
+use firstcome_domain::user::{User, UserStatus};
+use firstcome_domain::value::Sealed;
+use firstcome_domain::{Action, Done, OrderId, Outcome, Permission, UserId, View as _};
+use firstcome_raft::Executed;
+use firstcome_secrets::account::Opened;
+use firstcome_secrets::seal::{DataKey, open_reason, seal_reason};
+use firstcome_services::order_archive;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::pipeline::call::{Call, PageRequest, Read, unexpected};
+use crate::problem::Problem;
+use crate::request::address::open_address;
+use crate::request::fields::Fields;
+use crate::request::paging::ListName;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+
+/// The longest reason.
+pub(crate) const REASON_CHARS_MAX: usize = 200;
+
+const REVEAL_ORDER: Spec = Spec {
+    path: "/v1/admin/orders/{id}/reveals",
+    operation: "reveal_order",
+    tag: "staff: orders",
+    summary: "Shows the delivery address of an order. Who asks, and why, goes into the audit log.",
+    // A key would answer a repeat from its receipt, and the audit log would not have it.
+    key: KeyRule::Unused,
+    permission: Permission::PiiReveal,
+    budget: Budget::Admin,
+    body: Some(schema_of::<RevealRequest>()),
+    success: Success::One(schema_of::<OrderRevealBody>()),
+    ..Spec::POST
+};
+const REVEAL_USER: Spec = Spec {
+    path: "/v1/admin/users/{id}/reveals",
+    operation: "reveal_user",
+    tag: "staff: users",
+    summary: "Shows a user's address, name and phone number. Who asks, and why, goes into the audit log.",
+    // A key would answer a repeat from its receipt, and the audit log would not have it.
+    key: KeyRule::Unused,
+    permission: Permission::PiiReveal,
+    budget: Budget::Admin,
+    body: Some(schema_of::<RevealRequest>()),
+    success: Success::One(schema_of::<UserRevealBody>()),
+    ..Spec::POST
+};
+const LIST: Spec = Spec {
+    path: "/v1/admin/audit-log",
+    operation: "list_audit_log",
+    tag: "staff: audit",
+    summary: "Lists what staff did, newest first by default. Each entry has the hash of the one before.",
+    permission: Permission::AuditRead,
+    budget: Budget::Admin,
+    sortable: true,
+    success: Success::List(schema_of::<AuditEntryBody>()),
+    ..Spec::GET
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&REVEAL_ORDER, reveal_order).with(&REVEAL_USER, reveal_user).with(&LIST, list)
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct RevealRequest {
+    /// 1 to 200 characters.
+    #[schema(min_length = 1, max_length = 200)]
+    reason: String,
+}
+
+/// The personal data of an order.
+#[derive(Serialize, ToSchema)]
+#[schema(as = OrderReveal)]
+struct OrderRevealBody {
+    /// Always `order_reveal`.
+    #[schema(example = "order_reveal")]
+    object: &'static str,
+    order_id: String,
+    customer_id: String,
+    /// `null` if nothing is shipped, or the customer was erased.
+    address: Option<DeliveryAddress>,
+}
+
+/// The personal data of a user; `null` without an account.
+#[derive(Serialize, ToSchema)]
+#[schema(as = UserReveal)]
+struct UserRevealBody {
+    /// Always `user_reveal`.
+    #[schema(example = "user_reveal")]
+    object: &'static str,
+    user_id: String,
+    email: Option<String>,
+    name: Option<String>,
+    phone: Option<String>,
+}
+
+/// What one command of staff did.
+#[derive(Serialize, ToSchema)]
+#[schema(as = AuditEntry)]
+struct AuditEntryBody {
+    /// Always `audit_entry`.
+    #[schema(example = "audit_entry")]
+    object: &'static str,
+    /// Counts up from 1 without gaps.
+    seq: u64,
+    /// The log entry that decided it.
+    revision: u64,
+    #[schema(format = DateTime)]
+    at: String,
+    /// `usr_...`; all zeros for a change of members that the nodes made by themselves.
+    actor_id: String,
+    /// `key_...`, if a program did it for them with an API key.
+    api_key_id: Option<String>,
+    /// The name of the command.
+    #[schema(example = "OrderShip")]
+    action: String,
+    /// The id of what it was done to, or a word for it.
+    target: String,
+    /// Why, where staff have to say.
+    reason: Option<String>,
+    /// The reason as the hash covers it, in hex.
+    reason_sealed: Option<String>,
+    /// SHA-256 of the entry before, in hex.
+    previous: String,
+    /// SHA-256 over `previous` and this entry, in hex; docs/operations/accounts.md says how.
+    hash: String,
+}
+
+impl AuditEntryBody {
+    fn of(call: &Call, entry: &AuditEntry) -> Self {
+        let reason = entry.reason.as_ref();
+        Self {
+            object: "audit_entry",
+            seq: entry.seq,
+            revision: entry.stamp.revision.get(),
+            at: rfc3339::format(entry.stamp.now),
+            actor_id: entry.actor.to_string(),
+            api_key_id: entry.api_key.map(|key| key.to_string()),
+            action: entry.action.clone(),
+            target: entry.target.clone(),
+            reason: reason.and_then(|it| open_reason(&call.app.keys, &entry.target, it)),
+            reason_sealed: reason.map(|reason| hex::encode(&reason.0)),
+            previous: hex::encode(entry.previous),
+            hash: hex::encode(entry.hash),
+        }
+    }
+}
+
+/// The reason in a request, sealed for its target.
+fn reason(call: &Call, target: &str) -> Result<Sealed, Problem> {
+    let RevealRequest { reason } = call.json()?;
+    sealed_reason(call, target, &reason, Fields::default())
+}
+
+/// A reason, checked together with other fields, and sealed for its target.
+pub(crate) fn sealed_reason(
+    call: &Call,
+    target: &str,
+    reason: &str,
+    mut fields: Fields,
+) -> Result<Sealed, Problem> {
+    let reason = fields.text("/reason", reason, REASON_CHARS_MAX, false);
+    fields.finish()?;
+    Ok(seal_reason(&call.app.keys, target, &reason)?)
+}
+
+async fn reveal_order(call: Call) -> Result<Answer, Problem> {
+    let id: OrderId = call.id()?;
+    let reason = reason(&call, &id.to_string())?;
+    let reply = call.propose(Action::OrderReveal(OrderReveal { id, reason })).await?;
+    let order = if let Outcome::Done(Done::Order(order)) = &reply.outcome {
+        Arc::clone(order)
+    } else {
+        let archived = async {
+            call.app.node.linearize().await?;
+            order_archive::read_order(&call.app.node, id).await
+        };
+        let archived =
+            archived.await.map_err(|error| Problem::from(error).executed(Executed::Maybe));
+        archived?.ok_or_else(|| unexpected(&reply))?.0
+    };
+    // The key of the customer, or that they were erased, may not have reached this node yet.
+    let customer = call.read_current(|rows| rows.get::<User>(order.customer)).await;
+    let customer = customer.map_err(|problem| problem.executed(Executed::Maybe))?.value;
+    let body = OrderRevealBody {
+        object: "order_reveal",
+        order_id: order.id.to_string(),
+        customer_id: order.customer.to_string(),
+        address: address_of(&call, &order, customer.as_deref())?,
+    };
+    call.wrote(&body, &reply)
+}
+
+/// The delivery address of an order; none if nothing is shipped, or the customer was erased.
+pub(crate) fn address_of(
+    call: &Call,
+    order: &Order,
+    customer: Option<&User>,
+) -> Result<Option<DeliveryAddress>, Problem> {
+    let is_erased = customer.is_some_and(|user| user.status == UserStatus::Erased);
+    let owner = DataKey::of(&call.app.keys, customer)?;
+    let sealed = order.address.as_ref().filter(|_| !is_erased);
+    sealed.map(|sealed| open_address(owner.as_ref(), sealed, order.id)).transpose()
+}
+
+async fn reveal_user(call: Call) -> Result<Answer, Problem> {
+    let id: UserId = call.id()?;
+    let reason = reason(&call, &id.to_string())?;
+    let reply = call.propose(Action::UserReveal(UserReveal { id, reason })).await?;
+    let user = call.decided_user(&reply).await?;
+    let opened = Opened::of(&call.app.keys, &user)?;
+    let email = opened.as_ref().map(Opened::email).transpose()?;
+    let profile = opened.as_ref().map(Opened::profile).transpose()?;
+    let (name, phone) = profile.map(|profile| (profile.name, profile.phone)).unzip();
+    let body = UserRevealBody {
+        object: "user_reveal",
+        user_id: user.id.to_string(),
+        email: email.map(|email| email.as_str().to_owned()),
+        name,
+        phone,
+    };
+    call.wrote(&body, &reply)
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let PageRequest { list, direction, after, limit } =
+        call.page_of(ListName::new("audit_log"), &[])?;
+    let Read { value: page, revision } =
+        call.read(|rows| rows.audit(direction, after, limit)).await?;
+    let items: Vec<_> = page.items.iter().map(|entry| AuditEntryBody::of(&call, entry)).collect();
+    call.page(&list, &items, page.next.as_ref(), revision)
+}

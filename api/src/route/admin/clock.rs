@@ -1,0 +1,76 @@
+//! Admins of a test cluster: moving log time.
+
+use std::time::Duration;
+
+use firstcome_domain::command::ClockAdvance;
+use firstcome_domain::{Action, Permission, View};
+use serde::Deserialize;
+use tokio::time::Instant;
+use utoipa::ToSchema;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+use crate::route::shop::catalogue::TimeBody;
+
+const ADVANCE: Spec = Spec {
+    path: "/v1/admin/test-clock/advances",
+    operation: "advance_test_clock",
+    tag: "staff: settings",
+    summary: "Moves log time forward, on nodes that were started with --test-clock.",
+    permission: Permission::ClusterAdmin,
+    budget: Budget::Admin,
+    body: Some(schema_of::<Advance>()),
+    success: Success::One(schema_of::<TimeBody>()),
+    codes: &[Code::TestClockOff],
+    ..Spec::POST
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&ADVANCE, advance)
+}
+
+/// How far.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Advance {
+    /// Log time never goes back.
+    #[schema(minimum = 1, maximum = 315_360_000)]
+    seconds: i64,
+}
+
+/// How long to wait for what has become due.
+const PATIENCE: Duration = Duration::from_secs(5);
+const PAUSE: Duration = Duration::from_millis(5);
+
+/// The longest step: ten years.
+const SECONDS_MAX: i64 = 315_360_000;
+
+async fn advance(call: Call) -> Result<Answer, Problem> {
+    if !call.app.options.test_clock {
+        return Err(Problem::new(Code::TestClockOff));
+    }
+    let Advance { seconds } = call.json()?;
+    let mut fields = Fields::default();
+    let is_fine = (1..=SECONDS_MAX).contains(&seconds);
+    fields.check(is_fine, "/seconds", "out_of_range", "must be 1 to 315360000");
+    fields.finish()?;
+    let by_ms = seconds.saturating_mul(1_000);
+    let wanted = call.now().plus(by_ms);
+    let reply = call.propose(Action::ClockAdvance(ClockAdvance { by_ms })).await?;
+    // Respond when everything that became due is done, so that the next request sees it.
+    let is_pending = || {
+        let next_due = call.app.node.read(View::next_due)?;
+        Ok::<_, Problem>(call.now() < wanted || next_due.is_some_and(|at| at <= wanted))
+    };
+    let deadline = Instant::now() + PATIENCE;
+    while is_pending()? && Instant::now() < deadline {
+        tokio::time::sleep(PAUSE).await;
+    }
+    call.wrote(&TimeBody::of(&call, reply.decided.revision), &reply)
+}

@@ -1,0 +1,205 @@
+//! Staff: the numbered events.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api_types::event::{EventBody, event_position};
+use firstcome_domain::Permission;
+use firstcome_domain::event::EventPosition;
+use firstcome_domain::id::OrderId;
+use firstcome_domain::value::Revision;
+use firstcome_storage::query::{Page, ReadView};
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::{Call, PageRequest};
+use crate::pipeline::identity;
+use crate::problem::{Code, Problem};
+use crate::request::paging::ListName;
+use crate::request::query::wrong;
+use crate::response::answer::Answer;
+use crate::response::stream;
+use crate::route::routes::Routes;
+
+const LIST: Spec = Spec {
+    path: "/v1/admin/events",
+    operation: "list_events",
+    tag: "staff: records",
+    summary: "Lists events in log order, without gaps. With `Accept: text/event-stream`, streams them as they happen: behind `Last-Event-ID` or `after`, or from now on.",
+    permission: Permission::EventsRead,
+    budget: Budget::Admin,
+    query: &[
+        parameter(
+            "after",
+            Form::Pattern("^[0-9]{1,19}(:[0-9]{1,9})?$"),
+            "`REVISION:OFFSET` of the last event you read, or `REVISION` for all of its events.",
+        ),
+        parameter(
+            "order_id",
+            Form::Id("order"),
+            "Only events of this order; not for streams. A page may be empty and still have a next one.",
+        ),
+    ],
+    success: Success::List(schema_of::<EventBody>()),
+    codes: &[Code::CursorExpired],
+    ..Spec::GET
+};
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&LIST, list)
+}
+
+fn place(text: &str) -> Result<EventPosition, Problem> {
+    event_position(text)
+        .ok_or_else(|| wrong("after", "invalid", "must be REVISION:OFFSET, such as 918273:0"))
+}
+
+/// Events behind a position.
+struct Unread {
+    items: Vec<(EventPosition, EventBody)>,
+    /// Where to go on, if there may be more.
+    next: Option<EventPosition>,
+    /// The newest revision whose events are gone.
+    removed_until: Revision,
+}
+
+fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> Unread {
+    // A row holds the events of one log entry, at least one. One row more tells whether there
+    // is a next page, and the first may have been read to its end already.
+    let from = after.map_or(Revision::new(0), |after| after.revision);
+    let Page { items: rows, next: unread_from } = view.events(from, limit + 2);
+    let all = rows.iter().flat_map(|row| {
+        let revision = row.stamp.revision;
+        EventBody::all(row, view)
+            .map(move |(offset, body)| (EventPosition { revision, offset }, body))
+    });
+    let unread = all.filter(|(place, _)| {
+        after.is_none_or(|after| (place.revision, place.offset) > (after.revision, after.offset))
+    });
+    let mut items: Vec<_> = unread.take(limit + 1).collect();
+    let more = items.len() > limit;
+    items.truncate(limit);
+    // Entries without events may lie between: then the page is short, and the list goes on.
+    let skipped = unread_from.map(|revision| {
+        let revision = Revision::new(revision.get().saturating_sub(1));
+        EventPosition::end_of(revision)
+    });
+    let next = if more { items.last().map(|(place, _)| *place) } else { skipped };
+    Unread { items, next, removed_until: view.events_removed_until() }
+}
+
+/// Events that one request looks through for those of an order.
+const SEARCHED_MAX: usize = 2000;
+
+fn unread_of(
+    order: OrderId,
+    view: &ReadView,
+    after: Option<EventPosition>,
+    limit: usize,
+) -> Unread {
+    let (mut found, order) = (unread(view, after, SEARCHED_MAX), order.to_string());
+    found.items.retain(|(_, event)| event.is_about(&order));
+    if found.items.len() > limit {
+        found.items.truncate(limit);
+        found.next = found.items.last().map(|(place, _)| *place);
+    }
+    found
+}
+
+/// Events that retention has removed cannot be read any more.
+fn require_kept(after: Option<EventPosition>, unread: &Unread) -> Result<(), Problem> {
+    let removed_until = unread.removed_until;
+    if after.is_some_and(|after| after.revision < removed_until) {
+        return Err(Problem::new(Code::CursorExpired).member("removed_until", removed_until.get()));
+    }
+    Ok(())
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let PageRequest { list, after: cursor, limit, .. } =
+        call.page_of(ListName::new("events"), &["after", "order_id"])?;
+    // A cursor was made for this `after`, and is already behind it.
+    let after = match (cursor, call.query.get("after")) {
+        (None, Some(text)) => Some(place(text)?),
+        (cursor, _) => cursor,
+    };
+    let order: Option<OrderId> = call.query.typed("order_id", "the ID of an order")?;
+    if call.wants_stream() {
+        if order.is_some() {
+            return Err(wrong("order_id", "invalid", "cannot be used with a stream"));
+        }
+        return follow(&call, after).await;
+    }
+    let read = call
+        .read(|view| match order {
+            Some(order) => unread_of(order, view, after, limit),
+            None => unread(view, after, limit),
+        })
+        .await?;
+    require_kept(after, &read.value).map_err(|problem| problem.at(read.revision))?;
+    let Unread { items, next, .. } = read.value;
+    let items: Vec<_> = items.into_iter().map(|(_, body)| body).collect();
+    call.page(&list, &items, next.as_ref(), read.revision)
+}
+
+/// Events that are sent at once at most.
+const BATCH: usize = 100;
+/// What happens within this time is sent together.
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// Sends events as they happen: those behind the last one that the client got, or behind `after`, or
+/// from now on.
+async fn follow(call: &Call, after: Option<EventPosition>) -> Result<Answer, Problem> {
+    let after = match call.last_event_id() {
+        Some(last) => Some(place(last)?),
+        None => after,
+    };
+    let read = call.read(|view| unread(view, after, 0)).await?;
+    require_kept(after, &read.value).map_err(|problem| problem.at(read.revision))?;
+    let now = EventPosition::end_of(read.revision);
+    let caller = call.caller()?;
+    let place = call.app.streams.enter(Some(caller), call.address)?;
+    let state = (Arc::clone(&call.app), after.unwrap_or(now));
+    let route = call.route;
+    let body = stream::body(place, state, move |(app, mut after)| async move {
+        loop {
+            // A session that ends, or another role, ends the stream as well.
+            identity::permitted(route, identity::again(&app, caller).ok()?).ok()?;
+            let unread = app.node.read(|view| unread(view, Some(after), BATCH)).ok()?;
+            require_kept(Some(after), &unread).ok()?;
+            if let Some((last, _)) = unread.items.last() {
+                after = *last;
+                let texts = unread.items.iter().map(|(place, body)| {
+                    let id = format!("{}:{}", place.revision.get(), place.offset);
+                    stream::event(&id, &body.r#type, body)
+                });
+                return Some((texts.collect::<String>(), (app, after)));
+            }
+            if let Some(next) = unread.next {
+                after = next;
+                continue;
+            }
+            let next = Revision::new(app.node.applied().revision.get().saturating_add(1));
+            if app.node.wait_applied(next, stream::HEARTBEAT).await.is_err() {
+                return Some((stream::heartbeat(), (app, after)));
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    });
+    Ok(Answer::stream(route, stream::MEDIA, body))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn event_positions_are_revision_and_offset() {
+        let read = |text| place(text).map(|place| (place.revision.get(), place.offset)).ok();
+        assert_eq!(read("7:3"), Some((7, 3)));
+        assert_eq!(read("7"), Some((7, u32::MAX)));
+        for bad in ["", ":", "7:", "a:1", "-1:0", "7:3:1"] {
+            assert_eq!(read(bad), None, "{bad}");
+        }
+    }
+}

@@ -1,0 +1,356 @@
+//! Staff: orders, products and the ledger as CSV files.
+//!
+//! A file is written page by page while the client reads it, so its size takes no memory. It has the rows
+//! that were there when it was asked for, each as it is when its turn comes.
+
+use std::borrow::Cow;
+use std::io;
+
+use axum::body::Body;
+use bytes::Bytes;
+use firstcome_api_types::product::status_word;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::words::{account_word, actor_text, pool_text};
+use firstcome_domain::command::AddressExport;
+use firstcome_domain::kernel::currency::show_price;
+use firstcome_domain::order::{Order, Status};
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::user::User;
+use firstcome_domain::{Action, Permission, Revision, View as _};
+use firstcome_secrets::seal::seal_reason;
+use firstcome_storage::query::{Direction, OrderFilter, OrderPlace};
+use futures_util::stream;
+
+use super::audit::{REASON_CHARS_MAX, address_of};
+use super::ledger;
+use super::order::{FILTERS, filter_of};
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, Parameter, Spec, Success, parameter};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::request::sheet;
+use crate::request::sheet::Sheet;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+use crate::route::shop::catalogue::pool_of;
+use crate::route::shop::order::current;
+
+/// Rows that are read at a time.
+const PAGE_ROWS: usize = 200;
+
+const ADDRESSES: Parameter = parameter(
+    "addresses",
+    Form::Flag,
+    "`true` adds the delivery addresses; needs `pii:reveal` and a `reason`.",
+);
+const REASON: Parameter = parameter(
+    "reason",
+    Form::Text,
+    "Why you need the addresses, for the audit log: 1 to 200 characters.",
+);
+const ORDER_QUERY: [Parameter; FILTERS.len() + 2] = {
+    let mut all = [ADDRESSES; FILTERS.len() + 2];
+    let mut place = 0;
+    while place < FILTERS.len() {
+        all[place] = FILTERS[place];
+        place += 1;
+    }
+    all[place] = REASON;
+    all
+};
+
+const EXPORT: Spec = Spec {
+    tag: "staff: files",
+    permission: Permission::ExportRun,
+    budget: Budget::Admin,
+    success: Success::Media(sheet::MEDIA),
+    ..Spec::GET
+};
+const ORDERS: Spec = Spec {
+    path: "/v1/admin/exports/orders",
+    operation: "export_orders",
+    summary: "Returns orders as a CSV file, oldest first, with a line for each line of an order. Paid orders with addresses, the list for labels, leave out those whose payment is under review.",
+    query: &ORDER_QUERY,
+    ..EXPORT
+};
+const PRODUCTS: Spec = Spec {
+    path: "/v1/admin/exports/products",
+    operation: "export_products",
+    summary: "Returns all products with their general stock as a CSV file, oldest first.",
+    ..EXPORT
+};
+const LEDGER: Spec = Spec {
+    path: "/v1/admin/exports/ledger",
+    operation: "export_ledger",
+    summary: "Returns all stock movements as a CSV file, oldest first.",
+    ..EXPORT
+};
+
+const ORDER_COLUMNS: [&str; 14] = [
+    "order_id",
+    "status",
+    "placed_at",
+    "ticket",
+    "customer_id",
+    "product_id",
+    "sale_id",
+    "name",
+    "quantity",
+    "unit_price",
+    "order_total",
+    "payment_id",
+    "tracking_no",
+    "entered_at",
+];
+const ADDRESS_COLUMNS: [&str; 8] =
+    ["recipient", "phone", "country", "postcode", "region", "city", "line1", "line2"];
+const PRODUCT_COLUMNS: [&str; 13] = [
+    "product_id",
+    "name",
+    "price",
+    "status",
+    "available",
+    "held",
+    "sold",
+    "scrapped",
+    "no_shipping",
+    "waitlist",
+    "description",
+    "image_url",
+    "created_at",
+];
+const LEDGER_COLUMNS: [&str; 12] = [
+    "revision",
+    "offset",
+    "decided_at",
+    "pool",
+    "from",
+    "to",
+    "quantity",
+    "reason",
+    "order_id",
+    "peer",
+    "actor",
+    "note",
+];
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&ORDERS, orders).with(&PRODUCTS, products).with(&LEDGER, ledger)
+}
+
+/// A file: `page` adds the rows behind a place, up to a revision, and says where to go on.
+async fn file<P: Send + 'static>(
+    call: Call,
+    columns: Vec<&'static str>,
+    mut page: impl FnMut(&Call, Revision, Option<P>, &mut Sheet) -> io::Result<Option<P>>
+    + Send
+    + 'static,
+) -> Result<Answer, Problem> {
+    let until = call.read(|_| ()).await?.revision;
+    let place = call.app.streams.enter(call.caller, call.address)?;
+    let route = call.route;
+    let mut head = Some(columns);
+    let parts = stream::try_unfold((call, place, Some(None)), move |(call, place, next)| {
+        let step = || {
+            let Some(after) = next else { return Ok(None) };
+            let mut sheet = Sheet::new();
+            if let Some(columns) = head.take() {
+                sheet.line(columns.into_iter().map(Cow::Borrowed))?;
+            }
+            let next = page(&call, until, after, &mut sheet)?;
+            let part = Bytes::from(sheet.into_bytes()?);
+            Ok(Some((part, (call, place, next.map(Some)))))
+        };
+        // An error ends the response before its end, so that nobody takes a part for the whole.
+        std::future::ready(step().inspect_err(|error: &io::Error| {
+            tracing::error!(%error, "an export was cut off");
+        }))
+    });
+    Ok(Answer::stream(route, sheet::MEDIA, Body::from_stream(parts)).at(until))
+}
+
+/// The response has begun, so an error can only end it.
+fn cut_off(problem: &Problem) -> io::Error {
+    io::Error::other(problem.code().as_str())
+}
+
+fn text(value: &impl ToString) -> Cow<'static, str> {
+    Cow::Owned(value.to_string())
+}
+
+fn optional(value: Option<impl ToString>) -> Cow<'static, str> {
+    value.map_or(Cow::Borrowed(""), |value| text(&value))
+}
+
+async fn orders(call: Call) -> Result<Answer, Problem> {
+    let filter = filter_of(&call)?;
+    let with_addresses = call.query.word("addresses", &[("true", true), ("false", false)])?;
+    let with_addresses = with_addresses.unwrap_or_default();
+    // What is on this list gets shipped, so it leaves out orders whose payment is under review.
+    let is_for_labels = with_addresses && filter.status == Some(Status::Paid);
+    let mut columns = ORDER_COLUMNS.to_vec();
+    if with_addresses {
+        note_addresses(&call, filter).await?;
+        columns.extend(ADDRESS_COLUMNS);
+    }
+    file(call, columns, move |call, until, after: Option<OrderPlace>, sheet| {
+        let read = call.read_applied(|view| {
+            let page = view.orders(filter, Direction::Up, after, PAGE_ROWS);
+            let orders = page.items.iter().filter(|order| order.ticket.revision <= until);
+            let orders =
+                orders.filter(|order| !is_for_labels || order.payment.extra.review.is_none());
+            let orders = orders.map(|order| {
+                let customer = with_addresses.then(|| view.get::<User>(order.customer)).flatten();
+                (current(view, order), customer)
+            });
+            (orders.collect::<Vec<_>>(), page.next)
+        });
+        let (orders, next) = read.map_err(|problem| cut_off(&problem))?.value;
+        for (order, customer) in orders {
+            let address = if with_addresses {
+                address_cells(call, &order, customer.as_deref())
+                    .map_err(|problem| cut_off(&problem))?
+            } else {
+                Vec::new()
+            };
+            for cells in order_cells(&order) {
+                sheet.line(cells.into_iter().chain(address.iter().cloned()))?;
+            }
+        }
+        Ok(next.filter(|next| next.ticket <= until))
+    })
+    .await
+}
+
+/// Enters into the audit log who takes the addresses of which orders, and why.
+async fn note_addresses(call: &Call, filter: OrderFilter) -> Result<(), Problem> {
+    if !call.caller()?.may(Permission::PiiReveal) {
+        let detail = "Addresses need the permission pii:reveal.";
+        return Err(Problem::new(Code::PermissionDenied).detail(detail));
+    }
+    // A customer by the id alone: how the shop calls them is personal data.
+    let customer = filter.customer.map(|id| ("customer_id", id.to_string()));
+    let named =
+        ["status", "sale_id", "product_id", "ticket_after", "placed_after", "placed_before"];
+    let named = named.into_iter().filter_map(|name| Some((name, call.query.get(name)?.to_owned())));
+    let filters: Vec<_> =
+        named.chain(customer).map(|(name, value)| format!("{name}={value}")).collect();
+    let orders = if filters.is_empty() {
+        "addresses of all orders".to_owned()
+    } else {
+        format!("addresses of orders {}", filters.join(" "))
+    };
+    let mut fields = Fields::default();
+    let reason = call.query.get("reason").unwrap_or_default();
+    let reason = fields.text("/query/reason", reason, REASON_CHARS_MAX, false);
+    fields.finish()?;
+    let reason = seal_reason(&call.app.keys, &orders, &reason)?;
+    let export = AddressExport { orders, reason };
+    call.propose(Action::AddressExport(export)).await.map(drop)
+}
+
+fn order_cells(order: &Order) -> impl Iterator<Item = [Cow<'static, str>; ORDER_COLUMNS.len()]> {
+    let price = |amount| text(&show_price(amount, order.currency.as_str()));
+    order.lines.iter().map(move |line| {
+        let sale = match line.pool {
+            PoolId::Product(_) => None,
+            PoolId::Sale(id) => Some(id),
+        };
+        [
+            text(&order.id),
+            order.status.as_str().into(),
+            text(&rfc3339::format(order.ticket.now)),
+            text(&order.ticket.revision),
+            text(&order.customer),
+            text(&line.product),
+            optional(sale),
+            text(&line.name),
+            text(&line.quantity),
+            price(line.unit_price.amount),
+            price(order.total),
+            text(&order.payment_id()),
+            optional(order.tracking_no.as_ref()),
+            text(&rfc3339::format(order.entered_at)),
+        ]
+    })
+}
+
+fn address_cells(
+    call: &Call,
+    order: &Order,
+    customer: Option<&User>,
+) -> Result<Vec<Cow<'static, str>>, Problem> {
+    let Some(address) = address_of(call, order, customer)? else {
+        return Ok(vec![Cow::Borrowed(""); ADDRESS_COLUMNS.len()]);
+    };
+    Ok(vec![
+        text(&address.recipient),
+        text(&address.phone),
+        optional(address.country),
+        optional(address.postcode),
+        optional(address.region),
+        optional(address.city),
+        text(&address.line1),
+        optional(address.line2),
+    ])
+}
+
+async fn products(call: Call) -> Result<Answer, Problem> {
+    file(call, PRODUCT_COLUMNS.to_vec(), |call, until, after, sheet| {
+        let read = call.read_applied(|view| {
+            let page = view.products(false, None, Direction::Up, after, PAGE_ROWS, |_| true);
+            let products = page.items.into_iter();
+            let products = products.filter(|product| product.row.created.revision <= until);
+            let products =
+                products.map(|product| (pool_of(view, PoolId::Product(product.id)), product));
+            (products.collect::<Vec<_>>(), page.next)
+        });
+        let (products, next) = read.map_err(|problem| cut_off(&problem))?.value;
+        for (pool, product) in products {
+            sheet.line([
+                text(&product.id),
+                text(&product.name),
+                text(&show_price(product.price.amount, product.price.currency.as_str())),
+                status_word(product.discontinued, &pool).into(),
+                text(&pool.accounts.available),
+                text(&pool.accounts.held),
+                text(&pool.accounts.sold),
+                text(&pool.accounts.scrapped),
+                text(&product.no_shipping),
+                text(&product.waitlist),
+                optional(product.description.as_ref()),
+                optional(product.image_url.as_ref()),
+                text(&rfc3339::format(product.row.created.now)),
+            ])?;
+        }
+        Ok(next.filter(|next| next.ticket <= until))
+    })
+    .await
+}
+
+async fn ledger(call: Call) -> Result<Answer, Problem> {
+    file(call, LEDGER_COLUMNS.to_vec(), |call, until, after, sheet| {
+        let page = call.read_applied(|view| ledger::page_of(view, None, after, PAGE_ROWS));
+        let page = page.and_then(|read| read.value).map_err(|problem| cut_off(&problem))?;
+        for row in page.items.iter().filter(|row| row.key.revision <= until) {
+            sheet.line([
+                text(&row.key.revision),
+                text(&row.key.offset),
+                text(&rfc3339::format(row.stamp.now)),
+                text(&pool_text(row.key.pool)),
+                account_word(row.movement.from).into(),
+                account_word(row.movement.to).into(),
+                text(&row.movement.quantity),
+                row.movement.reason.as_str().into(),
+                optional(row.order),
+                optional(row.peer.map(pool_text)),
+                text(&actor_text(row.actor)),
+                optional(row.note.as_ref()),
+            ])?;
+        }
+        Ok(page.next.filter(|next| next.revision <= until))
+    })
+    .await
+}

@@ -1,0 +1,125 @@
+//! Staff: more time to pay, for one order or for all unpaid orders of a sale.
+
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::rfc3339;
+use firstcome_domain::command::{Extended, OrderExtend};
+use firstcome_domain::extension::MoreTime;
+use firstcome_domain::{Action, Done, Outcome, Permission};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::pipeline::call::{Call, unexpected};
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+use crate::route::shop::order::answer;
+
+const ORDER: Spec = Spec {
+    path: "/v1/admin/orders/{id}/extensions",
+    operation: "extend_order",
+    tag: "staff: orders",
+    summary: "Gives an unpaid order more time to pay, at most 24 hours from now.",
+    permission: Permission::OrdersCreate,
+    budget: Budget::Admin,
+    key: KeyRule::Required,
+    body: Some(schema_of::<NewExtension>()),
+    success: Success::One(schema_of::<OrderBody>()),
+    codes: &[Code::WrongStatus],
+    ..Spec::POST
+};
+const SALE: Spec = Spec {
+    path: "/v1/admin/sales/{id}/extensions",
+    operation: "extend_sale_orders",
+    tag: "staff: sales",
+    summary: "Gives all unpaid orders of a sale more time to pay, at most 24 hours from now. Those that have longer keep it.",
+    permission: Permission::SalesWrite,
+    success: Success::One(schema_of::<ExtensionBody>()),
+    codes: &[],
+    ..ORDER
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&ORDER, extend_order).with(&SALE, extend_sale)
+}
+
+/// Either of the two.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "add_seconds": 600 }))]
+struct NewExtension {
+    /// When the hold ends, in RFC 3339.
+    #[serde(default)]
+    #[schema(format = DateTime)]
+    pay_by: Option<String>,
+    /// How much later than now planned it ends.
+    #[serde(default)]
+    #[schema(minimum = 1, maximum = 86400)]
+    add_seconds: Option<i64>,
+}
+
+/// More time for the unpaid orders of a sale.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Extension)]
+struct ExtensionBody {
+    /// Always `extension`.
+    #[schema(example = "extension")]
+    object: &'static str,
+    /// `sal_...`
+    sale_id: String,
+    #[schema(format = DateTime)]
+    pay_by: Option<String>,
+    add_seconds: Option<i64>,
+    /// The log entry that gave it.
+    revision: u64,
+}
+
+fn more(call: &Call) -> Result<MoreTime, Problem> {
+    let NewExtension { pay_by, add_seconds } = call.json()?;
+    let mut fields = Fields::default();
+    let more = match (pay_by, add_seconds) {
+        (Some(at), None) => {
+            let at = rfc3339::parse(&at);
+            fields.check(at.is_some(), "/pay_by", "invalid", "must be an RFC 3339 time");
+            at.map(MoreTime::Until)
+        }
+        (None, Some(seconds)) => {
+            let right = (1..=86_400).contains(&seconds);
+            fields.check(right, "/add_seconds", "out_of_range", "must be 1 to 86400");
+            Some(MoreTime::Add(seconds.saturating_mul(1000)))
+        }
+        (Some(_), Some(_)) => {
+            fields.check(false, "/add_seconds", "invalid", "must not be sent with pay_by");
+            None
+        }
+        (None, None) => {
+            fields.check(false, "/pay_by", "required", "send either pay_by or add_seconds");
+            None
+        }
+    };
+    fields.finish()?;
+    more.ok_or_else(|| Problem::new(Code::ValidationFailed))
+}
+
+async fn extend_order(call: Call) -> Result<Answer, Problem> {
+    let ask = OrderExtend { target: Extended::Order(call.id()?), more: more(&call)? };
+    answer(&call, &call.propose(Action::OrderExtend(ask)).await?, "/v1/admin/orders")
+}
+
+async fn extend_sale(call: Call) -> Result<Answer, Problem> {
+    let ask = OrderExtend { target: Extended::Sale(call.id()?), more: more(&call)? };
+    let reply = call.propose(Action::OrderExtend(ask)).await?;
+    let Outcome::Done(Done::SaleExtended { sale, more }) = &reply.outcome else {
+        return Err(unexpected(&reply));
+    };
+    let (pay_by, add_seconds) = match more {
+        MoreTime::Until(at) => (Some(rfc3339::format(*at)), None),
+        MoreTime::Add(ms) => (None, Some(ms / 1000)),
+    };
+    let (sale_id, revision) = (sale.to_string(), reply.decided.revision.get());
+    let body = ExtensionBody { object: "extension", sale_id, pay_by, add_seconds, revision };
+    call.wrote(&body, &reply)
+}

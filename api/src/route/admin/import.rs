@@ -1,0 +1,329 @@
+//! Staff: products and shipments from CSV files.
+//!
+//! Every line is checked first, and nothing is done while one is wrong. Then each line is a command of
+//! its own, under a key that follows from what the line says: a file that was interrupted is sent again,
+//! and goes on where it stopped.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use firstcome_api_types::money::MoneyBody;
+use firstcome_domain::command::{OrderShip, ProductCreate};
+use firstcome_domain::id::{OrderId, ProductId};
+use firstcome_domain::kernel::currency::parse_price;
+use firstcome_domain::order::{Order, Status};
+use firstcome_domain::order_archive::ArchivedOrder;
+use firstcome_domain::product::Product;
+use firstcome_domain::value::TRACKING_CHARS_MAX;
+use firstcome_domain::{Action, Permission, View as _};
+use firstcome_raft::{Executed, Reply};
+use futures_util::future::join_all;
+use serde::Serialize;
+use sha2::{Digest as _, Sha256};
+use utoipa::ToSchema;
+use uuid::Builder;
+
+use super::product::NewProduct;
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, KeyRule, Parameter, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::request::sheet;
+use crate::request::sheet::{Columns, Line};
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+
+/// Commands of one import that are decided at the same time.
+const AT_ONCE: usize = 32;
+/// How long one line waits for a new leader.
+const PATIENCE: Duration = Duration::from_secs(20);
+const PAUSE: Duration = Duration::from_millis(100);
+
+const DRY_RUN: Parameter =
+    parameter("dry_run", Form::Flag, "`true` checks every line and imports nothing.");
+const IMPORT: Spec = Spec {
+    tag: "staff: files",
+    budget: Budget::Import,
+    query: &[DRY_RUN],
+    // What a line says is its key.
+    key: KeyRule::Unused,
+    body_media: sheet::MEDIA,
+    body_bytes_max: sheet::FILE_BYTES_MAX,
+    status: 200,
+    success: Success::One(schema_of::<ImportBody>()),
+    time_max: Duration::from_mins(5),
+    ..Spec::POST
+};
+const PRODUCTS: Spec = Spec {
+    path: "/v1/admin/imports/products",
+    operation: "import_products",
+    summary: "Creates a product for each line of a CSV file. A line that was imported before changes nothing.",
+    permission: Permission::ProductsWrite,
+    body: Some(schema_of::<ProductFile>()),
+    ..IMPORT
+};
+const SHIPMENTS: Spec = Spec {
+    path: "/v1/admin/imports/shipments",
+    operation: "import_shipments",
+    summary: "Marks the order of each line of a CSV file as shipped, with its tracking number.",
+    permission: Permission::OrdersAct,
+    body: Some(schema_of::<ShipmentFile>()),
+    ..IMPORT
+};
+
+const PRODUCT_COLUMNS: Columns = Columns {
+    required: &["name", "price", "stock"],
+    optional: &["description", "image_url", "no_shipping", "waitlist"],
+    ignores_others: false,
+};
+/// A carrier's file, or an export of orders, has more of them.
+const SHIPMENT_COLUMNS: Columns =
+    Columns { required: &["order_id", "tracking_no"], optional: &[], ignores_others: true };
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&PRODUCTS, products).with(&SHIPMENTS, shipments)
+}
+
+/// A CSV file with the columns `name`, `price`, `stock` and, if you like, `description`, `image_url`,
+/// `no_shipping` and `waitlist`. At most 10 MiB and 10000 lines.
+#[derive(ToSchema)]
+#[schema(example = "name,price,stock\nLamp,12.50EUR,100\n")]
+#[expect(dead_code, reason = "describes a body that is not JSON")]
+struct ProductFile(String);
+
+/// A CSV file with the columns `order_id` and `tracking_no`; others are ignored. At most 10 MiB and 10000
+/// lines.
+#[derive(ToSchema)]
+#[schema(example = "order_id,tracking_no\nord_01JD9XK3VQZ6T8M2N4P5R7S9WA,1Z999\n")]
+#[expect(dead_code, reason = "describes a body that is not JSON")]
+struct ShipmentFile(String);
+
+/// What became of a file.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Import)]
+struct ImportBody {
+    /// Always `import`.
+    #[schema(example = "import")]
+    object: &'static str,
+    /// Whether the lines were only checked.
+    dry_run: bool,
+    /// Lines that were imported; in a dry run, those that would be.
+    imported: usize,
+    /// Lines that had been imported before.
+    unchanged: usize,
+    /// Lines that were right when the file was checked, and no longer when their turn came.
+    refused: Vec<RefusedLine>,
+}
+
+/// A line that was refused by itself.
+#[derive(Serialize, ToSchema)]
+struct RefusedLine {
+    line: usize,
+    /// See `docs/errors.md`.
+    #[schema(example = "wrong_status")]
+    code: &'static str,
+}
+
+/// A line that is to be imported.
+struct Part {
+    line: usize,
+    key: [u8; 32],
+    action: Action,
+}
+
+async fn products(call: Call) -> Result<Answer, Problem> {
+    let mut fields = Fields::default();
+    let lines = sheet::read(&call.headers, &call.body, &PRODUCT_COLUMNS, &mut fields)?;
+    let mut seen: BTreeMap<[u8; 32], usize> = BTreeMap::new();
+    let mut parts = Vec::new();
+    for line in &lines {
+        let wrong_before = fields.count();
+        let product = product_of(line, &mut fields).filter(|_| fields.count() == wrong_before);
+        let Some(product) = product else { continue };
+        let (key, id) = identity(&product);
+        if let Some(first) = seen.insert(key, line.number) {
+            let detail = format!("is the same product as in line {first}");
+            fields.wrong(line.pointer(), "duplicate", &detail);
+        }
+        let action = Action::ProductCreate(ProductCreate { id, ..product });
+        parts.push((id, Part { line: line.number, key, action }));
+    }
+    fields.finish()?;
+    call.read_current(|_| ()).await?;
+    let mut new = Vec::new();
+    for (id, part) in parts {
+        let is_known = call.read_applied(|rows| rows.get::<Product>(id).is_some())?.value;
+        new.extend((!is_known).then_some(part));
+    }
+    carry_out(&call, lines.len(), new).await
+}
+
+fn product_of(line: &Line, fields: &mut Fields) -> Option<ProductCreate> {
+    let at = line.pointer();
+    let price = parse_price(line.cell("price")).map_err(|wrong| {
+        fields.wrong(format!("{at}/price"), "invalid", &wrong);
+    });
+    // One that is wrong has been reported, so any right one does to check the rest of the line.
+    let price = price.map_or_else(
+        |()| MoneyBody { amount: 1, currency: "KRW".to_owned() },
+        |price| MoneyBody::of(price.amount, price.currency),
+    );
+    let stock = line.cell("stock").parse().unwrap_or_else(|_| {
+        fields.wrong(format!("{at}/stock"), "invalid_type", "must be a whole number of units");
+        0
+    });
+    let mut flag = |column: &str| match line.cell(column).to_ascii_lowercase().as_str() {
+        "true" => true,
+        "false" | "" => false,
+        _ => {
+            fields.wrong(format!("{at}/{column}"), "invalid_type", "must be true or false");
+            false
+        }
+    };
+    let (no_shipping, waitlist) = (flag("no_shipping"), flag("waitlist"));
+    let text = |column| line.filled(column).map(|text| text.replace("\r\n", "\n"));
+    let product = NewProduct {
+        name: line.cell("name").to_owned(),
+        description: text("description"),
+        image_url: text("image_url"),
+        no_shipping,
+        price,
+        stock,
+        waitlist,
+    };
+    product.into_command(&at, fields)
+}
+
+/// The key of a product in a file, and its id: both follow from what the line says, so the same line
+/// makes one product, even if two people send it.
+fn identity(product: &ProductCreate) -> ([u8; 32], ProductId) {
+    let key = key_of(&[
+        "product",
+        &product.name,
+        product.description.as_deref().unwrap_or_default(),
+        product.image_url.as_deref().unwrap_or_default(),
+        &product.no_shipping.to_string(),
+        &product.price.amount.to_string(),
+        product.price.currency.as_str(),
+        &product.stock.to_string(),
+        &product.waitlist.to_string(),
+    ]);
+    let id = key.first_chunk().copied().unwrap_or_default();
+    (key, ProductId::new(Builder::from_custom_bytes(id).into_uuid().as_u128()))
+}
+
+fn key_of(parts: &[&str]) -> [u8; 32] {
+    let mut hash = Sha256::new();
+    for part in parts {
+        hash.update(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
+        hash.update(part);
+    }
+    hash.finalize().into()
+}
+
+async fn shipments(call: Call) -> Result<Answer, Problem> {
+    let mut fields = Fields::default();
+    let lines = sheet::read(&call.headers, &call.body, &SHIPMENT_COLUMNS, &mut fields)?;
+    call.read_current(|_| ()).await?;
+    let mut seen: BTreeMap<OrderId, (usize, String)> = BTreeMap::new();
+    let (mut parts, mut wanted) = (Vec::new(), 0);
+    for line in &lines {
+        let at = line.pointer();
+        let tracking_no = line.cell("tracking_no");
+        let tracking_no =
+            fields.text(format!("{at}/tracking_no"), tracking_no, TRACKING_CHARS_MAX, false);
+        let at = format!("{at}/order_id");
+        let Ok(id) = line.cell("order_id").parse::<OrderId>() else {
+            fields.wrong(at, "invalid", "must be the ID of an order: ord_...");
+            continue;
+        };
+        // An export has a line for each line of an order.
+        if let Some((first, sent)) = seen.get(&id) {
+            let detail = format!("has another tracking number in line {first}");
+            fields.check(*sent == tracking_no, &at, "duplicate", &detail);
+            continue;
+        }
+        wanted += 1;
+        seen.insert(id, (line.number, tracking_no.clone()));
+        let Some(order) = call.read_applied(|rows| rows.get::<Order>(id))?.value else {
+            match call.read_applied(|rows| rows.get::<ArchivedOrder>(id))?.value {
+                Some(_) => fields.wrong(at, "archived", "the order is archived"),
+                None => fields.wrong(at, "not_found", "there is no such order"),
+            }
+            continue;
+        };
+        if order.tracking_no.as_ref() == Some(&tracking_no) {
+            continue;
+        }
+        let (status, is_ready) =
+            (order.status, order.status == Status::Paid || order.lacks_tracking_no());
+        let detail = format!("cannot be shipped: its status is {}", status.as_str());
+        fields.check(is_ready, &at, "wrong_status", &detail);
+        let key = key_of(&["shipment", &id.to_string(), &tracking_no]);
+        let ship = OrderShip { id, tracking_no: Some(tracking_no) };
+        parts.push(Part { line: line.number, key, action: Action::OrderShip(ship) });
+    }
+    fields.finish()?;
+    carry_out(&call, wanted, parts).await
+}
+
+/// Does what is left of a file, unless this is a dry run.
+async fn carry_out(call: &Call, wanted: usize, parts: Vec<Part>) -> Result<Answer, Problem> {
+    let dry_run = call.query.word("dry_run", &[("true", true), ("false", false)])?;
+    let mut body = ImportBody {
+        object: "import",
+        dry_run: dry_run.unwrap_or_default(),
+        imported: 0,
+        unchanged: wanted.saturating_sub(parts.len()),
+        refused: Vec::new(),
+    };
+    if body.dry_run {
+        body.imported = parts.len();
+        return Answer::json(call.route, &body);
+    }
+    for some in parts.chunks(AT_ONCE) {
+        let decided = join_all(some.iter().map(|part| decide(call, part))).await;
+        let mut stopped = None;
+        for (part, reply) in some.iter().zip(decided) {
+            match reply {
+                Ok(reply) if reply.replayed => body.unchanged += 1,
+                Ok(_) => body.imported += 1,
+                Err(problem) => match problem.code() {
+                    // Somebody sends the same file.
+                    Code::IdInUse => body.unchanged += 1,
+                    code if matches!(problem.status().as_u16(), 404 | 409 | 422) => {
+                        body.refused.push(RefusedLine { line: part.line, code: code.as_str() });
+                    }
+                    _ => stopped = Some(problem),
+                },
+            }
+        }
+        if let Some(problem) = stopped {
+            let detail = format!(
+                "Stopped after {} lines. Send the file again: it goes on from there.",
+                body.imported
+            );
+            return Err(problem.executed(Executed::Maybe).detail(detail));
+        }
+    }
+    Answer::json(call.route, &body)
+}
+
+/// Has a line decided, by the next leader if one is lost meanwhile.
+async fn decide(call: &Call, part: &Part) -> Result<Reply, Problem> {
+    let deadline = Instant::now() + PATIENCE;
+    loop {
+        let reply = call.propose_part(part.key, part.action.clone()).await;
+        let can_wait = |problem: &Problem| {
+            matches!(problem.code(), Code::NoQuorum | Code::Overloaded | Code::OutcomeUnknown)
+        };
+        match reply {
+            Err(problem) if can_wait(&problem) && Instant::now() < deadline => {
+                tokio::time::sleep(PAUSE).await;
+            }
+            reply => return reply,
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! Admins: which version of the master key signs and seals, which is no longer used, and new keys of
+//! the cluster itself.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use firstcome_api_types::keyring::KeyringBody;
+use firstcome_domain::command::{ClusterKeyAdd, MasterVersionActivate, MasterVersionRetire};
+use firstcome_domain::effect::{Effect, Mail, Work};
+use firstcome_domain::keyring::{Keyring, MasterVersion, Purpose};
+use firstcome_domain::registry::Declared;
+use firstcome_domain::user::row::UsersByMaster;
+use firstcome_domain::value::Sealed;
+use firstcome_domain::{Action, Done, EffectId, Outcome, Permission, UserId, View as _};
+use firstcome_raft::Reply;
+use firstcome_secrets::keyring::{next_key, wrap_again};
+use firstcome_storage::query::ReadView;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, Parameter, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::{Call, unexpected};
+use crate::problem::{Code, Problem};
+use crate::request::body::EmptyBody;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+
+const GET: Spec = Spec {
+    path: "/v1/admin/keys",
+    operation: "get_keyring",
+    tag: "staff: keys",
+    summary: "Returns the versions of the master key and the keys of the cluster, with what each is used for.",
+    permission: Permission::ClusterRead,
+    budget: Budget::Admin,
+    success: Success::One(schema_of::<KeyringBody>()),
+    ..Spec::GET
+};
+const CHANGE: Spec = Spec {
+    tag: "staff: keys",
+    permission: Permission::KeysRotate,
+    budget: Budget::Admin,
+    body: Some(schema_of::<EmptyBody>()),
+    body_optional: true,
+    success: Success::One(schema_of::<KeyringBody>()),
+    ..Spec::POST
+};
+const VERSION: Parameter =
+    parameter("version", Form::Whole(1, 4_294_967_295), "Its number in the key files.");
+const ACTIVATE: Spec = Spec {
+    path: "/v1/admin/keys/{version}/activations",
+    names: &[VERSION],
+    operation: "activate_key_version",
+    summary: "Makes a version of the master key that every member has the one that signs and seals.",
+    codes: &[Code::NotFound, Code::KeyVersionMissing, Code::KeyVersionRetired],
+    ..CHANGE
+};
+const RETIRE: Spec = Spec {
+    path: "/v1/admin/keys/{version}/retirements",
+    names: &[VERSION],
+    operation: "retire_key_version",
+    summary: "Ends the use of a version of the master key that no row needs. Its tokens are refused from then on.",
+    codes: &[Code::NotFound, Code::KeyVersionInUse],
+    // It looks at every row.
+    time_max: Duration::from_mins(10),
+    ..CHANGE
+};
+
+const ROTATE: Spec = Spec {
+    path: "/v1/admin/keys/{name}/rotations",
+    names: &[parameter(
+        "name",
+        Form::Words(&["access_token", "refresh_token", "email_code", "email_index"]),
+        "What the key is for.",
+    )],
+    operation: "rotate_cluster_key",
+    summary: "Replaces a key of the cluster: `access_token`, `refresh_token`, `email_code` or `email_index`. Nobody is logged out.",
+    body: Some(schema_of::<RotationRequest>()),
+    ..CHANGE
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    let routes = routes.with(&GET, get).with(&ACTIVATE, activate).with(&RETIRE, retire);
+    routes.with(&ROTATE, rotate)
+}
+
+/// A key is to be replaced.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "after_seconds": 600 }))]
+struct RotationRequest {
+    /// How long the nodes have to learn the new key before it is used, 1 to 604800. With less than the
+    /// default, a node that lags behind may refuse what the others sign.
+    #[serde(default = "ten_minutes")]
+    #[schema(minimum = 1, maximum = 604_800, default = 600)]
+    after_seconds: i64,
+}
+
+const fn ten_minutes() -> i64 {
+    600
+}
+
+async fn get(call: Call) -> Result<Answer, Problem> {
+    let read = call.read(keyring).await?;
+    let mut users = BTreeMap::new();
+    for version in &read.value.versions {
+        users.insert(version.number, users_with(&call, version.number).await?);
+    }
+    let shown = call.shown(&KeyringBody::of(&read.value, &users), read.revision)?;
+    Ok(shown.tagged(read.value.row.version))
+}
+
+async fn rotate(call: Call) -> Result<Answer, Problem> {
+    let name: String = call.id()?;
+    let mut purposes = Purpose::ALL.into_iter().filter(|purpose| purpose.is_replaced());
+    let purpose = purposes.find(|purpose| purpose.as_str() == name);
+    let purpose = purpose.ok_or_else(|| Problem::new(Code::NotFound))?;
+    let RotationRequest { after_seconds } = call.json()?;
+    if !(1..=604_800).contains(&after_seconds) {
+        return Err(Problem::field("/after_seconds", "out_of_range", "must be 1 to 604800"));
+    }
+    call.app.node.linearize().await?;
+    let row = call.app.node.read(keyring)?;
+    let key = next_key(&call.app.keys, &row, purpose);
+    let key = key.ok_or_else(|| Problem::new(Code::Internal))?;
+    let action = ClusterKeyAdd { key, after_ms: after_seconds * 1_000 };
+    let reply = call.propose(Action::ClusterKeyAdd(action)).await?;
+    answer(&call, &reply)
+}
+
+fn keyring(rows: &ReadView) -> Keyring {
+    rows.get::<Keyring>(()).map(|row| (*row).clone()).unwrap_or_default()
+}
+
+/// The keyring as the cluster has it now, and the version in the path.
+async fn current(call: &Call) -> Result<(Keyring, MasterVersion), Problem> {
+    let number: u32 = call.id()?;
+    let EmptyBody {} = call.json()?;
+    call.app.node.linearize().await?;
+    let row = call.app.node.read(keyring)?;
+    let version = row.version(number).cloned().ok_or_else(|| Problem::new(Code::NotFound))?;
+    Ok((row, version))
+}
+
+fn answer(call: &Call, reply: &Reply) -> Result<Answer, Problem> {
+    let Outcome::Done(Done::Keyring(row)) = &reply.outcome else { return Err(unexpected(reply)) };
+    let answer = call.wrote(&KeyringBody::of(row, &BTreeMap::new()), reply)?;
+    Ok(answer.located("/v1/admin/keys".to_owned()).tagged(row.row.version))
+}
+
+async fn activate(call: Call) -> Result<Answer, Problem> {
+    let (row, version) = current(&call).await?;
+    let cluster = call.app.node.cluster(true).await?;
+    let lacking = || cluster.members.iter().filter(|it| !version.nodes.contains(&it.id));
+    if lacking().next().is_some() {
+        let ids: Vec<u64> = lacking().map(|member| member.id).collect();
+        let names: Vec<&str> = lacking().map(|member| member.name.as_str()).collect();
+        let detail =
+            format!("Not every node has version {}: {}.", version.number, names.join(", "));
+        let problem = Problem::new(Code::KeyVersionMissing).detail(detail);
+        return Err(problem.member("node_ids", ids).member("nodes", names));
+    }
+    let keys = wrap_again(&call.app.keys, &row, version.number);
+    let Some(keys) = keys else { return Err(Problem::new(Code::Internal)) };
+    let members = cluster.members.iter().map(|member| member.id).collect();
+    let action = MasterVersionActivate { number: version.number, members, keys };
+    let reply = call.propose(Action::MasterVersionActivate(action)).await?;
+    answer(&call, &reply)
+}
+
+async fn retire(call: Call) -> Result<Answer, Problem> {
+    let (_, version) = current(&call).await?;
+    let number = version.number;
+    let users = users_with(&call, number).await?;
+    let mails = sealed_with::<Effect>(&call, number, EffectId::new(0), |effect| {
+        let letter = match &effect.work {
+            Work::Mail(Mail::Letter { sealed, .. }) => Some(sealed),
+            Work::Mail(Mail::Notice { .. }) | Work::Payment(_) => None,
+        };
+        (letter, effect.id.get().checked_add(1).map(EffectId::new))
+    });
+    let mails = mails.await?;
+    if users + mails > 0 {
+        let detail = format!(
+            "The keys of {users} users are wrapped with version {number}, and {mails} mails are sealed \
+             with it."
+        );
+        let problem = Problem::new(Code::KeyVersionInUse).detail(detail);
+        return Err(problem.member("users", users).member("mails", mails));
+    }
+    let action = MasterVersionRetire { number };
+    let reply = call.propose(Action::MasterVersionRetire(action)).await?;
+    answer(&call, &reply)
+}
+
+/// Rows looked at in one step.
+const STEP: usize = 256;
+
+/// How many rows have something that is sealed with a version. Looks at every row, in steps, so
+/// that other requests are served in between. `look` gives what is sealed in a row, and the first
+/// key behind it.
+async fn sealed_with<R: Declared>(
+    call: &Call,
+    number: u32,
+    first: R::Key,
+    look: impl Fn(&R) -> (Option<&Sealed>, Option<R::Key>),
+) -> Result<u64, Problem> {
+    let mut count = 0;
+    let mut from = Some(first);
+    while let Some(first) = from {
+        let rows = call.app.node.read(|rows| rows.rows::<R>(first, STEP))?;
+        let sealed = rows.iter().filter_map(|row| look(row).0);
+        let sealed = sealed.filter(|sealed| sealed.master_version() == Some(number)).count();
+        count += u64::try_from(sealed).unwrap_or(u64::MAX);
+        let last = rows.last().filter(|_| rows.len() == STEP);
+        from = last.and_then(|row| look(row).1);
+        tokio::task::yield_now().await;
+    }
+    Ok(count)
+}
+
+/// Keys of an index looked at in one step.
+const INDEX_STEP: usize = 4096;
+
+/// How many users have a key that a version of the master key wraps.
+async fn users_with(call: &Call, number: u32) -> Result<u64, Problem> {
+    let last = (number, UserId::new(u128::MAX));
+    let (mut first, mut count) = ((number, UserId::new(0)), 0);
+    loop {
+        let read = |rows: &ReadView| rows.scan::<UsersByMaster>(first, last, INDEX_STEP);
+        let found = call.app.node.read(read)?;
+        count += u64::try_from(found.len()).unwrap_or(u64::MAX);
+        let Some((_, user)) = found.last().filter(|_| found.len() == INDEX_STEP) else {
+            return Ok(count);
+        };
+        first = (number, UserId::new(user.get().saturating_add(1)));
+        tokio::task::yield_now().await;
+    }
+}

@@ -1,0 +1,110 @@
+//! Staff: the ledger of stock movements.
+
+use firstcome_api_types::ledger::LedgerRowBody;
+use firstcome_api_types::words::pool_of;
+use firstcome_domain::journal::LedgerRow;
+use firstcome_domain::order_archive::CarryForward;
+use firstcome_domain::stock::{Accounts, LedgerKey, Pool, PoolId};
+use firstcome_domain::{Permission, View as _};
+use firstcome_storage::query::{Page, ReadView};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::{Call, PageRequest};
+use crate::problem::{Code, Problem};
+use crate::request::paging::ListName;
+use crate::request::query::wrong;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+
+const LIST: Spec = Spec {
+    path: "/v1/admin/stock-ledger",
+    operation: "list_ledger",
+    tag: "staff: records",
+    summary: "Lists stock movements, oldest first: those of one pool, or of all pools, in the order of the log.",
+    permission: Permission::StockAdjust,
+    budget: Budget::Admin,
+    query: &[parameter(
+        "pool",
+        Form::Id("pool"),
+        "ID of the product or sale; all pools by default.",
+    )],
+    success: Success::List(schema_of::<LedgerRowBody>()),
+    codes: &[Code::CursorExpired],
+    ..Spec::GET
+};
+const OPENING: Spec = Spec {
+    path: "/v1/admin/opening-balances/{pool_id}",
+    operation: "get_opening_balance",
+    tag: "staff: records",
+    summary: "Returns the sums of a pool's archived movements, from which its ledger continues.",
+    permission: Permission::StockAdjust,
+    budget: Budget::Admin,
+    success: Success::One(schema_of::<OpeningBody>()),
+    ..Spec::GET
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&LIST, list).with(&OPENING, opening)
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let pool = call.query.get("pool");
+    let pool_id = pool.map(|text| {
+        pool_of(text)
+            .ok_or_else(|| wrong("pool", "invalid", "must be the ID of a product or a sale"))
+    });
+    let pool_id = pool_id.transpose()?;
+    let page: PageRequest<LedgerKey> = call.page_of(ListName::new("ledger"), &["pool"])?;
+    let read = call.read(|view| page_of(view, pool_id, page.after, page.limit)).await?;
+    let rows = read.value?;
+    let items: Vec<_> = rows.items.iter().map(LedgerRowBody::of).collect();
+    call.page(&page.list, &items, rows.next.as_ref(), read.revision)
+}
+
+/// A page of the ledger. Fails rather than skip rows that were archived since the page before.
+pub(crate) fn page_of(
+    view: &ReadView,
+    pool: Option<PoolId>,
+    after: Option<LedgerKey>,
+    limit: usize,
+) -> Result<Page<LedgerRow, LedgerKey>, Problem> {
+    if let Some((after, file)) = after.zip(view.last_archive_file())
+        && after.revision <= file.ledger_until
+    {
+        let detail = "This part of the ledger has been archived. Start again without the cursor.";
+        return Err(Problem::new(Code::CursorExpired)
+            .detail(detail)
+            .member("removed_until", file.ledger_until.get()));
+    }
+    Ok(view.ledger(pool, after, limit))
+}
+
+/// The accounts of a pool before the oldest row of its ledger; all 0 unless rows were archived.
+#[derive(Serialize, ToSchema)]
+#[schema(as = OpeningBalance)]
+struct OpeningBody {
+    /// Always `opening_balance`.
+    #[schema(example = "opening_balance")]
+    object: &'static str,
+    available: u64,
+    held: u64,
+    sold: u64,
+    scrapped: u64,
+}
+
+async fn opening(call: Call) -> Result<Answer, Problem> {
+    let pool = pool_of(&call.path_id).ok_or_else(|| Problem::new(Code::NotFound))?;
+    let read =
+        call.read(|view| view.get::<Pool>(pool).map(|_| view.get::<CarryForward>(pool))).await?;
+    let carried = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
+    let Accounts { available, held, sold, scrapped } =
+        carried.map(|it| it.opening).unwrap_or_default();
+    call.shown(
+        &OpeningBody { object: "opening_balance", available, held, sold, scrapped },
+        read.revision,
+    )
+}

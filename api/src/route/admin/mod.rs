@@ -1,0 +1,22 @@
+//! Routes for staff, under `/v1/admin`.
+
+pub(crate) mod api_key;
+pub(crate) mod archive;
+pub(crate) mod audit;
+pub(crate) mod clock;
+pub(crate) mod effect;
+pub(crate) mod event;
+pub(crate) mod export;
+pub(crate) mod extension;
+pub(crate) mod import;
+pub(crate) mod keys;
+pub(crate) mod ledger;
+pub(crate) mod order;
+pub(crate) mod payment;
+pub(crate) mod product;
+pub(crate) mod reconciliation;
+pub(crate) mod sale;
+pub(crate) mod settings;
+pub(crate) mod stock;
+pub(crate) mod user;
+pub(crate) mod webhook;

@@ -1,0 +1,256 @@
+//! Staff: payments that need a look or that nobody can tell the outcome of, and refunds.
+
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::payment::PaymentDetailsBody;
+use firstcome_domain::command::{
+    OrderRefund, PaymentLook, PaymentResolve, PaymentReview, RefundRetry, Resolution,
+};
+use firstcome_domain::id::{OrderId, PaymentId};
+use firstcome_domain::value::Sealed;
+use firstcome_domain::{Action, Done, Outcome, Permission};
+use firstcome_storage::query::Attention;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::audit::sealed_reason;
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, KeyRule, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::{Call, PageRequest, unexpected};
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::request::paging::ListName;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+use crate::route::shop::order::{answer, read_order};
+
+const LIST: Spec = Spec {
+    path: "/v1/admin/payments",
+    operation: "list_payments",
+    tag: "staff: payments",
+    summary: "Lists the payments that need attention, by the ticket of their order.",
+    permission: Permission::PaymentsRead,
+    budget: Budget::Admin,
+    query: &[parameter(
+        "attention",
+        Form::Words(&["owed", "review"]),
+        "`owed`, the default: money has to go back and is not confirmed back, also money that was paid by transfer. `review`: staff have to decide.",
+    )],
+    sortable: true,
+    success: Success::List(schema_of::<PaymentDetailsBody>()),
+    ..Spec::GET
+};
+const GET: Spec = Spec {
+    path: "/v1/admin/payments/{id}",
+    operation: "get_any_payment",
+    tag: "staff: payments",
+    summary: "Returns any payment, with the provider's names for it.",
+    permission: Permission::PaymentsRead,
+    budget: Budget::Admin,
+    success: Success::One(schema_of::<PaymentDetailsBody>()),
+    ..Spec::GET
+};
+const LOOK: Spec = Spec {
+    path: "/v1/admin/payments/{id}/lookups",
+    operation: "look_up_payment",
+    tag: "staff: payments",
+    summary: "Has the provider asked what became of a payment.",
+    permission: Permission::PaymentsResolve,
+    budget: Budget::Admin,
+    body: Some(schema_of::<Lookup>()),
+    success: Success::One(schema_of::<PaymentDetailsBody>()),
+    ..Spec::POST
+};
+const RESOLVE: Spec = Spec {
+    path: "/v1/admin/payments/{id}/resolutions",
+    operation: "resolve_payment",
+    tag: "staff: payments",
+    summary: "Closes by hand what no provider can tell. It cannot undo what is known.",
+    permission: Permission::PaymentsResolve,
+    budget: Budget::Admin,
+    body: Some(schema_of::<NewResolution>()),
+    success: Success::One(schema_of::<PaymentDetailsBody>()),
+    codes: &[Code::NothingToResolve],
+    ..Spec::POST
+};
+const RETRY: Spec = Spec {
+    path: "/v1/admin/payments/{id}/refund-retries",
+    operation: "retry_refund",
+    tag: "staff: payments",
+    summary: "Makes a new refund for the money that a failed one did not give back.",
+    permission: Permission::RefundsCreate,
+    budget: Budget::Admin,
+    body: Some(schema_of::<Lookup>()),
+    success: Success::One(schema_of::<PaymentDetailsBody>()),
+    codes: &[Code::NothingToResolve, Code::TooManyRefunds, Code::FeatureUnavailable],
+    ..Spec::POST
+};
+const REVIEW: Spec = Spec {
+    path: "/v1/admin/payments/{id}/reviews",
+    operation: "review_payment",
+    tag: "staff: payments",
+    summary: "Closes the review of a payment, so that its order can be shipped.",
+    permission: Permission::OrdersAct,
+    budget: Budget::Admin,
+    body: Some(schema_of::<Lookup>()),
+    success: Success::One(schema_of::<PaymentDetailsBody>()),
+    codes: &[Code::NothingToResolve, Code::FeatureUnavailable],
+    ..Spec::POST
+};
+const REFUND: Spec = Spec {
+    path: "/v1/admin/orders/{id}/refunds",
+    operation: "refund_order",
+    tag: "staff: orders",
+    summary: "Gives the money of an order back: cancels a paid one, takes a delivered one back, retries the failed refund of one that has ended.",
+    permission: Permission::RefundsCreate,
+    budget: Budget::Admin,
+    key: KeyRule::Required,
+    body: Some(schema_of::<NewRefund>()),
+    body_optional: true,
+    success: Success::One(schema_of::<OrderBody>()),
+    codes: &[Code::WrongStatus, Code::RefundLimitExceeded, Code::TooManyRefunds],
+    ..Spec::POST
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    let routes = routes.with(&LIST, list).with(&GET, get).with(&LOOK, look).with(&RESOLVE, resolve);
+    routes.with(&RETRY, retry).with(&REVIEW, review).with(&REFUND, refund)
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let words = [("owed", Attention::Owed), ("review", Attention::Review)];
+    let attention = call.query.word("attention", &words)?.unwrap_or(Attention::Owed);
+    let PageRequest { list, direction, after, limit } =
+        call.page_of(ListName::new("payments"), &["attention"])?;
+    let read = call.read(|rows| rows.payments(attention, direction, after, limit)).await?;
+    let shown: Vec<_> =
+        read.value.items.iter().map(|order| PaymentDetailsBody::of(order)).collect();
+    call.page(&list, &shown, read.value.next.as_ref(), read.revision)
+}
+
+async fn get(call: Call) -> Result<Answer, Problem> {
+    let id: PaymentId = call.id()?;
+    let read = read_order(&call, id.order(), None).await?;
+    call.shown(&PaymentDetailsBody::of(&read.value), read.revision)
+}
+
+/// Why staff do this.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Lookup {
+    /// Kept in the audit log.
+    #[schema(min_length = 1, max_length = 200)]
+    reason: String,
+}
+
+/// What staff know.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "reason": "The bank says so.", "outcome": "not_captured" }))]
+struct NewResolution {
+    /// Kept in the audit log.
+    #[schema(min_length = 1, max_length = 200)]
+    reason: String,
+    outcome: ResolutionKind,
+    /// What the provider calls the capture, for `captured` only: the `paymentKey` of Toss Payments, or
+    /// the `PaymentIntent` of Stripe (`pi_...`).
+    #[serde(default)]
+    #[schema(min_length = 1, max_length = 200)]
+    provider_ref: Option<String>,
+    /// Minor units that were taken; for `captured` only.
+    #[serde(default)]
+    #[schema(minimum = 1)]
+    amount: Option<i64>,
+}
+
+/// `captured`: the provider took the money. `not_captured`: it did not. `refunded`: everything that
+/// was to go back went back.
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum ResolutionKind {
+    Captured,
+    NotCaptured,
+    Refunded,
+}
+
+impl NewResolution {
+    fn resolution(&self, fields: &mut Fields) -> Resolution {
+        let is_captured = self.outcome == ResolutionKind::Captured;
+        let given = (self.provider_ref.is_some(), self.amount.is_some());
+        let detail = if is_captured { "is required" } else { "is only for captured" };
+        let code = if is_captured { "required" } else { "invalid" };
+        fields.check(given.0 == is_captured, "/provider_ref", code, detail);
+        fields.check(given.1 == is_captured, "/amount", code, detail);
+        match self.outcome {
+            ResolutionKind::Captured => {
+                let reference = self.provider_ref.clone().unwrap_or_default();
+                let amount = self.amount.unwrap_or_default();
+                fields.check(amount > 0 || !given.1, "/amount", "out_of_range", "must be above 0");
+                Resolution::Captured { provider_ref: reference, amount }
+            }
+            ResolutionKind::NotCaptured => Resolution::NotCaptured,
+            ResolutionKind::Refunded => Resolution::Refunded,
+        }
+    }
+}
+
+/// The order of the payment in the path, and the reason in the body.
+fn with_reason(call: &Call) -> Result<(OrderId, Sealed), Problem> {
+    let order = call.id::<PaymentId>()?.order();
+    let Lookup { reason } = call.json()?;
+    Ok((order, sealed_reason(call, &order.to_string(), &reason, Fields::default())?))
+}
+
+async fn look(call: Call) -> Result<Answer, Problem> {
+    let (order, reason) = with_reason(&call)?;
+    act(&call, Action::PaymentLook(PaymentLook { order, reason: Some(reason) })).await
+}
+
+async fn retry(call: Call) -> Result<Answer, Problem> {
+    let (order, reason) = with_reason(&call)?;
+    act(&call, Action::RefundRetry(RefundRetry { order, reason })).await
+}
+
+async fn review(call: Call) -> Result<Answer, Problem> {
+    let (order, reason) = with_reason(&call)?;
+    act(&call, Action::PaymentReview(PaymentReview { order, reason })).await
+}
+
+async fn resolve(call: Call) -> Result<Answer, Problem> {
+    let id: PaymentId = call.id()?;
+    let body: NewResolution = call.json()?;
+    let mut fields = Fields::default();
+    let resolution = body.resolution(&mut fields);
+    let reason = sealed_reason(&call, &id.order().to_string(), &body.reason, fields)?;
+    let resolve = PaymentResolve { order: id.order(), resolution, reason };
+    act(&call, Action::PaymentResolve(resolve)).await
+}
+
+async fn act(call: &Call, action: Action) -> Result<Answer, Problem> {
+    let reply = call.propose(action).await?;
+    let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(&reply)) };
+    let answer = call.wrote(&PaymentDetailsBody::of(order), &reply)?;
+    Ok(answer.located(format!("/v1/admin/payments/{}", order.payment_id())))
+}
+
+/// What becomes of the goods.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "restock": true }))]
+struct NewRefund {
+    /// Whether units that were delivered can be sold again; otherwise they are scrapped.
+    #[serde(default = "yes")]
+    #[schema(default = true)]
+    restock: bool,
+}
+
+const fn yes() -> bool {
+    true
+}
+
+async fn refund(call: Call) -> Result<Answer, Problem> {
+    let id: OrderId = call.id()?;
+    let NewRefund { restock } = call.json()?;
+    let reply = call.propose(Action::OrderRefund(OrderRefund { id, restock })).await?;
+    answer(&call, &reply, "/v1/admin/orders")
+}

@@ -1,0 +1,188 @@
+//! Staff: reports about the books of payment providers.
+
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::{rfc3339, words};
+use firstcome_domain::command::ReconciliationRequest;
+use firstcome_domain::payment::Provider;
+use firstcome_domain::reconciliation::{Finding, Reconciliation, Report};
+use firstcome_domain::{Action, Done, Outcome, Permission};
+use firstcome_services::payment::day_text;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::{Call, PageRequest, unexpected};
+use crate::problem::Problem;
+use crate::request::fields::Fields;
+use crate::request::paging::ListName;
+use crate::request::query::wrong;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+
+const LIST: Spec = Spec {
+    path: "/v1/admin/reconciliations",
+    operation: "list_reconciliations",
+    tag: "staff: payments",
+    summary: "Lists what the books of payment providers say about each day, against the orders; the latest day first by default.",
+    permission: Permission::PaymentsRead,
+    budget: Budget::Admin,
+    query: &[parameter(
+        "day",
+        Form::Pattern("^[0-9]{4}-[0-9]{2}-[0-9]{2}$"),
+        "A day in UTC, such as 2026-12-21; all days by default.",
+    )],
+    sortable: true,
+    success: Success::List(schema_of::<ReconciliationBody>()),
+    ..Spec::GET
+};
+const CREATE: Spec = Spec {
+    path: "/v1/admin/reconciliations",
+    operation: "reconcile",
+    tag: "staff: payments",
+    summary: "Has the books of a payment provider compared with the orders, for one day. The report is there when `requested_at` is `null` again.",
+    permission: Permission::PaymentsResolve,
+    budget: Budget::Admin,
+    body: Some(schema_of::<NewReconciliation>()),
+    success: Success::One(schema_of::<ReconciliationBody>()),
+    ..Spec::POST
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&LIST, list).with(&CREATE, create)
+}
+
+/// What to compare.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "day": "2026-12-21", "provider": "toss" }))]
+struct NewReconciliation {
+    /// In UTC; not later than today.
+    #[schema(example = "2026-12-21")]
+    day: String,
+    /// `toss` or `stripe`.
+    #[schema(value_type = words::PaymentProvider)]
+    provider: String,
+}
+
+/// The books of a payment provider for one day, against the orders.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Reconciliation)]
+struct ReconciliationBody {
+    /// Always `reconciliation`.
+    #[schema(example = "reconciliation")]
+    object: &'static str,
+    /// In UTC.
+    #[schema(example = "2026-12-21")]
+    day: String,
+    #[schema(value_type = words::PaymentProvider)]
+    provider: &'static str,
+    /// When staff asked for a report that is not there yet.
+    requested_at: Option<String>,
+    /// The newest report.
+    report: Option<ReportBody>,
+}
+
+/// What came out.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ReconciliationReport)]
+struct ReportBody {
+    /// What happened later may be missing.
+    began_at: String,
+    /// Payments that were compared.
+    compared: u64,
+    /// What differs; at most 100.
+    findings: Vec<FindingBody>,
+    /// How many more there are.
+    more_findings: u64,
+}
+
+/// One difference.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ReconciliationFinding)]
+struct FindingBody {
+    #[schema(value_type = words::ReconciliationDifference)]
+    difference: &'static str,
+    /// What the provider calls the money.
+    provider_ref: String,
+    /// `pay_...`
+    payment_id: String,
+    /// `ord_...`
+    order_id: String,
+    /// What the provider has: taken, less what went back. `null` if it knows nothing of the money.
+    provider_amount: Option<MoneyBody>,
+}
+
+impl ReconciliationBody {
+    fn of(row: &Reconciliation) -> Self {
+        Self {
+            object: "reconciliation",
+            day: day_text(row.day),
+            provider: row.provider.as_str(),
+            requested_at: row.wanted_at.map(rfc3339::format),
+            report: row.report.as_ref().map(ReportBody::of),
+        }
+    }
+}
+
+impl ReportBody {
+    fn of(report: &Report) -> Self {
+        Self {
+            began_at: rfc3339::format(report.begun_at),
+            compared: report.compared,
+            findings: report.findings.iter().map(FindingBody::of).collect(),
+            more_findings: report.more,
+        }
+    }
+}
+
+impl FindingBody {
+    fn of(finding: &Finding) -> Self {
+        Self {
+            difference: finding.difference.as_str(),
+            provider_ref: finding.provider_ref.clone(),
+            payment_id: finding.payment.to_string(),
+            order_id: finding.payment.order().to_string(),
+            provider_amount: finding.there.map(|kept| MoneyBody::of(kept.amount, kept.currency)),
+        }
+    }
+}
+
+/// Reads a date. Time zones and times of day have no place in it.
+fn day_of(text: &str) -> Option<u32> {
+    let day = rfc3339::parse(&format!("{text}T00:00:00Z")).map(Reconciliation::day_of)?;
+    (day_text(day) == text).then_some(day)
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let day = call.query.get("day").map(|text| {
+        day_of(text).ok_or_else(|| wrong("day", "invalid", "must be a date such as 2026-12-21"))
+    });
+    let day = day.transpose()?;
+    let list = ListName::new("reconciliations");
+    let PageRequest { list, direction, after, limit } = call.page_of(list, &["day"])?;
+    let read = call.read(|rows| rows.reconciliations(day, direction, after, limit)).await?;
+    let items: Vec<_> = read.value.items.iter().map(|row| ReconciliationBody::of(row)).collect();
+    call.page(&list, &items, read.value.next.as_ref(), read.revision)
+}
+
+async fn create(call: Call) -> Result<Answer, Problem> {
+    let NewReconciliation { day, provider } = call.json()?;
+    let offered = |it: &Provider| {
+        it.as_str() == provider && *it != Provider::Sandbox && call.app.options.payments.offers(*it)
+    };
+    let (day, provider) = (day_of(&day), Provider::ALL.into_iter().find(offered));
+    let mut fields = Fields::default();
+    fields.check(day.is_some(), "/day", "invalid", "must be a date such as 2026-12-21");
+    let detail = "must be toss or stripe, and set up on this node";
+    fields.check(provider.is_some(), "/provider", "invalid", detail);
+    fields.finish()?;
+    let (day, provider) = (day.unwrap_or_default(), provider.unwrap_or(Provider::Sandbox));
+    let ask = ReconciliationRequest { day, provider };
+    let reply = call.propose(Action::ReconciliationRequest(ask)).await?;
+    let Outcome::Done(Done::Reconciliation(row)) = &reply.outcome else {
+        return Err(unexpected(&reply));
+    };
+    call.wrote(&ReconciliationBody::of(row), &reply)
+}

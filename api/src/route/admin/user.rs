@@ -1,0 +1,327 @@
+//! Staff: users, their roles, and blocking. E-mail addresses are masked.
+
+use std::sync::Arc;
+
+use firstcome_api_types::password::Password;
+use firstcome_api_types::session::{IssuedTokenBody, SessionBody};
+use firstcome_api_types::user::{StaffUserBody, UserBody};
+use firstcome_api_types::{rfc3339, words};
+use firstcome_domain::command::{
+    AdminBootstrap, SessionClose, SessionIssue, UserErase, UserManage,
+};
+use firstcome_domain::user::User;
+use firstcome_domain::{Action, Done, Outcome, Permission, Role, SessionId, UserId, View as _};
+use firstcome_raft::Reply;
+use firstcome_secrets::account;
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::seal::DataKey;
+use firstcome_secrets::token::access::{Life, SessionClaim};
+use firstcome_storage::query::{Page, Place};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, IfMatch, KeyRule, SETUP, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::request::paging::ListName;
+use crate::response::answer::Answer;
+use crate::response::user::{staff_user_body, user_body};
+use crate::route::account::credentials::{NewAccount, email_index};
+use crate::route::account::me::sessions_of;
+use crate::route::routes::Routes;
+
+const TAG: &str = "staff: users";
+
+const LIST: Spec = Spec {
+    path: "/v1/admin/users",
+    operation: "list_users",
+    tag: TAG,
+    summary: "Lists users, newest first by default. Users without a row are not listed.",
+    permission: Permission::UsersManage,
+    budget: Budget::Admin,
+    query: &[
+        parameter(
+            "role",
+            Form::Words(&["customer", "support", "operator", "admin"]),
+            "`customer`, `support`, `operator` or `admin`.",
+        ),
+        parameter("email", Form::Text, "The one user with this e-mail address."),
+    ],
+    sortable: true,
+    success: Success::List(schema_of::<StaffUserBody>()),
+    ..Spec::GET
+};
+const GET: Spec = Spec {
+    path: "/v1/admin/users/{id}",
+    operation: "get_user",
+    tag: TAG,
+    summary: "Returns a user. An unknown ID is an active customer: a shop's own users have no row at first.",
+    permission: Permission::UsersManage,
+    budget: Budget::Admin,
+    success: Success::One(schema_of::<StaffUserBody>()),
+    ..Spec::GET
+};
+const MANAGE: Spec = Spec {
+    path: "/v1/admin/users/{id}",
+    operation: "manage_user",
+    tag: TAG,
+    summary: "Changes a user's role, or blocks or unblocks them. Blocking ends their sessions on every node.",
+    permission: Permission::UsersManage,
+    budget: Budget::Admin,
+    body: Some(schema_of::<UserChange>()),
+    success: Success::One(schema_of::<StaffUserBody>()),
+    codes: &[Code::LastAdmin],
+    ..Spec::PATCH
+};
+const ERASE: Spec = Spec {
+    path: "/v1/admin/users/{id}",
+    operation: "erase_user",
+    tag: TAG,
+    summary: "Erases a user, as `DELETE /v1/me` does.",
+    permission: Permission::UsersManage,
+    budget: Budget::Admin,
+    codes: &[Code::OrdersOpen, Code::LastAdmin],
+    ..Spec::DELETE
+};
+const SESSIONS: Spec = Spec {
+    path: "/v1/admin/users/{id}/sessions",
+    operation: "list_user_sessions",
+    tag: TAG,
+    summary: "Lists a user's open sessions, newest first by default: logins, and those of issued tokens.",
+    permission: Permission::UsersManage,
+    budget: Budget::Admin,
+    sortable: true,
+    success: Success::List(schema_of::<SessionBody>()),
+    ..Spec::GET
+};
+const END_SESSION: Spec = Spec {
+    path: "/v1/admin/users/{id}/sessions/{session}",
+    operation: "end_user_session",
+    tag: TAG,
+    summary: "Ends one of a user's sessions, and with it its token, on every node.",
+    permission: Permission::UsersManage,
+    budget: Budget::Admin,
+    if_match: IfMatch::Unused,
+    ..Spec::DELETE
+};
+const BOOTSTRAP: Spec = Spec {
+    path: "/v1/admin/bootstrap",
+    operation: SETUP,
+    tag: TAG,
+    summary: "Creates the first admin. Needs a token of `firstcome token --role admin`, which takes the master key. Refused once there is an admin.",
+    permission: Permission::UsersManage,
+    budget: Budget::Admin,
+    key: KeyRule::Unused,
+    body: Some(schema_of::<AdminRequest>()),
+    success: Success::One(schema_of::<UserBody>()),
+    codes: &[Code::AdminExists, Code::EmailTaken, Code::IdInUse, Code::AuthBusy],
+    ..Spec::POST
+};
+const ISSUE: Spec = Spec {
+    path: "/v1/admin/tokens",
+    operation: "issue_token",
+    tag: TAG,
+    summary: "Makes a short-lived token for a customer, so that a shop's own server needs no keys.",
+    permission: Permission::TokensIssue,
+    budget: Budget::Admin,
+    key: KeyRule::Unused,
+    body: Some(schema_of::<TokenRequest>()),
+    success: Success::One(schema_of::<IssuedTokenBody>()),
+    codes: &[Code::IdInUse],
+    ..Spec::POST
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes
+        .with(&LIST, list)
+        .with(&GET, get)
+        .with(&MANAGE, manage)
+        .with(&ERASE, erase)
+        .with(&SESSIONS, sessions)
+        .with(&END_SESSION, end_session)
+        .with(&BOOTSTRAP, bootstrap)
+        .with(&ISSUE, issue)
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "role": "support" }))]
+struct UserChange {
+    /// Staff need an account.
+    #[serde(default)]
+    #[schema(value_type = Option<words::Role>)]
+    role: Option<String>,
+    /// `true` blocks the user, `false` unblocks them.
+    #[serde(default)]
+    blocked: Option<bool>,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct AdminRequest {
+    #[schema(min_length = 3, max_length = 254)]
+    email: String,
+    /// 8 to 128 characters.
+    #[schema(value_type = String, min_length = 8, max_length = 128)]
+    password: Password,
+    /// 1 to 50 characters.
+    #[schema(min_length = 1, max_length = 50)]
+    name: String,
+    /// 8 to 20 digits, `+` and `-`.
+    #[schema(min_length = 8, max_length = 20)]
+    phone: String,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "user_id": "usr_01JD9XK3VQZ6T8M2N4P5R7S9WA", "ttl_seconds": 600 }))]
+struct TokenRequest {
+    /// `usr_...`; or name the user by `external_subject`.
+    #[serde(default)]
+    user_id: Option<String>,
+    /// One of `auth.issuers`. It may be left out where exactly one is configured; it is `self` where
+    /// none is.
+    #[serde(default)]
+    issuer: Option<String>,
+    /// The shop's own id of the user.
+    #[serde(default)]
+    #[schema(min_length = 1, max_length = 255)]
+    external_subject: Option<String>,
+    /// 1 to 3600.
+    #[schema(minimum = 1, maximum = 3600)]
+    ttl_seconds: i64,
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let role = call.query.get("role").map(|word| {
+        let detail = "must be customer, support, operator or admin";
+        Role::parse(word).ok_or_else(|| Problem::field("/query/role", "invalid", detail))
+    });
+    let role = role.transpose()?;
+    let mut fields = Fields::default();
+    let typed = call.query.get("email");
+    let email = typed.and_then(|typed| fields.accept("/query/email", EmailAddress::parse(typed)));
+    fields.finish()?;
+    let ring = call.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))?;
+    let list = ListName::new("users");
+    let PageRequest { list, direction, after, limit } = call.page_of(list, &["role", "email"])?;
+    let read = call.read(|rows| match &email {
+        None => rows.users(role, direction, after, limit),
+        Some(email) => {
+            let user = account::find(rows, &ring.own, email);
+            let user = user.filter(|user| role.is_none_or(|role| user.role == role));
+            Page { items: user.into_iter().collect(), next: None::<Place<UserId>> }
+        }
+    });
+    let Read { value: page, revision } = read.await?;
+    let shown = |user: &Arc<User>| staff_user_body(&call.app.keys, user);
+    let items = page.items.iter().map(shown).collect::<Result<Vec<_>, _>>()?;
+    call.page(&list, &items, page.next.as_ref(), revision)
+}
+
+async fn get(call: Call) -> Result<Answer, Problem> {
+    let id: UserId = call.id()?;
+    let Read { value, revision } = call.read(|rows| rows.get::<User>(id)).await?;
+    let user = value.unwrap_or_else(|| Arc::new(User::unknown(id)));
+    let shown = call.shown(&staff_user_body(&call.app.keys, &user)?, revision)?;
+    Ok(shown.tagged(user.row.version))
+}
+
+async fn manage(call: Call) -> Result<Answer, Problem> {
+    let (id, if_version) = (call.id()?, call.if_match()?);
+    let UserChange { role, blocked } = call.json()?;
+    let role = role.map(|word| {
+        let detail = "must be customer, support, operator or admin";
+        Role::parse(&word).ok_or_else(|| Problem::field("/role", "invalid", detail))
+    });
+    let ask = UserManage { id, if_version, role: role.transpose()?, blocked };
+    let reply = call.propose(Action::UserManage(ask)).await?;
+    let user = call.decided_user(&reply).await?;
+    Ok(call.wrote(&staff_user_body(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))
+}
+
+async fn erase(call: Call) -> Result<Answer, Problem> {
+    let (id, if_version) = (call.id()?, Some(call.if_match()?));
+    let reply = call.propose(Action::UserErase(UserErase { id, if_version })).await?;
+    call.wrote(&(), &reply)
+}
+
+async fn sessions(call: Call) -> Result<Answer, Problem> {
+    let user = call.id()?;
+    sessions_of(&call, user).await
+}
+
+async fn end_session(call: Call) -> Result<Answer, Problem> {
+    let close = SessionClose { id: call.inner_id()?, user: call.id()? };
+    let reply = call.propose(Action::SessionClose(close)).await?;
+    call.wrote(&(), &reply)
+}
+
+async fn bootstrap(call: Call) -> Result<Answer, Problem> {
+    let body: AdminRequest = call.json()?;
+    let mut fields = Fields::default();
+    let AdminRequest { email, password, name, phone } = body;
+    let new = NewAccount { email: &email, password: &password, name: &name, phone: &phone };
+    let (email, profile) = new.check(&call, &mut fields);
+    fields.finish()?;
+    let email = email.ok_or_else(|| Problem::new(Code::Internal))?;
+    if call.caller()?.session.is_some() {
+        let detail = "The first admin is made with a token of `firstcome token --role admin`.";
+        return Err(Problem::new(Code::PermissionDenied).detail(detail));
+    }
+    let index = email_index(&call, &email).await?;
+    let hash = call.app.passwords.hash(password).await?;
+    let id = UserId::new(Uuid::now_v7().as_u128());
+    let keys = &call.app.keys;
+    let key = DataKey::draw(keys, id)?;
+    let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;
+    let ask = AdminBootstrap { id, data_key: key.wrapped, account };
+    let reply = call.propose(Action::AdminBootstrap(ask)).await?;
+    let user = call.decided_user(&reply).await?;
+    let answer = call.wrote(&user_body(keys, &user)?, &reply)?;
+    Ok(answer.located(format!("{}/{}", LIST.path, user.id)).tagged(user.row.version))
+}
+
+async fn issue(call: Call) -> Result<Answer, Problem> {
+    let make = || {
+        let TokenRequest { user_id, issuer, external_subject, ttl_seconds } = call.json()?;
+        let (id, subject) = (user_id.as_deref(), external_subject.as_deref());
+        let customer = Customer::named(&call, ("user_id", id), issuer.as_deref(), subject)?;
+        let user = customer.id;
+        if customer.name.is_some() {
+            call.data_key_or_create(customer)?;
+        }
+        let id = SessionId::new(Uuid::now_v7().as_u128());
+        let life_ms = ttl_seconds.clamp(0, 3_601).saturating_mul(1_000);
+        Ok(Action::SessionIssue(SessionIssue { id, user, life_ms }))
+    };
+    issued(&call, &call.propose_sealed(make).await?)
+}
+
+fn issued(call: &Call, reply: &Reply) -> Result<Answer, Problem> {
+    let Outcome::Done(Done::Session(session)) = &reply.outcome else {
+        return Err(unexpected(reply));
+    };
+    let life_ms = session.expires_at.get().saturating_sub(session.row.created.now.get());
+    let claim = SessionClaim {
+        user: session.user,
+        session: session.id,
+        epoch: session.epoch,
+        revision: session.row.created.revision,
+        life: Life::new(
+            session.row.created.now,
+            u64::try_from(life_ms / 1_000).unwrap_or_default(),
+        ),
+    };
+    let token = call.app.keys.mint_for(&claim);
+    let body = IssuedTokenBody {
+        access_token: token.ok_or_else(|| Problem::new(Code::NotReady))?,
+        expires_at: rfc3339::format(session.expires_at),
+        user_id: session.user.to_string(),
+    };
+    call.wrote(&body, reply)
+}

@@ -1,0 +1,344 @@
+//! Staff: webhooks, which tell a shop's own server of events.
+
+use firstcome_api_types::event::{EventBody, event_position};
+use firstcome_api_types::webhook::{DeliveriesBody, DeliveryBody, WebhookBody, WebhookWithSecret};
+use firstcome_domain::command::{
+    WebhookCreate, WebhookRemove, WebhookReplay, WebhookRotate, WebhookTest, WebhookUpdate,
+};
+use firstcome_domain::event::{EVENT_NAMES, EventPosition};
+use firstcome_domain::id::EventId;
+use firstcome_domain::value::WEBHOOK_URL_CHARS_MAX;
+use firstcome_domain::webhook::{Delivery, Webhook, WebhookProgress};
+use firstcome_domain::{Action, Done, Outcome, Permission, View as _, WebhookId};
+use firstcome_raft::Reply;
+use firstcome_secrets::keys::random_key;
+use firstcome_secrets::seal::seal_webhook_secret;
+use firstcome_services::webhook::{Endpoint, Message, delivery, secret_text};
+use serde::Deserialize;
+use serde_json::json;
+use utoipa::ToSchema;
+use uuid::Uuid;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
+use crate::pipeline::call::{Call, PageRequest, unexpected};
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::request::paging::ListName;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+
+const TAG: &str = "staff: webhooks";
+
+const CREATE: Spec = Spec {
+    path: "/v1/admin/webhooks",
+    operation: "create_webhook",
+    tag: TAG,
+    summary: "Has events sent to a server from now on, signed by the rules of Standard Webhooks. The response is the only one that shows the secret.",
+    permission: Permission::WebhooksWrite,
+    budget: Budget::Admin,
+    // A receipt would not have the secret.
+    key: KeyRule::Unused,
+    body: Some(schema_of::<NewWebhook>()),
+    success: Success::One(schema_of::<WebhookWithSecret<'_>>()),
+    codes: &[Code::IdInUse],
+    ..Spec::POST
+};
+const LIST: Spec = Spec {
+    path: "/v1/admin/webhooks",
+    operation: "list_webhooks",
+    tag: TAG,
+    summary: "Lists webhooks, newest first by default.",
+    permission: Permission::WebhooksWrite,
+    budget: Budget::Admin,
+    sortable: true,
+    success: Success::List(schema_of::<WebhookBody>()),
+    ..Spec::GET
+};
+const GET: Spec = Spec {
+    path: "/v1/admin/webhooks/{id}",
+    operation: "get_webhook",
+    tag: TAG,
+    summary: "Returns a webhook, and how far its deliveries are.",
+    permission: Permission::WebhooksWrite,
+    budget: Budget::Admin,
+    success: Success::One(schema_of::<WebhookBody>()),
+    ..Spec::GET
+};
+const UPDATE: Spec = Spec {
+    path: "/v1/admin/webhooks/{id}",
+    operation: "update_webhook",
+    tag: TAG,
+    summary: "Changes, enables or disables a webhook. Deliveries that failed are tried again at once.",
+    permission: Permission::WebhooksWrite,
+    budget: Budget::Admin,
+    body: Some(schema_of::<WebhookChange>()),
+    success: Success::One(schema_of::<WebhookBody>()),
+    ..Spec::PATCH
+};
+const REMOVE: Spec = Spec {
+    path: "/v1/admin/webhooks/{id}",
+    operation: "remove_webhook",
+    tag: TAG,
+    summary: "Removes a webhook.",
+    permission: Permission::WebhooksWrite,
+    budget: Budget::Admin,
+    if_match: IfMatch::Unused,
+    ..Spec::DELETE
+};
+const ROTATE: Spec = Spec {
+    path: "/v1/admin/webhooks/{id}/secret-rotations",
+    operation: "rotate_webhook_secret",
+    tag: TAG,
+    summary: "Replaces the secret of a webhook. For a while, both sign. The response is the only one that shows the new one.",
+    permission: Permission::WebhooksWrite,
+    budget: Budget::Admin,
+    key: KeyRule::Unused,
+    body: Some(schema_of::<Rotation>()),
+    body_optional: true,
+    success: Success::One(schema_of::<WebhookWithSecret<'_>>()),
+    ..Spec::POST
+};
+const TEST: Spec = Spec {
+    path: "/v1/admin/webhooks/{id}/tests",
+    operation: "test_webhook",
+    tag: TAG,
+    summary: "Sends an event of the type `webhook.test` at once, also to a disabled webhook, and returns what became of it.",
+    permission: Permission::WebhooksWrite,
+    budget: Budget::Admin,
+    key: KeyRule::Unused,
+    status: 200,
+    success: Success::One(schema_of::<DeliveryBody>()),
+    ..Spec::POST
+};
+const DELIVERIES: Spec = Spec {
+    path: "/v1/admin/webhooks/{id}/deliveries",
+    operation: "list_webhook_deliveries",
+    tag: TAG,
+    summary: "Lists the last attempts to deliver events, 20 that succeeded and 20 that failed, newest first. They appear about a second late.",
+    permission: Permission::WebhooksWrite,
+    budget: Budget::Admin,
+    success: Success::One(schema_of::<DeliveriesBody>()),
+    ..Spec::GET
+};
+const REPLAY: Spec = Spec {
+    path: "/v1/admin/webhooks/{id}/replays",
+    operation: "replay_webhook",
+    tag: TAG,
+    summary: "Goes on behind an event: what came later is sent again, with the same ids, or skipped.",
+    permission: Permission::WebhooksWrite,
+    budget: Budget::Admin,
+    body: Some(schema_of::<Replay>()),
+    success: Success::One(schema_of::<WebhookBody>()),
+    ..Spec::POST
+};
+
+/// How long an old secret signs unless the request says: a day.
+const OVERLAP_SECONDS: i64 = 24 * 60 * 60;
+const OVERLAP_SECONDS_MAX: i64 = 7 * 24 * 60 * 60;
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    let routes = routes.with(&CREATE, create).with(&LIST, list).with(&GET, get);
+    let routes = routes.with(&UPDATE, update).with(&REMOVE, remove).with(&ROTATE, rotate);
+    routes.with(&TEST, test).with(&DELIVERIES, deliveries).with(&REPLAY, replay)
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewWebhook {
+    /// Where events are sent: an `https` URL, up to 1000 characters.
+    #[schema(min_length = 1, max_length = 1000, example = "https://shop.example/events")]
+    url: String,
+    /// The types of the events that are sent; all unless sent.
+    #[serde(default)]
+    #[schema(max_items = 100, example = json!(["order.paid", "order.canceled"]))]
+    events: Vec<String>,
+}
+
+/// The fields to change; all others keep their values.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "enabled": true }))]
+struct WebhookChange {
+    #[serde(default)]
+    #[schema(min_length = 1, max_length = 1000)]
+    url: Option<String>,
+    /// Empty for all.
+    #[serde(default)]
+    #[schema(max_items = 100)]
+    events: Option<Vec<String>>,
+    #[serde(default)]
+    enabled: Option<bool>,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "overlap_seconds": 3600 }))]
+struct Rotation {
+    /// How long the old secret signs as well, 0 to 604800, which is 7 days; a day unless sent. Send 0
+    /// if others know it.
+    #[serde(default)]
+    #[schema(minimum = 0, maximum = 604_800)]
+    overlap_seconds: Option<i64>,
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Replay {
+    /// `REVISION:OFFSET` of an event, or `REVISION` for the end of a log entry.
+    #[schema(pattern = "^[0-9]{1,19}(:[0-9]{1,9})?$", example = "918273:0")]
+    after: String,
+}
+
+async fn create(call: Call) -> Result<Answer, Problem> {
+    let body: NewWebhook = call.json()?;
+    let mut fields = Fields::default();
+    let url = url(&call, &body.url, &mut fields);
+    let events = events(body.events, &mut fields);
+    fields.finish()?;
+    let id = WebhookId::new(Uuid::now_v7().as_u128());
+    let secret = random_key().map_err(|_| Problem::new(Code::Internal))?;
+    let sealed = seal_webhook_secret(&call.app.keys, id, &secret)?;
+    let ask = WebhookCreate { id, url, events, secret: sealed };
+    let reply = call.propose(Action::WebhookCreate(ask)).await?;
+    let answer = with_secret(&call, &reply, &secret)?;
+    Ok(answer.located(format!("{}/{id}", LIST.path)))
+}
+
+fn url(call: &Call, url: &str, fields: &mut Fields) -> String {
+    let url = fields.text("/url", url, WEBHOOK_URL_CHARS_MAX, false);
+    let objection = call.app.options.webhooks.objection(&url).filter(|_| !url.is_empty());
+    if let Some(detail) = objection {
+        fields.wrong("/url", "invalid", detail);
+    }
+    url
+}
+
+/// Names of events, each once.
+fn events(mut names: Vec<String>, fields: &mut Fields) -> Vec<String> {
+    for (at, name) in names.iter().enumerate() {
+        if !EVENT_NAMES.contains(&name.as_str()) {
+            let detail = "is no type of event; docs/events.md lists them";
+            fields.wrong(format!("/events/{at}"), "invalid", detail);
+        }
+    }
+    names.sort_unstable();
+    names.dedup();
+    names
+}
+
+/// The rows that a command left.
+fn rows(reply: &Reply) -> Result<(&Webhook, &WebhookProgress), Problem> {
+    let Outcome::Done(Done::Webhook(webhook, progress)) = &reply.outcome else {
+        return Err(unexpected(reply));
+    };
+    Ok((webhook, progress))
+}
+
+fn shown(call: &Call, reply: &Reply) -> Result<Answer, Problem> {
+    let (webhook, progress) = rows(reply)?;
+    let answer = call.wrote(&WebhookBody::of(webhook, progress), reply)?;
+    Ok(answer.tagged(webhook.row.version))
+}
+
+fn with_secret(call: &Call, reply: &Reply, secret: &[u8; 32]) -> Result<Answer, Problem> {
+    let (webhook, progress) = rows(reply)?;
+    let secret = secret_text(secret);
+    let body = WebhookWithSecret {
+        webhook: WebhookBody::of(webhook, progress),
+        secret: secret.as_str().into(),
+    };
+    Ok(call.wrote(&body, reply)?.tagged(webhook.row.version))
+}
+
+async fn list(call: Call) -> Result<Answer, Problem> {
+    let PageRequest { list, direction, after, limit } =
+        call.page_of(ListName::new("webhooks"), &[])?;
+    let read = call.read(|rows| {
+        let page = rows.webhooks(direction, after, limit);
+        let items = page.items.iter().filter_map(|webhook| {
+            Some(WebhookBody::of(webhook, &*rows.get::<WebhookProgress>(webhook.id)?))
+        });
+        (items.collect::<Vec<_>>(), page.next)
+    });
+    let read = read.await?;
+    let (items, next) = read.value;
+    call.page(&list, &items, next.as_ref(), read.revision)
+}
+
+async fn get(call: Call) -> Result<Answer, Problem> {
+    let id: WebhookId = call.id()?;
+    let read = call.read(|rows| rows.get::<Webhook>(id).zip(rows.get::<WebhookProgress>(id)));
+    let read = read.await?;
+    let missing = || Problem::new(Code::NotFound).at(read.revision);
+    let (webhook, progress) = read.value.ok_or_else(missing)?;
+    let answer = call.shown(&WebhookBody::of(&webhook, &progress), read.revision)?;
+    Ok(answer.tagged(webhook.row.version))
+}
+
+async fn update(call: Call) -> Result<Answer, Problem> {
+    let id: WebhookId = call.id()?;
+    let if_version = call.if_match()?;
+    let body: WebhookChange = call.json()?;
+    let mut fields = Fields::default();
+    let url = body.url.map(|text| url(&call, &text, &mut fields));
+    let events = body.events.map(|names| events(names, &mut fields));
+    fields.finish()?;
+    let ask = WebhookUpdate { id, if_version, url, events, enabled: body.enabled };
+    shown(&call, &call.propose(Action::WebhookUpdate(ask)).await?)
+}
+
+async fn remove(call: Call) -> Result<Answer, Problem> {
+    let id = call.id()?;
+    let reply = call.propose(Action::WebhookRemove(WebhookRemove { id })).await?;
+    call.wrote(&(), &reply)
+}
+
+async fn rotate(call: Call) -> Result<Answer, Problem> {
+    let id: WebhookId = call.id()?;
+    let body: Rotation = call.json()?;
+    let overlap = body.overlap_seconds.unwrap_or(OVERLAP_SECONDS);
+    if !(0..=OVERLAP_SECONDS_MAX).contains(&overlap) {
+        return Err(Problem::field("/overlap_seconds", "out_of_range", "must be 0 to 604800"));
+    }
+    let secret = random_key().map_err(|_| Problem::new(Code::Internal))?;
+    let sealed = seal_webhook_secret(&call.app.keys, id, &secret)?;
+    let overlap_ms = overlap.saturating_mul(1_000);
+    let ask = WebhookRotate { id, secret: sealed, overlap_ms };
+    with_secret(&call, &call.propose(Action::WebhookRotate(ask)).await?, &secret)
+}
+
+async fn test(call: Call) -> Result<Answer, Problem> {
+    let id: WebhookId = call.id()?;
+    // For the audit log.
+    let reply = call.propose(Action::WebhookTest(WebhookTest { id })).await?;
+    let (webhook, _) = rows(&reply)?;
+    let at = call.now();
+    let endpoint = Endpoint::of(&call.app.keys, webhook, at);
+    let endpoint = endpoint.ok_or_else(|| Problem::new(Code::Internal))?;
+    let event = EventId::new(Uuid::now_v7().as_u128());
+    let data = json!({ "webhook_id": id.to_string() });
+    let body = EventBody::notice(event, "webhook.test", reply.decided, data);
+    let message = Message::new(event, &body);
+    let attempt = call.app.options.webhooks.send(&mut None, &endpoint, &message).await;
+    let place = EventPosition::end_of(reply.decided.revision);
+    let delivery: Delivery = delivery(event, place, at, &attempt);
+    call.wrote(&DeliveryBody::of_test(&delivery), &reply)
+}
+
+async fn deliveries(call: Call) -> Result<Answer, Problem> {
+    let id: WebhookId = call.id()?;
+    let read = call.read(|rows| rows.get::<WebhookProgress>(id)).await?;
+    let progress = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
+    call.shown(&DeliveriesBody::of(&progress), read.revision)
+}
+
+async fn replay(call: Call) -> Result<Answer, Problem> {
+    let id: WebhookId = call.id()?;
+    let body: Replay = call.json()?;
+    let detail = "must be REVISION:OFFSET, such as 918273:0";
+    let after = event_position(&body.after);
+    let after = after.ok_or_else(|| Problem::field("/after", "invalid", detail))?;
+    shown(&call, &call.propose(Action::WebhookReplay(WebhookReplay { id, after })).await?)
+}

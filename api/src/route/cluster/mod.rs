@@ -1,0 +1,229 @@
+//! The cluster: status for operators, changes for admins. No secrets are shown.
+
+mod certs;
+mod diagnosis;
+mod member;
+mod restored;
+mod upgrade;
+
+use std::io;
+
+use axum::body::Body;
+use bytes::Bytes;
+use firstcome_api_types::cluster::{ClusterBody, HashBody, MemberBody};
+use firstcome_domain::command::{ClusterChange, ClusterRequest};
+use firstcome_domain::value::Revision;
+use firstcome_domain::{Action, Permission};
+use firstcome_raft::ClusterStatus;
+use futures_util::stream;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::routes::Routes;
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, KeyRule, Reads, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::body::EmptyBody;
+use crate::request::query::Consistency;
+use crate::response::answer::Answer;
+use crate::response::cluster::{cluster_body, hash_body, member_body};
+
+const READ: Spec = Spec {
+    tag: "cluster",
+    permission: Permission::ClusterRead,
+    budget: Budget::ClusterStatus,
+    ..Spec::GET
+};
+const STATUS: Spec = Spec {
+    path: "/v1/cluster",
+    operation: "get_cluster",
+    summary: "Returns the status of the cluster. `?consistency=local` works without a leader.",
+    success: Success::One(schema_of::<ClusterBody>()),
+    ..READ
+};
+const MEMBERS: Spec = Spec {
+    path: "/v1/cluster/members",
+    operation: "list_members",
+    summary: "Lists all members by ID, on one page.",
+    success: Success::List(schema_of::<MemberBody>()),
+    ..READ
+};
+const HASH: Spec = Spec {
+    path: "/v1/cluster/hash",
+    operation: "get_hash",
+    summary: "Returns the state hash of every member at one revision.",
+    query: &[parameter(
+        "revision",
+        Form::Whole(0, u64::MAX),
+        "The revision; default: the last one this node has applied.",
+    )],
+    budget: Budget::StateHash,
+    reads: Reads::None,
+    success: Success::One(schema_of::<HashBody>()),
+    ..READ
+};
+const CHANGE: Spec = Spec {
+    tag: "cluster",
+    permission: Permission::ClusterAdmin,
+    budget: Budget::Unbounded,
+    // Membership and leadership are not rows, and repeating a change is harmless without a key.
+    key: KeyRule::Unused,
+    body_optional: true,
+    codes: &[Code::ClusterChangeRejected, Code::NoQuorum, Code::NodeDraining, Code::Overloaded],
+    ..Spec::POST
+};
+const TRANSFER: Spec = Spec {
+    path: "/v1/cluster/leader-transfers",
+    operation: "transfer_leader",
+    summary: "Transfers leadership and waits until the new leader is known.",
+    body: Some(schema_of::<Transfer>()),
+    success: Success::One(schema_of::<LeaderTransferBody>()),
+    ..CHANGE
+};
+const SNAPSHOT: Spec = Spec {
+    path: "/v1/cluster/snapshots",
+    operation: "take_snapshot",
+    summary: "Takes a snapshot of this node now and compacts its log as far as retention allows.",
+    body: Some(schema_of::<EmptyBody>()),
+    success: Success::One(schema_of::<SnapshotBody>()),
+    ..CHANGE
+};
+
+const BACKUP: Spec = Spec {
+    path: "/v1/cluster/backup",
+    operation: "get_backup",
+    summary: "Returns everything this node has applied as a file for `firstcome backup restore`.",
+    permission: Permission::ClusterAdmin,
+    reads: Reads::None,
+    success: Success::Media("application/octet-stream"),
+    ..READ
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    let routes = certs::register(restored::register(routes));
+    upgrade::register(diagnosis::register(member::register(routes)))
+        .with(&STATUS, status)
+        .with(&MEMBERS, members)
+        .with(&HASH, hash)
+        .with(&TRANSFER, transfer)
+        .with(&SNAPSHOT, snapshot)
+        .with(&BACKUP, backup)
+}
+
+async fn cluster(call: &Call) -> Result<ClusterStatus, Problem> {
+    let node = &call.app.node;
+    if call.consistency()? == Consistency::Local {
+        return Ok(node.cluster(true).await?);
+    }
+    Ok(call.app.cluster_status.run(node.cluster(false)).await?)
+}
+
+async fn status(call: Call) -> Result<Answer, Problem> {
+    let cluster = cluster(&call).await?;
+    call.shown(&cluster_body(&call.app.node, &cluster, call.now()), Revision::new(cluster.revision))
+}
+
+/// A list that is never longer than one page: clusters are small.
+#[derive(Serialize)]
+struct WholeList<T> {
+    object: &'static str,
+    data: Vec<T>,
+    next_cursor: Option<String>,
+}
+
+fn whole_list(call: &Call, data: Vec<impl Serialize>, revision: u64) -> Result<Answer, Problem> {
+    let _limit = call.query.limit()?;
+    if call.query.get("cursor").is_some() {
+        return Err(Problem::new(Code::CursorInvalid));
+    }
+    call.shown(&WholeList { object: "list", data, next_cursor: None }, Revision::new(revision))
+}
+
+async fn members(call: Call) -> Result<Answer, Problem> {
+    let cluster = cluster(&call).await?;
+    whole_list(&call, cluster.members.iter().map(member_body).collect(), cluster.revision)
+}
+
+async fn hash(call: Call) -> Result<Answer, Problem> {
+    let revision: Option<u64> = call.query.typed("revision", "a revision")?;
+    let (revision, nodes) = call.app.node.hashes(revision.map(Revision::new)).await?;
+    call.shown(&hash_body(revision, nodes), revision)
+}
+
+fn rejected(why: String) -> Problem {
+    Problem::new(Code::ClusterChangeRejected).detail(why)
+}
+
+/// Enters a request into the audit log before it is carried out, so that none is missing there.
+async fn record(call: &Call, request: ClusterRequest) -> Result<(), Problem> {
+    call.propose(Action::ClusterChange(ClusterChange { request })).await.map(drop)
+}
+
+/// The next leader.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "to": 2 }))]
+struct Transfer {
+    /// ID of a voter that is in sync; default: the most advanced one.
+    #[serde(default)]
+    to: Option<u64>,
+}
+
+/// The current leader.
+#[derive(Serialize, ToSchema)]
+#[schema(as = LeaderTransfer)]
+struct LeaderTransferBody {
+    /// Always `leader_transfer`.
+    #[schema(example = "leader_transfer")]
+    object: &'static str,
+    leader_id: u64,
+}
+
+async fn transfer(call: Call) -> Result<Answer, Problem> {
+    let Transfer { to } = call.json()?;
+    record(&call, ClusterRequest::TransferLeader(to)).await?;
+    let leader_id = call.app.node.transfer_leader(to).await?;
+    let body = LeaderTransferBody { object: "leader_transfer", leader_id };
+    Ok(Answer::json(call.route, &body)?.located("/v1/cluster".to_owned()))
+}
+
+/// The snapshot.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Snapshot)]
+struct SnapshotBody {
+    /// Always `snapshot`.
+    #[schema(example = "snapshot")]
+    object: &'static str,
+    revision: u64,
+}
+
+async fn snapshot(call: Call) -> Result<Answer, Problem> {
+    let EmptyBody {} = call.json()?;
+    let revision = call.app.node.snapshot().await?;
+    let body = SnapshotBody { object: "snapshot", revision: revision.get() };
+    Ok(Answer::json(call.route, &body)?.located("/v1/cluster".to_owned()))
+}
+
+/// The file is made while the client reads it.
+async fn backup(call: Call) -> Result<Answer, Problem> {
+    let place = call.app.streams.enter(call.caller, call.address)?;
+    // A backup is needed most when there is no majority to record it.
+    if record(&call, ClusterRequest::Backup(call.app.node.id())).await.is_err() {
+        tracing::warn!(by = %call.caller()?.id, "this backup may be missing from the audit log");
+    }
+    let file = call.app.node.backup().await?;
+    tracing::info!("a backup is read from this node");
+    let parts = stream::try_unfold((file, place), |(mut file, place)| async move {
+        let made = tokio::task::spawn_blocking(move || file.next_part().map(|part| (part, file)));
+        // An error ends the response before its end, so that nobody takes a part for the whole.
+        let made = made.await.map_err(io::Error::other)?;
+        let (part, file) = made.map_err(|error| {
+            tracing::error!(%error, "a backup was cut off");
+            io::Error::other(error)
+        })?;
+        Ok::<_, io::Error>(part.map(|part| (Bytes::from(part), (file, place))))
+    });
+    Ok(Answer::stream(call.route, "application/octet-stream", Body::from_stream(parts)))
+}

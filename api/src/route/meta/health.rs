@@ -1,0 +1,123 @@
+//! Health and counters, for monitoring. Tokens are ignored.
+
+use firstcome_api_types::words;
+use firstcome_domain::Permission;
+use firstcome_domain::kernel::version::RELEASE;
+use firstcome_services::alarm;
+use prometheus_client::encoding::prometheus_text;
+use prometheus_client::metrics::info::Info;
+use prometheus_client::registry::Registry;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Reads, Spec, Success, schema_of};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+use crate::telemetry::metrics::{process, sales};
+
+const OPEN: Spec = Spec {
+    tag: "health",
+    permission: Permission::Open,
+    budget: Budget::Unbounded,
+    reads: Reads::None,
+    ..Spec::GET
+};
+const LIVE: Spec = Spec {
+    path: "/livez",
+    operation: "live",
+    summary: "Whether the process serves requests, with or without a quorum.",
+    success: Success::One(schema_of::<HealthBody>()),
+    ..OPEN
+};
+const READY: Spec = Spec {
+    path: "/readyz",
+    operation: "ready",
+    summary: "Whether the node is ready for traffic; otherwise 503 lists what it is waiting for.",
+    success: Success::One(schema_of::<HealthBody>()),
+    codes: &[Code::NotReady],
+    ..OPEN
+};
+const METRICS: Spec = Spec {
+    path: "/metrics",
+    operation: "metrics",
+    summary: "Returns metrics as Prometheus text.",
+    success: Success::Media("text/plain"),
+    ..OPEN
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&LIVE, live).with(&READY, ready).with(&METRICS, metrics)
+}
+
+/// The node is healthy.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Health)]
+struct HealthBody {
+    #[schema(value_type = words::HealthStatus)]
+    status: &'static str,
+    /// What an operator should see to, although the node is ready; left out if there is nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+}
+
+async fn live(call: Call) -> Result<Answer, Problem> {
+    Answer::json(call.route, &HealthBody { status: "live", warnings: Vec::new() })
+}
+
+async fn ready(call: Call) -> Result<Answer, Problem> {
+    let (mut failing, options) = (call.app.keyring.not_ready(), &call.app.options);
+    if options.connections.is_full(options.max_connections) {
+        let max = options.max_connections;
+        failing.push(format!("all {max} connections are busy (admission.connections)"));
+    }
+    if failing.is_empty() {
+        let warnings = call.app.node.warnings();
+        Answer::json(call.route, &HealthBody { status: "ready", warnings })
+    } else {
+        Err(Problem::new(Code::NotReady).member("failing", failing))
+    }
+}
+
+async fn metrics(call: Call) -> Result<Answer, Problem> {
+    let text = metrics_text(&call).await?;
+    Ok(Answer::media(call.route, prometheus_text::CONTENT_TYPE, text.into()))
+}
+
+pub(crate) async fn metrics_text(call: &Call) -> Result<String, Problem> {
+    let (app, now) = (&call.app, call.now());
+    let alarms = alarm::raised(&app.node, &app.node.cluster(true).await?, now);
+    let mut all = Registry::default();
+    process::register(&mut all);
+    let registry = all.sub_registry_with_prefix("firstcome");
+    let build = Info::new([("version", RELEASE), ("commit", app.options.commit)]);
+    registry.register("build", "The release that runs here", build);
+    app.node.register_metrics(registry);
+    app.metrics.register(registry);
+    alarm::register_metrics(&alarms, registry);
+    app.budgets.register_metrics(registry);
+    app.options.shedder.register_metrics(registry);
+    app.options.connections.register_metrics(app.options.max_connections, registry);
+    app.passwords.register_metrics(registry);
+    app.streams.register_metrics(registry);
+    app.options.certificates.register_metrics(registry);
+    app.options.backups.register_metrics(registry);
+    if let Some(mailer) = &app.options.mailer {
+        mailer.register_metrics(registry);
+    }
+    // Not limited: it came from this machine, or to the port that customers do not reach.
+    let is_inside = call.address.is_none();
+    app.node.read(|rows| {
+        app.options.webhooks.register_metrics(rows, now, registry);
+        sales::register_lateness(rows, now, registry);
+        if is_inside {
+            sales::register_stock(rows, now, registry);
+        }
+    })?;
+    let mut text = String::new();
+    prometheus_text::encode(&mut text, &all).map_err(|_| Problem::new(Code::Internal))?;
+    Ok(text)
+}

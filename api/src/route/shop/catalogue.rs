@@ -1,0 +1,399 @@
+//! What anyone may read: log time, products, sales, stock.
+
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::sale::{SaleBody, SaleContext, phase, stock};
+use firstcome_api_types::stock::StockBody;
+use firstcome_api_types::words::PHASES;
+use firstcome_domain::id::{ProductId, SaleId};
+use firstcome_domain::kernel::currency::currencies;
+use firstcome_domain::product::Product;
+use firstcome_domain::product::row::words;
+use firstcome_domain::sale::{Phase, Sale};
+use firstcome_domain::stock::{Accounts, Pool, PoolId};
+use firstcome_domain::value::RowStamp;
+use firstcome_domain::{Millis, Permission, Revision, View as _};
+use firstcome_storage::query::ReadView;
+use serde::Serialize;
+use unicode_normalization::UnicodeNormalization as _;
+use utoipa::ToSchema;
+
+use crate::caller::Caller;
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, Reads, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::{Call, PageRequest};
+use crate::problem::{Code, Problem};
+use crate::request::paging::ListName;
+use crate::request::query::wrong;
+use crate::response::answer::Answer;
+use crate::response::{feed, stream};
+use crate::route::routes::Routes;
+
+const READ: Spec = Spec {
+    tag: "catalogue",
+    permission: Permission::PublicRead,
+    budget: Budget::PublicRead,
+    is_cacheable: true,
+    ..Spec::GET
+};
+
+const TIME: Spec = Spec {
+    path: "/v1/time",
+    operation: "get_time",
+    summary: "Returns log time, for countdowns.",
+    is_cacheable: false,
+    success: Success::One(schema_of::<TimeBody>()),
+    ..READ
+};
+const CURRENCIES: Spec = Spec {
+    path: "/v1/currencies",
+    operation: "list_currencies",
+    summary: "Lists the currencies that prices can have, with their number of decimals. All are on one page.",
+    reads: Reads::None,
+    success: Success::One(schema_of::<CurrenciesBody>()),
+    ..READ
+};
+const PRODUCTS: Spec = Spec {
+    path: "/v1/products",
+    operation: "list_products",
+    summary: "Lists products, newest first unless asked otherwise; staff find discontinued ones with `status=discontinued`. A filtered page may be short: go on while there is a `next_cursor`.",
+    reads: Reads::Local,
+    sortable: true,
+    query: &[
+        parameter(
+            "status",
+            Form::Words(&["available", "out_of_stock", "discontinued"]),
+            "Only products with this status: `available`, `out_of_stock` or, for staff, `discontinued`.",
+        ),
+        parameter(
+            "q",
+            Form::Text,
+            "Only products whose name contains this text, ignoring case. It must have a letter or a digit.",
+        ),
+    ],
+    success: Success::List(schema_of::<ProductBody>()),
+    codes: &[Code::TokenMissing, Code::PermissionDenied],
+    ..READ
+};
+const PRODUCT: Spec = Spec {
+    path: "/v1/products/{id}",
+    operation: "get_product",
+    summary: "Returns a product with its current stock and its open and upcoming sales.",
+    success: Success::One(schema_of::<ProductBody>()),
+    ..READ
+};
+const PRODUCT_STOCK: Spec = Spec {
+    path: "/v1/products/{id}/stock",
+    operation: "get_product_stock",
+    summary: "Returns the general stock of a product.",
+    success: Success::One(schema_of::<StockBody>()),
+    ..READ
+};
+const SALES: Spec = Spec {
+    path: "/v1/sales",
+    operation: "list_sales",
+    summary: "Lists sales, newest first unless asked otherwise. A filtered page may be short: go on while there is a `next_cursor`.",
+    reads: Reads::Local,
+    sortable: true,
+    query: &[parameter(
+        "state",
+        Form::Words(&["scheduled", "open", "closed", "sold_out", "paused", "discontinued"]),
+        "Only sales in this state: `scheduled`, `open`, `closed`, `sold_out`, `paused` or `discontinued`.",
+    )],
+    success: Success::List(schema_of::<SaleBody>()),
+    ..READ
+};
+const SALE: Spec = Spec {
+    path: "/v1/sales/{id}",
+    operation: "get_sale",
+    summary: "Returns a sale with its opening times, state and stock.",
+    success: Success::One(schema_of::<SaleBody>()),
+    ..READ
+};
+const SALE_STOCK: Spec = Spec {
+    path: "/v1/sales/{id}/stock",
+    operation: "get_sale_stock",
+    summary: "Returns the stock of a sale, as far as it is disclosed.",
+    success: Success::One(schema_of::<StockBody>()),
+    ..READ
+};
+
+const SALE_EVENTS: Spec = Spec {
+    path: "/v1/sales/{id}/events",
+    operation: "watch_sale",
+    summary: "Streams what happens to a sale, as server-sent events: its stock, and when it opens, sells out or closes. The first event shows how it is now.",
+    is_cacheable: false,
+    success: Success::Media("text/event-stream"),
+    ..READ
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes
+        .with(&TIME, time)
+        .with(&CURRENCIES, list_currencies)
+        .with(&PRODUCTS, products)
+        .with(&PRODUCT, product)
+        .with(&PRODUCT_STOCK, product_stock)
+        .with(&SALES, sales)
+        .with(&SALE, sale)
+        .with(&SALE_STOCK, sale_stock)
+        .with(&SALE_EVENTS, sale_events)
+}
+
+/// Log time.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Time)]
+pub(crate) struct TimeBody {
+    /// Always `time`.
+    #[schema(example = "time")]
+    object: &'static str,
+    #[schema(format = DateTime)]
+    now: String,
+    revision: u64,
+    /// Present if the node was started with `--test-clock`: log time can be moved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    test_clock: Option<bool>,
+}
+
+impl TimeBody {
+    pub(crate) fn of(call: &Call, revision: Revision) -> Self {
+        Self {
+            object: "time",
+            now: rfc3339::format(call.now()),
+            revision: revision.get(),
+            test_clock: call.app.options.test_clock.then_some(true),
+        }
+    }
+}
+
+async fn time(call: Call) -> Result<Answer, Problem> {
+    let read = call.read(|_| ()).await?;
+    call.shown(&TimeBody::of(&call, read.revision), read.revision)
+}
+
+/// Every currency.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Currencies)]
+struct CurrenciesBody {
+    /// Always `list`.
+    #[schema(example = "list")]
+    object: &'static str,
+    /// Sorted by code.
+    data: Vec<CurrencyBody>,
+    /// Always `null`.
+    next_cursor: Option<String>,
+}
+
+/// A currency of ISO 4217.
+#[derive(Serialize, ToSchema)]
+#[schema(as = Currency)]
+struct CurrencyBody {
+    /// Always `currency`.
+    #[schema(example = "currency")]
+    object: &'static str,
+    #[schema(example = "EUR")]
+    code: &'static str,
+    /// Decimals of the minor unit: with 2, an `amount` of 1999 is 19.99.
+    #[schema(example = 2)]
+    exponent: u8,
+}
+
+async fn list_currencies(call: Call) -> Result<Answer, Problem> {
+    let body = |(code, exponent)| CurrencyBody { object: "currency", code, exponent };
+    let mut data: Vec<_> = currencies().map(body).collect();
+    data.sort_unstable_by_key(|currency| currency.code);
+    Answer::json(call.route, &CurrenciesBody { object: "list", data, next_cursor: None })
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wanted {
+    Available,
+    OutOfStock,
+    Discontinued,
+}
+
+async fn products(call: Call) -> Result<Answer, Problem> {
+    let statuses = [
+        ("available", Wanted::Available),
+        ("out_of_stock", Wanted::OutOfStock),
+        ("discontinued", Wanted::Discontinued),
+    ];
+    let status = call.query.word("status", &statuses)?;
+    if status == Some(Wanted::Discontinued) && !call.caller()?.is_staff() {
+        return Err(Problem::new(Code::PermissionDenied).detail("Only staff list these products."));
+    }
+    // An empty search box is no search.
+    // In the form that names are stored in: some systems send the parts of a letter apart.
+    let part = call.query.get("q").filter(|part| !part.is_empty());
+    let part = part.map(|part| part.nfc().collect::<String>().to_lowercase());
+    if part.as_ref().is_some_and(|part| words(part).is_empty()) {
+        return Err(wrong("q", "invalid", "must contain a letter or a digit"));
+    }
+    if part.as_ref().is_some_and(|part| part.chars().count() > 100) {
+        return Err(wrong("q", "too_long", "must have at most 100 characters"));
+    }
+    let PageRequest { list, direction, after, limit } =
+        call.page_of(ListName::new("products"), &["status", "q"])?;
+    let offered = status != Some(Wanted::Discontinued);
+    let read = call.read(|view| {
+        let part = part.as_deref();
+        let page = view.products(offered, part, direction, after, limit, |product| {
+            wanted(view, product, status, part)
+        });
+        let shown = page
+            .items
+            .iter()
+            .map(|product| ProductBody::of(product, &pool_of(view, PoolId::Product(product.id))));
+        (shown.collect::<Vec<_>>(), page.next)
+    });
+    let read = read.await?;
+    let (items, next) = read.value;
+    call.page(&list, &items, next.as_ref(), read.revision)
+}
+
+fn wanted(view: &ReadView, product: &Product, status: Option<Wanted>, part: Option<&str>) -> bool {
+    if part.is_some_and(|part| !product.name.to_lowercase().contains(part)) {
+        return false;
+    }
+    let empty = || pool_of(view, PoolId::Product(product.id)).accounts.available == 0;
+    match status {
+        None => !product.discontinued,
+        Some(Wanted::Available) => !product.discontinued && !empty(),
+        Some(Wanted::OutOfStock) => !product.discontinued && empty(),
+        Some(Wanted::Discontinued) => product.discontinued,
+    }
+}
+
+/// Every product and sale has a pool. A missing one is a bug, and shown as empty.
+pub(crate) fn pool_of(view: &ReadView, id: PoolId) -> Pool {
+    let Some(pool) = view.get::<Pool>(id) else {
+        tracing::error!(pool = ?id, "a pool row is missing");
+        let (accounts, row) = (Accounts::default(), RowStamp::default());
+        return Pool { id, accounts, waiting: 0, row };
+    };
+    *pool
+}
+
+async fn product(call: Call) -> Result<Answer, Problem> {
+    let id: ProductId = call.id()?;
+    let (now, staff) = (call.now(), is_staff(&call));
+    let read = call.read(|view| {
+        let product = view.get::<Product>(id)?;
+        let sales = view.open_sales_of(id, 20);
+        let sales = sales.iter().filter(|sale| !sale.is_over(now));
+        let sales = sales.map(|sale| show(view, sale, now, staff, SaleBody::of)).collect();
+        let shown = ProductBody::of(&product, &pool_of(view, PoolId::Product(id)));
+        Some((shown.with_sales(sales), product.row.version))
+    });
+    let read = read.await?;
+    let (shown, version) = read.value.ok_or_else(|| missing("product").at(read.revision))?;
+    Ok(call.shown(&shown, read.revision)?.tagged(version))
+}
+
+async fn product_stock(call: Call) -> Result<Answer, Problem> {
+    let id: ProductId = call.id()?;
+    let read = call.read(|view| view.get::<Pool>(PoolId::Product(id))).await?;
+    let pool = read.value.ok_or_else(|| missing("product").at(read.revision))?;
+    call.shown(&StockBody::exact(&pool), read.revision)
+}
+
+async fn sales(call: Call) -> Result<Answer, Problem> {
+    let state = call.query.word("state", &PHASES)?;
+    let PageRequest { list, direction, after, limit } =
+        call.page_of(ListName::new("sales"), &["state"])?;
+    let (now, staff) = (call.now(), is_staff(&call));
+    let read = call.read(|view| {
+        // Time closes a sale before its row says so, so closed ones are looked for among all.
+        let closed = state.filter(|state| *state != Phase::Closed).map(|_| false);
+        let page = view.sales(closed, direction, after, limit, |sale| match state {
+            None => true,
+            // The row alone tells.
+            Some(Phase::Closed) => sale.is_over(now),
+            Some(state) => !sale.is_over(now) && show(view, sale, now, staff, phase) == state,
+        });
+        let shown = page.items.iter().map(|sale| show(view, sale, now, staff, SaleBody::of));
+        (shown.collect::<Vec<_>>(), page.next)
+    });
+    let read = read.await?;
+    let (items, next) = read.value;
+    call.page(&list, &items, next.as_ref(), read.revision)
+}
+
+async fn sale(call: Call) -> Result<Answer, Problem> {
+    let id: SaleId = call.id()?;
+    let (now, staff) = (call.now(), is_staff(&call));
+    let read = call.read(|view| {
+        let sale = view.get::<Sale>(id)?;
+        Some((show(view, &sale, now, staff, SaleBody::of), sale.row.version))
+    });
+    let read = read.await?;
+    let (shown, version) = read.value.ok_or_else(|| missing("sale").at(read.revision))?;
+    Ok(call.shown(&shown, read.revision)?.tagged(version))
+}
+
+async fn sale_stock(call: Call) -> Result<Answer, Problem> {
+    let id: SaleId = call.id()?;
+    let (now, staff) = (call.now(), is_staff(&call));
+    let read = call.read(|view| {
+        let sale = view.get::<Sale>(id)?;
+        Some(show(view, &sale, now, staff, stock))
+    });
+    let read = read.await?;
+    let shown = read.value.ok_or_else(|| missing("sale").at(read.revision))?;
+    call.shown(&shown, read.revision)
+}
+
+/// A client that comes back and has seen everything hears nothing until something happens.
+async fn sale_events(call: Call) -> Result<Answer, Problem> {
+    let id: SaleId = call.id()?;
+    call.read(|_| ()).await?;
+    let news = call.app.feed.watch(&call.app.node, id).ok_or_else(|| missing("sale"))?;
+    let place = call.app.streams.enter(call.caller, call.address)?;
+    let last_seen: Option<u64> = call.last_event_id().and_then(|id| id.parse().ok());
+    let body = stream::body(
+        place,
+        (news, None, last_seen),
+        |(mut news, mut before, mut last_seen)| async move {
+            loop {
+                let seen = news.borrow_and_update().clone();
+                let is_new = last_seen.is_none_or(|last| last < seen.revision.get());
+                let name = feed::name(before, seen.phase);
+                before = Some(seen.phase);
+                if is_new {
+                    last_seen = Some(seen.revision.get());
+                    let id = seen.revision.get().to_string();
+                    let text = stream::event(&id, name, &seen.news);
+                    return Some((text, (news, before, last_seen)));
+                }
+                match tokio::time::timeout(stream::HEARTBEAT, news.changed()).await {
+                    Ok(changed) => changed.ok()?,
+                    Err(_) => return Some((stream::heartbeat(), (news, before, last_seen))),
+                }
+            }
+        },
+    );
+    Ok(Answer::stream(call.route, stream::MEDIA, body))
+}
+
+fn show<R>(
+    view: &ReadView,
+    sale: &Sale,
+    now: Millis,
+    staff: bool,
+    as_: impl FnOnce(&SaleContext<'_>) -> R,
+) -> R {
+    let pool = pool_of(view, PoolId::Sale(sale.id));
+    let discontinued =
+        view.get::<Product>(sale.product).is_some_and(|product| product.discontinued);
+    as_(&SaleContext { sale, pool: &pool, discontinued, now, staff })
+}
+
+/// Whether the caller sees exact stock.
+pub(crate) fn is_staff(call: &Call) -> bool {
+    call.caller.is_some_and(Caller::is_staff)
+}
+
+fn missing(what: &str) -> Problem {
+    Problem::new(Code::NotFound).detail(format!("There is no such {what}."))
+}

@@ -1,0 +1,354 @@
+//! Paying for an order: choosing a provider, confirming, and what became of it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api_types::payment::{CheckoutBody, PaymentBody};
+use firstcome_domain::command::{PaymentBegin, PaymentSelect};
+use firstcome_domain::id::{OrderId, PaymentId};
+use firstcome_domain::order::{Order, PaymentStatus, Status};
+use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::facts::Unpayable;
+use firstcome_domain::user::User;
+use firstcome_domain::value::Money;
+use firstcome_domain::{Action, Done, Outcome, Revision, View as _};
+use firstcome_raft::{Executed, Reply};
+use firstcome_secrets::account::Opened;
+use firstcome_services::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description};
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::order::read_order;
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::pipeline::call::{Call, Customer, unexpected};
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+
+const SELECT: Spec = Spec {
+    path: "/v1/orders/{id}/payments",
+    operation: "create_payment",
+    tag: "payments",
+    summary: "Chooses how an unpaid order is paid. No money moves before the payment is confirmed. If the provider has to prepare the payment, this waits up to 8 seconds for it.",
+    budget: Budget::Payment,
+    key: KeyRule::Required,
+    body: Some(schema_of::<NewPayment>()),
+    success: Success::One(schema_of::<PaymentBody>()),
+    codes: &[Code::OrderNotPayable, Code::PaymentInProgress, Code::ProviderUnavailable],
+    ..Spec::POST
+};
+const GET: Spec = Spec {
+    path: "/v1/payments/{id}",
+    operation: "get_payment",
+    tag: "payments",
+    summary: "Returns the payment of one of the caller's orders.",
+    success: Success::One(schema_of::<PaymentBody>()),
+    ..Spec::GET
+};
+const CONFIRM: Spec = Spec {
+    path: "/v1/payments/{id}/confirmations",
+    operation: "confirm_payment",
+    tag: "payments",
+    summary: "Has the provider take the money, and waits up to 8 seconds for the result.",
+    budget: Budget::Payment,
+    key: KeyRule::Required,
+    body: Some(schema_of::<Confirmation>()),
+    status: 200,
+    success: Success::One(schema_of::<PaymentBody>()),
+    codes: &[
+        Code::PaymentDeclined,
+        Code::OrderNotPayable,
+        Code::AmountMismatch,
+        Code::PaymentInProgress,
+        Code::PaymentMethodMissing,
+    ],
+    ..Spec::POST
+};
+
+/// How long a request waits for the provider.
+const PATIENCE: Duration = Duration::from_secs(8);
+/// The first wait between two looks at the payment; each further one doubles it.
+const FIRST_LOOK: Duration = Duration::from_millis(5);
+/// The longest.
+const LAST_LOOK: Duration = Duration::from_millis(250);
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&SELECT, select).with(&GET, get).with(&CONFIRM, confirm)
+}
+
+/// How the customer pays.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewPayment {
+    /// One of the available providers of `/v1/payment-methods`.
+    #[schema(example = "sandbox")]
+    provider: String,
+    /// For the sandbox, what is to happen: `ok`, `declined`, `timeout_then_ok`, `unknown`,
+    /// `late_webhook` or `duplicate_webhook`. Default `ok`.
+    #[serde(default)]
+    #[schema(example = "ok")]
+    token: Option<String>,
+}
+
+impl NewPayment {
+    fn into_command(self, call: &Call, order: OrderId) -> Result<PaymentSelect, Problem> {
+        let mut fields = Fields::default();
+        let provider = provider_of(&self.provider);
+        let offered = provider.filter(|provider| call.app.options.payments.offers(*provider));
+        let code = if provider.is_some() { "not_available" } else { "invalid" };
+        let detail = "must be an available provider of /v1/payment-methods";
+        fields.check(offered.is_some(), "/provider", code, detail);
+        let is_sandbox = provider == Some(Provider::Sandbox);
+        let token = self.token.or_else(|| is_sandbox.then(|| "ok".to_owned()));
+        let token_is_known = token.as_deref().is_none_or(|token| TOKENS.contains(&token));
+        if is_sandbox {
+            fields.check(token_is_known, "/token", "invalid", "must be a token of the sandbox");
+        } else {
+            fields.check(token.is_none(), "/token", "invalid", "is only for the sandbox");
+        }
+        fields.finish()?;
+        let provider = offered.ok_or_else(|| Problem::new(Code::Internal))?;
+        let two_phase = Providers::is_two_phase(provider);
+        Ok(PaymentSelect { order, provider, two_phase, reference: token })
+    }
+}
+
+pub(crate) fn provider_of(word: &str) -> Option<Provider> {
+    Provider::ALL.into_iter().find(|provider| provider.as_str() == word)
+}
+
+async fn select(call: Call) -> Result<Answer, Problem> {
+    let id: OrderId = call.id()?;
+    // A node that lags behind asks for current rows; the total of an order never changes.
+    let mut order = call.read_applied(|view| view.get::<Order>(id))?.value;
+    if order.is_none() {
+        order = call.read_current(|view| view.get::<Order>(id)).await?.value;
+    }
+    let make = || {
+        let command = call.json::<NewPayment>()?.into_command(&call, id)?;
+        require_payable(&call, &command, order.as_deref())?;
+        if command.two_phase {
+            // What the provider has for the buyer's browser is going to be sealed for them.
+            call.data_key_or_create(Customer::caller(&call)?)?;
+        }
+        Ok(Action::PaymentSelect(command))
+    };
+    let reply = call.propose_sealed(make).await?;
+    let chosen = order_of(&reply)?;
+    let is_ready = |order: &Order| match &order.payment.method {
+        Some(method) if order.status == Status::PaymentPending => {
+            !method.two_phase || method.reference.is_some()
+        }
+        _ => true,
+    };
+    let answer = if is_ready(chosen) {
+        call.wrote(&shown(&call, chosen)?, &reply)?
+    } else {
+        // This node may not have applied the choice yet.
+        let version = chosen.row.version;
+        let is_done = |order: &Order| order.row.version >= version && is_ready(order);
+        let (order, revision) = when(&call, id, is_done).await?;
+        let provider = chosen.payment.method.as_ref().map(|method| method.provider);
+        let mut refusals = order.payment.extra.refusals.iter();
+        if let Some((_, cause)) = refusals.find(|(it, _)| Some(*it) == provider) {
+            return Err(unpayable(*cause).at(revision));
+        }
+        if !is_done(&order) {
+            let detail = "The provider has not prepared the payment yet. No money was taken: repeat \
+                          this request with the same key, or pay in another way.";
+            let problem = Problem::new(Code::ProviderUnavailable).detail(detail);
+            return Err(problem.executed(Executed::Maybe).at(revision));
+        }
+        let mut answer = call.shown(&shown(&call, &order)?, revision)?;
+        answer.replayed = reply.replayed;
+        answer
+    };
+    Ok(answer.located(format!("/v1/payments/{}", chosen.payment_id())))
+}
+
+/// Refuses a provider whose documents say that it does not take the total of the caller's order. The
+/// rules refuse a currency that it lacks, and an order that cannot be paid.
+fn require_payable(call: &Call, ask: &PaymentSelect, order: Option<&Order>) -> Result<(), Problem> {
+    let caller = call.caller()?.id;
+    let order =
+        order.filter(|order| order.customer == caller && order.status == Status::PaymentPending);
+    let total = order.map(|order| Money { amount: order.total, currency: order.currency });
+    match total.and_then(|total| call.app.options.payments.refusal(ask.provider, total)) {
+        None | Some(Unpayable::CurrencyNotSupported) => Ok(()),
+        Some(cause) => Err(unpayable(cause)),
+    }
+}
+
+fn unpayable(cause: Unpayable) -> Problem {
+    let detail = match cause {
+        Unpayable::AmountTooSmall => "does not take an amount this small: pay in another way",
+        Unpayable::AmountTooLarge => "does not take an amount this large: pay in another way",
+        Unpayable::CurrencyNotSupported => "does not take this currency: pay in another way",
+    };
+    Problem::field("/provider", cause.as_str(), detail)
+}
+
+/// A payment for its buyer, with what their browser needs to pay.
+fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
+    let body = PaymentBody::of(order);
+    let is_unpaid = order.payment.status == PaymentStatus::Pending;
+    if !is_unpaid || order.status != Status::PaymentPending {
+        return Ok(body);
+    }
+    let Some(checkout) = call.app.options.payments.checkout(order) else { return Ok(body) };
+    let user = call.read_applied(|view| view.get::<User>(order.customer))?.value;
+    let account = user.as_deref().map(|user| Opened::of(&call.app.keys, user)).transpose()?;
+    let email = account.flatten().map(|account| account.email()).transpose()?;
+    let email = email.filter(|it| it.as_str().chars().count() <= checkout.email_chars_max);
+    let sealed = order.payment.method.as_ref().and_then(|method| method.client_secret.as_ref());
+    let owner = if sealed.is_some() { call.data_key(order.customer)? } else { None };
+    let secret =
+        owner.zip(sealed).and_then(|(key, it)| key.open_client_secret(order.payment_id(), it));
+    Ok(body.with_checkout(CheckoutBody {
+        client_key: checkout.client_key.to_owned(),
+        provider_order_id: checkout.order_id,
+        client_secret: secret,
+        order_name: description(order),
+        customer_email: email.map(|email| email.as_str().to_owned()),
+    }))
+}
+
+fn order_of(reply: &Reply) -> Result<&Order, Problem> {
+    let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(reply)) };
+    Ok(order)
+}
+
+async fn get(call: Call) -> Result<Answer, Problem> {
+    let (id, owner): (PaymentId, _) = (call.id()?, call.caller()?.id);
+    let read = read_order(&call, id.order(), Some(owner)).await?;
+    call.shown(&shown(&call, &read.value)?, read.revision)
+}
+
+/// What the customer agrees to.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Confirmation {
+    /// What the customer saw, in minor units: the order's total.
+    #[schema(example = 15000)]
+    amount: i64,
+    /// For Toss: `paymentKey`, as the browser got it back.
+    #[serde(default)]
+    #[schema(min_length = 1, max_length = 200)]
+    payment_key: Option<String>,
+    /// For Toss: `orderId`, as the browser got it back.
+    #[serde(default)]
+    #[schema(example = "pay_06evx8d0hxr5kbd64hqp5ts7jg-1")]
+    provider_order_id: Option<String>,
+}
+
+impl Confirmation {
+    /// The attempt that the browser authenticated.
+    fn attempt(&self, payment: PaymentId) -> Result<Option<u32>, Problem> {
+        let pointer = "/provider_order_id";
+        let Some(order_id) = &self.provider_order_id else {
+            if self.payment_key.is_none() {
+                return Ok(None);
+            }
+            return Err(Problem::field(pointer, "required", "is required with payment_key"));
+        };
+        let named = attempt_of(order_id).filter(|(named, _)| *named == payment);
+        let detail = "must be the provider_order_id of this payment's checkout";
+        named
+            .map(|(_, attempt)| Some(attempt))
+            .ok_or_else(|| Problem::field(pointer, "invalid", detail))
+    }
+}
+
+/// Refuses what the browser authenticated for another attempt than the next one. The provider would,
+/// too, but that would use up an attempt.
+async fn require_next(call: &Call, id: PaymentId, attempt: u32) -> Result<(), Problem> {
+    let caller = call.caller()?.id;
+    let order = call.read_current(|view| view.get::<Order>(id.order())).await?.value;
+    let order = order.filter(|order| order.customer == caller);
+    let is_other = order.is_some_and(|order| {
+        let next = order.payment.attempt.saturating_add(1);
+        order.payment.status == PaymentStatus::Pending && attempt != next
+    });
+    if is_other && !call.is_repeat(caller.to_string().as_bytes())? {
+        let detail = "is not that of the next attempt: read the payment again";
+        return Err(Problem::field("/provider_order_id", "invalid", detail));
+    }
+    Ok(())
+}
+
+async fn confirm(call: Call) -> Result<Answer, Problem> {
+    let payment: PaymentId = call.id()?;
+    let ask: Confirmation = call.json()?;
+    if let Some(attempt) = ask.attempt(payment)? {
+        require_next(&call, payment, attempt).await?;
+    }
+    let order = payment.order();
+    let begin = PaymentBegin { order, amount: ask.amount, reference: ask.payment_key };
+    let reply = call.propose(Action::PaymentBegin(begin)).await?;
+    let attempt = order_of(&reply)?.payment.attempt;
+    let has_result = |order: &Order| {
+        let payment = &order.payment;
+        // This node may not have applied the beginning of the attempt yet.
+        payment.attempt > attempt
+            || (payment.attempt == attempt && payment.status != PaymentStatus::Confirming)
+    };
+    let (order, revision) = when(&call, order, has_result).await?;
+    if !has_result(&order) {
+        let detail = "The provider has not said yet whether it took the money. Do not pay again: \
+                      repeat this request with the same key, or read the payment.";
+        return Err(Problem::outcome_unknown().detail(detail).at(revision));
+    }
+    match order.payment.status {
+        // A refund came after the money was taken.
+        PaymentStatus::Paid | PaymentStatus::RefundPending | PaymentStatus::Refunded => {
+            let mut answer = call.shown(&PaymentBody::of(&order), revision)?;
+            answer.replayed = reply.replayed;
+            Ok(answer)
+        }
+        // The provider could not be reached while the order held its units. Nobody declined.
+        status
+            if status == PaymentStatus::Canceled && order.status == Status::Expired
+                || order.payment.last_code.as_deref() == Some(NOT_ATTEMPTED) =>
+        {
+            let problem = Problem::new(Code::OrderNotPayable);
+            let problem = problem
+                .detail("The order expired before the provider took the money. None was taken.");
+            Err(problem.member("order_status", order.status.as_str()).at(revision))
+        }
+        // Declined for good, or another attempt is possible or under way.
+        PaymentStatus::Pending
+        | PaymentStatus::Confirming
+        | PaymentStatus::Failed
+        | PaymentStatus::Canceled => {
+            let code = order.payment.last_code.clone().unwrap_or_default();
+            let problem = Problem::new(Code::PaymentDeclined).member("decline_code", code);
+            Err(problem.member("order_status", order.status.as_str()).at(revision))
+        }
+    }
+}
+
+/// Waits until an order is as it should be, but not for long, and not at all if too many do.
+async fn when(
+    call: &Call,
+    id: OrderId,
+    is_done: impl Fn(&Order) -> bool,
+) -> Result<(Arc<Order>, Revision), Problem> {
+    let waiting = call.app.budgets.wait_for_provider();
+    let patience = if waiting.is_some() { PATIENCE } else { Duration::ZERO };
+    let deadline = tokio::time::Instant::now() + patience;
+    let mut pause = FIRST_LOOK;
+    loop {
+        let read = call.read_applied(|view| view.get::<Order>(id))?;
+        let left = deadline.saturating_duration_since(tokio::time::Instant::now());
+        match read.value {
+            Some(order) if is_done(&order) || left.is_zero() => return Ok((order, read.revision)),
+            None if left.is_zero() => return Err(Problem::outcome_unknown()),
+            _ => {}
+        }
+        tokio::time::sleep(pause.min(left)).await;
+        pause = (pause * 2).min(LAST_LOOK);
+    }
+}

@@ -1,0 +1,148 @@
+//! Callbacks of payment providers.
+//!
+//! A callback never says what became of money: at most it has the provider called. So a forged one
+//! does no harm.
+
+use std::sync::Arc;
+
+use firstcome_domain::command::{PaymentLook, PaymentReport, ProviderReport};
+use firstcome_domain::effect::{Effect, Work};
+use firstcome_domain::id::{EffectId, OrderId};
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::order::Order;
+use firstcome_domain::order::row::{OrdersByCharge, charge_key};
+use firstcome_domain::order_archive::ArchivedOrder;
+use firstcome_domain::payment::{Call as ProviderCall, Provider};
+use firstcome_domain::{Action, Actor, Permission, View as _};
+use firstcome_services::payment::{Claim, News};
+use firstcome_storage::query::ReadView;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::payment::provider_of;
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, KeyRule, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::response::answer::Answer;
+use crate::route::routes::Routes;
+
+const WEBHOOK: Spec = Spec {
+    path: "/v1/webhooks/{provider}",
+    names: &[parameter("provider", Form::Words(&["sandbox", "toss", "stripe"]), "Who sends them.")],
+    operation: "receive_webhook",
+    tag: "payments",
+    summary: "Takes a payment provider's word that there is news, and has the provider asked.",
+    permission: Permission::ProviderCallback,
+    budget: Budget::Callback,
+    key: KeyRule::Unused,
+    body: Some(schema_of::<SandboxNews>()),
+    status: 200,
+    success: Success::One(schema_of::<ReceivedBody>()),
+    ..Spec::POST
+};
+
+/// Orders whose charges share the end of their name.
+const SAME_KEY_MAX: usize = 16;
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&WEBHOOK, webhook)
+}
+
+/// What the sandbox sends. Toss and Stripe send their own events.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct SandboxNews {
+    /// `pay_...`; anything else is ignored.
+    #[schema(example = "pay_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    payment_id: String,
+}
+
+/// The callback was received.
+#[derive(Serialize, ToSchema)]
+#[schema(as = WebhookReceipt)]
+struct ReceivedBody {
+    /// Always `webhook_receipt`.
+    #[schema(example = "webhook_receipt")]
+    object: &'static str,
+}
+
+async fn webhook(call: Call) -> Result<Answer, Problem> {
+    let (payments, now) = (&call.app.options.payments, call.now());
+    let provider = provider_of(&call.path_id).filter(|provider| payments.offers(*provider));
+    let provider = provider.ok_or_else(|| Problem::new(Code::NotFound))?;
+    if !payments.trusts(provider, &call.headers, &call.body, now) {
+        let detail = "The signature of this callback is missing, wrong, or older than 5 minutes.";
+        return Err(Problem::new(Code::TokenInvalid).detail(detail));
+    }
+    let news = if provider == Provider::Sandbox {
+        let payment = call.json::<SandboxNews>()?.payment_id.parse().ok();
+        Some(News { payment, name: String::new(), claim: Claim::Changed })
+    } else {
+        payments.news(provider, &call.body)
+    };
+    if let Some(news) = news {
+        // Rows that lag behind could take news for old, and the provider does not say it twice.
+        let action = call.read_current(|rows| action_for(rows, provider, news)).await?.value;
+        if let Some(action) = action {
+            call.propose_as(Actor::Node, &[], action).await?;
+        }
+    }
+    Answer::json(call.route, &ReceivedBody { object: "webhook_receipt" })
+}
+
+/// What a callback leads to, if anything. One about a payment that this shop does not know is no
+/// mistake of the provider's.
+fn action_for(rows: &ReadView, provider: Provider, news: News) -> Option<Action> {
+    let order = order_of(rows, &news)?;
+    let payment = &order.payment;
+    if !news.claim.is_news(&order, provider, &news.name) {
+        return None;
+    }
+    if rows.level() < Level::SECOND {
+        let is_wanted = !payment.has_news && news.claim != Claim::Authorized;
+        return is_wanted
+            .then_some(Action::PaymentLook(PaymentLook { order: order.id, reason: None }));
+    }
+    // After a decline, the callback may be an old one, which would use up an attempt.
+    let report = if news.claim == Claim::Authorized && payment.attempt == 0 {
+        ProviderReport::Authorized { reference: news.name }
+    } else if is_about_to_ask(rows, &order, provider) {
+        return None;
+    } else {
+        ProviderReport::News
+    };
+    Some(Action::PaymentReport(PaymentReport { order: order.id, provider, report }))
+}
+
+fn order_of(rows: &ReadView, news: &News) -> Option<Arc<Order>> {
+    let Some(payment) = news.payment else {
+        let key = charge_key(&news.name);
+        let (first, last) = ((key, OrderId::new(0)), (key, OrderId::new(u128::MAX)));
+        let found = rows.scan::<OrdersByCharge>(first, last, SAME_KEY_MAX);
+        let mut orders = found.into_iter().filter_map(|(_, id)| rows.get::<Order>(id));
+        return orders.find(|order| order.payment.position_of(&news.name).is_some());
+    };
+    let order = payment.order();
+    if rows.get::<ArchivedOrder>(order).is_some() {
+        tracing::warn!(%order, "a provider has news of an archived order: check its payment there");
+    }
+    rows.get::<Order>(order)
+}
+
+/// Whether a call that has not begun yet is going to bring this news anyway.
+fn is_about_to_ask(rows: &ReadView, order: &Order, provider: Provider) -> bool {
+    let effect = rows.get::<Effect>(EffectId::new(order.id.get()));
+    let is_later = effect.is_some_and(|effect| match effect.work {
+        Work::Payment(wanted) if matches!(wanted.call, ProviderCall::Check { .. }) => {
+            wanted.begun_at.is_none()
+        }
+        // News makes a look-up due at once.
+        Work::Payment(wanted) if wanted.call == ProviderCall::Lookup => {
+            effect.next_at <= rows.applied().now
+        }
+        _ => true,
+    });
+    is_later && order.payment.extra.checks.iter().any(|(it, _)| *it == provider)
+}

@@ -1,0 +1,352 @@
+//! One connection of HTTP/2, which clients choose in the TLS handshake.
+//!
+//! It must give a client no more than HTTP/1.1 does. So each request beside the first counts as a
+//! connection, and time limits go by requests and responses, not by the socket: a client can keep
+//! that busy with pings while it withholds the window for a response.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::net::IpAddr;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use axum::body::{Body, HttpBody};
+use bytes::Bytes;
+use futures_util::StreamExt as _;
+use http::header::{CONNECTION, CONTENT_TYPE, HOST};
+use http::{HeaderValue, Method, Request, Response};
+use http_body_util::{BodyExt as _, Limited};
+use hyper::body::{Frame, Incoming, SizeHint};
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use parking_lot::Mutex;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::sync::{Notify, watch};
+use tokio::time::Instant;
+use tower::ServiceExt as _;
+
+use super::{IDLE_TIME, LIFE_TIME, LINGER_BYTES, LINGER_TIME, Requests, UNUSED_TIME, WRITE_TIME};
+use crate::PeerAddress;
+use crate::limit::connections::Slot;
+use crate::problem::{Code, Problem};
+use crate::response::stream::MEDIA;
+use crate::server::startup_gate;
+use crate::server::startup_gate::StartupGate;
+
+const STREAMS_MAX: u32 = 100;
+/// Requests that a client may cancel within one [`LOOK_PERIOD`] (CVE-2023-44487).
+const CANCELED_MAX: u32 = 2 * STREAMS_MAX;
+const LOOK_PERIOD: Duration = Duration::from_secs(2);
+/// How long an evicted connection stays for its client to take note of GOAWAY.
+const EVICTED_TIME: Duration = Duration::from_secs(1);
+const HEAD_BYTES_MAX: u32 = 32 * 1024;
+/// What hyper allows in HTTP/1.1.
+const HEADERS_MAX: usize = 100;
+/// What a client may send of a body before a route reads it; twice that for all bodies.
+const WINDOW_BYTES: u32 = 64 * 1024;
+/// A response goes out in parts of this size, each within [`WRITE_TIME`].
+const PART_BYTES: usize = 16 * 1024;
+
+/// Serves a connection until it ends, or until the node stops and the last response is out.
+/// `another` takes the place of one more connection of this client.
+pub(crate) async fn serve<P: Send + Sync + 'static>(
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    peer: IpAddr,
+    slot: Slot,
+    gate: StartupGate,
+    mut stopping: watch::Receiver<bool>,
+    another: impl Fn() -> Option<P>,
+) {
+    let (peer, routes) = (Some(PeerAddress(peer)), gate.routes());
+    let requests = Requests { gate, routes, scope: slot.scope, peer, phase: Arc::default() };
+    let (eviction, born) = (slot.eviction(), Instant::now());
+    let state = Mutex::new(State { slot: Some(slot), ..State::default() });
+    let shared = Arc::new(Shared { state, changed: Notify::new() });
+    let (counted, stop) = (Arc::clone(&shared), stopping.clone());
+    let service = service_fn(move |request| {
+        answer(requests.clone(), request, Exchange::begin(&counted, &another), stop.clone())
+    });
+    let connection = hyper::server::conn::http2::Builder::new(TokioExecutor::new())
+        .max_concurrent_streams(STREAMS_MAX)
+        .max_header_list_size(HEAD_BYTES_MAX)
+        .initial_stream_window_size(WINDOW_BYTES)
+        .initial_connection_window_size(2 * WINDOW_BYTES)
+        .max_send_buf_size(PART_BYTES)
+        .serve_connection(TokioIo::new(stream), service);
+    let mut connection = pin!(connection);
+    let mut look = tokio::time::interval(LOOK_PERIOD);
+    let mut told_at: Option<Instant> = None;
+    loop {
+        tokio::select! {
+            served = connection.as_mut() => {
+                if let Err(error) = served {
+                    tracing::debug!(%error, "a connection ended early");
+                }
+                return;
+            }
+            _ = stopping.changed(), if told_at.is_none() => shared.state.lock().closes = true,
+            () = eviction.notified() => {
+                told_at.get_or_insert_with(Instant::now);
+                connection.as_mut().graceful_shutdown();
+                let has_ended = tokio::time::timeout(EVICTED_TIME, connection.as_mut()).await.is_ok();
+                if has_ended || shared.state.lock().open == 0 {
+                    return;
+                }
+            }
+            () = shared.changed.notified() => {}
+            _ = look.tick() => {}
+        }
+        let mut state = shared.state.lock();
+        let is_unread = state.unsent.values().next().is_some_and(|at| at.elapsed() > WRITE_TIME);
+        if std::mem::take(&mut state.canceled) > CANCELED_MAX || is_unread {
+            return;
+        }
+        let idle = (state.open == 0).then(|| state.ended_at.unwrap_or(born).elapsed());
+        if idle >= Some(UNUSED_TIME) {
+            state.report_idleness();
+        }
+        let (closes, begun_at) = (state.closes, state.begun_at);
+        drop(state);
+        if let Some(told_at) = told_at {
+            // GOAWAY is only a request: a client may stay, or even go on asking.
+            let stays = idle.is_some_and(|idle| idle.min(told_at.elapsed()) > LINGER_TIME);
+            if stays || begun_at > Some(told_at + WRITE_TIME) {
+                return;
+            }
+        } else if closes || idle >= Some(IDLE_TIME) || born.elapsed() > LIFE_TIME {
+            told_at = Some(Instant::now());
+            connection.as_mut().graceful_shutdown();
+        }
+    }
+}
+
+async fn answer(
+    requests: Requests,
+    request: Request<Incoming>,
+    mut exchange: Exchange,
+    mut stopping: watch::Receiver<bool>,
+) -> Result<Response<Parts>, Infallible> {
+    let mut request = request.map(|body| Lingering(Some(body)));
+    as_http1(&mut request);
+    let is_head = request.method() == Method::HEAD;
+    let response = if matches!(exchange.place, Place::None) {
+        let full = Problem::new(Code::Overloaded).detail("Too many requests are open.");
+        startup_gate::refusal(&full, request.uri().path())
+    } else if request.headers().len() > HEADERS_MAX {
+        startup_gate::refusal(&Problem::new(Code::HeadTooLarge), request.uri().path())
+    } else {
+        requests.oneshot(request).await?
+    };
+    exchange.is_answered = true;
+    let (mut head, mut body) = response.into_parts();
+    if head.headers.remove(CONNECTION).is_some()
+        && !std::mem::replace(&mut exchange.shared.state.lock().closes, true)
+    {
+        exchange.shared.changed.notify_one();
+    }
+    if is_head {
+        body = Body::empty();
+    } else if head.headers.get(CONTENT_TYPE).is_some_and(|media| media == MEDIA) {
+        // It would never end by itself. The client comes back to another node.
+        let stopped = async move { drop(stopping.wait_for(|stop| *stop).await) };
+        body = Body::from_stream(body.into_data_stream().take_until(stopped));
+    }
+    Ok(Response::from_parts(head, Parts { body, rest: Bytes::new(), exchange: Arc::new(exchange) }))
+}
+
+/// Moves `:authority` to `Host`, where routes look for it. If the two differ, the request has two
+/// hosts, and is refused for that.
+fn as_http1<B>(request: &mut Request<B>) {
+    let host = request.uri().authority().and_then(|it| HeaderValue::from_str(it.as_str()).ok());
+    if let Some(host) = host.filter(|host| request.headers().get(HOST) != Some(host)) {
+        request.headers_mut().append(HOST, host);
+    }
+    if let Some(path) = request.uri().path_and_query().cloned() {
+        *request.uri_mut() = path.into();
+    }
+}
+
+/// What the requests of a connection tell it.
+struct Shared {
+    state: Mutex<State>,
+    changed: Notify,
+}
+
+#[derive(Default)]
+struct State {
+    /// That of the connection itself.
+    slot: Option<Slot>,
+    requests: u64,
+    /// Exchanges that have not ended.
+    open: usize,
+    is_own_place_taken: bool,
+    begun_at: Option<Instant>,
+    ended_at: Option<Instant>,
+    /// Requests canceled since the last look.
+    canceled: u32,
+    /// Since when each part waits for the client, the oldest first.
+    unsent: BTreeMap<u64, Instant>,
+    /// The client is to be sent away.
+    closes: bool,
+}
+
+impl State {
+    fn report_idleness(&mut self) {
+        if let Some(slot) = &mut self.slot {
+            slot.set_idle((self.open == 0).then_some(self.requests));
+        }
+    }
+}
+
+/// What a request counts as, among the connections of the node.
+enum Place {
+    Own,
+    Another { _held: Box<dyn Send + Sync> },
+    None,
+}
+
+/// A request, until the last part of its response is out.
+struct Exchange {
+    shared: Arc<Shared>,
+    place: Place,
+    is_answered: bool,
+}
+
+impl Exchange {
+    fn begin<P: Send + Sync + 'static>(
+        shared: &Arc<Shared>,
+        another: impl Fn() -> Option<P>,
+    ) -> Self {
+        let mut state = shared.state.lock();
+        state.open += 1;
+        state.requests += 1;
+        state.report_idleness();
+        state.begun_at = Some(Instant::now());
+        let place = if std::mem::replace(&mut state.is_own_place_taken, true) {
+            another().map_or(Place::None, |held| Place::Another { _held: Box::new(held) })
+        } else {
+            Place::Own
+        };
+        Self { shared: Arc::clone(shared), place, is_answered: false }
+    }
+}
+
+impl Drop for Exchange {
+    fn drop(&mut self) {
+        let mut state = self.shared.state.lock();
+        state.open -= 1;
+        state.report_idleness();
+        state.ended_at = Some(Instant::now());
+        state.is_own_place_taken &= !matches!(self.place, Place::Own);
+        state.canceled += u32::from(!self.is_answered);
+        if state.canceled > CANCELED_MAX {
+            self.shared.changed.notify_one();
+        }
+    }
+}
+
+/// A request body whose unwanted rest is read for a while. Otherwise its stream is reset, and some
+/// clients, such as curl 7, then throw the refusal away.
+struct Lingering(Option<Incoming>);
+
+impl HttpBody for Lingering {
+    type Data = Bytes;
+    type Error = hyper::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
+        self.0.as_mut().map_or(Poll::Ready(None), |body| Pin::new(body).poll_frame(cx))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.0.as_ref().is_none_or(Incoming::is_end_stream)
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.0.as_ref().map(Incoming::size_hint).unwrap_or_default()
+    }
+}
+
+impl Drop for Lingering {
+    fn drop(&mut self) {
+        let Some(rest) = self.0.take().filter(|body| !body.is_end_stream()) else { return };
+        // There is none while the process ends.
+        let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
+        runtime.spawn(async move {
+            let mut rest = Limited::new(rest, LINGER_BYTES);
+            let reading = async { while rest.frame().await.is_some_and(|frame| frame.is_ok()) {} };
+            drop(tokio::time::timeout(LINGER_TIME, reading).await);
+        });
+    }
+}
+
+/// A response body, in parts.
+struct Parts {
+    body: Body,
+    rest: Bytes,
+    exchange: Arc<Exchange>,
+}
+
+impl HttpBody for Parts {
+    type Data = Bytes;
+    type Error = axum::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
+        while self.rest.is_empty() {
+            match ready!(Pin::new(&mut self.body).poll_frame(cx)) {
+                Some(Ok(frame)) => self.rest = frame.into_data().unwrap_or_default(),
+                end => return Poll::Ready(end),
+            }
+        }
+        let length = self.rest.len().min(PART_BYTES);
+        let part = Part::new(self.rest.split_to(length), &self.exchange);
+        Poll::Ready(Some(Ok(Frame::data(Bytes::from_owner(part)))))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.rest.is_empty() && self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        let exact = self.body.size_hint().exact().map(|size| size + self.rest.len() as u64);
+        exact.map(SizeHint::with_exact).unwrap_or_default()
+    }
+}
+
+/// Bytes that wait for the client. hyper drops them once they are sent.
+struct Part {
+    bytes: Bytes,
+    number: u64,
+    exchange: Arc<Exchange>,
+}
+
+impl Part {
+    fn new(bytes: Bytes, exchange: &Arc<Exchange>) -> Self {
+        let unsent = &mut exchange.shared.state.lock().unsent;
+        let number = unsent.last_key_value().map_or(0, |(last, _)| last + 1);
+        unsent.insert(number, Instant::now());
+        Self { bytes, number, exchange: Arc::clone(exchange) }
+    }
+}
+
+impl AsRef<[u8]> for Part {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+impl Drop for Part {
+    fn drop(&mut self) {
+        self.exchange.shared.state.lock().unsent.remove(&self.number);
+    }
+}

@@ -1,0 +1,170 @@
+//! Clients of HTTP/2 that are slow, greedy or silent, in virtual time.
+
+use std::future::pending;
+
+use axum::Router;
+use axum::routing::get;
+use hyper::client::conn::http2::{Builder, SendRequest};
+use hyper_util::rt::TokioTimer;
+use tokio::io::{AsyncWriteExt as _, DuplexStream};
+use tokio::sync::Semaphore;
+use tokio::task::JoinHandle;
+use tokio::time::{sleep, timeout};
+
+use super::*;
+use crate::ApiOptions;
+use crate::limit::connections::Slots;
+
+const LONG_BYTES: usize = 200_000;
+
+struct Server {
+    serving: JoinHandle<()>,
+    stop: watch::Sender<bool>,
+    /// There is one, and the connection has it.
+    slots: Slots,
+}
+
+impl Server {
+    /// A connection to a node that has one more place.
+    fn start() -> (Self, DuplexStream) {
+        let silence =
+            || Body::from_stream(futures_util::stream::pending::<std::io::Result<Bytes>>());
+        let echo = async |it: Request<Body>| format!("{:?} {}", it.headers()[HOST], it.uri());
+        let routes = Router::new()
+            .route("/echo", get(echo))
+            .route("/long", get(async || "x".repeat(LONG_BYTES)))
+            .route("/slow", get(async || sleep(Duration::from_secs(3)).await))
+            .route("/never", get(pending::<()>))
+            .route("/drained", get(async || [(CONNECTION, "close")]))
+            .route("/events", get(move || async move { ([(CONTENT_TYPE, MEDIA)], silence()) }));
+        let (client, server) = tokio::io::duplex(1 << 20);
+        let ((stop, stopping), places) = (watch::channel(false), Arc::new(Semaphore::new(1)));
+        let another = move || Arc::clone(&places).try_acquire_owned().ok();
+        let peer = IpAddr::from([192, 0, 2, 1]);
+        let slots = ApiOptions { max_connections: 1, ..ApiOptions::default() }.slots();
+        let serving =
+            serve(server, peer, slots.take(peer).unwrap(), routes.into(), stopping, another);
+        (Self { serving: tokio::spawn(serving), stop, slots }, client)
+    }
+
+    /// After how many seconds from now the connection ends.
+    async fn ends(self) -> u64 {
+        let began = Instant::now();
+        timeout(Duration::from_mins(5), self.serving).await.expect("it ends").unwrap();
+        began.elapsed().as_secs()
+    }
+}
+
+/// A client that pings every second.
+async fn connect() -> (Server, SendRequest<Body>) {
+    let (server, stream) = Server::start();
+    let (client, connection) = Builder::new(TokioExecutor::new())
+        .timer(TokioTimer::new())
+        .keep_alive_interval(Duration::from_secs(1))
+        .keep_alive_while_idle(true)
+        .initial_stream_window_size(16 << 10)
+        .handshake(TokioIo::new(stream))
+        .await
+        .unwrap();
+    tokio::spawn(connection);
+    (server, client)
+}
+
+fn ask(path: &str) -> Request<Body> {
+    Request::get(format!("https://shop.example{path}")).body(Body::empty()).unwrap()
+}
+
+#[tokio::test(start_paused = true)]
+async fn routes_see_one_host_and_a_path() {
+    let (_server, mut client) = connect().await;
+    let response = client.send_request(ask("/echo?a=1")).await.unwrap();
+    assert_eq!(response.collect().await.unwrap().to_bytes(), r#""shop.example" /echo?a=1"#);
+    for (name, count, status) in [("host", 1, 400), ("a", HEADERS_MAX, 431)] {
+        let ((_server, mut client), mut request) = (connect().await, ask("/echo"));
+        for _ in 0..count {
+            request.headers_mut().append(name, HeaderValue::from_static("other.example"));
+        }
+        assert_eq!(client.send_request(request).await.unwrap().status(), status);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_reader_gets_everything_and_pings_do_not_keep_it_connected() {
+    let (server, mut client) = connect().await;
+    let (mut response, mut read) = (client.send_request(ask("/long")).await.unwrap(), 0);
+    while let Some(frame) = response.frame().await {
+        read += frame.unwrap().into_data().unwrap().len();
+        sleep(Duration::from_secs(5)).await;
+    }
+    assert_eq!(read, LONG_BYTES);
+    assert!((45..=62).contains(&server.ends().await));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_that_withholds_its_window_is_disconnected() {
+    let (server, mut client) = connect().await;
+    let _unread = client.send_request(ask("/long")).await.unwrap();
+    assert_eq!(server.ends().await, 32);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_that_falls_silent_is_disconnected() {
+    let half_a_head = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0\0\0\x10\x01";
+    for sent in [&[][..], half_a_head] {
+        let (server, mut stream) = Server::start();
+        stream.write_all(sent).await.unwrap();
+        assert!((60..=66).contains(&server.ends().await));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_further_request_takes_the_place_of_a_connection() {
+    let (_server, mut client) = connect().await;
+    for _ in 0..2 {
+        let asked = [(); 3].map(|()| client.send_request(ask("/slow")));
+        let responses = futures_util::future::try_join_all(asked).await.unwrap();
+        assert_eq!(responses.iter().map(Response::status).collect::<Vec<_>>(), [200, 200, 503]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_flood_of_canceled_requests_ends_the_connection() {
+    let (server, mut client) = connect().await;
+    for _ in 0..CANCELED_MAX + 10 {
+        drop(timeout(Duration::from_millis(1), client.send_request(ask("/never"))).await);
+    }
+    assert_eq!(server.ends().await, 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stop_ends_event_streams_and_lets_requests_finish() {
+    let (server, mut client) = connect().await;
+    let events = client.send_request(ask("/events")).await.unwrap();
+    sleep(2 * IDLE_TIME).await;
+    let slow = client.send_request(ask("/slow"));
+    sleep(Duration::from_secs(1)).await;
+    server.stop.send_replace(true);
+    assert_eq!(slow.await.unwrap().status(), 200);
+    assert_eq!(server.ends().await, 0);
+    events.collect().await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_drained_node_sends_its_client_away_after_the_response() {
+    let (server, mut client) = connect().await;
+    assert_eq!(client.send_request(ask("/drained")).await.unwrap().status(), 200);
+    assert_eq!(server.ends().await, 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_gives_way_when_it_is_idle_and_not_while_it_streams() {
+    let (server, mut client) = connect().await;
+    let peer = IpAddr::from([192, 0, 2, 2]);
+    let events = client.send_request(ask("/events")).await.unwrap();
+    sleep(Duration::from_secs(10)).await;
+    assert!(server.slots.take(peer).is_none());
+    drop(events);
+    sleep(Duration::from_secs(1)).await;
+    assert!(server.slots.take(peer).is_some());
+    assert_eq!(server.ends().await, 0);
+}

@@ -1,0 +1,150 @@
+//! Connections: accepted up to a limit, each served by [`connection`], drained at shutdown.
+//!
+//! [`connection::slots`] decides which connections are admitted.
+
+pub(crate) mod connection;
+pub(crate) mod startup_gate;
+
+use std::io;
+use std::net::IpAddr;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_services::certificate::Certificates;
+use socket2::SockRef;
+use tokio::io::AsyncWriteExt as _;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+use tokio_rustls::TlsAcceptor;
+
+use crate::app::options::ApiOptions;
+use crate::limit::connections::{Slot, Slots};
+use crate::problem::{Code, Problem};
+use crate::server::connection::FULL;
+use crate::server::startup_gate::StartupGate;
+
+const DRAIN_TIME: Duration = Duration::from_secs(10);
+const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
+/// What the kernel takes of a response before the client has room for it.
+const UNSENT_BYTES: u32 = 64 * 1024;
+
+/// Serves until `shutdown` resolves, then waits up to 10 s for in-flight requests.
+pub async fn serve(
+    listener: TcpListener,
+    gate: impl Into<StartupGate>,
+    options: ApiOptions,
+    shutdown: impl Future<Output = ()>,
+) -> io::Result<()> {
+    accept_all(listener, gate.into(), options.slots(), &options.certificates, shutdown).await
+}
+
+/// Serves health checks and metrics alone, on a port that customers do not reach.
+pub async fn serve_health(
+    listener: TcpListener,
+    gate: impl Into<StartupGate>,
+    shutdown: impl Future<Output = ()>,
+) -> io::Result<()> {
+    let slots = Slots::of_health_port();
+    accept_all(listener, gate.into(), slots, &Certificates::default(), shutdown).await
+}
+
+async fn accept_all(
+    listener: TcpListener,
+    gate: StartupGate,
+    slots: Slots,
+    tls: &Certificates,
+    shutdown: impl Future<Output = ()>,
+) -> io::Result<()> {
+    let slots = Arc::new(slots);
+    let (stop, stopping) = watch::channel(false);
+    let mut shutdown = pin!(shutdown);
+    loop {
+        let accepted = tokio::select! {
+            accepted = listener.accept() => accepted,
+            () = &mut shutdown => break,
+        };
+        match accepted {
+            Ok((stream, peer)) => match slots.take(peer.ip()).or_else(|| slots.take_spare()) {
+                Some(slot) => {
+                    if let Err(error) = configure(&stream) {
+                        tracing::debug!(%error, "cannot set the options of a connection");
+                    }
+                    let (gate, stopping) = (gate.clone(), stopping.clone());
+                    let peer = peer.ip();
+                    match tls.acceptor() {
+                        None => {
+                            let peer = slots.is_public().then_some(peer);
+                            tokio::spawn(connection::serve(stream, peer, slot, gate, stopping));
+                        }
+                        Some(tls) => {
+                            let (slots, gate) = (Arc::clone(&slots), gate.over_tls());
+                            tokio::spawn(encrypted(tls, stream, peer, slot, gate, stopping, slots));
+                        }
+                    }
+                }
+                // A client that expects TLS would not understand a refusal.
+                None if tls.has_api() => {}
+                None => drop(tokio::spawn(turn_away(stream))),
+            },
+            // Most likely out of file descriptors: other connections must close first.
+            Err(error) if !is_about_one_connection(&error) => {
+                tracing::warn!(%error, "cannot accept a connection");
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+            Err(_) => {}
+        }
+    }
+    drop((listener, stopping));
+    stop.send_replace(true);
+    // Each connection holds a receiver.
+    if tokio::time::timeout(DRAIN_TIME, stop.closed()).await.is_err() {
+        tracing::warn!("connections were still open after the drain timeout");
+    }
+    Ok(())
+}
+
+/// Without the second option the kernel keeps up to 4 MiB for a client that reads nothing, and slows
+/// down every connection of the machine once that is too much.
+fn configure(stream: &TcpStream) -> io::Result<()> {
+    stream.set_nodelay(true)?;
+    SockRef::from(stream).set_tcp_notsent_lowat(UNSENT_BYTES)
+}
+
+/// Serves a connection once it is encrypted. A client that does not begin in time is cut off.
+async fn encrypted(
+    tls: TlsAcceptor,
+    stream: TcpStream,
+    peer: IpAddr,
+    slot: Slot,
+    gate: StartupGate,
+    stopping: watch::Receiver<bool>,
+    slots: Arc<Slots>,
+) {
+    match tokio::time::timeout(HANDSHAKE_TIME, tls.accept(stream)).await {
+        Ok(Ok(stream)) if stream.get_ref().1.alpn_protocol() == Some(b"h2") => {
+            let another = move || slots.take(peer);
+            Box::pin(connection::http2::serve(stream, peer, slot, gate, stopping, another)).await;
+        }
+        Ok(Ok(stream)) => connection::serve(stream, Some(peer), slot, gate, stopping).await,
+        Ok(Err(error)) => tracing::debug!(%error, "a client did not speak TLS"),
+        Err(_) => tracing::debug!("a client did not begin TLS in time"),
+    }
+}
+
+fn is_about_one_connection(error: &io::Error) -> bool {
+    use io::ErrorKind as K;
+    matches!(error.kind(), K::ConnectionAborted | K::ConnectionReset | K::ConnectionRefused)
+}
+
+async fn turn_away(mut stream: TcpStream) {
+    let write = async {
+        let full = Problem::new(Code::Overloaded).detail(FULL);
+        stream.write_all(&connection::whole_refusal(&full)).await?;
+        stream.shutdown().await
+    };
+    let written = tokio::time::timeout(Duration::from_secs(1), write).await;
+    if !matches!(written, Ok(Ok(()))) {
+        tracing::debug!("a connection beyond the limit was closed before it got its response");
+    }
+}

@@ -1,0 +1,92 @@
+//! What answers requests: the routes of a node, and before those exist, that it is starting.
+
+use std::sync::{Arc, OnceLock};
+
+use axum::Router;
+use axum::body::Body;
+use http::{HeaderValue, Response, StatusCode, header};
+
+use crate::problem::{Code, Problem};
+
+/// The paths that monitoring asks for.
+const LIVE: &str = "/livez";
+const HEALTH: [&str; 3] = [LIVE, "/readyz", "/metrics"];
+
+/// Takes requests from the moment its port is open, so that monitoring can tell a node that waits
+/// for its peers from one that hangs.
+#[derive(Clone)]
+pub struct StartupGate {
+    inner: Arc<Inner>,
+    /// Whether its requests come over TLS.
+    pub(crate) is_encrypted: bool,
+}
+
+struct Inner {
+    routes: OnceLock<Router>,
+    waits_for: Box<dyn Fn() -> String + Send + Sync>,
+}
+
+impl StartupGate {
+    /// A closed gate. `waits_for` says what the node is waiting for.
+    pub fn new(waits_for: impl Fn() -> String + Send + Sync + 'static) -> Self {
+        let inner = Arc::new(Inner { routes: OnceLock::new(), waits_for: Box::new(waits_for) });
+        Self { inner, is_encrypted: false }
+    }
+
+    pub(crate) fn over_tls(self) -> Self {
+        Self { is_encrypted: true, ..self }
+    }
+
+    /// From now on, these routes answer.
+    pub fn open(&self, routes: Router) {
+        drop(self.inner.routes.set(routes));
+    }
+
+    pub(crate) fn routes(&self) -> Option<Router> {
+        self.inner.routes.get().cloned()
+    }
+
+    /// The response of a node that is starting.
+    pub(crate) fn starting(&self, path: &str) -> Response<Body> {
+        if path == LIVE {
+            let mut response = Response::new(Body::from("{\"status\":\"live\"}"));
+            let media = HeaderValue::from_static("application/json");
+            response.headers_mut().insert(header::CONTENT_TYPE, media);
+            return response;
+        }
+        let problem = Problem::new(Code::NotReady).detail("The node is starting.");
+        refusal(&problem.member("failing", vec![(self.inner.waits_for)()]), path)
+    }
+}
+
+impl From<Router> for StartupGate {
+    fn from(routes: Router) -> Self {
+        let gate = Self::new(String::new);
+        gate.open(routes);
+        gate
+    }
+}
+
+pub(crate) fn is_health(path: &str) -> bool {
+    HEALTH.contains(&path)
+}
+
+/// A problem of which no route knows.
+pub(crate) fn refusal(problem: &Problem, path: &str) -> Response<Body> {
+    let id = format!("{:032x}", rand::random::<u128>());
+    let mut response = Response::new(Body::from(problem.to_json(path, &id, false)));
+    *response.status_mut() = problem.status();
+    let headers = response.headers_mut();
+    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    if let Ok(id) = HeaderValue::try_from(id) {
+        headers.insert("request-id", id);
+    }
+    if let Some(seconds) = problem.retry_after_seconds() {
+        headers.insert(header::RETRY_AFTER, HeaderValue::from(seconds));
+    }
+    if problem.status() != StatusCode::SERVICE_UNAVAILABLE {
+        headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
+    }
+    response
+}
