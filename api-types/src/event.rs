@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use firstcome_domain::event::{EventPosition, Fact};
+use firstcome_domain::event::{Event, EventPosition};
 use firstcome_domain::id::{EventId, OrderId};
 use firstcome_domain::journal::Journal;
 use firstcome_domain::order::Order;
@@ -49,12 +49,12 @@ impl EventBody {
 
     /// Shows the events of one log entry, each with its offset.
     pub fn all(entry: &Journal, rows: &impl View) -> impl Iterator<Item = (u32, Self)> {
-        let offsets = (0_u16..).zip(&entry.facts);
+        let offsets = (0_u16..).zip(&entry.events);
         offsets.map(move |(offset, fact)| (offset.into(), Self::of(entry, offset, fact, rows)))
     }
 
     /// Shows one event of a log entry.
-    pub fn of(entry: &Journal, offset: u16, fact: &Fact, rows: &impl View) -> Self {
+    pub fn of(entry: &Journal, offset: u16, fact: &Event, rows: &impl View) -> Self {
         // Payment events store the amount without its currency, which is that of the order.
         let currency_of = |id| rows.get::<Order>(id).map(|order| order.currency);
         Self {
@@ -88,9 +88,9 @@ fn money(amount: i64, currency: Option<Currency>) -> Value {
     json!({ "amount": amount, "currency": currency.as_ref().map(Currency::as_str) })
 }
 
-fn data(fact: &Fact, stamp: Stamp, currency_of: impl Fn(OrderId) -> Option<Currency>) -> Value {
+fn data(fact: &Event, stamp: Stamp, currency_of: impl Fn(OrderId) -> Option<Currency>) -> Value {
     match fact {
-        Fact::OrderCreated { order, lines, total, currency, pay_by, source } => {
+        Event::OrderCreated { order, lines, total, currency, pay_by, source } => {
             let lines = lines.iter().map(|line| {
                 json!({
                     "pool": pool_text(line.pool),
@@ -107,10 +107,10 @@ fn data(fact: &Fact, stamp: Stamp, currency_of: impl Fn(OrderId) -> Option<Curre
                 "ticket": stamp.revision.get(),
             })
         }
-        Fact::OrderExtended { order, pay_by } => {
+        Event::OrderExtended { order, pay_by } => {
             json!({ "order_id": order.to_string(), "pay_by": rfc3339::format(*pay_by) })
         }
-        Fact::OrderStatus { order, from, to, due_at, tracking_no } => json!({
+        Event::OrderStatus { order, from, to, due_at, tracking_no } => json!({
             "order_id": order.to_string(),
             "payment_id": order.payment().to_string(),
             "from": from.as_str(),
@@ -118,34 +118,34 @@ fn data(fact: &Fact, stamp: Stamp, currency_of: impl Fn(OrderId) -> Option<Curre
             "due_at": due_at.map(rfc3339::format),
             "tracking_no": tracking_no,
         }),
-        Fact::Payment { payment, what: _, amount, code } => json!({
+        Event::Payment { payment, what: _, amount, code } => json!({
             "payment_id": payment.to_string(),
             "order_id": payment.order().to_string(),
             "amount": money(*amount, currency_of(payment.order())),
             "code": code,
         }),
-        Fact::StockChanged { pool, accounts, waiting } => json!({
+        Event::StockChanged { pool, balances, waiting } => json!({
             "pool": pool_text(*pool),
-            "stocked": accounts.stocked(),
-            "available": accounts.available,
-            "held": accounts.held,
-            "sold": accounts.sold,
-            "scrapped": accounts.scrapped,
+            "stocked": balances.stocked(),
+            "available": balances.available,
+            "held": balances.held,
+            "sold": balances.sold,
+            "scrapped": balances.scrapped,
             "waiting": waiting,
         }),
-        Fact::Sale { sale, what: _, phase } => {
+        Event::Sale { sale, what: _, phase } => {
             json!({ "sale_id": sale.to_string(), "state": phase_word(*phase) })
         }
-        Fact::Product { product, what: _, discontinued } => {
+        Event::Product { product, what: _, discontinued } => {
             let status = if *discontinued { "discontinued" } else { "available" };
             json!({ "product_id": product.to_string(), "status": status })
         }
-        Fact::SettingsChanged => Value::Object(Map::new()),
-        Fact::User { user, what: _ } => json!({ "user_id": user.to_string() }),
-        Fact::Session { session, user, what: _ } => {
+        Event::SettingsChanged => Value::Object(Map::new()),
+        Event::User { user, what: _ } => json!({ "user_id": user.to_string() }),
+        Event::Session { session, user, what: _ } => {
             json!({ "session_id": session.to_string(), "user_id": user.to_string() })
         }
-        Fact::Waitlist { entry, pool, status: _, order, reason } => json!({
+        Event::Waitlist { entry, pool, status: _, order, reason } => json!({
             "waitlist_entry_id": entry.to_string(),
             "pool": pool_text(*pool),
             "order_id": order.map(|id| id.to_string()),

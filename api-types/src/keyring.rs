@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use firstcome_domain::keyring::{KeptKey, Keyring, MasterVersion};
+use firstcome_domain::keyring::{Keyring, KeyringEntry, MasterVersion};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -44,7 +44,7 @@ pub struct ClusterKeyBody {
 }
 
 impl ClusterKeyBody {
-    fn of(KeptKey { key, state, until }: &KeptKey) -> Self {
+    fn of(KeyringEntry { key, state, until }: &KeyringEntry) -> Self {
         Self {
             object: "cluster_key".into(),
             name: key.purpose.as_str().into(),

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::rfc3339;
-use crate::words::{self, account_word, actor_text, pool_text};
+use crate::words::{self, actor_text, bucket_word, pool_text};
 
 /// One movement of units.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -49,8 +49,8 @@ impl LedgerRowBody {
             pool: pool_text(row.key.pool),
             revision: row.key.revision.get(),
             offset: row.key.offset,
-            from: account_word(row.movement.from).into(),
-            to: account_word(row.movement.to).into(),
+            from: bucket_word(row.movement.from).into(),
+            to: bucket_word(row.movement.to).into(),
             quantity: row.movement.quantity,
             reason: row.movement.reason.as_str().into(),
             order_id: row.order.map(|id| id.to_string()),

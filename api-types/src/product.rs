@@ -49,7 +49,7 @@ pub struct ProductBody {
 pub fn status_word(discontinued: bool, pool: &Pool) -> &'static str {
     if discontinued {
         "discontinued"
-    } else if pool.accounts.available == 0 {
+    } else if pool.balances.available == 0 {
         "out_of_stock"
     } else {
         "available"

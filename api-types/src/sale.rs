@@ -64,7 +64,7 @@ pub struct SaleContext<'a> {
 
 /// The current phase.
 pub fn phase(context: &SaleContext<'_>) -> Phase {
-    context.sale.phase(context.discontinued, context.pool.accounts.available, context.now)
+    context.sale.phase(context.discontinued, context.pool.balances.available, context.now)
 }
 
 /// The stock, as far as it is disclosed.

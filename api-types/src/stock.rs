@@ -58,11 +58,11 @@ pub struct Numbers {
 impl Numbers {
     fn of(pool: &Pool) -> Self {
         Self {
-            stocked: pool.accounts.stocked(),
-            available: pool.accounts.available,
-            held: pool.accounts.held,
-            sold: pool.accounts.sold,
-            scrapped: pool.accounts.scrapped,
+            stocked: pool.balances.stocked(),
+            available: pool.balances.available,
+            held: pool.balances.held,
+            sold: pool.balances.sold,
+            scrapped: pool.balances.scrapped,
             waiting: pool.waiting,
         }
     }
@@ -96,8 +96,8 @@ impl StockBody {
 }
 
 fn level(pool: &Pool) -> &'static str {
-    let low = (pool.accounts.stocked() / 20).max(10);
-    match pool.accounts.available {
+    let low = (pool.balances.stocked() / 20).max(10);
+    match pool.balances.available {
         0 => "none",
         some if some <= low => "low",
         _ => "plenty",
@@ -107,14 +107,14 @@ fn level(pool: &Pool) -> &'static str {
 #[cfg(test)]
 mod tests {
     use firstcome_domain::SaleId;
-    use firstcome_domain::stock::Accounts;
+    use firstcome_domain::stock::Balances;
     use firstcome_domain::value::RowStamp;
 
     use super::*;
 
     fn pool(available: u64, sold: u64) -> Pool {
-        let accounts = Accounts { available, sold, ..Accounts::default() };
-        Pool { id: PoolId::Sale(SaleId::new(1)), accounts, waiting: 0, row: RowStamp::default() }
+        let balances = Balances { available, sold, ..Balances::default() };
+        Pool { id: PoolId::Sale(SaleId::new(1)), balances, waiting: 0, row: RowStamp::default() }
     }
 
     #[test]

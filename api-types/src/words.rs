@@ -1,10 +1,10 @@
 //! The words and ids that responses use for the values of the domain.
 
 use firstcome_domain::Actor;
-use firstcome_domain::order::{self, EndReason, Refund, Source, Status};
+use firstcome_domain::order::{self, EndReason, RefundState, Source, Status};
 use firstcome_domain::payment::Provider;
 use firstcome_domain::sale::{self, Phase};
-use firstcome_domain::stock::{Account, PoolId};
+use firstcome_domain::stock::{Bucket, PoolId};
 use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
@@ -32,13 +32,13 @@ pub fn actor_text(actor: Actor) -> String {
     }
 }
 
-pub const fn account_word(account: Account) -> &'static str {
+pub const fn bucket_word(account: Bucket) -> &'static str {
     match account {
-        Account::Outside => "outside",
-        Account::Available => "available",
-        Account::Held => "held",
-        Account::Sold => "sold",
-        Account::Scrapped => "scrapped",
+        Bucket::Outside => "outside",
+        Bucket::Available => "available",
+        Bucket::Held => "held",
+        Bucket::Sold => "sold",
+        Bucket::Scrapped => "scrapped",
     }
 }
 
@@ -55,11 +55,11 @@ pub const fn payment_word(status: order::PaymentStatus) -> &'static str {
 }
 
 /// How far the giving back of a capture is.
-pub const fn refund_word(refund: Refund) -> &'static str {
+pub const fn refund_word(refund: RefundState) -> &'static str {
     match refund {
-        Refund::None => "none",
-        Refund::Pending => "pending",
-        Refund::Done => "done",
+        RefundState::None => "none",
+        RefundState::Pending => "pending",
+        RefundState::Done => "done",
     }
 }
 

@@ -20,7 +20,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use firstcome_api::StartupGate;
-use firstcome_raft::{Join, Node, Options};
+use firstcome_raft::{JoinOptions, Node, Options};
 use firstcome_secrets::keyring::Keyring;
 use firstcome_services::application::Shop;
 use firstcome_storage::DataDir;
@@ -57,7 +57,11 @@ pub(crate) struct Launch {
 }
 
 /// Runs a node until it is told to stop or fails, and logs why it stopped.
-pub(crate) fn run(config: &Config, launch: Launch, join: Option<Join>) -> anyhow::Result<Exit> {
+pub(crate) fn run(
+    config: &Config,
+    launch: Launch,
+    join: Option<JoinOptions>,
+) -> anyhow::Result<Exit> {
     if launch.stop_with_parent {
         std::thread::spawn(exit_with_parent);
     }
@@ -78,7 +82,7 @@ pub(crate) fn run(config: &Config, launch: Launch, join: Option<Join>) -> anyhow
 async fn serve(
     config: &Config,
     launch: Launch,
-    join: Option<Join>,
+    join: Option<JoinOptions>,
     runtimes: &Runtimes,
 ) -> anyhow::Result<Exit> {
     let settings = &config.settings;
@@ -118,7 +122,7 @@ async fn serve(
         never = systemd::tell(|| vec![waits_for()]) => match never {},
     };
     let starts = starts::record(&data_dir, node.log_time());
-    node.note(|notes| notes.starts = starts);
+    node.update_status(|notes| notes.starts = starts);
     let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;
     let keys = credentials::derive(&master)?;
     let scheme = if services.certificates.has_api() { "https" } else { "http" };

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal as _, Write as _};
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
-use firstcome_domain::kernel::currency::show_price;
+use firstcome_domain::kernel::currency::format_price;
 use serde_json::{Value, json};
 
 use crate::exit::Exit;
@@ -109,7 +109,7 @@ pub(crate) fn field(value: &Value, path: &str) -> String {
         Some(Value::Object(money)) if money.contains_key("currency") => {
             let amount = money.get("amount").and_then(Value::as_i64).unwrap_or_default();
             let currency = money.get("currency").and_then(Value::as_str).unwrap_or_default();
-            show_price(amount, currency)
+            format_price(amount, currency)
         }
         Some(other) => other.to_string(),
     }

@@ -2,8 +2,8 @@
 use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use firstcome_domain::command::{OrderCreate, ProductCreate, ShipTo, WantedLine};
-use firstcome_domain::receipt::{ReceiptKey, Scope};
+use firstcome_domain::command::{OrderCreate, ProductCreate, RequestedLine, ShipTo};
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::fixture;
 use firstcome_domain::testing::memory::Memory;
@@ -49,11 +49,11 @@ fn order(number: u32) -> Command {
     scope[..4].copy_from_slice(&number.to_be_bytes());
     Command {
         actor: Actor::User { id: UserId::new(bits), role: Role::Customer },
-        receipt: Some(ReceiptKey { scope: Scope(scope), fingerprint: [7; 32] }),
+        receipt: Some(ReceiptKey { scope: ReceiptScope(scope), fingerprint: [7; 32] }),
         newcomer: None,
         action: Action::OrderCreate(OrderCreate {
             id: OrderId::new(bits),
-            lines: vec![WantedLine { target: PoolId::Sale(SaleId::new(1)), quantity: 1 }],
+            lines: vec![RequestedLine { target: PoolId::Sale(SaleId::new(1)), quantity: 1 }],
             address: Some(ShipTo::Sent(Sealed(vec![0; 200]))),
             expected_total: None,
         }),

@@ -3,23 +3,23 @@
 //! `stock.changed` for each pool, sold out, available again.
 
 use crate::draft::Draft;
-use crate::journal::event::{Fact, SaleFact};
+use crate::journal::event::{Event, SaleEvent};
 use crate::order::row::{Order, Status};
 use crate::product::row::Product;
 use crate::sale::row::{Phase, Sale};
 use crate::seeded::orders as seeded;
-use crate::stock::row::{Accounts, Pool, PoolId};
+use crate::stock::row::{Balances, Pool, PoolId};
 use crate::view::View;
 
 /// One `stock.changed` per touched pool, then what it means for its sale.
 pub(crate) fn publish_stock<V: View>(draft: &mut Draft<'_, V>) {
-    let mut facts = Vec::new();
+    let mut events = Vec::new();
     let mut emptied_or_filled = Vec::new();
     for (before, now) in draft.written::<Pool>() {
-        let (pool, accounts) = (now.id, now.accounts);
-        facts.push(Fact::StockChanged { pool, accounts, waiting: now.waiting });
+        let (pool, balances) = (now.id, now.balances);
+        events.push(Event::StockChanged { pool, balances, waiting: now.waiting });
         if let (PoolId::Sale(sale), Some(before)) = (pool, before) {
-            let (had, has) = (before.accounts.available, accounts.available);
+            let (had, has) = (before.balances.available, balances.available);
             if (had == 0) != (has == 0) {
                 emptied_or_filled.push((sale, has));
             }
@@ -30,31 +30,31 @@ pub(crate) fn publish_stock<V: View>(draft: &mut Draft<'_, V>) {
         let discontinued = draft.get::<Product>(sale.product).is_some_and(|row| row.discontinued);
         let phase = sale.phase(discontinued, available, draft.now());
         let what = match phase {
-            Phase::SoldOut => SaleFact::SoldOut,
-            Phase::Open => SaleFact::AvailableAgain,
+            Phase::SoldOut => SaleEvent::SoldOut,
+            Phase::Open => SaleEvent::AvailableAgain,
             Phase::Closed | Phase::Discontinued | Phase::Paused | Phase::Scheduled => continue,
         };
-        facts.push(Fact::Sale { sale: id, what, phase });
+        events.push(Event::Sale { sale: id, what, phase });
     }
-    draft.add_derived(facts);
+    draft.add_derived(events);
 }
 
-/// S1 and S2 for touched pools: the movements of this decision, played on the accounts before
-/// it, give the accounts after it.
+/// S1 and S2 for touched pools: the movements of this decision, played on the balances before
+/// it, give the balances after it.
 pub(crate) fn ledger_explains_accounts<V: View>(draft: &Draft<'_, V>) {
     // In the order of their keys, which is that of their ids.
-    let mut rebuilt: Vec<(&Pool, Accounts)> = draft
+    let mut rebuilt: Vec<(&Pool, Balances)> = draft
         .written::<Pool>()
-        .map(|(before, now)| (now, before.map(|pool| pool.accounts).unwrap_or_default()))
+        .map(|(before, now)| (now, before.map(|pool| pool.balances).unwrap_or_default()))
         .collect();
     for entry in draft.movements() {
         let place = rebuilt.binary_search_by_key(&entry.pool, |(pool, _)| pool.id).ok();
         let pool = place.and_then(|place| rebuilt.get_mut(place));
-        let (_, accounts) = pool.expect("S2: a movement changes a pool");
-        *accounts = accounts.after(entry.movement).expect("S1: no account goes below zero");
+        let (_, balances) = pool.expect("S2: a movement changes a pool");
+        *balances = balances.after(entry.movement).expect("S1: no balance goes below zero");
     }
-    for (now, accounts) in rebuilt {
-        assert!(accounts == now.accounts, "S2: the ledger does not explain {:?}", now.id);
+    for (now, balances) in rebuilt {
+        assert!(balances == now.balances, "S2: the ledger does not explain {:?}", now.id);
     }
 }
 

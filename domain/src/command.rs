@@ -22,7 +22,7 @@ pub use crate::audit::command::{
 pub use crate::cluster::command::FeatureLevelRaise;
 pub use crate::effect::command::{Attempt, EffectReport, MailResend};
 pub use crate::email_code::command::{EmailCodeConfirm, EmailCodeRequest};
-pub use crate::extension::command::{Extended, OrderExtend, OutageEnd};
+pub use crate::extension::command::{ExtensionTarget, OrderExtend, OutageEnd};
 pub use crate::kernel::actor::{Actor, Permission, Role, Scopes};
 pub use crate::keyring::command::{
     ClusterKeyAdd, ClusterKeysStep, KeyringCreate, MasterCheck, MasterVersionActivate,
@@ -32,7 +32,7 @@ pub use crate::keyring::command::{
 pub use crate::next::command::OrderAnnotate;
 pub use crate::order::command::{
     OrderCancel, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderRefund, OrderReturn,
-    OrderShip, ReturnReceive, ShipTo, WantedLine,
+    OrderShip, RequestedLine, ReturnReceive, ShipTo,
 };
 pub use crate::order_archive::command::ArchiveCommit;
 pub use crate::payment::command::{
@@ -52,7 +52,7 @@ pub use crate::sweep::Tick;
 pub use crate::test_clock::command::ClockAdvance;
 pub use crate::throttle::command::LoginFail;
 pub use crate::user::command::{
-    AdminBootstrap, Newcomer, PasswordChange, PasswordReset, UserErase, UserManage, UserSignUp,
+    AdminBootstrap, NewCustomer, PasswordChange, PasswordReset, UserErase, UserManage, UserSignUp,
     UserUpdate,
 };
 pub use crate::waitlist::command::{WaitlistJoin, WaitlistLeave};
@@ -70,7 +70,7 @@ pub struct Command {
     /// Present when the client sent an idempotency key.
     pub receipt: Option<ReceiptKey>,
     /// Present when nothing was kept of the customer so far, and this leaves something behind.
-    pub newcomer: Option<Box<Newcomer>>,
+    pub newcomer: Option<Box<NewCustomer>>,
     /// What is asked.
     pub action: Action,
 }

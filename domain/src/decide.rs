@@ -11,8 +11,8 @@ use crate::change::Change;
 use crate::command::{Action, Actor, Command, WaitlistJoin, WishlistSet};
 use crate::draft::Draft;
 use crate::extension::rules as extension;
-use crate::journal::event::Fact;
-use crate::journal::receipt::{OutcomeBytes, Receipt, ReceiptKey, Scope};
+use crate::journal::event::Event;
+use crate::journal::receipt::{OutcomeBytes, Receipt, ReceiptKey, ReceiptScope};
 use crate::journal::row::{Journal, ReceiptsByScope};
 use crate::kernel::key::Key;
 use crate::kernel::row::Row as _;
@@ -101,7 +101,7 @@ impl Recorded {
             Some(Change { before: None, after: Some(AnyRow::Journal(row)), .. }) => Some(row),
             _ => None,
         };
-        journal.into_iter().flat_map(|row| row.facts.iter().map(Fact::name))
+        journal.into_iter().flat_map(|row| row.events.iter().map(Event::name))
     }
 }
 
@@ -232,7 +232,7 @@ pub fn early_refusal(
             || !product.and_then(|id| draft.get::<Product>(id)).is_some_and(|row| row.no_shipping);
         closed
             || quantity > LINE_QUANTITY_MAX
-            || units.accounts.available < u64::from(quantity)
+            || units.balances.available < u64::from(quantity)
             || (fields.address.is_none() && is_shipped())
     });
     if !possible || receipt_key(command).is_some_and(|key| find_receipt(view, key.scope).is_some())
@@ -243,7 +243,7 @@ pub fn early_refusal(
     let stands = if let Refusal::SoldOut { pool, .. } = &refusal {
         let nothing_is_due = view.next_due().is_none_or(|at| later < at);
         // Those who wait are served first, and may leave some.
-        let has_units = |pool: Arc<Pool>| pool.waiting > 0 && pool.accounts.available > 0;
+        let has_units = |pool: Arc<Pool>| pool.waiting > 0 && pool.balances.available > 0;
         let is_shared_out = draft.get::<Pool>(*pool).is_some_and(has_units);
         nothing_is_due || !(is_shared_out || unpaid::may_be_refilled(view, *pool, later))
     } else if matches!(refusal, Refusal::SaleClosed { .. }) {
@@ -291,7 +291,7 @@ pub fn unavailable(action: &Action, level: Level) -> Option<Refusal> {
 }
 
 /// The newest receipt of a scope, expired or not, and when it was decided.
-pub fn find_receipt(view: &impl View, scope: Scope) -> Option<(Receipt, Stamp)> {
+pub fn find_receipt(view: &impl View, scope: ReceiptScope) -> Option<(Receipt, Stamp)> {
     let (first, last) = (Revision::new(0), Revision::new(u64::MAX));
     let head = scope.head();
     let found = view.scan::<ReceiptsByScope>((head, first), (head, last), RECEIPTS_MAX);

@@ -2,7 +2,7 @@
 //!
 //! A row is read from the view at most once, because each read may cost a disk lookup, and is
 //! written at most once in the final list of changes, however often rules touched it; its version
-//! goes up by one. What rules say happened (movements, facts) is collected for the journal.
+//! goes up by one. What rules say happened (movements, events) is collected for the journal.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use std::mem;
 use std::sync::Arc;
 
 use crate::change::Change;
-use crate::journal::event::Fact;
+use crate::journal::event::Event;
 use crate::journal::row::{Journal, LedgerEntry};
 use crate::kernel::actor::Actor;
 use crate::kernel::id::derived;
@@ -39,7 +39,7 @@ pub(crate) struct Draft<'a, V: View> {
     slots: BTreeMap<(TableId, Key), Slot>,
     written: usize,
     movements: Vec<LedgerEntry>,
-    facts: Vec<Fact>,
+    events: Vec<Event>,
     /// Rows that the decision itself gave an id.
     derived_ids: u16,
     base_next_due: OnceCell<Option<Millis>>,
@@ -56,13 +56,13 @@ impl<'a, V: View> Draft<'a, V> {
             slots: BTreeMap::new(),
             written: 0,
             movements: Vec::new(),
-            facts: Vec::new(),
+            events: Vec::new(),
             derived_ids: 0,
             base_next_due: OnceCell::new(),
         }
     }
 
-    /// From here on, movements and facts are this actor's.
+    /// From here on, movements and events are this actor's.
     pub(crate) fn act_as(&mut self, actor: Actor) {
         self.acting = actor;
     }
@@ -205,22 +205,22 @@ impl<'a, V: View> Draft<'a, V> {
         self.written = self.written.saturating_add(is_first.into());
     }
 
-    /// Enters units that moved into the ledger; the caller has changed the accounts.
+    /// Enters units that moved into the ledger; the caller has changed the balances.
     pub(crate) fn record_movement(&mut self, mut entry: LedgerEntry) {
         entry.by_node = self.acting == Actor::Node;
         self.attributed_to = self.attribution();
         self.movements.push(entry);
     }
 
-    /// Publishes a fact.
-    pub(crate) fn publish(&mut self, fact: Fact) {
+    /// Publishes an event.
+    pub(crate) fn publish(&mut self, event: Event) {
         self.attributed_to = self.attribution();
-        self.facts.push(fact);
+        self.events.push(event);
     }
 
-    /// Adds facts that follow from the rows that were written.
-    pub(crate) fn add_derived(&mut self, facts: Vec<Fact>) {
-        self.facts.extend(facts);
+    /// Adds events that follow from the rows that were written.
+    pub(crate) fn add_derived(&mut self, events: Vec<Event>) {
+        self.events.extend(events);
     }
 
     /// Once the asker did anything, the journal is theirs.
@@ -240,7 +240,7 @@ impl<'a, V: View> Draft<'a, V> {
             actor: self.attributed_to,
             receipt: None,
             movements: self.movements,
-            facts: self.facts,
+            events: self.events,
         };
         let slots = self.slots.into_iter().filter(|(_, slot)| slot.written);
         let changes = slots.map(|((table, key), slot)| {

@@ -8,7 +8,7 @@ use crate::draft::Draft;
 use crate::effect::row::EffectsFailed;
 use crate::effect::rules as effect;
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
-use crate::extension::later;
+use crate::extension::lazy;
 use crate::extension::row::Extension;
 use crate::kernel::id::{ApiKeyId, EffectId, SessionId, WaitlistEntryId};
 use crate::kernel::value::Millis;
@@ -29,7 +29,7 @@ pub fn is_due(view: &impl View, now: Millis) -> bool {
         || !codes(view, now, 1).is_empty()
         || !effects(view, now, 1).is_empty()
         || !entries(view, now, 1).is_empty()
-        || !later::over(view, 1).is_empty()
+        || !lazy::over(view, 1).is_empty()
         || !failures(view, now, 1).is_empty()
 }
 
@@ -56,7 +56,7 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
         draft.delete::<WaitlistEntry>(id);
         left = left.saturating_sub(1);
     }
-    for revision in later::over(draft.base(), left) {
+    for revision in lazy::over(draft.base(), left) {
         draft.delete::<Extension>(revision);
         left = left.saturating_sub(1);
     }

@@ -7,7 +7,7 @@
 //! | Rule | What holds |
 //! |---|---|
 //! | S1 | stocked = available + held + sold + scrapped = what came from outside and stayed |
-//! | S2 | every account equals the ledger's sum |
+//! | S2 | every balance equals the ledger's sum |
 //! | S3 | held = units in lines of unpaid orders |
 //! | S4 | sold = units in lines of paid orders that did not come back |
 //! | S5 | a customer's usage counts exactly their units of S3 and S4, and names their hold |
@@ -41,12 +41,12 @@ use crate::kernel::id::{OrderId, PaymentId, ProductId, SaleId, UserId};
 use crate::kernel::value::{Currency, EmailIndex, Millis, Revision, WAITLIST_ENTRIES_MAX};
 use crate::order::row::{Order, Status};
 use crate::order_archive::row::{ArchiveFile, ArchivedOrder, CarryForward};
-use crate::payment::row::{Call, PaymentStatus, Refund};
+use crate::payment::row::{Call, PaymentStatus, RefundState};
 use crate::product::row::Product;
 use crate::registry::Declared;
 use crate::sale::row::Sale;
 use crate::session::row::{Session, SessionKind};
-use crate::stock::row::{Account, Pool, PoolId, Usage};
+use crate::stock::row::{Bucket, Pool, PoolId, Usage};
 use crate::user::row::User;
 use crate::waitlist::row::WaitlistEntry;
 
@@ -133,7 +133,7 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
 /// Sums per pool; signed and wide, so that a wrong state cannot overflow them.
 #[derive(Clone, Copy, Default)]
 struct PoolSums {
-    /// Ledger, into minus out of each account.
+    /// Ledger, into minus out of each bucket.
     available: i128,
     held: i128,
     sold: i128,
@@ -228,37 +228,37 @@ impl Check {
 
     fn entry(&mut self, row: &LedgerEntry) {
         let quantity = i128::from(row.movement.quantity);
-        for (account, change) in
+        for (bucket, change) in
             [(row.movement.from, quantity.saturating_neg()), (row.movement.to, quantity)]
         {
             let sums = self.sums.entry(row.pool).or_default();
-            let (sum, change) = match account {
-                Account::Outside => (&mut sums.stocked, change.saturating_neg()),
-                Account::Available => (&mut sums.available, change),
-                Account::Held => (&mut sums.held, change),
-                Account::Sold => (&mut sums.sold, change),
-                Account::Scrapped => (&mut sums.scrapped, change),
+            let (sum, change) = match bucket {
+                Bucket::Outside => (&mut sums.stocked, change.saturating_neg()),
+                Bucket::Available => (&mut sums.available, change),
+                Bucket::Held => (&mut sums.held, change),
+                Bucket::Sold => (&mut sums.sold, change),
+                Bucket::Scrapped => (&mut sums.scrapped, change),
             };
             *sum = sum.saturating_add(change);
             if let Some(order) = row.order {
-                self.order_units((order, row.pool), account, change);
+                self.order_units((order, row.pool), bucket, change);
             }
         }
     }
 
     /// Only held and sold belong to an order; a unit handed on after it is nobody's.
-    fn order_units(&mut self, key: (OrderId, PoolId), account: Account, change: i128) {
-        match account {
-            Account::Held => {
+    fn order_units(&mut self, key: (OrderId, PoolId), bucket: Bucket, change: i128) {
+        match bucket {
+            Bucket::Held => {
                 let units = self.units.entry(key).or_default();
                 units.held = units.held.saturating_add(change);
                 units.ever_held = units.ever_held.saturating_add(change.max(0));
             }
-            Account::Sold => {
+            Bucket::Sold => {
                 let units = self.units.entry(key).or_default();
                 units.sold = units.sold.saturating_add(change);
             }
-            Account::Outside | Account::Available | Account::Scrapped => {}
+            Bucket::Outside | Bucket::Available | Bucket::Scrapped => {}
         }
     }
 
@@ -315,14 +315,15 @@ impl Check {
         }
         let paid = order.payment.status == PaymentStatus::Paid;
         let is_given_up = order.payment.captures.first().is_some_and(|first| {
-            first.refund != Refund::None && order.payment.going(0) == first.amount
+            first.refund != RefundState::None
+                && order.payment.refunded_or_pending(0) == first.amount
         });
         let is_paid_for = order.status.is_sold() && !is_given_up;
         for (position, capture) in (0u32..).zip(&order.payment.captures) {
             let is_back = order.payment.succeeded(position) == capture.amount;
-            let adds_up = order.payment.going(position) <= capture.amount
+            let adds_up = order.payment.refunded_or_pending(position) <= capture.amount
                 && (order.payment.is_unlisted(position)
-                    || is_back == (capture.refund == Refund::Done));
+                    || is_back == (capture.refund == RefundState::Done));
             self.require(adds_up, Rule::S13, || {
                 format!("the refunds of capture {position} of {} do not add up", order.id)
             });
@@ -333,7 +334,7 @@ impl Check {
         });
         let (kept, owed) = self.money.entry(order.currency).or_default();
         let captures = order.payment.captures.iter();
-        for capture in captures.filter(|capture| capture.refund == Refund::None) {
+        for capture in captures.filter(|capture| capture.refund == RefundState::None) {
             *kept = kept.saturating_add(i128::from(capture.amount));
         }
         if is_paid_for {
@@ -379,7 +380,7 @@ impl Check {
 
     /// S8 for one pool, which takes orders if `is_open`.
     fn no_idle_units(&mut self, pool: PoolId, is_open: bool, due_at: Option<Millis>) {
-        let available = self.pools.get(&pool).map_or(0, |pool| pool.accounts.available);
+        let available = self.pools.get(&pool).map_or(0, |pool| pool.balances.available);
         let smallest = self.lines.get(&pool).and_then(|line| line.smallest);
         let idles = smallest.is_some_and(|least| u64::from(least) <= available);
         let is_due = due_at.is_some_and(|at| at <= self.now);
@@ -397,7 +398,7 @@ impl Check {
 
     fn sale(&mut self, sale: &Sale) {
         let pool = PoolId::Sale(sale.id);
-        let available = self.pools.get(&pool).map(|pool| pool.accounts.available);
+        let available = self.pools.get(&pool).map(|pool| pool.balances.available);
         self.require(!sale.closed || available == Some(0), Rule::S12, || {
             format!("{} is closed with {available:?} available", sale.id)
         });
@@ -493,21 +494,21 @@ impl Check {
 
     fn pool(&mut self, pool: &Pool, sums: PoolSums) {
         let id = pool.id;
-        let accounts = pool.accounts;
+        let balances = pool.balances;
         let [available, held, sold, scrapped] =
-            [accounts.available, accounts.held, accounts.sold, accounts.scrapped].map(i128::from);
+            [balances.available, balances.held, balances.sold, balances.scrapped].map(i128::from);
         let stocked = [available, held, sold, scrapped].into_iter().fold(0, i128::saturating_add);
         self.require(stocked == sums.stocked, Rule::S1, || {
             format!("{id:?} counts {stocked}, but {} came in and stayed", sums.stocked)
         });
-        for (account, counted, in_ledger) in [
+        for (bucket, counted, in_ledger) in [
             ("available", available, sums.available),
             ("held", held, sums.held),
             ("sold", sold, sums.sold),
             ("scrapped", scrapped, sums.scrapped),
         ] {
             self.require(counted == in_ledger, Rule::S2, || {
-                format!("{id:?} counts {counted} {account}, the ledger {in_ledger}")
+                format!("{id:?} counts {counted} {bucket}, the ledger {in_ledger}")
             });
         }
         let waiting = self.lines.remove(&id).map_or(0, |line| line.entries);

@@ -16,32 +16,33 @@
 //! | Word | Meaning |
 //! |---|---|
 //! | user, customer | who calls, with a role; "customer" is only the buying side |
-//! | account (of a user); session | what a person signs in with; one login, renewed by rotation |
-//! | API key, scope | with what a program asks for a member of staff; a permission that it has |
+//! | account; session | what a user signs in with (never stock); one login, renewed by rotation |
+//! | API key, scope | the credential of a program that acts for a member of staff; one of its permissions |
 //! | e-mail code, proof | what was mailed to an address; what the right one is exchanged for |
 //! | audit log | what staff did, each entry with the hash of the one before |
-//! | effect | work with the outside world that a decision asked for: a mail |
+//! | effect | an entry of the outbox: a mail or a call to a payment provider |
 //! | product; sale | a thing with a price and general stock; a limited offer on one product |
 //! | unit, pool | one countable piece; the place units are counted (a product's or a sale's) |
-//! | account | where a unit stands in its pool: available, held, sold, scrapped |
-//! | movement, ledger | units going between accounts; the append-only list of movements |
+//! | bucket, balance | the state of a unit in its pool (available, held, sold, scrapped); the units in one bucket |
+//! | movement, ledger | units going between buckets; the append-only list of movements |
 //! | order, line, target | a purchase; one pool with a quantity; the product or sale it names |
 //! | hold | what an order does to its units while `payment_pending`: the order is the hold |
 //! | `pay_by`; window | when an unpaid order expires; `opens_at <= now < closes_at` |
 //! | address | where orders go: saved by a customer, or sent with an order; always sealed |
 //! | wishlist, item | what a customer keeps for later; one target of it with a quantity |
 //! | master key, keyring | the secret that is in the nodes' key files, in versions; what the cluster keeps of it |
-//! | waitlist, entry | the line behind a sold-out pool; one customer's place in it |
+//! | waitlist, entry | the queue behind a sold-out pool; one customer's place in it |
 //! | promotion | an entry becomes an unpaid order, because units are there for it |
-//! | reconciliation, finding | one day of a provider's books against the orders; a difference |
-//! | extension; outage | more time to pay; a while without a majority |
+//! | reconciliation, finding | a provider's transaction list for one day, compared with the orders; a difference |
+//! | extension; outage | a later payment deadline; a period without a quorum |
+//! | capture, void, refund | a provider takes the money; releases an authorisation; gives money back |
 //! | usage | the units of one sale that one customer holds or bought |
 //! | order archive; carry-forward | files with old orders and ledger rows; their sums, which stay |
 //! | command, outcome, refusal | what is proposed; what was decided; a "no" with a code |
 //! | stamp, log time | revision and `now` of a log entry; that `now` |
 //! | ticket; receipt | place in the log; outcome stored under an idempotency key |
 //! | event | a published fact, numbered (revision, offset) |
-//! | webhook, delivery | an endpoint of the shop's own server that is told of events; one attempt to do so |
+//! | webhook, delivery | an endpoint of the shop's own server that receives events; one attempt to send one |
 //! | sweep, Tick, `due_at` | handling due rows; the command that only sweeps; when a row is due |
 
 #![cfg_attr(

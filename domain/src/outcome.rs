@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::address::row::Address;
 use crate::api_key::row::ApiKey;
-use crate::extension::row::MoreTime;
+use crate::extension::row::ExtensionLength;
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::value::{Millis, Money};
 use crate::keyring::row::Keyring;
@@ -40,7 +40,7 @@ pub enum Done {
     Product(Box<Product>, Pool),
     /// A sale, its stock, and whether its product is discontinued.
     Sale(Box<Sale>, Pool, bool),
-    /// The accounts of one pool after an adjustment.
+    /// The balances of one pool after an adjustment.
     Stock(Pool),
     /// An order, shared with the draft: the outcome of a purchase is encoded from the row.
     Order(Arc<Order>),
@@ -85,7 +85,7 @@ pub enum Done {
         /// The sale.
         sale: SaleId,
         /// How much.
-        more: MoreTime,
+        more: ExtensionLength,
     },
     /// It was entered into the audit log, as done to this.
     Noted(String),
@@ -188,7 +188,7 @@ pub enum Refusal {
     CurrencyFixed,
     /// Available (or scrapped) units do not cover it.
     NotEnoughUnits {
-        /// Units in the source account.
+        /// Units in the source bucket.
         available: u64,
     },
     /// Not while the sale is open.

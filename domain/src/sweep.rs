@@ -146,7 +146,7 @@ fn catch_up_hold<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, customer: User
 }
 
 fn catch_up_order<V: View>(draft: &mut Draft<'_, V>, id: OrderId) -> bool {
-    extension::later::catch_up(draft, id);
+    extension::lazy::catch_up(draft, id);
     let due_at = draft.get::<Order>(id).and_then(|order| order.due_at);
     catch_up_row(draft, due_at, DueRow::Order(id))
 }
@@ -187,7 +187,7 @@ fn catch_up_pool<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64)
 /// Whether it takes more units to serve this need. Those who wait are served before it.
 fn is_short<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u64) -> bool {
     let pool = draft.get::<Pool>(pool);
-    pool.is_some_and(|pool| pool.accounts.available < quantity || pool.waiting > 0)
+    pool.is_some_and(|pool| pool.balances.available < quantity || pool.waiting > 0)
 }
 
 fn is_due(due_at: Option<Millis>, now: Millis) -> bool {

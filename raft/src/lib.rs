@@ -38,16 +38,16 @@ mod recovery;
 mod store;
 mod write;
 
-pub use self::core::options::{self, ArchiveOptions, Join, Options, Peer, StartupProgress};
+pub use self::core::options::{self, ArchiveOptions, JoinOptions, Options, Peer, StartupProgress};
 #[cfg(simulation)]
 pub use injection::simulation;
 pub use interface::application::{Application, EarlyAnswer};
 pub use interface::fatal::storage_exit_code;
-pub use interface::plan::{Change, Quorum};
+pub use interface::plan::{MembershipChange, Quorum};
 pub use interface::result::{Executed, Failure, FailureReason, Reply, StartError};
 pub use interface::status::{
     self, ApplicationStatus, CertificateInfo, CertificateStore, CertificateUsage, ClusterStatus,
-    Member, MemberRole, NodeHash, OrderArchiveStatus, Report, TlsReport,
+    Member, MemberRole, NodeHash, NodeReport, OrderArchiveStatus, TlsReport,
 };
 pub use network::certificate::NodeCertificate;
 #[doc(hidden)]
@@ -57,5 +57,5 @@ pub use node::Node;
 #[cfg(simulation)]
 pub use node::observe;
 pub use recovery::recover::{Survivor, Unrecoverable, recover};
-pub use recovery::restore::{RestoreError, Target, restore};
+pub use recovery::restore::{RestoreError, RestoreTarget, restore};
 pub use store::describe::{EntrySummary, describe_entry};

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_domain::command::{KeyringCreate, MasterCheck, MasterVersionAdd};
-use firstcome_domain::keyring::{self, ClusterKey, KeptKey, MasterState, Purpose};
+use firstcome_domain::keyring::{self, ClusterKey, KeyringEntry, MasterState, Purpose};
 use firstcome_domain::value::RowStamp;
 use firstcome_domain::{Action, Actor, Command, Outcome, View as _};
 use firstcome_raft::{Failure, FailureReason, Node, Reply};
@@ -195,7 +195,7 @@ impl Keyring {
             }
         }
         let active = row.active().map(|version| version.number);
-        let opened = |kept: &KeptKey| {
+        let opened = |kept: &KeyringEntry| {
             let key = seal::unwrap(&self.keys, &kept.key)?;
             let ClusterKey { purpose, number, .. } = kept.key;
             Some(OpenedKey { purpose, number, state: kept.state, key })
@@ -278,7 +278,7 @@ pub fn next_key(keys: &Keys, row: &keyring::Keyring, purpose: Purpose) -> Option
 /// All keys of the cluster, wrapped by another version. `None` if this node lacks a version.
 pub fn wrap_again(keys: &Keys, row: &keyring::Keyring, version: u32) -> Option<Vec<ClusterKey>> {
     let version = keys.version(version)?;
-    let wrapped = row.keys.iter().map(|KeptKey { key, .. }| {
+    let wrapped = row.keys.iter().map(|KeyringEntry { key, .. }| {
         let plain = seal::unwrap(keys, key)?;
         seal::wrap(version, key.purpose, key.number, &plain)
     });

@@ -92,7 +92,7 @@ impl AfterRestore {
             self.products.after(products.last().map(|product| product.id.get()));
             let has_units = |id| {
                 let pool = rows.get::<Pool>(PoolId::Product(id));
-                pool.is_some_and(|pool| pool.accounts.available > 0)
+                pool.is_some_and(|pool| pool.balances.available > 0)
             };
             let offered = products.iter().filter(|it| !it.discontinued && has_units(it.id));
             let withdraw = |id, if_version| {
@@ -110,7 +110,7 @@ impl AfterRestore {
 
 /// Whether this node should send mail, deliver webhooks and move money now.
 pub(crate) fn runs_effects(node: &Node) -> bool {
-    node.leads() && matches!(node.read(|rows| rows.get::<Restored>(())), Ok(None))
+    node.is_leader() && matches!(node.read(|rows| rows.get::<Restored>(())), Ok(None))
 }
 
 const fn by_staff(action: Action) -> Command {

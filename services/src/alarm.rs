@@ -7,7 +7,7 @@ use std::time::Duration;
 use firstcome_api_types::cluster::Alarm;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
-use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node, Report};
+use firstcome_raft::{CertificateUsage, ClusterStatus, Member, Node, NodeReport};
 use firstcome_storage::query::ReadView;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -35,7 +35,7 @@ enum Test {
     /// For each member that was asked.
     Member(fn(&Member) -> Option<String>),
     /// For each member that answered.
-    Report(fn(&Report, Millis) -> Option<String>),
+    Report(fn(&NodeReport, Millis) -> Option<String>),
     /// On the rows of the node that is asked.
     Rows(RowsTest),
 }
@@ -170,7 +170,7 @@ const CHECKS: &[Check] = &[
     },
     Check {
         name: "archive_stale",
-        test: Test::Report(|report, _| report.archive_trouble.clone()),
+        test: Test::Report(|report, _| report.archive_error.clone()),
         remedy: "Repair backup.archive_dir on that machine, then take a backup.",
     },
     Check {
@@ -215,7 +215,7 @@ const CHECKS: &[Check] = &[
     },
 ];
 
-fn reports(cluster: &ClusterStatus) -> impl Iterator<Item = &Report> {
+fn reports(cluster: &ClusterStatus) -> impl Iterator<Item = &NodeReport> {
     cluster.members.iter().filter_map(|member| member.report.as_ref())
 }
 
@@ -322,7 +322,7 @@ mod tests {
     const NOW: Millis = Millis::new(1_800_000_000_000);
 
     /// The alarms that the leader of two healthy members sees after a change of their reports.
-    fn names(is_local: bool, change: impl FnOnce(&mut [Report; 2])) -> Vec<String> {
+    fn names(is_local: bool, change: impl FnOnce(&mut [NodeReport; 2])) -> Vec<String> {
         let mut reports = Default::default();
         change(&mut reports);
         let members = (0..).zip(reports).map(|(id, report)| Member {
@@ -352,7 +352,7 @@ mod tests {
     #[test]
     fn one_fresh_backup_is_enough() {
         let stale_in = |ms: [i64; 2]| {
-            move |reports: &mut [Report; 2]| {
+            move |reports: &mut [NodeReport; 2]| {
                 for (report, ms) in reports.iter_mut().zip(ms) {
                     report.notes.backup_stale_at = Some(NOW.plus(ms));
                 }

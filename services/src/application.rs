@@ -4,7 +4,7 @@ use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{
     AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, OutageEnd, Tick,
 };
-use firstcome_domain::extension::later;
+use firstcome_domain::extension::lazy;
 use firstcome_domain::journal::retention;
 use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::keyring::Keyring;
@@ -95,7 +95,7 @@ impl Application for Shop {
     /// Nobody can pay without a majority.
     fn after_outage(&self, rows: &ReadView, since: Millis, now: Millis) -> Option<Command> {
         let length_ms = now.get().saturating_sub(since.get());
-        let matters = length_ms > rows.settings().outage_grace_min_ms && later::has_holds(rows);
+        let matters = length_ms > rows.settings().outage_grace_min_ms && lazy::has_holds(rows);
         let action = Action::OutageEnd(OutageEnd { since });
         matters.then_some(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
     }

@@ -5,9 +5,9 @@ use std::hint::black_box;
 
 use bytes::Bytes;
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
-use firstcome_domain::command::{Action, OrderCreate, ProductCreate, ShipTo, WantedLine};
+use firstcome_domain::command::{Action, OrderCreate, ProductCreate, RequestedLine, ShipTo};
 use firstcome_domain::id::{OrderId, ProductId, SaleId, UserId};
-use firstcome_domain::receipt::{ReceiptKey, Scope};
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Millis, Money, Revision, Sealed, Stamp};
@@ -52,11 +52,11 @@ fn purchase(revision: u64) -> Committed {
     scope[..16].copy_from_slice(&spread.to_be_bytes());
     let command = Command {
         actor: Actor::User { id: UserId::new(spread), role: Role::Customer },
-        receipt: Some(ReceiptKey { scope: Scope(scope), fingerprint: [5; 32] }),
+        receipt: Some(ReceiptKey { scope: ReceiptScope(scope), fingerprint: [5; 32] }),
         newcomer: None,
         action: Action::OrderCreate(OrderCreate {
             id: OrderId::new((u128::from(revision) << 64) | (spread >> 64)),
-            lines: vec![WantedLine { target: PoolId::Sale(SALE), quantity: 1 }],
+            lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 1 }],
             address: Some(ShipTo::Sent(Sealed(vec![9; 120]))),
             expected_total: None,
         }),
@@ -98,7 +98,7 @@ fn apply(c: &mut Criterion) {
     let sold = state
         .read(|view| view.get::<Pool>(PoolId::Sale(SALE)))
         .expect("readable")
-        .map(|pool| pool.accounts.held + pool.accounts.sold);
+        .map(|pool| pool.balances.held + pool.balances.sold);
     assert!(sold > Some(0), "nothing was sold");
 }
 

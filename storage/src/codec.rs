@@ -9,7 +9,7 @@
 
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bytes::Bytes;
-use firstcome_domain::command::Newcomer;
+use firstcome_domain::command::NewCustomer;
 use firstcome_domain::kernel::actor::Actor;
 pub use firstcome_domain::kernel::version::RELEASE;
 use firstcome_domain::kernel::version::{Decoder, Encoder, Level, Versioned};
@@ -162,7 +162,7 @@ fn unknown_version(what: &str, version: u8) -> DecodeError {
 const COMMAND_HEAD_BYTES: usize = 3;
 
 /// What every command has in front of its fields.
-type CommandEnvelope = (Actor, Option<ReceiptKey>, Option<Box<Newcomer>>);
+type CommandEnvelope = (Actor, Option<ReceiptKey>, Option<Box<NewCustomer>>);
 
 /// Encodes a command: tag (u16, little endian), version of its fields, actor, receipt key and
 /// newcomer, fields.

@@ -17,7 +17,7 @@ const BOUNDS_US: [u64; 15] = [
 /// A histogram of durations, in seconds. The one of `prometheus-client` takes a lock for each value,
 /// and all purchases would share it.
 #[derive(Clone, Default, Debug)]
-pub struct Durations(Arc<Counts>);
+pub struct DurationHistogram(Arc<Counts>);
 
 #[derive(Default, Debug)]
 struct Counts {
@@ -26,7 +26,7 @@ struct Counts {
     sum_us: AtomicU64,
 }
 
-impl Durations {
+impl DurationHistogram {
     /// Counts one duration.
     pub fn observe(&self, took: Duration) {
         let us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
@@ -43,7 +43,7 @@ impl Durations {
     }
 }
 
-impl EncodeMetric for Durations {
+impl EncodeMetric for DurationHistogram {
     fn encode(&self, mut encoder: MetricEncoder<'_>) -> fmt::Result {
         let seconds = |us| Duration::from_micros(us).as_secs_f64();
         let bounds = BOUNDS_US.into_iter().map(seconds).chain([f64::INFINITY]);
@@ -59,7 +59,7 @@ impl EncodeMetric for Durations {
     }
 }
 
-impl TypedMetric for Durations {
+impl TypedMetric for DurationHistogram {
     const TYPE: MetricType = MetricType::Histogram;
 }
 
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn a_duration_is_in_its_bucket_and_all_above() {
-        let (mut registry, durations) = (Registry::default(), Durations::default());
+        let (mut registry, durations) = (Registry::default(), DurationHistogram::default());
         registry.register("took_seconds", "Test", durations.clone());
         for us in [250, 251, 60_000_000] {
             durations.observe(Duration::from_micros(us));

@@ -10,7 +10,7 @@ use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use firstcome_domain::command::Newcomer;
+use firstcome_domain::command::NewCustomer;
 use firstcome_domain::receipt::ReceiptKey;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::{EmailIndex, Language};
@@ -51,7 +51,7 @@ pub(crate) struct Call {
     pub(crate) body: Bytes,
     pub(crate) key: Option<String>,
     /// What the next proposal leaves behind of a customer of whom nothing was kept so far.
-    pub(crate) newcomer: Mutex<Option<Box<Newcomer>>>,
+    pub(crate) newcomer: Mutex<Option<Box<NewCustomer>>>,
     /// Of a keyed request, once its body was typed.
     pub(crate) fingerprint: OnceLock<[u8; 32]>,
 }

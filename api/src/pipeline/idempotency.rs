@@ -4,7 +4,7 @@
 //! the same request: it covers what the client sent (path parameter and JSON body), never the
 //! command, whose ids and nonces differ on a retry through another node.
 
-use firstcome_domain::receipt::Scope;
+use firstcome_domain::receipt::ReceiptScope;
 use firstcome_secrets::keys::{Mac, feed};
 use hmac::Mac as _;
 use http::HeaderMap;
@@ -38,13 +38,13 @@ pub(crate) fn header(headers: &HeaderMap, rule: KeyRule) -> Result<Option<String
 
 /// The scope of a key: one principal, one route. The principal is the caller or, for a
 /// sign-up, the hash of the e-mail address.
-pub(crate) fn scope(principal: &[u8], route: &Spec, key: &[u8]) -> Scope {
+pub(crate) fn scope(principal: &[u8], route: &Spec, key: &[u8]) -> ReceiptScope {
     let mut scope = Sha256::new();
     for part in [principal, route.operation.as_bytes(), key] {
         scope.update(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
         scope.update(part);
     }
-    Scope(scope.finalize().into())
+    ReceiptScope(scope.finalize().into())
 }
 
 /// The fingerprint of a request, by the cluster's key for that. `Null` stands for no body.

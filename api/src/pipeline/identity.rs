@@ -9,7 +9,7 @@ use std::time::Duration;
 use firstcome_domain::api_key::{ApiKey, Network, granted};
 use firstcome_domain::session::{Session, acting_role};
 use firstcome_domain::user::User;
-use firstcome_domain::value::same;
+use firstcome_domain::value::constant_time_eq;
 use firstcome_domain::{ApiKeyId, Refusal, Role, SessionId, UserId, View as _};
 use firstcome_secrets::external::External;
 use firstcome_secrets::token::access::{Bearer, SessionClaim};
@@ -104,7 +104,7 @@ async fn of_key(app: &App, claim: KeyClaim, from: Option<IpAddr>) -> Result<Call
         key = row()?;
     }
     let key = key.ok_or_else(|| Problem::new(Code::TokenRevoked))?;
-    if !same(&key.secret, &claim.secret) {
+    if !constant_time_eq(&key.secret, &claim.secret) {
         return Err(Problem::new(Code::TokenInvalid));
     }
     let caller = with_key(app, claim.id)?;

@@ -11,7 +11,7 @@ use firstcome_domain::kernel::key::{Key, KeyPart};
 use firstcome_domain::stock::LedgerKey;
 use firstcome_domain::value::Revision;
 use firstcome_secrets::keys::{Keys, Version};
-use firstcome_storage::query::{Direction, Place};
+use firstcome_storage::query::{Cursor, Direction};
 use hmac::Mac as _;
 
 use crate::problem::{Code, Problem};
@@ -27,7 +27,7 @@ pub(crate) trait Position: Sized {
     fn read(bytes: &[u8]) -> Option<Self>;
 }
 
-impl<I: KeyPart> Position for Place<I> {
+impl<I: KeyPart> Position for Cursor<I> {
     fn write(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(Key::of(&self.ticket).as_slice());
         out.extend_from_slice(Key::of(&self.id).as_slice());
@@ -105,7 +105,7 @@ impl ListName {
     /// Adds the direction. `desc` is the default, so sending it changes nothing.
     #[must_use]
     pub(crate) fn direction(self, direction: Direction) -> Self {
-        self.filter("order", (direction == Direction::Up).then_some("asc"))
+        self.filter("order", (direction == Direction::Ascending).then_some("asc"))
     }
 
     /// Adds a filter.
@@ -176,8 +176,8 @@ mod tests {
     use super::*;
     use crate::openapi::spec::Spec;
 
-    fn place<I>(id: I) -> Place<I> {
-        Place { ticket: Revision::new(7), id }
+    fn place<I>(id: I) -> Cursor<I> {
+        Cursor { ticket: Revision::new(7), id }
     }
 
     fn keys() -> Keys {
@@ -188,10 +188,10 @@ mod tests {
     fn a_cursor_names_the_row_it_was_made_for() {
         let keys = keys();
         let list = ListName::new("orders").filter("status", Some("paid"));
-        let place = Place::<OrderId> { ticket: Revision::new(7), id: OrderId::new(9) };
+        let place = Cursor::<OrderId> { ticket: Revision::new(7), id: OrderId::new(9) };
         let cursor = list.cursor(&keys, &place).unwrap();
         assert_eq!(list.after(&keys, Some(&cursor)).unwrap(), Some(place));
-        assert_eq!(list.after::<Place<OrderId>>(&keys, None).unwrap(), None);
+        assert_eq!(list.after::<Cursor<OrderId>>(&keys, None).unwrap(), None);
     }
 
     #[test]
@@ -204,18 +204,18 @@ mod tests {
             ListName::new("orders").filter("status", Some("expired")),
             ListName::new("sales").filter("status", Some("paid")),
         ] {
-            assert!(other.after::<Place<SaleId>>(&made, Some(&cursor)).is_err());
+            assert!(other.after::<Cursor<SaleId>>(&made, Some(&cursor)).is_err());
         }
-        assert!(list.after::<Place<SaleId>>(&keys(), Some(&cursor)).is_err());
+        assert!(list.after::<Cursor<SaleId>>(&keys(), Some(&cursor)).is_err());
         assert!(list.after::<LedgerKey>(&made, Some(&cursor)).is_err());
         for bad in ["", "x", "AAAA", &cursor[1..], "\u{e9}"] {
-            assert!(list.after::<Place<SaleId>>(&made, Some(bad)).is_err(), "{bad}");
+            assert!(list.after::<Cursor<SaleId>>(&made, Some(bad)).is_err(), "{bad}");
         }
         for at in 0..cursor.len() {
             let mut changed = cursor.clone().into_bytes();
             changed[at] = if changed[at] == b'A' { b'B' } else { b'A' };
             let changed = String::from_utf8(changed).unwrap();
-            assert!(list.after::<Place<SaleId>>(&made, Some(&changed)).is_err(), "{at}");
+            assert!(list.after::<Cursor<SaleId>>(&made, Some(&changed)).is_err(), "{at}");
         }
     }
 
@@ -230,10 +230,10 @@ mod tests {
         };
         let descending = list("").cursor(&keys, &place(SaleId::new(9))).unwrap();
         let ascending = list("order=asc").cursor(&keys, &place(SaleId::new(9))).unwrap();
-        assert!(list("order=desc").after::<Place<SaleId>>(&keys, Some(&descending)).is_ok());
-        assert!(list("order=asc").after::<Place<SaleId>>(&keys, Some(&ascending)).is_ok());
-        assert!(list("order=asc").after::<Place<SaleId>>(&keys, Some(&descending)).is_err());
-        assert!(list("").after::<Place<SaleId>>(&keys, Some(&ascending)).is_err());
+        assert!(list("order=desc").after::<Cursor<SaleId>>(&keys, Some(&descending)).is_ok());
+        assert!(list("order=asc").after::<Cursor<SaleId>>(&keys, Some(&ascending)).is_ok());
+        assert!(list("order=asc").after::<Cursor<SaleId>>(&keys, Some(&descending)).is_err());
+        assert!(list("").after::<Cursor<SaleId>>(&keys, Some(&ascending)).is_err());
     }
 
     #[test]
@@ -242,7 +242,7 @@ mod tests {
         let one = ListName::new("p").filter("q", Some("a|status=1:b"));
         let two = ListName::new("p").filter("q", Some("a")).filter("status", Some("b"));
         let cursor = one.cursor(&keys, &place(ProductId::new(1))).unwrap();
-        assert!(two.after::<Place<ProductId>>(&keys, Some(&cursor)).is_err());
+        assert!(two.after::<Cursor<ProductId>>(&keys, Some(&cursor)).is_err());
     }
 
     #[test]

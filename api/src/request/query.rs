@@ -84,7 +84,7 @@ impl Query {
 
     /// The direction of the list. Only sortable routes let `order` through [`Query::parse`].
     pub(crate) fn direction(&self) -> Result<Direction, Problem> {
-        let words = [("asc", Direction::Up), ("desc", Direction::Down)];
+        let words = [("asc", Direction::Ascending), ("desc", Direction::Descending)];
         Ok(self.word("order", &words)?.unwrap_or_default())
     }
 
@@ -117,9 +117,9 @@ mod tests {
     fn order_is_asc_or_desc_on_sortable_lists_only() {
         let sortable = Spec { sortable: true, ..Spec::GET };
         let read = |text| Query::parse(Some(text), &sortable).and_then(|query| query.direction());
-        assert_eq!(read("").unwrap(), Direction::Down);
-        assert_eq!(read("order=desc").unwrap(), Direction::Down);
-        assert_eq!(read("order=asc").unwrap(), Direction::Up);
+        assert_eq!(read("").unwrap(), Direction::Descending);
+        assert_eq!(read("order=desc").unwrap(), Direction::Descending);
+        assert_eq!(read("order=asc").unwrap(), Direction::Ascending);
         for bad in ["order=", "order=up", "order=ASC", "order=asc&order=asc"] {
             assert_eq!(read(bad).unwrap_err().code(), Code::ValidationFailed, "{bad}");
         }

@@ -9,7 +9,7 @@ pub(crate) mod sales;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use firstcome_storage::metrics::Durations;
+use firstcome_storage::metrics::DurationHistogram;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::registry::Registry;
@@ -30,7 +30,7 @@ struct Route {
     path: &'static str,
     method: &'static str,
     statuses: [OnceLock<Counter>; STATUSES.len()],
-    classes: [OnceLock<Durations>; CLASSES.len()],
+    classes: [OnceLock<DurationHistogram>; CLASSES.len()],
 }
 
 impl Route {
@@ -46,7 +46,7 @@ impl Route {
 /// Counters of all routes; the last ones are for requests that match no route.
 pub(crate) struct Metrics {
     requests: Family<Labels, Counter>,
-    durations: Family<Labels, Durations>,
+    durations: Family<Labels, DurationHistogram>,
     problems: Family<[(&'static str, &'static str); 1], Counter>,
     routes: Vec<Route>,
     codes: Vec<Counter>,

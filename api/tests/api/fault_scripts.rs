@@ -145,7 +145,7 @@ impl Shop {
         let wait = async {
             loop {
                 let effects =
-                    self.site.node.read(|rows| rows.effects(None, Direction::Up, None, 1));
+                    self.site.node.read(|rows| rows.effects(None, Direction::Ascending, None, 1));
                 let all = self.orders();
                 let is_open = |order: &&Arc<Order>| order.status == Status::PaymentPending;
                 let is_asked = !effects.unwrap().items.is_empty();
@@ -157,7 +157,8 @@ impl Shop {
             }
         };
         let waited = tokio::time::timeout(Duration::from_mins(5), wait).await;
-        let left = self.site.node.read(|rows| rows.effects(None, Direction::Up, None, 10).items);
+        let left =
+            self.site.node.read(|rows| rows.effects(None, Direction::Ascending, None, 10).items);
         waited.unwrap_or_else(|_| panic!("still to do: {left:#?}"));
     }
 
@@ -165,7 +166,7 @@ impl Shop {
         let (mut all, mut after) = (Vec::new(), None);
         loop {
             let read = |rows: &firstcome_storage::query::ReadView| {
-                rows.orders(OrderFilter::default(), Direction::Up, after, 500)
+                rows.orders(OrderFilter::default(), Direction::Ascending, after, 500)
             };
             let page = self.site.node.read(read).unwrap();
             all.extend(page.items);
@@ -267,8 +268,8 @@ async fn settles(level: Level, scripts: u32) {
     let sold = orders.iter().filter(|it| it.payment.status == PaymentStatus::Paid).count();
     let sale: SaleId = shop.sale["id"].as_str().unwrap().parse().unwrap();
     let pool = shop.site.node.read(|rows| rows.get::<Pool>(PoolId::Sale(sale))).unwrap().unwrap();
-    let accounts = pool.accounts;
-    assert_eq!((accounts.held, accounts.sold), (0, u64::try_from(sold).unwrap()));
-    assert_eq!(accounts.stocked(), units);
+    let balances = pool.balances;
+    assert_eq!((balances.held, balances.sold), (0, u64::try_from(sold).unwrap()));
+    assert_eq!(balances.stocked(), units);
     assert!(sold > 0, "somebody paid");
 }

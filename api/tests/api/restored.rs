@@ -67,5 +67,5 @@ async fn without_reconciliation_only_force_clears_the_alarm() {
     hold(&site).await;
     clear(&site, &site.admin(), false).await.is_problem(409, "cluster_change_rejected");
     assert_eq!(clear(&site, &site.admin(), true).await.status, 204);
-    assert_eq!(site.node.survey().await.restored_to, None);
+    assert_eq!(site.node.poll_members().await.restored_to, None);
 }

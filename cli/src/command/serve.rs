@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
 
-use firstcome_raft::{Join, Peer};
+use firstcome_raft::{JoinOptions, Peer};
 use serde_json::json;
 
 use crate::config::{Config, Origin, has_port};
@@ -153,10 +153,15 @@ pub(super) fn join(args: &JoinArgs, json: bool) -> anyhow::Result<Exit> {
     if peers.is_empty() || !peers.iter().all(|peer| has_port(peer)) {
         return usage("pass the peer address of a member: --peer HOST:PORT");
     }
-    start(&args.serve, &config, Some(Join { peers, as_learner: args.learner }), json)
+    start(&args.serve, &config, Some(JoinOptions { peers, as_learner: args.learner }), json)
 }
 
-fn start(args: &Args, config: &Config, join: Option<Join>, json: bool) -> anyhow::Result<Exit> {
+fn start(
+    args: &Args,
+    config: &Config,
+    join: Option<JoinOptions>,
+    json: bool,
+) -> anyhow::Result<Exit> {
     let launch = Launch {
         bootstrap: args.bootstrap,
         noop_route: args.bench_routes,

@@ -11,6 +11,6 @@ mod resend;
 pub mod row;
 pub(crate) mod rules;
 
-pub use queue::{Hold, Priority};
+pub use queue::{MailBlocker, Priority};
 pub use resend::resendable;
 pub use row::{Effect, Lane, Mail, Notice, PaymentCall, Work};

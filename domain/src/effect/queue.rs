@@ -37,14 +37,14 @@ impl Priority {
 
 /// Why an attempt failed that would have failed for any other mail too.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Hold {
+pub enum MailBlocker {
     /// The server refuses the sender's account, or a setting is wrong.
     Account,
     /// The server cannot be reached, or does not work.
     Server,
 }
 
-impl Hold {
+impl MailBlocker {
     /// What the code of a failed attempt means; `None` if it is about that mail alone.
     pub fn of(code: &str) -> Option<Self> {
         if ACCOUNT_CODES.contains(&code) {

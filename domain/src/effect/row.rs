@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::queue::{Hold, MailByPriority, Priority};
+use super::queue::{MailBlocker, MailByPriority, Priority};
 use crate::kernel::id::{EffectId, OrderId, PaymentId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
@@ -154,8 +154,8 @@ impl Effect {
     }
 
     /// Why its last attempt failed, if that was no fault of this mail.
-    pub fn hold(&self) -> Option<Hold> {
-        Hold::of(self.last_code.as_deref()?)
+    pub fn hold(&self) -> Option<MailBlocker> {
+        MailBlocker::of(self.last_code.as_deref()?)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Creating effects and recording the results.
 
 use super::command::{Attempt, EffectReport};
-use super::queue::Hold;
+use super::queue::MailBlocker;
 use super::row::{Effect, Mail, Notice, PaymentCall, Work};
 use crate::draft::Draft;
 use crate::field;
@@ -174,7 +174,7 @@ fn report<V: View>(draft: &mut Draft<'_, V>, command: &EffectReport) -> Result<D
     let Some(effect) = effect else { return Ok(Done::Accepted) };
     let is_second_level = draft.level() >= Level::SECOND;
     // Time in the queue and under a hold does not count against a notice.
-    let has_waited = effect.attempts == 0 || effect.hold().or(Hold::of(code)).is_some();
+    let has_waited = effect.attempts == 0 || effect.hold().or(MailBlocker::of(code)).is_some();
     let give_up_at = match &effect.work {
         Work::Mail(mail) if is_second_level && has_waited => give_up_at(mail, now),
         Work::Mail(_) | Work::Payment(_) => effect.give_up_at,

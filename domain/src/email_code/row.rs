@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
-use crate::kernel::value::{EmailIndex, Millis, RowStamp, same};
+use crate::kernel::value::{EmailIndex, Millis, RowStamp, constant_time_eq};
 use crate::kernel::version::Versioned;
 
 /// How long a code can be used.
@@ -84,12 +84,13 @@ impl EmailCode {
 
     /// Whether this is the code.
     pub fn matches(&self, mac: &[u8; 32]) -> bool {
-        same(&self.mac, mac)
+        constant_time_eq(&self.mac, mac)
     }
 
     /// Whether the token with this hash proves the address.
     pub fn proves(&self, hash: &[u8; 32], now: Millis) -> bool {
-        self.proof.is_some_and(|proof| now < proof.expires_at && same(&proof.hash, hash))
+        self.proof
+            .is_some_and(|proof| now < proof.expires_at && constant_time_eq(&proof.hash, hash))
     }
 
     /// When the row can be dropped.

@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::row::MoreTime;
+use super::row::ExtensionLength;
 use crate::kernel::id::{OrderId, SaleId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
 /// Whose holds last longer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Extended {
+pub enum ExtensionTarget {
     /// One order.
     Order(OrderId),
     /// All unpaid orders of a sale.
@@ -20,9 +20,9 @@ pub enum Extended {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderExtend {
     /// Which holds.
-    pub target: Extended,
+    pub target: ExtensionTarget,
     /// How much longer.
-    pub more: MoreTime,
+    pub more: ExtensionLength,
 }
 
 /// A majority is back: the time without one does not count against those who had to pay.

@@ -3,11 +3,11 @@
 //!
 //! A sale may have more unpaid orders than one log entry can write. So more time for many is one
 //! row, and each order gets it when it is next met: before it can expire, and before anything else
-//! is done with it ([`later::extended`]).
+//! is done with it ([`lazy::extended`]).
 
 pub mod command;
-pub mod later;
+pub mod lazy;
 pub mod row;
 pub(crate) mod rules;
 
-pub use row::{Extension, MoreTime};
+pub use row::{Extension, ExtensionLength};

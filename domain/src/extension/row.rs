@@ -11,7 +11,7 @@ use crate::stock::row::PoolId;
 
 /// How much longer a hold lasts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum MoreTime {
+pub enum ExtensionLength {
     /// Until this instant, if it would end earlier.
     Until(Millis),
     /// This many ms longer.
@@ -28,7 +28,7 @@ pub struct Extension {
     /// Holds that were over by then stay over.
     pub since: Millis,
     /// How much longer they last.
-    pub more: MoreTime,
+    pub more: ExtensionLength,
     /// No hold lasts longer than this because of it.
     pub latest: Millis,
 }
@@ -44,8 +44,8 @@ impl Extension {
             return None;
         }
         let end = match self.more {
-            MoreTime::Until(end) => end,
-            MoreTime::Add(ms) => pay_by.plus(ms),
+            ExtensionLength::Until(end) => end,
+            ExtensionLength::Add(ms) => pay_by.plus(ms),
         };
         let end = end.min(self.latest);
         (pay_by < end).then_some(end)

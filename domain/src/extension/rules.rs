@@ -1,8 +1,8 @@
 //! Extending payment deadlines.
 
-use super::command::{Extended, OrderExtend, OutageEnd};
-use super::later::{self, catch_up};
-use super::row::{Extension, MoreTime};
+use super::command::{ExtensionTarget, OrderExtend, OutageEnd};
+use super::lazy::{self, catch_up};
+use super::row::{Extension, ExtensionLength};
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
@@ -28,22 +28,22 @@ const LATELY_MAX: usize = 1_000;
 impl Rule for OrderExtend {
     fn needs(&self) -> Needs {
         match self.target {
-            Extended::Order(_) => Needs::Staff(Permission::OrdersCreate),
-            Extended::Sale(_) => Needs::Staff(Permission::SalesWrite),
+            ExtensionTarget::Order(_) => Needs::Staff(Permission::OrdersCreate),
+            ExtensionTarget::Sale(_) => Needs::Staff(Permission::SalesWrite),
         }
     }
 
     fn touches(&self) -> Vec<Touch> {
         match self.target {
-            Extended::Order(id) => vec![Touch::Order(id)],
-            Extended::Sale(id) => vec![Touch::Sale(id)],
+            ExtensionTarget::Order(id) => vec![Touch::Order(id)],
+            ExtensionTarget::Sale(id) => vec![Touch::Sale(id)],
         }
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         match self.target {
-            Extended::Order(id) => extend_order(draft, id, self.more),
-            Extended::Sale(id) => extend_sale(draft, id, self.more),
+            ExtensionTarget::Order(id) => extend_order(draft, id, self.more),
+            ExtensionTarget::Sale(id) => extend_sale(draft, id, self.more),
         }
     }
 }
@@ -59,29 +59,29 @@ impl Rule for OutageEnd {
     }
 }
 
-fn pointer(more: MoreTime) -> &'static str {
+fn pointer(more: ExtensionLength) -> &'static str {
     match more {
-        MoreTime::Until(_) => "/pay_by",
-        MoreTime::Add(_) => "/add_seconds",
+        ExtensionLength::Until(_) => "/pay_by",
+        ExtensionLength::Add(_) => "/add_seconds",
     }
 }
 
 fn extend_order<V: View>(
     draft: &mut Draft<'_, V>,
     id: OrderId,
-    more: MoreTime,
+    more: ExtensionLength,
 ) -> Result<Done, Refusal> {
     let order = load(draft, id)?;
     let Some(pay_by) = order.pay_by.filter(|_| order.status == Status::PaymentPending) else {
         return Err(Refusal::WrongStatus { status: order.status });
     };
     let end = match more {
-        MoreTime::Until(end) => end,
-        MoreTime::Add(ms) => pay_by.plus(ms),
+        ExtensionLength::Until(end) => end,
+        ExtensionLength::Add(ms) => pay_by.plus(ms),
     };
     let fits = pay_by < end && end <= draft.now().plus(LATEST_MS);
     field::require(fits, pointer(more), "out_of_range")?;
-    later::store(draft, later::until(&order, end, order.extended));
+    lazy::store(draft, lazy::until(&order, end, order.extended));
     Ok(done(load(draft, id)?))
 }
 
@@ -89,12 +89,12 @@ fn extend_order<V: View>(
 fn extend_sale<V: View>(
     draft: &mut Draft<'_, V>,
     id: SaleId,
-    more: MoreTime,
+    more: ExtensionLength,
 ) -> Result<Done, Refusal> {
     let (now, latest) = (draft.now(), draft.now().plus(LATEST_MS));
     let fits = match more {
-        MoreTime::Until(end) => now < end && end <= latest,
-        MoreTime::Add(ms) => (1..=LATEST_MS).contains(&ms),
+        ExtensionLength::Until(end) => now < end && end <= latest,
+        ExtensionLength::Add(ms) => (1..=LATEST_MS).contains(&ms),
     };
     field::require(fits, pointer(more), "out_of_range")?;
     draft.get::<Sale>(id).ok_or(Refusal::NotFound(Kind::Sale))?;
@@ -117,8 +117,8 @@ pub(crate) fn end_outage<V: View>(draft: &mut Draft<'_, V>, command: OutageEnd) 
     let outages = rows.iter().filter(|row| row.sale.is_none()).map(|row| row.stamp.now);
     let since = outages.chain([command.since]).max().unwrap_or(command.since);
     let length_ms = draft.now().get().saturating_sub(since.get());
-    if length_ms > settings.outage_grace_min_ms && later::has_holds(draft.base()) {
-        let more = MoreTime::Add(length_ms.min(settings.outage_grace_max_ms));
+    if length_ms > settings.outage_grace_min_ms && lazy::has_holds(draft.base()) {
+        let more = ExtensionLength::Add(length_ms.min(settings.outage_grace_max_ms));
         let (stamp, latest) = (draft.stamp(), Millis::MAX);
         draft.put(Extension { stamp, sale: None, since, more, latest });
     }

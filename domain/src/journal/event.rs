@@ -8,7 +8,7 @@ use crate::kernel::id::{
 use crate::kernel::value::{Currency, Millis, Revision};
 use crate::order::row::{Source, Status};
 use crate::sale::row::Phase;
-use crate::stock::row::{Accounts, PoolId};
+use crate::stock::row::{Balances, PoolId};
 use crate::waitlist::row::{EntryEnd, EntryStatus};
 
 /// The place of an event, or the end of the events of a log entry.
@@ -94,7 +94,7 @@ pub struct EventLine {
 
 /// One thing that happened. No personal data: ids, codes, amounts, quantities.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Fact {
+pub enum Event {
     /// `order.created`
     OrderCreated {
         /// The order.
@@ -136,7 +136,7 @@ pub enum Fact {
         /// The payment.
         payment: PaymentId,
         /// What happened to it.
-        what: PaymentFact,
+        what: PaymentEvent,
         /// Minor units.
         amount: i64,
         /// A decline's code.
@@ -147,7 +147,7 @@ pub enum Fact {
         /// The pool.
         pool: PoolId,
         /// Where its units stand after the entry.
-        accounts: Accounts,
+        balances: Balances,
         /// Entries in the line behind it.
         waiting: u32,
     },
@@ -157,7 +157,7 @@ pub enum Fact {
         /// The sale.
         sale: SaleId,
         /// What happened to it.
-        what: SaleFact,
+        what: SaleEvent,
         /// Its phase after the entry.
         phase: Phase,
     },
@@ -166,7 +166,7 @@ pub enum Fact {
         /// The product.
         product: ProductId,
         /// What happened to it.
-        what: ProductFact,
+        what: ProductEvent,
         /// Whether it is discontinued after the entry.
         discontinued: bool,
     },
@@ -177,7 +177,7 @@ pub enum Fact {
         /// The user.
         user: UserId,
         /// What happened to them.
-        what: UserFact,
+        what: UserEvent,
     },
     /// `session.opened`, `.closed`, `.reuse_detected`
     Session {
@@ -186,7 +186,7 @@ pub enum Fact {
         /// Whose it is.
         user: UserId,
         /// What happened to it.
-        what: SessionFact,
+        what: SessionEvent,
     },
     /// `waitlist.joined`, `.promoted`, `.left`, `.closed`
     Waitlist {
@@ -205,7 +205,7 @@ pub enum Fact {
 
 /// What happened to a user.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum UserFact {
+pub enum UserEvent {
     /// The account is new.
     SignedUp,
     /// Changed by the user.
@@ -224,7 +224,7 @@ pub enum UserFact {
 
 /// What happened to a session.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum SessionFact {
+pub enum SessionEvent {
     /// Somebody logged in.
     Opened,
     /// Over before its time.
@@ -235,7 +235,7 @@ pub enum SessionFact {
 
 /// What happened to a payment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum PaymentFact {
+pub enum PaymentEvent {
     /// A provider is being asked to take the money.
     Confirming,
     /// Declined; the buyer may try again.
@@ -264,7 +264,7 @@ pub enum PaymentFact {
 
 /// What happened to a sale.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum SaleFact {
+pub enum SaleEvent {
     /// Created by staff.
     Created,
     /// Changed by staff.
@@ -285,7 +285,7 @@ pub enum SaleFact {
 
 /// What happened to a product.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum ProductFact {
+pub enum ProductEvent {
     /// Created by staff.
     Created,
     /// Changed by staff.
@@ -294,7 +294,7 @@ pub enum ProductFact {
     StatusChanged,
 }
 
-impl Fact {
+impl Event {
     /// The event's name on the wire.
     pub const fn name(&self) -> &'static str {
         match self {
@@ -313,49 +313,49 @@ impl Fact {
             },
             Self::OrderExtended { .. } => "order.extended",
             Self::Payment { what, .. } => match what {
-                PaymentFact::Confirming => "payment.confirming",
-                PaymentFact::Declined => "payment.declined",
-                PaymentFact::Paid => "payment.paid",
-                PaymentFact::Failed => "payment.failed",
-                PaymentFact::Canceled => "payment.canceled",
-                PaymentFact::RefundRequested => "payment.refund_requested",
-                PaymentFact::Refunded => "payment.refunded",
-                PaymentFact::DuplicateCapture => "payment.duplicate_capture",
-                PaymentFact::RefundFailed => "payment.refund_failed",
-                PaymentFact::Disputed => "payment.disputed",
-                PaymentFact::DisputeClosed => "payment.dispute_closed",
-                PaymentFact::Reviewed => "payment.reviewed",
+                PaymentEvent::Confirming => "payment.confirming",
+                PaymentEvent::Declined => "payment.declined",
+                PaymentEvent::Paid => "payment.paid",
+                PaymentEvent::Failed => "payment.failed",
+                PaymentEvent::Canceled => "payment.canceled",
+                PaymentEvent::RefundRequested => "payment.refund_requested",
+                PaymentEvent::Refunded => "payment.refunded",
+                PaymentEvent::DuplicateCapture => "payment.duplicate_capture",
+                PaymentEvent::RefundFailed => "payment.refund_failed",
+                PaymentEvent::Disputed => "payment.disputed",
+                PaymentEvent::DisputeClosed => "payment.dispute_closed",
+                PaymentEvent::Reviewed => "payment.reviewed",
             },
             Self::StockChanged { .. } => "stock.changed",
             Self::Sale { what, .. } => match what {
-                SaleFact::Created => "sale.created",
-                SaleFact::Updated => "sale.updated",
-                SaleFact::Opened => "sale.opened",
-                SaleFact::Paused => "sale.paused",
-                SaleFact::Resumed => "sale.resumed",
-                SaleFact::Closed => "sale.closed",
-                SaleFact::SoldOut => "sale.sold_out",
-                SaleFact::AvailableAgain => "sale.available_again",
+                SaleEvent::Created => "sale.created",
+                SaleEvent::Updated => "sale.updated",
+                SaleEvent::Opened => "sale.opened",
+                SaleEvent::Paused => "sale.paused",
+                SaleEvent::Resumed => "sale.resumed",
+                SaleEvent::Closed => "sale.closed",
+                SaleEvent::SoldOut => "sale.sold_out",
+                SaleEvent::AvailableAgain => "sale.available_again",
             },
             Self::Product { what, .. } => match what {
-                ProductFact::Created => "product.created",
-                ProductFact::Updated => "product.updated",
-                ProductFact::StatusChanged => "product.status_changed",
+                ProductEvent::Created => "product.created",
+                ProductEvent::Updated => "product.updated",
+                ProductEvent::StatusChanged => "product.status_changed",
             },
             Self::SettingsChanged => "settings.changed",
             Self::User { what, .. } => match what {
-                UserFact::SignedUp => "user.signed_up",
-                UserFact::Updated => "user.updated",
-                UserFact::PasswordChanged => "user.password_changed",
-                UserFact::RoleChanged => "user.role_changed",
-                UserFact::Blocked => "user.blocked",
-                UserFact::Unblocked => "user.unblocked",
-                UserFact::Erased => "user.erased",
+                UserEvent::SignedUp => "user.signed_up",
+                UserEvent::Updated => "user.updated",
+                UserEvent::PasswordChanged => "user.password_changed",
+                UserEvent::RoleChanged => "user.role_changed",
+                UserEvent::Blocked => "user.blocked",
+                UserEvent::Unblocked => "user.unblocked",
+                UserEvent::Erased => "user.erased",
             },
             Self::Session { what, .. } => match what {
-                SessionFact::Opened => "session.opened",
-                SessionFact::Closed => "session.closed",
-                SessionFact::ReuseDetected => "session.reuse_detected",
+                SessionEvent::Opened => "session.opened",
+                SessionEvent::Closed => "session.closed",
+                SessionEvent::ReuseDetected => "session.reuse_detected",
             },
             Self::Waitlist { status, .. } => match status {
                 EntryStatus::Waiting => "waitlist.joined",

@@ -10,9 +10,9 @@ use crate::kernel::value::Millis;
 /// SHA-256 of (principal, command name, key), made by the node that took the request. Users
 /// never see each other's receipts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Scope(pub [u8; 32]);
+pub struct ReceiptScope(pub [u8; 32]);
 
-impl Scope {
+impl ReceiptScope {
     /// The first half, which the index keeps; the whole is compared with the receipt.
     pub fn head(self) -> u128 {
         let head = self.0.first_chunk::<16>().copied().unwrap_or_default();
@@ -24,7 +24,7 @@ impl Scope {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReceiptKey {
     /// Whose key, for which command.
-    pub scope: Scope,
+    pub scope: ReceiptScope,
     /// Keyed hash of the client's request; never of the command, whose ids differ on a retry.
     pub fingerprint: [u8; 32],
 }

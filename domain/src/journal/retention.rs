@@ -1,6 +1,6 @@
 //! Retention: removes expired receipts and events from the journal.
 //!
-//! Two marks say how far it has gone through the journal, one for receipts and one for facts; rows
+//! Two marks say how far it has gone through the journal, one for receipts and one for events; rows
 //! behind a mark are not looked at again. A row that has movements keeps them.
 
 use crate::draft::Draft;
@@ -13,7 +13,7 @@ pub fn is_due(view: &impl View, now: Millis) -> bool {
     let (marks, settings) = (view.retention(), view.settings());
     let cutoffs = Cutoffs::at(now, settings.receipt_retention_ms, settings.event_retention_ms);
     has_next(view, marks.receipts, |row| cutoffs.receipt(row))
-        || has_next(view, marks.facts, |row| cutoffs.facts(row))
+        || has_next(view, marks.events, |row| cutoffs.events(row))
 }
 
 /// Drops what is over, at most `room` rows; answers whether there may be more.
@@ -30,9 +30,9 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
             left = left.saturating_sub(1);
             let mut kept = Journal { receipt: None, ..(**row).clone() };
             // If both are kept equally long, the row is written once.
-            if marks.facts == marks.receipts && cutoffs.facts(row) {
-                marks.facts = row.stamp.revision;
-                kept.facts.clear();
+            if marks.events == marks.receipts && cutoffs.events(row) {
+                marks.events = row.stamp.revision;
+                kept.events.clear();
             }
             marks.receipts = row.stamp.revision;
             if kept != **row {
@@ -40,15 +40,15 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
             }
         }
     }
-    if left > 0 && has_next(draft.base(), marks.facts, |row| cutoffs.facts(row)) {
-        let rows = draft.rows_before::<Journal>(after(marks.facts), left);
-        for row in rows.iter().take_while(|row| cutoffs.facts(row)) {
+    if left > 0 && has_next(draft.base(), marks.events, |row| cutoffs.events(row)) {
+        let rows = draft.rows_before::<Journal>(after(marks.events), left);
+        for row in rows.iter().take_while(|row| cutoffs.events(row)) {
             left = left.saturating_sub(1);
-            marks.facts = row.stamp.revision;
+            marks.events = row.stamp.revision;
             // The receipt of the same row may have gone in this very draft.
             let row = draft.get::<Journal>(row.stamp.revision);
-            if let Some(row) = row.filter(|row| !row.facts.is_empty()) {
-                store(draft, Journal { facts: Vec::new(), ..(*row).clone() });
+            if let Some(row) = row.filter(|row| !row.events.is_empty()) {
+                store(draft, Journal { events: Vec::new(), ..(*row).clone() });
             }
         }
     }
@@ -63,13 +63,13 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> bool {
 struct Cutoffs {
     now: Millis,
     receipts_until: Millis,
-    facts_until: Millis,
+    events_until: Millis,
 }
 
 impl Cutoffs {
-    fn at(now: Millis, receipts_ms: i64, facts_ms: i64) -> Self {
+    fn at(now: Millis, receipts_ms: i64, events_ms: i64) -> Self {
         let before = |span_ms| Millis::new(now.get().saturating_sub(span_ms));
-        Self { now, receipts_until: before(receipts_ms), facts_until: before(facts_ms) }
+        Self { now, receipts_until: before(receipts_ms), events_until: before(events_ms) }
     }
 
     fn receipt(&self, row: &Journal) -> bool {
@@ -79,8 +79,8 @@ impl Cutoffs {
         }
     }
 
-    fn facts(&self, row: &Journal) -> bool {
-        row.stamp.now <= self.facts_until
+    fn events(&self, row: &Journal) -> bool {
+        row.stamp.now <= self.events_until
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::event::Fact;
+use super::event::Event;
 use super::receipt::Receipt;
 use crate::kernel::actor::Actor;
 use crate::kernel::id::{EventId, OrderId, derived};
@@ -24,13 +24,13 @@ pub struct Journal {
     /// Units that moved, in order.
     pub movements: Vec<LedgerEntry>,
     /// What happened, in order, until its retention is over. The offset of an event is its place.
-    pub facts: Vec<Fact>,
+    pub events: Vec<Event>,
 }
 
 /// Units that moved in one pool, and why.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LedgerEntry {
-    /// The pool whose accounts changed.
+    /// The pool whose balances changed.
     pub pool: PoolId,
     /// What moved.
     pub movement: Movement,
@@ -47,7 +47,7 @@ pub struct LedgerEntry {
 /// Place of a ledger row: the pool, then the place in the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LedgerKey {
-    /// The pool whose accounts changed.
+    /// The pool whose balances changed.
     pub pool: PoolId,
     /// The deciding log entry.
     pub revision: Revision,
@@ -82,7 +82,7 @@ impl Journal {
 
     /// Whether nothing is left to remember.
     pub fn is_empty(&self) -> bool {
-        self.receipt.is_none() && self.movements.is_empty() && self.facts.is_empty()
+        self.receipt.is_none() && self.movements.is_empty() && self.events.is_empty()
     }
 
     /// The ledger rows of this entry.
@@ -137,8 +137,8 @@ impl Row for Journal {
 pub struct Retention {
     /// Receipts of this and earlier entries are gone.
     pub receipts: Revision,
-    /// Facts of this and earlier entries are gone.
-    pub facts: Revision,
+    /// Events of this and earlier entries are gone.
+    pub events: Revision,
     /// Version and stamps.
     pub row: RowStamp,
 }

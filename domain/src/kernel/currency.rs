@@ -55,17 +55,17 @@ pub fn parse_price(text: &str) -> Result<Money, String> {
     if number.contains('.') && decimals.len() > places {
         let most = if exponent == 0 { "no".to_owned() } else { exponent.to_string() };
         let example = if exponent == 0 { 15000 } else { 1250 };
-        return wrong(&format!("{code} has {most} decimals"), &show_price(example, code));
+        return wrong(&format!("{code} has {most} decimals"), &format_price(example, code));
     }
     let minor = if places == 0 { whole.to_owned() } else { format!("{whole}{decimals:0<places$}") };
     minor.parse().map_or_else(
-        |_| wrong("the amount is too large", &show_price(1250, code)),
+        |_| wrong("the amount is too large", &format_price(1250, code)),
         |amount| Ok(Money { amount, currency }),
     )
 }
 
 /// Writes an amount of minor units as [`parse_price`] reads it.
-pub fn show_price(amount: i64, code: &str) -> String {
+pub fn format_price(amount: i64, code: &str) -> String {
     let Some((_, exponent)) = currencies().find(|(known, _)| *known == code) else {
         // Nobody here knows how many decimals it has.
         return format!("{amount} minor units of {code}");
@@ -112,11 +112,11 @@ mod tests {
         ] {
             let price = parse_price(text).unwrap();
             assert_eq!(price.amount, amount, "{text}");
-            assert_eq!(show_price(price.amount, price.currency.as_str()), shown);
+            assert_eq!(format_price(price.amount, price.currency.as_str()), shown);
         }
-        assert_eq!(show_price(-5, "EUR"), "-0.05EUR");
-        assert_eq!(show_price(5, "XXX"), "5 minor units of XXX");
-        assert_eq!(parse_price(&show_price(i64::MAX, "EUR")).unwrap().amount, i64::MAX);
+        assert_eq!(format_price(-5, "EUR"), "-0.05EUR");
+        assert_eq!(format_price(5, "XXX"), "5 minor units of XXX");
+        assert_eq!(parse_price(&format_price(i64::MAX, "EUR")).unwrap().amount, i64::MAX);
     }
 
     #[test]

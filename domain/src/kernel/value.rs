@@ -256,7 +256,7 @@ impl EmailIndex {
 }
 
 /// Whether two hashes are equal. Takes equally long wherever they differ.
-pub fn same(a: &[u8; 32], b: &[u8; 32]) -> bool {
+pub fn constant_time_eq(a: &[u8; 32], b: &[u8; 32]) -> bool {
     a.iter().zip(b).fold(0, |differs, (a, b)| differs | (a ^ b)) == 0
 }
 

@@ -13,4 +13,4 @@ pub mod command;
 pub mod row;
 pub(crate) mod rules;
 
-pub use row::{ClusterKey, KeptKey, KeyState, Keyring, MasterState, MasterVersion, Purpose};
+pub use row::{ClusterKey, KeyState, Keyring, KeyringEntry, MasterState, MasterVersion, Purpose};

@@ -147,7 +147,7 @@ impl KeyState {
 
 /// A key of the cluster in the keyring.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct KeptKey {
+pub struct KeyringEntry {
     /// The key.
     pub key: ClusterKey,
     /// What it is used for.
@@ -162,7 +162,7 @@ pub struct Keyring {
     /// By number.
     pub versions: Vec<MasterVersion>,
     /// The cluster's own keys, those of one purpose by number.
-    pub keys: Vec<KeptKey>,
+    pub keys: Vec<KeyringEntry>,
     /// Version and stamps.
     pub row: RowStamp,
 }
@@ -184,7 +184,7 @@ impl Keyring {
     }
 
     /// The keys of a purpose.
-    pub fn keys_of(&self, purpose: Purpose) -> impl Iterator<Item = &KeptKey> {
+    pub fn keys_of(&self, purpose: Purpose) -> impl Iterator<Item = &KeyringEntry> {
         self.keys.iter().filter(move |kept| kept.key.purpose == purpose)
     }
 

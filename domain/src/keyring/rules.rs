@@ -5,7 +5,9 @@ use super::command::{
     ClusterKeyAdd, ClusterKeysStep, KeyringCreate, MasterCheck, MasterVersionActivate,
     MasterVersionAdd, MasterVersionRetire, REKEYED_MAX, RekeyedUser, UsersRekey,
 };
-use super::row::{ClusterKey, KeptKey, KeyState, Keyring, MasterState, MasterVersion, Purpose};
+use super::row::{
+    ClusterKey, KeyState, Keyring, KeyringEntry, MasterState, MasterVersion, Purpose,
+};
 use crate::draft::Draft;
 use crate::email_code::row::{CodePurpose, EmailCode};
 use crate::field;
@@ -109,7 +111,7 @@ impl Rule for MasterVersionActivate {
             return Err(Refusal::KeyVersionMissing { nodes });
         }
         check_keys(&self.keys, Some(self.number))?;
-        let same = |(old, new): (&KeptKey, &ClusterKey)| {
+        let same = |(old, new): (&KeyringEntry, &ClusterKey)| {
             (old.key.purpose, old.key.number) == (new.purpose, new.number)
         };
         let complete = keyring.keys.len() == self.keys.len();
@@ -176,7 +178,7 @@ impl Rule for ClusterKeyAdd {
         let follows = newest.and_then(|number| number.checked_add(1)) == Some(self.key.number);
         field::require(follows, "/number", "invalid")?;
         let until = Some(draft.now().plus(self.after_ms));
-        keyring.keys.push(KeptKey { key: self.key.clone(), state: KeyState::Next, until });
+        keyring.keys.push(KeyringEntry { key: self.key.clone(), state: KeyState::Next, until });
         Ok(put(draft, keyring))
     }
 }
@@ -192,11 +194,11 @@ impl Rule for ClusterKeysStep {
         if !keyring.is_due(now) {
             return Ok(Done::Accepted);
         }
-        let is_due = |kept: &KeptKey| kept.until.is_some_and(|until| until <= now);
+        let is_due = |kept: &KeyringEntry| kept.until.is_some_and(|until| until <= now);
         for purpose in Purpose::ALL {
-            let next = |kept: &KeptKey| kept.state == KeyState::Next && is_due(kept);
+            let next = |kept: &KeyringEntry| kept.state == KeyState::Next && is_due(kept);
             if keyring.keys_of(purpose).any(next) {
-                let of_purpose = |kept: &&mut KeptKey| kept.key.purpose == purpose;
+                let of_purpose = |kept: &&mut KeyringEntry| kept.key.purpose == purpose;
                 keyring.keys.iter_mut().filter(of_purpose).for_each(|k| step(k, session_ms, now));
             }
         }
@@ -214,7 +216,7 @@ impl Rule for ClusterKeysStep {
 }
 
 /// The next key becomes active, and the active one retires.
-fn step(kept: &mut KeptKey, session_ms: i64, now: Millis) {
+fn step(kept: &mut KeyringEntry, session_ms: i64, now: Millis) {
     (kept.state, kept.until) = match kept.state {
         KeyState::Next => (KeyState::Active, None),
         KeyState::Active => {
@@ -314,8 +316,8 @@ fn complete<V: View>(
 }
 
 /// The first key of its purpose.
-const fn first_key(key: ClusterKey) -> KeptKey {
-    KeptKey { key, state: KeyState::Active, until: None }
+const fn first_key(key: ClusterKey) -> KeyringEntry {
+    KeyringEntry { key, state: KeyState::Active, until: None }
 }
 
 const NO_VERSION: Refusal = Refusal::NotFound(Kind::MasterVersion);

@@ -7,7 +7,7 @@ use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::value::{Millis, Money, RowStamp, Sealed};
 use crate::product::row::Product;
 use crate::sale::row::{Disclosure, Sale};
-use crate::stock::row::{Accounts, Pool, PoolId};
+use crate::stock::row::{Balances, Pool, PoolId};
 use crate::waitlist::row::{EntryEnd, EntryStatus, WaitlistEntry};
 use crate::wishlist::row::{Wish, WishlistItem};
 
@@ -51,7 +51,7 @@ struct SaleV1 {
 #[serde(remote = "Pool")]
 struct PoolV1 {
     id: PoolId,
-    accounts: Accounts,
+    balances: Balances,
     waiting: u32,
     row: RowStamp,
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::shape::{frozen, shapes, two_versions};
 use crate::address::row::Address;
 use crate::api_key::row::ApiKey;
-use crate::extension::row::MoreTime;
+use crate::extension::row::ExtensionLength;
 use crate::kernel::id::{SaleId, UserId};
 use crate::kernel::value::Millis;
 use crate::keyring::row::Keyring;
@@ -60,7 +60,7 @@ enum DoneV1 {
     },
     SaleExtended {
         sale: SaleId,
-        more: MoreTime,
+        more: ExtensionLength,
     },
     Noted(String),
     Webhook(#[serde(with = "frozen")] Arc<Webhook>, #[serde(with = "frozen")] Arc<WebhookProgress>),

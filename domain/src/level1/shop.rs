@@ -6,7 +6,7 @@ use super::shape::{frozen, shapes, two_versions};
 use crate::journal::event::EventPosition;
 use crate::kernel::id::WebhookId;
 use crate::kernel::value::{Millis, RowStamp, Sealed};
-use crate::keyring::row::{KeptKey, Keyring, MasterVersion};
+use crate::keyring::row::{Keyring, KeyringEntry, MasterVersion};
 use crate::payment::row::Provider;
 use crate::reconciliation::row::{Reconciliation, Report};
 use crate::settings::command::SettingsUpdate;
@@ -50,7 +50,7 @@ struct SettingsUpdateV1 {
 #[serde(remote = "Keyring")]
 struct KeyringV1 {
     versions: Vec<MasterVersion>,
-    keys: Vec<KeptKey>,
+    keys: Vec<KeyringEntry>,
     row: RowStamp,
 }
 

@@ -9,7 +9,7 @@ use crate::stock::row::PoolId;
 
 /// One wanted line; its target is a sale or a product.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct WantedLine {
+pub struct RequestedLine {
     /// The pool of the named sale or product.
     pub target: PoolId,
     /// Units, 1..=100.
@@ -41,7 +41,7 @@ pub struct OrderCreate {
     /// Fresh id.
     pub id: OrderId,
     /// 1..=20 lines; lines on one pool are summed.
-    pub lines: Vec<WantedLine>,
+    pub lines: Vec<RequestedLine>,
     /// Where it goes.
     pub address: Option<ShipTo>,
     /// The total the buyer saw, if they said.

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use super::command::{OrderCreate, OrderCreateFor, ShipTo, WantedLine};
+use super::command::{OrderCreate, OrderCreateFor, RequestedLine, ShipTo};
 use super::row::{Line, Order, OrderExtra, Source, Status};
 use super::unpaid;
 use crate::address::row::Address;
 use crate::draft::Draft;
 use crate::field;
-use crate::journal::event::{EventLine, Fact};
+use crate::journal::event::{Event, EventLine};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::id::{SaleId, UserId};
 use crate::kernel::value::{
@@ -70,7 +70,7 @@ impl Rule for OrderCreateFor {
 }
 
 /// What an order of these lines touches; `hold` is the customer's unpaid order on a sale.
-pub(crate) fn touches(lines: &[WantedLine], hold: impl Fn(SaleId) -> Touch) -> Vec<Touch> {
+pub(crate) fn touches(lines: &[RequestedLine], hold: impl Fn(SaleId) -> Touch) -> Vec<Touch> {
     let sums = sums(lines);
     let sales = sums.iter().filter_map(|(pool, _)| match pool {
         PoolId::Sale(id) => Some([Touch::Sale(*id), hold(*id)]),
@@ -140,7 +140,7 @@ pub(crate) fn create<V: View>(
         quantity: line.quantity,
         unit_price: line.unit_price().amount,
     });
-    draft.publish(Fact::OrderCreated {
+    draft.publish(Event::OrderCreated {
         order: command.id,
         lines: event_lines.collect(),
         total: terms.total,
@@ -193,7 +193,7 @@ pub(crate) fn refusal<V: View>(
 }
 
 /// Units per pool, in the order in which the pools are first named.
-pub(crate) fn sums(lines: &[WantedLine]) -> Vec<(PoolId, u32)> {
+pub(crate) fn sums(lines: &[RequestedLine]) -> Vec<(PoolId, u32)> {
     let mut sums: Vec<(PoolId, u32)> = Vec::with_capacity(lines.len().min(LINES_MAX));
     for line in lines.iter().take(LINES_MAX) {
         match sums.iter_mut().find(|(pool, _)| *pool == line.target) {
@@ -294,7 +294,7 @@ fn check<V: View>(
     check_customer(draft, customer, settings.max_pending_orders, wanted)?;
     for line in wanted {
         let pool = pool_of(draft, line.pool);
-        let available = seeded::available(pool.accounts.available);
+        let available = seeded::available(pool.balances.available);
         // Units are spoken for while somebody waits whom they would serve.
         let is_taken = source != Source::Waitlist && waitlist::has_fitting(draft, &pool);
         if is_taken && available >= u64::from(line.quantity) {

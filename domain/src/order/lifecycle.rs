@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::row::{EndReason, Line, Order, Status};
 use crate::draft::Draft;
 use crate::effect::rules::notify_of_order;
-use crate::extension::later::catch_up;
-use crate::journal::event::Fact;
+use crate::extension::lazy::catch_up;
+use crate::journal::event::Event;
 use crate::kernel::id::{OrderId, UserId};
 use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
@@ -103,7 +103,7 @@ fn change_usage<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &Line, g
     draft.put(usage);
 }
 
-/// Enters a status: sets its timer from this log entry, writes the row, publishes the fact.
+/// Enters a status: sets its timer from this log entry, writes the row, publishes the event.
 pub(crate) fn transition<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -116,7 +116,7 @@ pub(crate) fn transition<V: View>(
     order.due_at = draft.settings().stay_ms(to).map(|span_ms| start.plus(span_ms));
     seeded::keep_timer(&mut order);
     let order = draft.put(order);
-    draft.publish(Fact::OrderStatus {
+    draft.publish(Event::OrderStatus {
         order: order.id,
         from,
         to,

@@ -11,5 +11,5 @@ pub(crate) mod lifecycle;
 pub mod row;
 pub(crate) mod unpaid;
 
-pub use crate::payment::row::{Capture, Payment, PaymentStatus, Refund};
+pub use crate::payment::row::{Capture, Payment, PaymentStatus, RefundState};
 pub use row::{EndReason, Line, Order, OrderExtra, Source, Status};

@@ -187,7 +187,7 @@ optional_fields! {
         /// When the last attempt to pay began.
         pub confirmed_at: Option<Millis>,
         /// The end of the hold, if it was moved only to see whether the buyer authorised the payment.
-        pub last_look_until: Option<Millis>,
+        pub final_lookup_until: Option<Millis>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,

@@ -9,7 +9,7 @@ use crate::kernel::id::{OrderId, SaleId, UserId};
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{Millis, Revision, Stamp};
 use crate::kernel::version::Versioned;
-use crate::stock::row::{Accounts, PoolId};
+use crate::stock::row::{Balances, PoolId};
 
 /// Names a file by its content, so that two leaders cannot overwrite each other's.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -69,8 +69,8 @@ pub struct ArchivedOrder {
 pub struct CarryForward {
     /// The pool.
     pub pool: PoolId,
-    /// Its accounts after the last archived movement (S1, S2).
-    pub opening: Accounts,
+    /// Its balances after the last archived movement (S1, S2).
+    pub opening: Balances,
     /// Sold units in archived orders (S4).
     pub sold: u64,
 }

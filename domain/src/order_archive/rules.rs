@@ -13,7 +13,7 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::sale::row::Sale;
-use crate::stock::row::{Accounts, PoolId, Usage};
+use crate::stock::row::{Balances, PoolId, Usage};
 use crate::view::View;
 
 impl Rule for ArchiveCommit {
@@ -103,6 +103,6 @@ fn remove_order<V: View>(draft: &mut Draft<'_, V>, order: &Order, file: u64) {
 }
 
 fn carried<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> CarryForward {
-    let nothing = CarryForward { pool, opening: Accounts::default(), sold: 0 };
+    let nothing = CarryForward { pool, opening: Balances::default(), sold: 0 };
     draft.get::<CarryForward>(pool).map_or(nothing, |row| *row)
 }

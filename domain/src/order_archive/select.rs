@@ -8,7 +8,7 @@ use crate::journal::row::Journal;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::{Millis, Revision};
 use crate::order::row::{Order, OrdersByTicket};
-use crate::payment::row::Refund;
+use crate::payment::row::RefundState;
 use crate::view::View;
 
 /// Order lines in one file. Each takes up to four changes to remove, and purchases wait for them.
@@ -107,7 +107,7 @@ pub(super) fn is_finished(order: &Order, cutoff: Millis) -> bool {
     order.status.is_terminal()
         && order.payment.next_call().is_none()
         && order.payment.extra.review.is_none()
-        && order.payment.captures.iter().all(|capture| capture.refund != Refund::Pending)
+        && order.payment.captures.iter().all(|capture| capture.refund != RefundState::Pending)
         && order.row.updated.now < cutoff
 }
 
@@ -117,7 +117,7 @@ pub(super) fn old_journal(view: &impl View, now: Millis) -> Vec<Arc<Journal>> {
     let (cutoff, marks) = (cutoff(view, now, retention_ms), view.retention());
     // Behind both marks, a row never changes again.
     let is_old = |row: &Arc<Journal>| {
-        row.stamp.now < cutoff && row.stamp.revision <= marks.receipts.min(marks.facts)
+        row.stamp.now < cutoff && row.stamp.revision <= marks.receipts.min(marks.events)
     };
     let (mut found, mut movements, mut next) = (Vec::new(), 0_usize, Revision::new(0));
     // One by one, because a single row may have thousands of movements.

@@ -5,7 +5,7 @@ use super::row::{Method, PaymentStatus, Provider};
 use super::state::{PROVIDER_REF_CHARS_MAX, publish};
 use crate::draft::Draft;
 use crate::field;
-use crate::journal::event::PaymentFact;
+use crate::journal::event::PaymentEvent;
 use crate::kernel::actor::Actor;
 use crate::kernel::id::UserId;
 use crate::kernel::value::Money;
@@ -132,7 +132,7 @@ pub(super) fn start_attempt<V: View>(draft: &mut Draft<'_, V>, order: &mut Order
         let extended = pay_by.max(draft.now().plus(grace_ms).min(latest));
         (order.pay_by, order.due_at) = (Some(extended), Some(extended));
     }
-    publish(draft, order, PaymentFact::Confirming, order.total, None);
+    publish(draft, order, PaymentEvent::Confirming, order.total, None);
 }
 
 /// The order, if it waits for money.

@@ -6,7 +6,7 @@
 
 use super::row::PaymentStatus;
 use crate::draft::Draft;
-use crate::extension::later;
+use crate::extension::lazy;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
@@ -28,18 +28,18 @@ pub(crate) fn extend<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     if order.payment.status == PaymentStatus::Confirming {
         let end = answer_by(order).filter(|end| draft.now() < *end);
         let Some(end) = end else { return false };
-        later::store(draft, later::until(order, end.min(step), order.extended));
+        lazy::store(draft, lazy::until(order, end.min(step), order.extended));
         return true;
     }
     let method = order.payment.method.as_ref();
     let method = method.filter(|method| method.two_phase && method.reference.is_some());
     let Some(method) = method else { return false };
-    if order.extra.last_look_until.is_some() || draft.level() < Level::SECOND {
+    if order.extra.final_lookup_until.is_some() || draft.level() < Level::SECOND {
         return false;
     }
     let mut order = Order { pay_by: Some(step), due_at: Some(step), ..order.clone() };
-    order.extra.last_look_until = Some(step);
+    order.extra.final_lookup_until = Some(step);
     order.payment.check(method.provider, draft.stamp().revision);
-    later::store(draft, order);
+    lazy::store(draft, order);
     true
 }

@@ -26,5 +26,5 @@ pub(crate) mod settle;
 pub(crate) mod state;
 
 pub use row::{
-    Call, CallKind, Capture, Method, Payment, PaymentExtra, PaymentStatus, Provider, Refund,
+    Call, CallKind, Capture, Method, Payment, PaymentExtra, PaymentStatus, Provider, RefundState,
 };

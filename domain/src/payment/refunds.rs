@@ -7,9 +7,9 @@
 use std::borrow::Cow;
 
 use super::facts::{Charge, ChargeRefund, RefundEntry, RefundReason, RefundStatus, Review};
-use super::row::{Capture, Payment, PaymentStatus, Refund};
+use super::row::{Capture, Payment, PaymentStatus, RefundState};
 use crate::draft::Draft;
-use crate::journal::event::{Fact, PaymentFact};
+use crate::journal::event::{Event, PaymentEvent};
 use crate::kernel::id::RefundId;
 use crate::order::row::{EndReason, Order, Status};
 use crate::view::View;
@@ -24,9 +24,9 @@ pub fn listed(order: &Order) -> Cow<'_, [RefundEntry]> {
     let mut all = Cow::from(order.payment.extra.refunds.as_slice());
     for (position, capture) in (0u32..).zip(&order.payment.captures) {
         let status = match capture.refund {
-            Refund::None => continue,
-            Refund::Pending => RefundStatus::Pending,
-            Refund::Done => RefundStatus::Succeeded,
+            RefundState::None => continue,
+            RefundState::Pending => RefundStatus::Pending,
+            RefundState::Done => RefundStatus::Succeeded,
         };
         if order.payment.is_unlisted(position) {
             all.to_mut().push(RefundEntry {
@@ -88,7 +88,7 @@ pub(crate) fn request<V: View>(
 pub(crate) fn to_retry(order: &Order) -> Vec<u32> {
     let payment = &order.payment;
     let is_short = |(position, capture): &(u32, &Capture)| {
-        capture.refund == Refund::Pending
+        capture.refund == RefundState::Pending
             && !payment.is_unlisted(*position)
             && payment.uncovered(*position) > 0
     };
@@ -203,7 +203,8 @@ fn position_of(refunds: &[RefundEntry], capture: u32, theirs: &ChargeRefund) -> 
 
 /// Keeps the invariant: what the provider has refunded reduces what is still to be refunded.
 fn trim(payment: &mut Payment, capture: u32) {
-    let mut excess = payment.going(capture).saturating_sub(payment.amount_of(capture)).max(0);
+    let mut excess =
+        payment.refunded_or_pending(capture).saturating_sub(payment.amount_of(capture)).max(0);
     let mut refunds: Vec<&mut RefundEntry> = payment.extra.refunds.iter_mut().rev().collect();
     refunds.retain(|refund| refund.capture == capture && refund.status != RefundStatus::Failed);
     refunds.sort_by_key(|refund| (refund.provider_ref.is_some(), refund.status));
@@ -230,12 +231,12 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
         let (what, review) = match refund.status {
             RefundStatus::Failed => {
                 let is_short = order.payment.uncovered(refund.capture) > 0;
-                (PaymentFact::RefundFailed, is_short.then_some(Review::RefundFailed))
+                (PaymentEvent::RefundFailed, is_short.then_some(Review::RefundFailed))
             }
             status @ (RefundStatus::Pending | RefundStatus::Succeeded) => {
                 let is_done = status == RefundStatus::Succeeded;
                 let what =
-                    if is_done { PaymentFact::Refunded } else { PaymentFact::RefundRequested };
+                    if is_done { PaymentEvent::Refunded } else { PaymentEvent::RefundRequested };
                 let review = (is_kept && was.is_none()).then_some(Review::RefundedAtProvider);
                 if review.is_none() && was.is_none() {
                     end_failure_review(order);
@@ -245,7 +246,7 @@ fn announce<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, before: &[Refu
         };
         order.payment.extra.review = order.payment.extra.review.max(review);
         let (amount, code) = (refund.amount, refund.failure_code);
-        draft.publish(Fact::Payment { payment, what, amount, code });
+        draft.publish(Event::Payment { payment, what, amount, code });
     }
 }
 
@@ -265,19 +266,22 @@ fn update(order: &mut Order) {
 pub(crate) fn derive_states(payment: &mut Payment, is_sold: bool) {
     let state_of = |position: u32, capture: &Capture| {
         if payment.succeeded(position) >= capture.amount {
-            Refund::Done
-        } else if position == 0 && is_sold && payment.going(position) < capture.amount {
-            Refund::None
+            RefundState::Done
+        } else if position == 0 && is_sold && payment.refunded_or_pending(position) < capture.amount
+        {
+            RefundState::None
         } else {
-            Refund::Pending
+            RefundState::Pending
         }
     };
-    let states: Vec<Refund> =
+    let states: Vec<RefundState> =
         (0u32..).zip(&payment.captures).map(|(position, it)| state_of(position, it)).collect();
     payment.status = match states.first() {
         None => return,
-        Some(Refund::None) => PaymentStatus::Paid,
-        Some(_) if states.iter().all(|state| *state == Refund::Done) => PaymentStatus::Refunded,
+        Some(RefundState::None) => PaymentStatus::Paid,
+        Some(_) if states.iter().all(|state| *state == RefundState::Done) => {
+            PaymentStatus::Refunded
+        }
         Some(_) => PaymentStatus::RefundPending,
     };
     for (capture, state) in payment.captures.iter_mut().zip(states) {

@@ -11,7 +11,7 @@ use super::state::{self, PROVIDER_REF_CHARS_MAX, publish};
 use crate::draft::Draft;
 use crate::effect::rules as effect;
 use crate::field;
-use crate::journal::event::PaymentFact;
+use crate::journal::event::PaymentEvent;
 use crate::kernel::actor::Actor;
 use crate::kernel::value::Revision;
 use crate::kernel::version::Level;
@@ -164,11 +164,11 @@ fn record_dispute<V: View>(
         order.payment.extra.review = Some(Review::Disputed);
     }
     if was.is_none() {
-        publish(draft, order, PaymentFact::Disputed, theirs.amount, None);
+        publish(draft, order, PaymentEvent::Disputed, theirs.amount, None);
     }
     if theirs.status != DisputeStatus::Open {
         let code = Some(theirs.status.as_str());
-        publish(draft, order, PaymentFact::DisputeClosed, theirs.amount, code);
+        publish(draft, order, PaymentEvent::DisputeClosed, theirs.amount, code);
     }
 }
 
@@ -194,5 +194,5 @@ fn end_check(order: &mut Order, provider: Provider, news: Option<Revision>, is_o
 fn is_final_lookup(order: &Order) -> bool {
     (order.status, order.payment.status) == (Status::PaymentPending, PaymentStatus::Pending)
         && order.payment.extra.checks.is_empty()
-        && order.extra.last_look_until.is_some_and(|until| order.pay_by == Some(until))
+        && order.extra.final_lookup_until.is_some_and(|until| order.pay_by == Some(until))
 }

@@ -5,7 +5,7 @@ use super::refunds::{self, REFUNDS_MAX};
 use super::state::publish;
 use crate::audit::rules::require_reason;
 use crate::draft::Draft;
-use crate::journal::event::PaymentFact;
+use crate::journal::event::PaymentEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::Sealed;
 use crate::kernel::version::Level;
@@ -59,7 +59,7 @@ impl Rule for PaymentReview {
         let Some(review) = order.payment.extra.review.take() else {
             return Err(Refusal::NothingToResolve { payment: order.payment.status });
         };
-        publish(draft, &order, PaymentFact::Reviewed, order.total, Some(review.as_str()));
+        publish(draft, &order, PaymentEvent::Reviewed, order.total, Some(review.as_str()));
         Ok(done(draft.put(order)))
     }
 }
@@ -76,7 +76,7 @@ pub(crate) fn retry<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Resu
     for capture in captures {
         let reason = refunds::reason_for(&order, capture);
         let amount = refunds::request(draft, &mut order.payment, capture, reason);
-        publish(draft, &order, PaymentFact::RefundRequested, amount, None);
+        publish(draft, &order, PaymentEvent::RefundRequested, amount, None);
     }
     refunds::end_failure_review(&mut order);
     Ok(done(draft.put(order)))

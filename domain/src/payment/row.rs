@@ -97,7 +97,7 @@ pub struct Method {
 
 /// How far the giving back of one capture is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Refund {
+pub enum RefundState {
     /// Kept.
     None,
     /// Being given back.
@@ -116,7 +116,7 @@ pub struct Capture {
     /// Minor units, in the order's currency.
     pub amount: i64,
     /// Whether it goes back.
-    pub refund: Refund,
+    pub refund: RefundState,
 }
 
 /// The one payment of an order; lives inside the order's row.
@@ -308,7 +308,8 @@ impl Payment {
 
     /// The money that has to go back and is not confirmed back. What a lost dispute took is not owed.
     pub fn owed(&self) -> i64 {
-        let pending = (0u32..).zip(&self.captures).filter(|(_, it)| it.refund == Refund::Pending);
+        let pending =
+            (0u32..).zip(&self.captures).filter(|(_, it)| it.refund == RefundState::Pending);
         let owed = pending.map(|(position, capture)| {
             let gone = self.succeeded(position).saturating_add(self.charged_back(position));
             capture.amount.saturating_sub(gone).max(0)
@@ -317,7 +318,7 @@ impl Payment {
     }
 
     /// The sum of the refunds of a capture that have not failed.
-    pub fn going(&self, capture: u32) -> i64 {
+    pub fn refunded_or_pending(&self, capture: u32) -> i64 {
         self.sum_of_refunds(capture, |status| status != RefundStatus::Failed)
     }
 
@@ -327,7 +328,7 @@ impl Payment {
 
     /// What is left of a capture for further refunds.
     pub(super) fn uncovered(&self, capture: u32) -> i64 {
-        let gone = self.going(capture).saturating_add(self.charged_back(capture));
+        let gone = self.refunded_or_pending(capture).saturating_add(self.charged_back(capture));
         self.amount_of(capture).saturating_sub(gone).max(0)
     }
 
@@ -356,7 +357,7 @@ impl Payment {
     /// Whether level 1 gave a capture back, or began to, and level 2 has not touched it: then its refund
     /// has no entry.
     pub(crate) fn is_unlisted(&self, position: u32) -> bool {
-        self.capture(position).is_some_and(|capture| capture.refund != Refund::None)
+        self.capture(position).is_some_and(|capture| capture.refund != RefundState::None)
             && self.extra.refunds.iter().all(|refund| refund.capture != position)
             && self.extra.dispute.as_ref().is_none_or(|(capture, _)| *capture != position)
     }
@@ -365,7 +366,8 @@ impl Payment {
     fn capture_to_refund(&self) -> Option<u32> {
         let is_wanted = |(position, capture): &(u32, &Capture)| {
             let mut refunds = self.extra.refunds.iter().filter(|it| it.capture == *position);
-            let is_of_level_1 = capture.refund == Refund::Pending && self.is_unlisted(*position);
+            let is_of_level_1 =
+                capture.refund == RefundState::Pending && self.is_unlisted(*position);
             capture.provider.is_some() && (is_of_level_1 || refunds.any(RefundEntry::is_unsent))
         };
         (0u32..).zip(&self.captures).find(is_wanted).map(|(position, _)| position)

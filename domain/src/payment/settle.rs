@@ -6,13 +6,13 @@ use std::sync::Arc;
 use super::command::{PaymentLook, PaymentResolve, PaymentSettle, Resolution, Settlement};
 use super::facts::RefundReason;
 use super::refunds;
-use super::row::{Capture, PaymentStatus, Provider, Refund};
+use super::row::{Capture, PaymentStatus, Provider, RefundState};
 use super::state::{PROVIDER_REF_CHARS_MAX, publish, release};
 use crate::audit::rules::require_reason;
 use crate::draft::Draft;
 use crate::effect::rules as effect;
 use crate::field;
-use crate::journal::event::PaymentFact;
+use crate::journal::event::PaymentEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::{NOTE_CHARS_MAX, SEALED_BYTES_MAX, Sealed};
 use crate::kernel::version::Level;
@@ -212,7 +212,8 @@ pub(super) fn capture<V: View>(
     let first = order.payment.captures.is_empty();
     let live = order.status == Status::PaymentPending;
     let pays = first && (live || seeded::revive(draft, &order)) && amount == order.total;
-    let refund = if pays || seeded::forgets_refund() { Refund::None } else { Refund::Pending };
+    let refund =
+        if pays || seeded::forgets_refund() { RefundState::None } else { RefundState::Pending };
     let is_level_2 = draft.level() >= Level::SECOND;
     if is_level_2 {
         refunds::adopt(&mut order);
@@ -221,19 +222,19 @@ pub(super) fn capture<V: View>(
     let position = u32::try_from(order.payment.captures.len()).unwrap_or(u32::MAX);
     let provider_ref = provider_ref.into();
     order.payment.captures.push(Capture { provider, provider_ref, amount, refund });
-    if is_level_2 && refund == Refund::Pending {
+    if is_level_2 && refund == RefundState::Pending {
         refunds::request(draft, &mut order.payment, position, RefundReason::Unwanted);
     }
     order.payment.is_unknown = false;
     if pays {
         order.payment.status = PaymentStatus::Paid;
-        publish(draft, &order, PaymentFact::Paid, amount, None);
+        publish(draft, &order, PaymentEvent::Paid, amount, None);
         return order::done(order::pay(draft, order));
     }
     if first || order.payment.status != PaymentStatus::Paid {
         order.payment.status = PaymentStatus::RefundPending;
     }
-    let what = if first { PaymentFact::RefundRequested } else { PaymentFact::DuplicateCapture };
+    let what = if first { PaymentEvent::RefundRequested } else { PaymentEvent::DuplicateCapture };
     publish(draft, &order, what, amount, None);
     if live { order::done(order::fail(draft, order)) } else { order::done(draft.put(order)) }
 }
@@ -279,12 +280,12 @@ fn decline<V: View>(
     (order.payment.is_unknown, order.payment.has_news) = (false, false);
     if live && !is_final && attempt < draft.settings().pay_attempts {
         order.payment.status = PaymentStatus::Pending;
-        publish(draft, &order, PaymentFact::Declined, order.total, Some(code));
+        publish(draft, &order, PaymentEvent::Declined, order.total, Some(code));
         return order::done(draft.put(order));
     }
     order.payment.status = PaymentStatus::Failed;
     release(&mut order.payment);
-    publish(draft, &order, PaymentFact::Failed, order.total, Some(code));
+    publish(draft, &order, PaymentEvent::Failed, order.total, Some(code));
     order::done(if live { order::fail(draft, order) } else { draft.put(order) })
 }
 
@@ -294,7 +295,7 @@ fn record_refunded<V: View>(
     order: &mut Order,
     went_back: impl Fn(&Capture) -> bool,
 ) {
-    let owed = |capture: &Capture| capture.refund == Refund::Pending;
+    let owed = |capture: &Capture| capture.refund == RefundState::Pending;
     if draft.level() >= Level::SECOND {
         let captures = (0u32..).zip(&order.payment.captures);
         let captures = captures.filter(|(_, capture)| owed(capture) && went_back(capture));
@@ -302,14 +303,14 @@ fn record_refunded<V: View>(
         let amount = refunds::confirm(draft, order, &captures);
         if amount > 0 {
             refunds::end_failure_review(order);
-            publish(draft, order, PaymentFact::Refunded, amount, None);
+            publish(draft, order, PaymentEvent::Refunded, amount, None);
         }
         return;
     }
     let mut amount = 0i64;
     let captures = order.payment.captures.iter_mut();
     for capture in captures.filter(|capture| owed(capture) && went_back(capture)) {
-        capture.refund = Refund::Done;
+        capture.refund = RefundState::Done;
         amount = amount.saturating_add(capture.amount);
     }
     if amount == 0 {
@@ -319,7 +320,7 @@ fn record_refunded<V: View>(
     if is_over && order.payment.status == PaymentStatus::RefundPending {
         order.payment.status = PaymentStatus::Refunded;
     }
-    publish(draft, order, PaymentFact::Refunded, amount, None);
+    publish(draft, order, PaymentEvent::Refunded, amount, None);
 }
 
 /// Closes by hand what nobody can tell. It cannot undo what is known.
@@ -347,7 +348,11 @@ fn resolve<V: View>(draft: &mut Draft<'_, V>, command: &PaymentResolve) -> Resul
             Ok(decline(draft, order, attempt, RESOLVED, false))
         }
         Resolution::Refunded
-            if order.payment.captures.iter().any(|capture| capture.refund == Refund::Pending) =>
+            if order
+                .payment
+                .captures
+                .iter()
+                .any(|capture| capture.refund == RefundState::Pending) =>
         {
             record_refunded(draft, &mut order, |_| true);
             Ok(order::done(draft.put(order)))

@@ -1,12 +1,12 @@
 //! Cancels, voids or refunds a payment when its order ends.
 
 use crate::draft::Draft;
-use crate::journal::event::{Fact, PaymentFact};
+use crate::journal::event::{Event, PaymentEvent};
 use crate::kernel::version::Level;
 use crate::order::row::{EndReason, Order};
 use crate::payment::facts::{RefundReason, Review};
 use crate::payment::refunds::{adopt, derive_states, request};
-use crate::payment::row::{Payment, PaymentStatus, Refund};
+use crate::payment::row::{Payment, PaymentStatus, RefundState};
 use crate::view::View;
 
 /// Characters of a provider's name for a payment or a capture.
@@ -18,7 +18,7 @@ pub(crate) fn cancel<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) {
     if order.payment.status == PaymentStatus::Pending {
         order.payment.status = PaymentStatus::Canceled;
         release(&mut order.payment);
-        publish(draft, order, PaymentFact::Canceled, order.total, None);
+        publish(draft, order, PaymentEvent::Canceled, order.total, None);
     }
 }
 
@@ -43,26 +43,27 @@ pub(crate) fn refund<V: View>(draft: &mut Draft<'_, V>, order: &mut Order, reaso
             order.payment.extra.review.take_if(|review| *review != Review::RefundFailed);
         }
         if amount > 0 {
-            publish(draft, order, PaymentFact::RefundRequested, amount, None);
+            publish(draft, order, PaymentEvent::RefundRequested, amount, None);
         }
         return;
     }
     order.payment.status = PaymentStatus::RefundPending;
     let mut amount = 0i64;
-    for capture in order.payment.captures.iter_mut().filter(|kept| kept.refund == Refund::None) {
-        capture.refund = Refund::Pending;
+    for capture in order.payment.captures.iter_mut().filter(|kept| kept.refund == RefundState::None)
+    {
+        capture.refund = RefundState::Pending;
         amount = amount.saturating_add(capture.amount);
     }
-    publish(draft, order, PaymentFact::RefundRequested, amount, None);
+    publish(draft, order, PaymentEvent::RefundRequested, amount, None);
 }
 
 pub(crate) fn publish<V: View>(
     draft: &mut Draft<'_, V>,
     order: &Order,
-    what: PaymentFact,
+    what: PaymentEvent,
     amount: i64,
     code: Option<&str>,
 ) {
     let (payment, code) = (order.payment_id(), code.map(Into::into));
-    draft.publish(Fact::Payment { payment, what, amount, code });
+    draft.publish(Event::Payment { payment, what, amount, code });
 }

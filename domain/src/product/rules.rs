@@ -4,7 +4,7 @@ use super::command::{ProductCreate, ProductSetStatus, ProductUpdate};
 use super::row::Product;
 use crate::draft::Draft;
 use crate::field;
-use crate::journal::event::{Fact, ProductFact};
+use crate::journal::event::{Event, ProductEvent};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::id::ProductId;
 use crate::kernel::value::{
@@ -69,7 +69,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<
         due_at: None,
         row: RowStamp::default(), // The draft sets it.
     });
-    publish(draft, &product, ProductFact::Created);
+    publish(draft, &product, ProductEvent::Created);
     let pool = PoolId::Product(command.id);
     open_pool(draft, pool);
     if command.stock > 0 {
@@ -103,7 +103,7 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<
     product.price = command.price.unwrap_or(product.price);
     product.waitlist = command.waitlist.unwrap_or(product.waitlist);
     let product = draft.put(product);
-    publish(draft, &product, ProductFact::Updated);
+    publish(draft, &product, ProductEvent::Updated);
     Ok(done(draft, &product))
 }
 
@@ -117,7 +117,7 @@ fn set_status<V: View>(
     if product.discontinued != command.discontinued {
         product.discontinued = command.discontinued;
         product = (*draft.put(product)).clone();
-        publish(draft, &product, ProductFact::StatusChanged);
+        publish(draft, &product, ProductEvent::StatusChanged);
     }
     Ok(done(draft, &product))
 }
@@ -130,9 +130,9 @@ fn require_description(description: Option<&String>) -> Result<(), Refusal> {
     description.map_or(Ok(()), |text| field::long_text("/description", text, DESCRIPTION_CHARS_MAX))
 }
 
-fn publish<V: View>(draft: &mut Draft<'_, V>, product: &Product, what: ProductFact) {
+fn publish<V: View>(draft: &mut Draft<'_, V>, product: &Product, what: ProductEvent) {
     let discontinued = product.discontinued;
-    draft.publish(Fact::Product { product: product.id, what, discontinued });
+    draft.publish(Event::Product { product: product.id, what, discontinued });
 }
 
 fn done<V: View>(draft: &mut Draft<'_, V>, product: &Product) -> Done {

@@ -9,7 +9,7 @@ use super::command::{
 use super::row::Sale;
 use crate::draft::Draft;
 use crate::field;
-use crate::journal::event::{Fact, SaleFact};
+use crate::journal::event::{Event, SaleEvent};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::id::SaleId;
 use crate::kernel::value::{
@@ -24,7 +24,7 @@ use crate::stock::movements::{
     Cause, open_pool, pool_of, require_stock_quantity, require_units, return_leftover, shift,
     transfer,
 };
-use crate::stock::row::{Account, PoolId, Reason};
+use crate::stock::row::{Bucket, PoolId, Reason};
 use crate::view::View;
 use crate::waitlist::queue;
 
@@ -149,7 +149,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Don
         return Err(Refusal::ProductDiscontinued { product: product.id });
     }
     let (general, allotted) = (PoolId::Product(product.id), PoolId::Sale(command.id));
-    require_units(&pool_of(draft, general), Account::Available, command.units)?;
+    require_units(&pool_of(draft, general), Bucket::Available, command.units)?;
     open_pool(draft, allotted);
     if command.units > 0 {
         transfer(draft, (general, allotted), Reason::Allot, command.units, Cause::default());
@@ -171,7 +171,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Don
         due_at: None,
         row: RowStamp::default(), // The draft sets it.
     };
-    Ok(store_and_publish(draft, sale, SaleFact::Created))
+    Ok(store_and_publish(draft, sale, SaleEvent::Created))
 }
 
 /// Changes a sale. Once it is open, what buyers rely on stays as it is.
@@ -207,7 +207,7 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
     sale.pay_within_ms = command.pay_within_ms.unwrap_or(sale.pay_within_ms);
     sale.disclosure = command.disclosure.unwrap_or(sale.disclosure);
     sale.waitlist = command.waitlist.unwrap_or(sale.waitlist);
-    Ok(store_and_publish(draft, sale, SaleFact::Updated))
+    Ok(store_and_publish(draft, sale, SaleEvent::Updated))
 }
 
 /// Moves units between a sale and its product's general stock, or brings new ones in.
@@ -225,7 +225,7 @@ fn allot<V: View>(draft: &mut Draft<'_, V>, command: &SaleAllot) -> Result<Done,
     if command.allotment == Allotment::UpFromNew {
         shift(draft, general, Reason::StockIn, command.quantity, cause.clone());
     } else {
-        require_units(&pool_of(draft, from), Account::Available, command.quantity)?;
+        require_units(&pool_of(draft, from), Bucket::Available, command.quantity)?;
     }
     transfer(draft, (from, to), Reason::Allot, command.quantity, cause);
     Ok(done(draft, &sale))
@@ -245,7 +245,7 @@ fn set_paused<V: View>(
         return Ok(done(draft, &sale));
     }
     sale.paused = paused;
-    let what = if paused { SaleFact::Paused } else { SaleFact::Resumed };
+    let what = if paused { SaleEvent::Paused } else { SaleEvent::Resumed };
     Ok(store_and_publish(draft, sale, what))
 }
 
@@ -265,7 +265,7 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: SaleId) {
     let opens = !sale.opened && sale.opens_at <= draft.now();
     if opens {
         sale.opened = true;
-        publish(draft, &sale, SaleFact::Opened);
+        publish(draft, &sale, SaleEvent::Opened);
     }
     if sale.is_over(draft.now()) {
         end(draft, sale);
@@ -283,21 +283,21 @@ fn end<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale) -> Sale {
     let sale = (*draft.put(sale)).clone();
     if !was_closed {
         return_leftover(draft, &sale, None);
-        publish(draft, &sale, SaleFact::Closed);
+        publish(draft, &sale, SaleEvent::Closed);
     }
     sale
 }
 
 /// Writes a sale that staff made or changed. An opening that is already past is published in
 /// the same entry, so that no timer changes the version right behind the editor's back.
-fn store_and_publish<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale, what: SaleFact) -> Done {
+fn store_and_publish<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale, what: SaleEvent) -> Done {
     let opens = !sale.opened && sale.opens_at <= draft.now();
     sale.opened = sale.opened || opens;
     sale.due_at = sale.next_timer();
     let sale = draft.put(sale);
     publish(draft, &sale, what);
     if opens {
-        publish(draft, &sale, SaleFact::Opened);
+        publish(draft, &sale, SaleEvent::Opened);
     }
     done(draft, &sale)
 }
@@ -311,11 +311,11 @@ pub(crate) fn product_of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Arc<
     draft.get::<Product>(sale.product).expect("a sale is created on a product, and products stay")
 }
 
-fn publish<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, what: SaleFact) {
-    let available = pool_of(draft, PoolId::Sale(sale.id)).accounts.available;
+fn publish<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, what: SaleEvent) {
+    let available = pool_of(draft, PoolId::Sale(sale.id)).balances.available;
     let discontinued = product_of(draft, sale).discontinued;
     let phase = sale.phase(discontinued, available, draft.now());
-    draft.publish(Fact::Sale { sale: sale.id, what, phase });
+    draft.publish(Event::Sale { sale: sale.id, what, phase });
 }
 
 fn done<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Done {

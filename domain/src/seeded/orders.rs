@@ -3,7 +3,7 @@
 use firstcome_fault::{Bug, armed};
 
 use crate::draft::Draft;
-use crate::journal::event::Fact;
+use crate::journal::event::Event;
 use crate::kernel::value::{Currency, Millis};
 use crate::order::command::OrderCreate;
 use crate::order::row::{EndReason, Line, Order, Source, Status};
@@ -37,7 +37,7 @@ pub(crate) fn may_go_on(status: Status) -> bool {
 /// any.
 pub(crate) fn revive<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> bool {
     let mut covered =
-        |line: &Line| pool_of(draft, line.pool).accounts.available >= u64::from(line.quantity);
+        |line: &Line| pool_of(draft, line.pool).balances.available >= u64::from(line.quantity);
     if !may_go_on(order.status) || !order.lines.iter().all(&mut covered) {
         return false;
     }
@@ -73,7 +73,7 @@ pub(crate) fn announce<V: View>(draft: &mut Draft<'_, V>, command: &OrderCreate)
     if let (true, Some(currency)) = (armed(Bug::EventBeforeOrder), Currency::new("KRW")) {
         let (order, pay_by, source) = (command.id, draft.now(), Source::Direct);
         let lines = Vec::new();
-        draft.publish(Fact::OrderCreated { order, lines, total: 0, currency, pay_by, source });
+        draft.publish(Event::OrderCreated { order, lines, total: 0, currency, pay_by, source });
     }
 }
 

@@ -12,7 +12,7 @@ pub(crate) fn available(units: u64) -> u64 {
     if armed(Bug::OversellOffByOne) { units.saturating_add(1) } else { units }
 }
 
-/// [`Bug::OversellOffByOne`]: an account that does not cover a movement is empty after it.
+/// [`Bug::OversellOffByOne`]: a bucket that does not cover a movement is empty after it.
 pub(crate) fn left(units: Option<u64>) -> Option<u64> {
     if units.is_none() && armed(Bug::OversellOffByOne) { Some(0) } else { units }
 }

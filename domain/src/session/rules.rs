@@ -8,7 +8,7 @@ use crate::draft::Draft;
 use crate::effect::row::Notice;
 use crate::effect::rules as effect;
 use crate::field;
-use crate::journal::event::{Fact, SessionFact};
+use crate::journal::event::{Event, SessionEvent};
 use crate::kernel::actor::{Actor, Permission, Role};
 use crate::kernel::id::{SessionId, UserId};
 use crate::kernel::row::REVISIONS;
@@ -140,10 +140,10 @@ fn open<V: View>(draft: &mut Draft<'_, V>, command: &SessionOpen) -> Result<Done
         expires_at: now.plus(settings.refresh_absolute_ms),
         row: RowStamp::default(), // The draft sets it.
     });
-    draft.publish(Fact::Session {
+    draft.publish(Event::Session {
         session: command.id,
         user: command.user,
-        what: SessionFact::Opened,
+        what: SessionEvent::Opened,
     });
     Ok(Done::Session(session))
 }
@@ -171,7 +171,7 @@ fn rotate<V: View>(draft: &mut Draft<'_, V>, command: SessionRotate) -> Result<D
     }
     draft.delete::<Session>(command.id);
     let user = session.user;
-    draft.publish(Fact::Session { session: command.id, user, what: SessionFact::ReuseDetected });
+    draft.publish(Event::Session { session: command.id, user, what: SessionEvent::ReuseDetected });
     effect::notify(draft, user, Notice::SessionReuse);
     Err(Refusal::SessionReuse)
 }
@@ -219,10 +219,10 @@ fn issue<V: View>(draft: &mut Draft<'_, V>, command: &SessionIssue) -> Result<Do
         expires_at: end,
         row: RowStamp::default(), // The draft sets it.
     });
-    draft.publish(Fact::Session {
+    draft.publish(Event::Session {
         session: command.id,
         user: command.user,
-        what: SessionFact::Opened,
+        what: SessionEvent::Opened,
     });
     Ok(Done::Session(session))
 }
@@ -251,7 +251,7 @@ fn make_room<V: View>(draft: &mut Draft<'_, V>, user: UserId, kind: SessionKind)
 
 fn end<V: View>(draft: &mut Draft<'_, V>, id: SessionId, user: UserId) {
     draft.delete::<Session>(id);
-    draft.publish(Fact::Session { session: id, user, what: SessionFact::Closed });
+    draft.publish(Event::Session { session: id, user, what: SessionEvent::Closed });
 }
 
 /// The sessions of a user of one kind, oldest first. Nothing that is done ahead of a command changes

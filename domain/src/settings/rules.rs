@@ -3,7 +3,7 @@
 use super::command::SettingsUpdate;
 use crate::draft::Draft;
 use crate::field;
-use crate::journal::event::Fact;
+use crate::journal::event::Event;
 use crate::kernel::actor::{Actor, Permission};
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
@@ -27,6 +27,6 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SettingsUpdate) -> Result
     }
     field::version(draft.settings().row, Some(command.if_version))?;
     let settings = draft.put(command.settings);
-    draft.publish(Fact::SettingsChanged);
+    draft.publish(Event::SettingsChanged);
     Ok(Done::Settings(Box::new(*settings)))
 }

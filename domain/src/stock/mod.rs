@@ -1,7 +1,7 @@
 //! Stock: the balances of each pool, and the ledger that explains them.
 //!
-//! Each product has one pool, each sale has one. Every change of an account is a movement with a
-//! reason in the ledger, which is never edited, so that any account can be rebuilt from it
+//! Each product has one pool, each sale has one. Every change of a balance is a movement with a
+//! reason in the ledger, which is never edited, so that any balance can be rebuilt from it
 //! (invariants S1 and S2). Corrections are new movements.
 
 pub(crate) mod adjust;
@@ -10,4 +10,4 @@ pub(crate) mod movements;
 pub mod row;
 
 pub use crate::journal::row::{LedgerKey, LedgerRow};
-pub use row::{Account, Accounts, Movement, Pool, PoolId, Reason, Usage};
+pub use row::{Balances, Bucket, Movement, Pool, PoolId, Reason, Usage};

@@ -1,8 +1,8 @@
-//! Moving units: the only code that changes accounts, each time with a movement in the ledger.
+//! Moving units: the only code that changes balances, each time with a movement in the ledger.
 
 use std::sync::Arc;
 
-use super::row::{Account, Accounts, Movement, Pool, PoolId, Reason};
+use super::row::{Balances, Bucket, Movement, Pool, PoolId, Reason};
 use crate::draft::Draft;
 use crate::field;
 use crate::journal::row::LedgerEntry;
@@ -43,7 +43,7 @@ pub(crate) fn shift<V: View>(
     let (from, to) = reason.buckets();
     let order = cause.order;
     write(draft, pool, Movement { from, to, quantity, reason }, cause, None);
-    if let (Account::Available, PoolId::Sale(id)) = (to, pool) {
+    if let (Bucket::Available, PoolId::Sale(id)) = (to, pool) {
         let sale =
             draft.get::<Sale>(id).expect("a sale's pool is created with its sale, and stays");
         if sale.closed {
@@ -60,7 +60,7 @@ pub(crate) fn transfer<V: View>(
     quantity: u64,
     cause: Cause,
 ) {
-    let (inside, outside) = (Account::Available, Account::Outside);
+    let (inside, outside) = (Bucket::Available, Bucket::Outside);
     let leaves = Movement { from: inside, to: outside, quantity, reason };
     let arrives = Movement { from: outside, to: inside, quantity, reason };
     write(draft, from, leaves, cause.clone(), Some(to));
@@ -75,7 +75,7 @@ fn write<V: View>(
     peer: Option<PoolId>,
 ) {
     let mut pool = *pool_of(draft, id);
-    pool.accounts = pool.accounts.after(movement).expect(
+    pool.balances = pool.balances.after(movement).expect(
         "S1: rules move only what the source covers, and 10^9 units per command cannot fill u64",
     );
     draft.put(pool);
@@ -92,12 +92,12 @@ pub(crate) fn pool_of<V: View>(draft: &mut Draft<'_, V>, id: PoolId) -> Arc<Pool
 /// Creates the empty pool of a new product or sale.
 pub(crate) fn open_pool<V: View>(draft: &mut Draft<'_, V>, id: PoolId) {
     let row = RowStamp::default(); // The draft sets it.
-    draft.put(Pool { id, accounts: Accounts::default(), waiting: 0, row });
+    draft.put(Pool { id, balances: Balances::default(), waiting: 0, row });
 }
 
-/// `not_enough_units` unless the account covers the quantity.
-pub(crate) fn require_units(pool: &Pool, account: Account, quantity: u64) -> Result<(), Refusal> {
-    let available = pool.accounts.units(account);
+/// `not_enough_units` unless the bucket covers the quantity.
+pub(crate) fn require_units(pool: &Pool, bucket: Bucket, quantity: u64) -> Result<(), Refusal> {
+    let available = pool.balances.units(bucket);
     if available < quantity { Err(Refusal::NotEnoughUnits { available }) } else { Ok(()) }
 }
 
@@ -113,7 +113,7 @@ pub(crate) fn return_leftover<V: View>(
     order: Option<OrderId>,
 ) {
     let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
-    let available = pool_of(draft, allotted).accounts.available;
+    let available = pool_of(draft, allotted).balances.available;
     if available > 0 {
         let cause = Cause { order, note: None };
         transfer(draft, (allotted, general), Reason::Leftover, available, cause);

@@ -18,9 +18,9 @@ pub enum PoolId {
     Sale(SaleId),
 }
 
-/// The accounts of one pool.
+/// The balances of one pool.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Accounts {
+pub struct Balances {
     /// Free to be ordered.
     pub available: u64,
     /// Set aside for unpaid orders.
@@ -31,7 +31,7 @@ pub struct Accounts {
     pub scrapped: u64,
 }
 
-impl Accounts {
+impl Balances {
     /// All units of the pool (S1).
     pub fn stocked(self) -> u64 {
         [self.available, self.held, self.sold, self.scrapped]
@@ -39,18 +39,18 @@ impl Accounts {
             .fold(0, u64::saturating_add)
     }
 
-    /// The units in one account; none are counted outside.
-    pub const fn units(self, account: Account) -> u64 {
-        match account {
-            Account::Outside => 0,
-            Account::Available => self.available,
-            Account::Held => self.held,
-            Account::Sold => self.sold,
-            Account::Scrapped => self.scrapped,
+    /// The units in one bucket; none are counted outside.
+    pub const fn units(self, bucket: Bucket) -> u64 {
+        match bucket {
+            Bucket::Outside => 0,
+            Bucket::Available => self.available,
+            Bucket::Held => self.held,
+            Bucket::Sold => self.sold,
+            Bucket::Scrapped => self.scrapped,
         }
     }
 
-    /// The accounts after a movement; `None` when the source does not cover it.
+    /// The balances after a movement; `None` when the source does not cover it.
     #[must_use]
     pub fn after(mut self, movement: Movement) -> Option<Self> {
         if let Some(from) = self.units_mut(movement.from) {
@@ -62,13 +62,13 @@ impl Accounts {
         Some(self)
     }
 
-    const fn units_mut(&mut self, account: Account) -> Option<&mut u64> {
-        match account {
-            Account::Outside => None,
-            Account::Available => Some(&mut self.available),
-            Account::Held => Some(&mut self.held),
-            Account::Sold => Some(&mut self.sold),
-            Account::Scrapped => Some(&mut self.scrapped),
+    const fn units_mut(&mut self, bucket: Bucket) -> Option<&mut u64> {
+        match bucket {
+            Bucket::Outside => None,
+            Bucket::Available => Some(&mut self.available),
+            Bucket::Held => Some(&mut self.held),
+            Bucket::Sold => Some(&mut self.sold),
+            Bucket::Scrapped => Some(&mut self.scrapped),
         }
     }
 }
@@ -79,7 +79,7 @@ pub struct Pool {
     /// Which pool.
     pub id: PoolId,
     /// Where its units stand.
-    pub accounts: Accounts,
+    pub balances: Balances,
     /// Entries in the line behind it.
     pub waiting: u32,
     /// Version and stamps.
@@ -88,7 +88,7 @@ pub struct Pool {
 
 /// Where units come from or go to.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub enum Account {
+pub enum Bucket {
     /// Not in this pool.
     Outside,
     /// Free to be ordered.
@@ -133,17 +133,17 @@ pub enum Reason {
 impl Reason {
     /// Where units come from and go to; paired reasons have one way in each pool, and this is
     /// the way out of the giving one.
-    pub const fn buckets(self) -> (Account, Account) {
+    pub const fn buckets(self) -> (Bucket, Bucket) {
         match self {
-            Self::StockIn => (Account::Outside, Account::Available),
-            Self::StockOut | Self::Allot | Self::Leftover => (Account::Available, Account::Outside),
-            Self::Scrap => (Account::Available, Account::Scrapped),
-            Self::Unscrap => (Account::Scrapped, Account::Available),
-            Self::Hold => (Account::Available, Account::Held),
-            Self::Pay => (Account::Held, Account::Sold),
-            Self::Release => (Account::Held, Account::Available),
-            Self::Cancel | Self::Restock => (Account::Sold, Account::Available),
-            Self::ReturnScrap => (Account::Sold, Account::Scrapped),
+            Self::StockIn => (Bucket::Outside, Bucket::Available),
+            Self::StockOut | Self::Allot | Self::Leftover => (Bucket::Available, Bucket::Outside),
+            Self::Scrap => (Bucket::Available, Bucket::Scrapped),
+            Self::Unscrap => (Bucket::Scrapped, Bucket::Available),
+            Self::Hold => (Bucket::Available, Bucket::Held),
+            Self::Pay => (Bucket::Held, Bucket::Sold),
+            Self::Release => (Bucket::Held, Bucket::Available),
+            Self::Cancel | Self::Restock => (Bucket::Sold, Bucket::Available),
+            Self::ReturnScrap => (Bucket::Sold, Bucket::Scrapped),
         }
     }
 
@@ -166,13 +166,13 @@ impl Reason {
     }
 }
 
-/// Units going from one account of a pool to another.
+/// Units going from one bucket of a pool to another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Movement {
-    /// Account that shrinks.
-    pub from: Account,
-    /// Account that grows.
-    pub to: Account,
+    /// Bucket that shrinks.
+    pub from: Bucket,
+    /// Bucket that grows.
+    pub to: Bucket,
     /// Units, at least 1.
     pub quantity: u64,
     /// Why.

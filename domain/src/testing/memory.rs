@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::change::Change;
 use crate::command::Command;
 use crate::decide::decide;
-use crate::event::Fact;
+use crate::event::Event;
 use crate::id::{OrderId, ProductId, SaleId, UserId};
 use crate::invariant::Rows;
 use crate::journal::receipt::OutcomeBytes;
@@ -50,10 +50,10 @@ pub struct Step {
 
 impl Step {
     /// What happened, in order.
-    pub fn facts(&self) -> Vec<Fact> {
+    pub fn events(&self) -> Vec<Event> {
         let rows = self.changes.iter().filter(|change| change.before.is_none());
         let rows = rows.filter_map(|change| Journal::from_any(change.after.as_ref()?));
-        rows.flat_map(|row| row.facts.clone()).collect()
+        rows.flat_map(|row| row.events.clone()).collect()
     }
 }
 

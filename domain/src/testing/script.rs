@@ -25,17 +25,17 @@ use crate::command::{
     Action, Actor, AddressAdd, AddressRemove, AddressUpdate, Adjustment, Allotment, Command,
     OrderCancel, OrderConfirm, OrderCreate, OrderDeliver, OrderRefund, OrderReturn, OrderShip,
     PaymentBegin, PaymentSelect, PaymentSettle, ProductCreate, ProductSetStatus, ProductUpdate,
-    ReturnReceive, Role, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
-    SettingsUpdate, Settlement, ShipTo, StockAdjust, Tick, WaitlistJoin, WaitlistLeave, WantedLine,
+    RequestedLine, ReturnReceive, Role, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume,
+    SaleUpdate, SettingsUpdate, Settlement, ShipTo, StockAdjust, Tick, WaitlistJoin, WaitlistLeave,
     WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
-use crate::event::Fact;
+use crate::event::Event;
 use crate::id::{AddressId, OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::invariant::Violation;
 use crate::order::Order;
 use crate::outcome::{Done, Outcome};
 use crate::payment::Provider;
-use crate::receipt::{ReceiptKey, Scope};
+use crate::receipt::{ReceiptKey, ReceiptScope};
 use crate::sale::Disclosure;
 use crate::stock::PoolId;
 use crate::value::{ADDRESSES_MAX, Currency, Millis, Money, Sealed, WISHLIST_ITEMS_MAX};
@@ -173,7 +173,7 @@ impl<S: Store> Script<S> {
         };
         let actor = self.actor(asker);
         let receipt = receipt.map(|(key, body)| ReceiptKey {
-            scope: Scope(padded(&format!("{asker}/{}/{key}", action.name()))),
+            scope: ReceiptScope(padded(&format!("{asker}/{}/{key}", action.name()))),
             fingerprint: padded(body),
         });
         let command = Command { actor, receipt, newcomer: None, action };
@@ -186,11 +186,11 @@ impl<S: Store> Script<S> {
         while let Some(name) = args.next_pos() {
             let id = self.pool(name);
             let pool = self.store.view().pool(id).ok_or("no such pool")?;
-            let accounts = pool.accounts;
+            let balances = pool.balances;
             writeln!(
                 out,
                 "{} available={} held={} sold={} scrapped={}",
-                name, accounts.available, accounts.held, accounts.sold, accounts.scrapped
+                name, balances.available, balances.held, balances.sold, balances.scrapped
             )?;
         }
         Ok(out)
@@ -456,7 +456,7 @@ impl<S: Store> Script<S> {
         };
         let mut lines = Vec::new();
         while let Some((target, quantity)) = args.next_key() {
-            lines.push(WantedLine { target: self.pool(target), quantity: quantity.parse()? });
+            lines.push(RequestedLine { target: self.pool(target), quantity: quantity.parse()? });
         }
         Ok(Action::OrderCreate(OrderCreate { id, lines, address, expected_total }))
     }
@@ -613,9 +613,9 @@ fn shown(decision: &Step) -> String {
         out.push(')');
     }
     out.push('\n');
-    for fact in decision.facts() {
+    for event in decision.events() {
         out.push_str("  ");
-        out.push_str(&fact_shown(&fact));
+        out.push_str(&event_shown(&event));
         out.push('\n');
     }
     out
@@ -625,7 +625,7 @@ fn done_shown(done: &Done) -> String {
     match done {
         Done::Product(row, _) => format!("product {} v{}", row.id, row.row.version),
         Done::Sale(row, _, _) => format!("sale {} v{}", row.id, row.row.version),
-        Done::Stock(pool) => format!("stock available={}", pool.accounts.available),
+        Done::Stock(pool) => format!("stock available={}", pool.balances.available),
         Done::Order(order) => format!("order {}", order_shown(order)),
         Done::FeatureLevel(level) => format!("feature level {level}"),
         Done::Settings(row) => format!("settings v{}", row.row.version),
@@ -686,20 +686,20 @@ fn wish_shown(item: &WishlistItem) -> String {
     format!("{target}={}", item.quantity)
 }
 
-fn fact_shown(fact: &Fact) -> String {
-    let name = fact.name();
-    match fact {
-        Fact::OrderCreated { order, total, pay_by, .. } => {
+fn event_shown(event: &Event) -> String {
+    let name = event.name();
+    match event {
+        Event::OrderCreated { order, total, pay_by, .. } => {
             format!("{name} {order} total={total} pay_by_ms={}", pay_by.get())
         }
-        Fact::OrderExtended { order, pay_by } => {
+        Event::OrderExtended { order, pay_by } => {
             format!("{name} {order} pay_by_ms={}", pay_by.get())
         }
-        Fact::OrderStatus { order, from, .. } => format!("{name} {order} from={}", from.as_str()),
-        Fact::Payment { payment, amount, .. } => format!("{name} {payment} amount={amount}"),
-        Fact::StockChanged { pool, accounts, waiting } => {
-            let (available, held) = (accounts.available, accounts.held);
-            let (sold, scrapped) = (accounts.sold, accounts.scrapped);
+        Event::OrderStatus { order, from, .. } => format!("{name} {order} from={}", from.as_str()),
+        Event::Payment { payment, amount, .. } => format!("{name} {payment} amount={amount}"),
+        Event::StockChanged { pool, balances, waiting } => {
+            let (available, held) = (balances.available, balances.held);
+            let (sold, scrapped) = (balances.sold, balances.scrapped);
             let pool = match pool {
                 PoolId::Product(id) => id.to_string(),
                 PoolId::Sale(id) => id.to_string(),
@@ -709,14 +709,14 @@ fn fact_shown(fact: &Fact) -> String {
                 "{name} {pool} available={available} held={held} sold={sold} scrapped={scrapped}{line}"
             )
         }
-        Fact::Sale { sale, phase, .. } => format!("{name} {sale} phase={phase:?}"),
-        Fact::Product { product, discontinued, .. } => {
+        Event::Sale { sale, phase, .. } => format!("{name} {sale} phase={phase:?}"),
+        Event::Product { product, discontinued, .. } => {
             format!("{name} {product} discontinued={discontinued}")
         }
-        Fact::SettingsChanged => name.into(),
-        Fact::User { user, .. } => format!("{name} {user}"),
-        Fact::Session { session, user, .. } => format!("{name} {session} of {user}"),
-        Fact::Waitlist { entry, order, reason, .. } => {
+        Event::SettingsChanged => name.into(),
+        Event::User { user, .. } => format!("{name} {user}"),
+        Event::Session { session, user, .. } => format!("{name} {session} of {user}"),
+        Event::Waitlist { entry, order, reason, .. } => {
             let order = order.map_or_else(String::new, |id| format!(" order={id}"));
             let reason = reason.map_or_else(String::new, |end| format!(" reason={}", end.as_str()));
             format!("{name} {entry}{order}{reason}")

@@ -13,7 +13,7 @@ use crate::kernel::version::Versioned;
 /// What a command leaves behind of a customer of whom nothing was kept so far: their first order or
 /// address. It is decided together with that.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Newcomer {
+pub struct NewCustomer {
     /// Who.
     pub id: UserId,
     /// Their own key, under which the command's personal data is sealed.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::command::{
-    AdminBootstrap, Newcomer, PasswordChange, PasswordReset, UserErase, UserManage, UserSignUp,
+    AdminBootstrap, NewCustomer, PasswordChange, PasswordReset, UserErase, UserManage, UserSignUp,
     UserUpdate,
 };
 use super::find::by_email;
@@ -14,7 +14,7 @@ use crate::effect::row::Notice;
 use crate::effect::rules as effect;
 use crate::email_code::row::{CodePurpose, EmailCode};
 use crate::field;
-use crate::journal::event::{Fact, UserFact};
+use crate::journal::event::{Event, UserEvent};
 use crate::kernel::actor::{Actor, Permission, Role};
 use crate::kernel::id::UserId;
 use crate::kernel::value::{SEALED_BYTES_MAX, Sealed};
@@ -166,7 +166,7 @@ fn create<V: View>(
     let data_key = Some(data_key.clone());
     let account = Some(Account { password_version: 1, ..account.clone() });
     draft.put(User { role, data_key, account, ..User::unknown(id) });
-    draft.publish(Fact::User { user: id, what: UserFact::SignedUp });
+    draft.publish(Event::User { user: id, what: UserEvent::SignedUp });
     Done::User(id)
 }
 
@@ -180,7 +180,7 @@ fn update<V: View>(
     field::version(user.row, Some(command.if_version))?;
     let account = Some(Account { profile: command.profile.clone(), ..account });
     draft.put(User { account, ..(*user).clone() });
-    draft.publish(Fact::User { user: id, what: UserFact::Updated });
+    draft.publish(Event::User { user: id, what: UserEvent::Updated });
     Ok(Done::User(id))
 }
 
@@ -240,7 +240,7 @@ fn with_password<V: View>(
 }
 
 fn password_changed<V: View>(draft: &mut Draft<'_, V>, user: UserId) {
-    draft.publish(Fact::User { user, what: UserFact::PasswordChanged });
+    draft.publish(Event::User { user, what: UserEvent::PasswordChanged });
     effect::notify(draft, user, Notice::PasswordChanged);
 }
 
@@ -274,11 +274,11 @@ fn manage<V: View>(draft: &mut Draft<'_, V>, command: &UserManage) -> Result<Don
         next
     };
     if role != user.role {
-        draft.publish(Fact::User { user: command.id, what: UserFact::RoleChanged });
+        draft.publish(Event::User { user: command.id, what: UserEvent::RoleChanged });
     }
     if status != user.status {
-        let what = if is_blocked_now { UserFact::Blocked } else { UserFact::Unblocked };
-        draft.publish(Fact::User { user: command.id, what });
+        let what = if is_blocked_now { UserEvent::Blocked } else { UserEvent::Unblocked };
+        draft.publish(Event::User { user: command.id, what });
     }
     draft.put(next);
     Ok(Done::User(command.id))
@@ -286,13 +286,13 @@ fn manage<V: View>(draft: &mut Draft<'_, V>, command: &UserManage) -> Result<Don
 
 /// Whether what is sealed for a newcomer can be opened later. Another of their commands may have been
 /// first, with another key.
-pub(crate) fn has_their_key<V: View>(draft: &mut Draft<'_, V>, new: &Newcomer) -> bool {
+pub(crate) fn has_their_key<V: View>(draft: &mut Draft<'_, V>, new: &NewCustomer) -> bool {
     let user = draft.get::<User>(new.id);
     user.and_then(|user| user.data_key.clone()).is_none_or(|key| key == new.data_key)
 }
 
 /// Keeps what a command that was done says of a newcomer.
-pub(crate) fn keep<V: View>(draft: &mut Draft<'_, V>, new: &Newcomer) {
+pub(crate) fn keep<V: View>(draft: &mut Draft<'_, V>, new: &NewCustomer) {
     let user = draft.get::<User>(new.id);
     let user = user.map_or_else(|| User::unknown(new.id), |user| (*user).clone());
     let external = user.external.clone().or_else(|| new.external.clone());
@@ -323,7 +323,7 @@ fn erase<V: View>(draft: &mut Draft<'_, V>, command: UserErase) -> Result<Done, 
         external: None,
         ..next_epoch(&user, draft)
     });
-    draft.publish(Fact::User { user: command.id, what: UserFact::Erased });
+    draft.publish(Event::User { user: command.id, what: UserEvent::Erased });
     Ok(Done::User(command.id))
 }
 

@@ -15,7 +15,7 @@ use crate::effect::rules as effect;
 use crate::kernel::id::{OrderId, SaleId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{Millis, Revision};
-use crate::order::command::{OrderCreate, ShipTo, WantedLine};
+use crate::order::command::{OrderCreate, RequestedLine, ShipTo};
 use crate::order::create;
 use crate::order::row::{Order, Source};
 use crate::outcome::{Done, Refusal};
@@ -38,7 +38,7 @@ const SALES_MAX: usize = 1_000;
 pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
     for pool in changed(draft) {
         let row = pool_of(draft, pool);
-        if row.waiting > 0 && row.accounts.available > 0 && is_orderable(draft, pool) {
+        if row.waiting > 0 && row.balances.available > 0 && is_orderable(draft, pool) {
             serve(draft, pool);
         }
     }
@@ -46,7 +46,7 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
 
 /// The pools with a line that may have got units, or may be ordered from again.
 fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
-    let has_line = |pool: &Pool| pool.waiting > 0 && pool.accounts.available > 0;
+    let has_line = |pool: &Pool| pool.waiting > 0 && pool.balances.available > 0;
     let pools = draft.written::<Pool>().map(|(_, pool)| pool);
     let mut pools: Vec<_> = pools.filter(|pool| has_line(pool)).map(|pool| pool.id).collect();
     pools.extend(draft.written::<Sale>().map(|(_, sale)| PoolId::Sale(sale.id)));
@@ -112,7 +112,7 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
     }
     let command = OrderCreate {
         id: OrderId::new(draft.new_id()),
-        lines: vec![WantedLine { target: entry.pool, quantity: entry.quantity }],
+        lines: vec![RequestedLine { target: entry.pool, quantity: entry.quantity }],
         address: entry.address.clone().map(ShipTo::Sent),
         expected_total: None,
     };

@@ -8,7 +8,7 @@ use super::row::{
     EntryEnd, EntryStatus, WaitingBySize, WaitingByTicket, WaitlistByCustomer, WaitlistEntry,
 };
 use crate::draft::Draft;
-use crate::journal::event::Fact;
+use crate::journal::event::Event;
 use crate::kernel::id::{OrderId, UserId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{LINE_QUANTITY_MAX, Revision, WAITLIST_ENTRIES_MAX};
@@ -38,7 +38,7 @@ pub(crate) fn has_fitting<V: View>(draft: &Draft<'_, V>, pool: &Pool) -> bool {
 
 /// The largest quantity that the available units cover.
 pub(crate) fn size_max(pool: &Pool) -> u8 {
-    let most = pool.accounts.available.min(u64::from(LINE_QUANTITY_MAX));
+    let most = pool.balances.available.min(u64::from(LINE_QUANTITY_MAX));
     u8::try_from(most).unwrap_or(u8::MAX)
 }
 
@@ -109,7 +109,7 @@ fn finish<V: View>(
 }
 
 pub(crate) fn publish<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
-    draft.publish(Fact::Waitlist {
+    draft.publish(Event::Waitlist {
         entry: entry.id,
         pool: entry.pool,
         status: entry.status,

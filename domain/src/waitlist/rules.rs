@@ -11,7 +11,7 @@ use crate::field;
 use crate::kernel::actor::Actor;
 use crate::kernel::id::UserId;
 use crate::kernel::value::{LINE_QUANTITY_MAX, RowStamp, Sealed, WAITLIST_ENTRIES_MAX};
-use crate::order::command::{ShipTo, WantedLine};
+use crate::order::command::{RequestedLine, ShipTo};
 use crate::order::create;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, user};
@@ -26,7 +26,7 @@ impl Rule for WaitlistJoin {
 
     /// What an order would touch: who could buy does not wait.
     fn touches(&self) -> Vec<Touch> {
-        let line = WantedLine { target: self.target, quantity: self.quantity };
+        let line = RequestedLine { target: self.target, quantity: self.quantity };
         create::touches(&[line], Touch::OwnHold)
     }
 
@@ -77,7 +77,7 @@ fn join<V: View>(
         create::require_within_limit(draft, customer, sale, quantity)?;
     }
     let mut pool = *pool_of(draft, target);
-    if u64::from(quantity) <= pool.accounts.available && !queue::has_fitting(draft, &pool) {
+    if u64::from(quantity) <= pool.balances.available && !queue::has_fitting(draft, &pool) {
         return Err(Refusal::NotSoldOut);
     }
     let cap = draft.settings().waitlist_cap;

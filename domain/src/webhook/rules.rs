@@ -154,7 +154,7 @@ impl Rule for WebhookReplay {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let (webhook, progress) = existing(draft, self.id)?;
-        let removed = draft.get::<Retention>(()).map(|row| row.facts).unwrap_or_default();
+        let removed = draft.get::<Retention>(()).map(|row| row.events).unwrap_or_default();
         field::require(self.after >= EventPosition::end_of(removed), "/after", "expired")?;
         let is_past = self.after.revision <= draft.stamp().revision;
         field::require(is_past, "/after", "out_of_range")?;

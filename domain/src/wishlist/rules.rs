@@ -9,7 +9,7 @@ use crate::kernel::actor::Actor;
 use crate::kernel::id::{ProductId, SaleId, UserId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{LINE_QUANTITY_MAX, LINES_MAX, RowStamp, Sealed, WISHLIST_ITEMS_MAX};
-use crate::order::command::{OrderCreate, ShipTo, WantedLine};
+use crate::order::command::{OrderCreate, RequestedLine, ShipTo};
 use crate::order::create;
 use crate::order::row::Source;
 use crate::outcome::{Done, Kind, Refusal};
@@ -128,11 +128,11 @@ fn order<V: View>(
 
 /// What an order of the whole list asks for, in the order in which it was put there: at most one
 /// line more than an order may have.
-pub(crate) fn lines<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<WantedLine> {
+pub(crate) fn lines<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<RequestedLine> {
     let targets = targets(draft, customer, LINES_MAX.saturating_add(1));
     let keys = targets.into_iter().map(|target| (customer, target));
     let items = keys.filter_map(|key| draft.get::<WishlistItem>(key));
-    items.map(|item| WantedLine { target: item.target, quantity: item.quantity }).collect()
+    items.map(|item| RequestedLine { target: item.target, quantity: item.quantity }).collect()
 }
 
 /// The targets on the list, in the order in which they were put there. Nothing that is done ahead

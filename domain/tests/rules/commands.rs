@@ -7,7 +7,7 @@ use firstcome_domain::api_key::Network;
 use firstcome_domain::command::*;
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;
-use firstcome_domain::extension::MoreTime;
+use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::id::EventId;
 use firstcome_domain::kernel::version::{Decoder, Encoder, Level};
 use firstcome_domain::keyring::Purpose;
@@ -116,8 +116,8 @@ fn one_of_each() -> Vec<Action> {
         Action::Tick(Tick),
         Action::FeatureLevelRaise(FeatureLevelRaise { to: 2, release: "0.2.0".into() }),
         Action::OrderExtend(OrderExtend {
-            target: Extended::Sale(SALE),
-            more: MoreTime::Add(60_000),
+            target: ExtensionTarget::Sale(SALE),
+            more: ExtensionLength::Add(60_000),
         }),
         Action::OutageEnd(OutageEnd { since: Millis::new(7) }),
         wish(S, 2),

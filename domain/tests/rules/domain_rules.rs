@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use firstcome_domain::command::*;
 use firstcome_domain::kernel::row::Row as _;
-use firstcome_domain::order::{Order, PaymentStatus, Refund, Status};
+use firstcome_domain::order::{Order, PaymentStatus, RefundState, Status};
 use firstcome_domain::settings::Settings;
-use firstcome_domain::stock::{Accounts, Pool, PoolId, Usage};
+use firstcome_domain::stock::{Balances, Pool, PoolId, Usage};
 use firstcome_domain::sweep::{
     AHEAD_ROWS_MAX, BACKGROUND_CHANGES_MAX, HOUSEKEEPING_ROWS_MAX, TICK_ROWS_MAX,
 };
@@ -85,7 +85,7 @@ fn d04_every_refusal_has_code_and_ticket() {
         let entry = entry(&decision.changes).unwrap();
         assert_eq!(decision.changes.len(), 1, "{expected}");
         assert!(entry.receipt.is_some() && entry.movements.is_empty(), "{expected}");
-        assert!(entry.facts.is_empty(), "{expected}");
+        assert!(entry.events.is_empty(), "{expected}");
     }
     let decision = shop.ask_with_key(customer(1), key(99, 0), Action::Tick(Tick));
     assert_eq!((code(&decision), decision.changes.len()), ("permission_denied", 0));
@@ -301,7 +301,7 @@ fn an_overdue_order_expires_before_it_is_paid_behind_any_backlog() {
 }
 
 #[test]
-fn d09_ledger_rebuilds_every_account() {
+fn d09_ledger_rebuilds_every_balance() {
     let mut shop = Shop::with_sale(4);
     for id in 1..=4 {
         shop.order(id, S, 1);
@@ -315,14 +315,14 @@ fn d09_ledger_rebuilds_every_account() {
     shop.done(STAFF, close(SALE));
     shop.now = PAY_WITHIN;
     shop.tick();
-    let mut rebuilt: BTreeMap<PoolId, Accounts> = BTreeMap::new();
+    let mut rebuilt: BTreeMap<PoolId, Balances> = BTreeMap::new();
     for row in shop.memory.ledger() {
-        let accounts = rebuilt.entry(row.key.pool).or_default();
-        *accounts = accounts.after(row.movement).unwrap();
+        let balances = rebuilt.entry(row.key.pool).or_default();
+        *balances = balances.after(row.movement).unwrap();
     }
-    let rows: BTreeMap<_, _> = shop.memory.pools().map(|pool| (pool.id, pool.accounts)).collect();
+    let rows: BTreeMap<_, _> = shop.memory.pools().map(|pool| (pool.id, pool.balances)).collect();
     assert_eq!(rebuilt, rows);
-    assert_eq!(rows[&S], Accounts { available: 0, held: 0, sold: 1, scrapped: 1 });
+    assert_eq!(rows[&S], Balances { available: 0, held: 0, sold: 1, scrapped: 1 });
     assert_eq!(rows[&P].available, 8);
 }
 
@@ -350,7 +350,7 @@ fn d12_late_capture_is_refunded() {
     let order = shop.captured(1, "late", PRICE);
     assert_eq!(order.status, Status::Expired);
     assert_eq!(order.payment.status, PaymentStatus::RefundPending);
-    assert_eq!(order.payment.captures[0].refund, Refund::Pending);
+    assert_eq!(order.payment.captures[0].refund, RefundState::Pending);
     assert_eq!(shop.captured(1, "late", PRICE), order, "the same report again changes nothing");
     assert_eq!(shop.units(S), [0, 1, 0], "the unit belongs to somebody else");
     assert_eq!(shop.code(SUPPORT, paid_outside(1)), "order_not_payable");
@@ -449,13 +449,13 @@ fn a_tick_deletes_old_receipts_and_events_in_bounded_steps() {
     let receipts =
         |shop: &Shop| shop.memory.journal().filter(|entry| entry.receipt.is_some()).count();
     let events =
-        |shop: &Shop| shop.memory.journal().filter(|entry| !entry.facts.is_empty()).count();
+        |shop: &Shop| shop.memory.journal().filter(|entry| !entry.events.is_empty()).count();
     let mut shop = Shop::with_product();
     for number in 0..300u128 {
         let mut scope = [0; 32];
         scope[..16].copy_from_slice(&number.to_be_bytes());
         let key = firstcome_domain::receipt::ReceiptKey {
-            scope: firstcome_domain::receipt::Scope(scope),
+            scope: firstcome_domain::receipt::ReceiptScope(scope),
             fingerprint: [0; 32],
         };
         let command = Command {
@@ -639,7 +639,7 @@ fn early_refusal_knows_what_does_not_exist_and_what_is_no_order() {
     assert_eq!(sale, Some(Refusal::NotFound(Kind::Sale)));
     let product = early(|order| order.lines[0].target = PoolId::Product(ProductId::new(77)));
     assert_eq!(product, Some(Refusal::NotFound(Kind::Product)));
-    let many = early(|order| order.lines = vec![WantedLine { target: S, quantity: 60 }; 2]);
+    let many = early(|order| order.lines = vec![RequestedLine { target: S, quantity: 60 }; 2]);
     assert_eq!(many.map(|refusal| refusal.code()), Some("invalid_field"));
     let nowhere = early(|order| order.address = None);
     assert_eq!(nowhere.map(|refusal| refusal.code()), Some("invalid_field"));
@@ -675,7 +675,7 @@ fn events_name_the_user_whose_command_did_something_and_else_the_node() {
     shop.now = 2 * PAY_WITHIN;
     // Refused, but not before the order that was due had expired.
     shop.refused(customer(3), order_of(3, &[(S, 2)]));
-    let with_facts = shop.memory.journal().filter(|entry| !entry.facts.is_empty());
+    let with_facts = shop.memory.journal().filter(|entry| !entry.events.is_empty());
     let actors: Vec<Actor> = with_facts.map(|entry| entry.actor).collect();
     assert!(actors.ends_with(&[customer(1), customer(2), Actor::Node]), "{actors:?}");
 }

@@ -1,7 +1,7 @@
 //! More time to pay: by staff, and after an outage.
 
 use firstcome_domain::command::*;
-use firstcome_domain::extension::{Extension, MoreTime, later};
+use firstcome_domain::extension::{Extension, ExtensionLength, lazy};
 use firstcome_domain::order::Status;
 use firstcome_domain::outcome::Done;
 use firstcome_domain::{Actor, Millis, Refusal};
@@ -10,7 +10,7 @@ use crate::shop::*;
 
 const SECOND: i64 = 1_000;
 
-fn extend(target: Extended, more: MoreTime) -> Action {
+fn extend(target: ExtensionTarget, more: ExtensionLength) -> Action {
     Action::OrderExtend(OrderExtend { target, more })
 }
 
@@ -22,7 +22,7 @@ fn end_outage(shop: &mut Shop, since: i64) {
 /// When an order ends, with all the time it was given.
 fn pay_by(shop: &Shop, id: u128) -> i64 {
     let order = shop.row(id);
-    let order = later::extended(&shop.memory, &order).unwrap_or(order);
+    let order = lazy::extended(&shop.memory, &order).unwrap_or(order);
     order.pay_by.unwrap().get()
 }
 
@@ -30,21 +30,21 @@ fn pay_by(shop: &Shop, id: u128) -> i64 {
 fn an_order_gets_more_time_within_a_day_from_now() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
-    let target = Extended::Order(oid(1));
-    let order = order_in(shop.done(SUPPORT, extend(target, MoreTime::Add(5 * MINUTE))));
+    let target = ExtensionTarget::Order(oid(1));
+    let order = order_in(shop.done(SUPPORT, extend(target, ExtensionLength::Add(5 * MINUTE))));
     assert_eq!(order.pay_by, Some(Millis::new(PAY_WITHIN + 5 * MINUTE)));
     assert_eq!(order.due_at, order.pay_by);
     for wrong in [PAY_WITHIN, DAY + 1] {
-        let ask = extend(target, MoreTime::Until(Millis::new(wrong)));
+        let ask = extend(target, ExtensionLength::Until(Millis::new(wrong)));
         assert_eq!(shop.code(SUPPORT, ask), "invalid_field", "{wrong}");
     }
-    let step = shop.ask(SUPPORT, extend(target, MoreTime::Until(Millis::new(DAY))));
+    let step = shop.ask(SUPPORT, extend(target, ExtensionLength::Until(Millis::new(DAY))));
     assert_eq!(facts(&step), ["order.extended"]);
     shop.now = DAY - 1;
     shop.tick();
     assert_eq!(shop.row(1).status, Status::PaymentPending);
     shop.now = DAY;
-    let ask = extend(target, MoreTime::Add(1));
+    let ask = extend(target, ExtensionLength::Add(1));
     let status = Status::Expired;
     assert_eq!(
         shop.refused(SUPPORT, ask),
@@ -55,7 +55,7 @@ fn an_order_gets_more_time_within_a_day_from_now() {
 }
 
 fn ask_of(id: u128) -> Action {
-    extend(Extended::Order(oid(id)), MoreTime::Add(1))
+    extend(ExtensionTarget::Order(oid(id)), ExtensionLength::Add(1))
 }
 
 #[test]
@@ -68,8 +68,8 @@ fn more_holds_of_a_sale_than_one_entry_writes_all_get_their_time() {
     }
     shop.order(900, P, 1);
     shop.now = MINUTE;
-    let later = MoreTime::Add(10 * MINUTE);
-    let step = shop.ask(STAFF, extend(Extended::Sale(SALE), later));
+    let lazy = ExtensionLength::Add(10 * MINUTE);
+    let step = shop.ask(STAFF, extend(ExtensionTarget::Sale(SALE), lazy));
     assert_eq!(facts(&step).len(), 256);
     // The last ones get it when somebody looks, or when they would have expired.
     for id in [1, 256, 257, 290] {

@@ -5,10 +5,10 @@ use firstcome_domain::command::{Action, SaleCreate};
 use firstcome_domain::effect::{Effect, PaymentCall, Work};
 use firstcome_domain::invariant::{Rule, check};
 use firstcome_domain::journal::{Journal, LedgerEntry};
-use firstcome_domain::order::{Order, PaymentStatus, Refund, Status};
+use firstcome_domain::order::{Order, PaymentStatus, RefundState, Status};
 use firstcome_domain::payment::{Call, Method, Provider};
 use firstcome_domain::session::Session;
-use firstcome_domain::stock::{Account, Accounts, Movement, Pool, PoolId, Reason, Usage};
+use firstcome_domain::stock::{Balances, Bucket, Movement, Pool, PoolId, Reason, Usage};
 use firstcome_domain::testing::memory::{Lookups as _, Memory};
 use firstcome_domain::user::User;
 use firstcome_domain::value::{Revision, RowStamp};
@@ -53,7 +53,7 @@ fn enter(memory: &mut Memory, entry: LedgerEntry) {
         actor: Actor::Node,
         receipt: None,
         movements: vec![entry],
-        facts: Vec::new(),
+        events: Vec::new(),
     });
 }
 
@@ -72,17 +72,17 @@ fn a_sound_state_has_no_violations() {
 
 #[test]
 fn s01_units_from_nowhere_are_found() {
-    let memory = with_pool(|pool| pool.accounts.scrapped += 1);
+    let memory = with_pool(|pool| pool.balances.scrapped += 1);
     assert_eq!(rules(&memory), [Rule::S1, Rule::S2]);
 }
 
 #[test]
 fn s01_no_account_gives_what_it_has_not() {
     let movement = |from, to| Movement { from, to, quantity: 2, reason: Reason::Hold };
-    let some = Accounts { available: 1, held: u64::MAX, ..Accounts::default() };
-    assert_eq!(some.after(movement(Account::Available, Account::Sold)), None);
-    assert_eq!(some.after(movement(Account::Outside, Account::Held)), None);
-    assert!(some.after(movement(Account::Held, Account::Outside)).is_some());
+    let some = Balances { available: 1, held: u64::MAX, ..Balances::default() };
+    assert_eq!(some.after(movement(Bucket::Available, Bucket::Sold)), None);
+    assert_eq!(some.after(movement(Bucket::Outside, Bucket::Held)), None);
+    assert!(some.after(movement(Bucket::Held, Bucket::Outside)).is_some());
 }
 
 #[test]
@@ -94,10 +94,10 @@ fn s01_a_ledger_without_its_pool_is_found() {
 }
 
 #[test]
-fn s02_an_account_off_its_ledger_is_found() {
+fn s02_a_balance_off_its_ledger_is_found() {
     let memory = with_pool(|pool| {
-        pool.accounts.available -= 1;
-        pool.accounts.scrapped += 1;
+        pool.balances.available -= 1;
+        pool.balances.scrapped += 1;
     });
     assert_eq!(rules(&memory), [Rule::S2], "the sum still fits");
 }
@@ -105,8 +105,8 @@ fn s02_an_account_off_its_ledger_is_found() {
 #[test]
 fn s03_held_units_without_an_unpaid_order_are_found() {
     let memory = with_pool(|pool| {
-        pool.accounts.available -= 1;
-        pool.accounts.held += 1;
+        pool.balances.available -= 1;
+        pool.balances.held += 1;
     });
     assert_eq!(rules(&memory), [Rule::S2, Rule::S3]);
 }
@@ -114,8 +114,8 @@ fn s03_held_units_without_an_unpaid_order_are_found() {
 #[test]
 fn s04_sold_units_without_a_paid_order_are_found() {
     let memory = with_pool(|pool| {
-        pool.accounts.available -= 1;
-        pool.accounts.sold += 1;
+        pool.balances.available -= 1;
+        pool.balances.sold += 1;
     });
     assert_eq!(rules(&memory), [Rule::S2, Rule::S4]);
 }
@@ -148,8 +148,8 @@ fn s05_units_without_a_usage_are_found() {
 #[test]
 fn s06_oversold_units_are_found() {
     let memory = with_pool(|pool| {
-        pool.accounts.available = 0;
-        pool.accounts.held = 9;
+        pool.balances.available = 0;
+        pool.balances.held = 9;
     });
     assert!(rules(&memory).contains(&Rule::S6));
 }
@@ -217,10 +217,10 @@ fn s11_money_kept_for_nothing_is_found() {
     let mut order = order(&memory, 2);
     // Paid outside: no provider has to be asked.
     order.payment.captures[0].provider = None;
-    order.payment.captures[0].refund = Refund::Pending;
+    order.payment.captures[0].refund = RefundState::Pending;
     memory.put(order.clone());
     assert_eq!(rules(&memory), [Rule::S11], "sold, but the money goes back");
-    order.payment.captures[0].refund = Refund::None;
+    order.payment.captures[0].refund = RefundState::None;
     order.payment.captures.push(order.payment.captures[0].clone());
     memory.put(order);
     assert_eq!(rules(&memory), [Rule::S11], "a second capture that stays");
@@ -239,7 +239,7 @@ fn with_a_line() -> Memory {
 fn s08_a_waiting_customer_beside_a_unit_is_found() {
     let mut memory = with_a_line();
     let mut pool = *memory.pool(S).unwrap();
-    pool.accounts.available += 1;
+    pool.balances.available += 1;
     memory.put(pool);
     assert_eq!(rules(&memory), [Rule::S8, Rule::S1, Rule::S2]);
     let mut sale = (*memory.sale(SALE).unwrap()).clone();

@@ -1,4 +1,4 @@
-//! A second, naive opinion: it keeps no accounts at all, only a list of orders and how many units
+//! A second, naive opinion: it keeps no balances at all, only a list of orders and how many units
 //! ever came into each pool, and counts everything anew for every question.
 
 use std::collections::BTreeMap;
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use firstcome_domain::command::*;
 use firstcome_domain::id::derived;
 use firstcome_domain::order::Status;
-use firstcome_domain::receipt::Scope;
+use firstcome_domain::receipt::ReceiptScope;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Millis, OrderId, Revision, SaleId, Stamp, UserId, WaitlistEntryId};
 
@@ -60,12 +60,12 @@ pub(crate) struct Model {
     sales: BTreeMap<PoolId, Offer>,
     orders: Vec<Sold>,
     /// Wanted units, in the order in which they were first wished for.
-    wishes: BTreeMap<UserId, Vec<WantedLine>>,
+    wishes: BTreeMap<UserId, Vec<RequestedLine>>,
     places: Vec<Waiter>,
     /// Log entries so far, and orders that the last one made for people in line.
     revision: u64,
     promoted: u16,
-    receipts: BTreeMap<Scope, ([u8; 32], &'static str, i64)>,
+    receipts: BTreeMap<ReceiptScope, ([u8; 32], &'static str, i64)>,
 }
 
 impl Model {
@@ -106,7 +106,7 @@ impl Model {
     }
 
     /// Available, held, sold and scrapped units.
-    pub(crate) fn accounts(&self, pool: PoolId) -> [u64; 4] {
+    pub(crate) fn balances(&self, pool: PoolId) -> [u64; 4] {
         let held = self.units(pool, |order| order.status == Status::PaymentPending);
         let sold = self.units(pool, |order| order.status.is_sold());
         [self.available(pool), held, sold, *self.scrapped.get(&pool).unwrap_or(&0)]
@@ -233,7 +233,7 @@ impl Model {
                 let wishes = self.wishes(actor);
                 match wishes.iter_mut().find(|wish| wish.target == target) {
                     Some(wish) => wish.quantity = quantity,
-                    None => wishes.push(WantedLine { target, quantity }),
+                    None => wishes.push(RequestedLine { target, quantity }),
                 }
                 Ok(())
             }
@@ -311,7 +311,7 @@ impl Model {
         }
     }
 
-    fn wishes(&mut self, actor: Actor) -> &mut Vec<WantedLine> {
+    fn wishes(&mut self, actor: Actor) -> &mut Vec<RequestedLine> {
         let Actor::User { id, .. } = actor else { panic!("the node wishes for nothing") };
         self.wishes.entry(id).or_default()
     }

@@ -1,7 +1,7 @@
 //! Payments at level 2: holds that wait for a provider, and refunds and disputes as facts.
 
 use firstcome_domain::command::*;
-use firstcome_domain::order::{Order, PaymentStatus, Refund, Status};
+use firstcome_domain::order::{Order, PaymentStatus, RefundState, Status};
 use firstcome_domain::payment::facts::RefundStatus::{Failed, Pending, Succeeded};
 use firstcome_domain::payment::facts::{
     Charge, ChargeRefund, Dispute, DisputeStatus, RefundStatus, Review, Unpayable,
@@ -261,7 +261,7 @@ fn a_refund_at_the_provider_holds_back_shipping_until_staff_decide() {
     let mut shop = paid();
     let order = hear(&mut shop, &[("re_1", 300, Succeeded)]);
     assert_eq!((order.payment.status, refunds::refunded(&order)), (PaymentStatus::Paid, 300));
-    assert_eq!(order.payment.captures[0].refund, Refund::None);
+    assert_eq!(order.payment.captures[0].refund, RefundState::None);
     let held = Refusal::PaymentUnderReview { review: Review::RefundedAtProvider };
     assert_eq!(shop.refused(STAFF, ship()), held);
     assert_eq!(at(&mut shop, 2 * DAY).status, Status::Paid, "nor does the timer ship it");

@@ -2,7 +2,7 @@
 
 use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, PaymentCall, Work};
-use firstcome_domain::order::{PaymentStatus, Refund, Status};
+use firstcome_domain::order::{PaymentStatus, RefundState, Status};
 use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::settings::Settings;
 use firstcome_domain::value::{Currency, Sealed};
@@ -163,7 +163,7 @@ fn refund_never_exceeds_capture() {
     let refunds: Vec<_> = payment.captures.iter().map(|capture| capture.refund).collect();
     assert_eq!(
         (payment.status, &refunds[..]),
-        (PaymentStatus::Paid, &[Refund::None, Refund::Done][..])
+        (PaymentStatus::Paid, &[RefundState::None, RefundState::Done][..])
     );
     shop.cancel(1);
     shop.done(Actor::Node, went_back("first"));
@@ -290,8 +290,8 @@ fn refunds_end_the_order_and_respect_the_limit() {
         let order = shop.row(id);
         assert_eq!((order.status, order.payment.status), (end, PaymentStatus::RefundPending));
     }
-    let accounts = shop.stock(S);
-    assert_eq!((accounts.available, accounts.sold, accounts.scrapped), (2, 0, 1));
+    let balances = shop.stock(S);
+    assert_eq!((balances.available, balances.sold, balances.scrapped), (2, 0, 1));
 }
 
 /// A provider that refuses a refund for good is asked again: money is never given up.

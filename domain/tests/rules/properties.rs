@@ -186,7 +186,7 @@ fn no_undersell(memory: &Memory, outcome: &Outcome, entry: &Entry) -> Verdict {
         Outcome::Refused(Refusal::SoldOut { pool, .. }) => {
             let lines = ask.lines.iter().filter(|line| line.target == *pool);
             let wanted: u64 = lines.map(|line| u64::from(line.quantity)).sum();
-            let available = memory.pool(*pool).unwrap().accounts.available;
+            let available = memory.pool(*pool).unwrap().balances.available;
             let mut line = memory.all::<WaitlistEntry>().filter(|entry| entry.is_waiting());
             let fits = |entry: &WaitlistEntry| {
                 entry.pool == *pool && u64::from(entry.quantity) <= available
@@ -216,7 +216,7 @@ fn p05_enough_demand_sells_every_unit() {
         run.propose(Command { actor: STAFF, receipt: None, newcomer: None, action: offer });
         run.propose(Command { actor: STAFF, receipt: None, newcomer: None, action: resume(SALE) });
         for pool in [S, P] {
-            let free = run.memory.pool(pool).unwrap().accounts.available;
+            let free = run.memory.pool(pool).unwrap().balances.available;
             let open = pool == P || !run.memory.sale(SALE).unwrap().closed;
             let mut won = 0;
             for buyer in 0..60 {
@@ -228,7 +228,7 @@ fn p05_enough_demand_sells_every_unit() {
             }
             prop_assert_eq!(won, if open { free } else { 0 });
             *sold.borrow_mut() += won;
-            let left = run.memory.pool(pool).unwrap().accounts.available;
+            let left = run.memory.pool(pool).unwrap().balances.available;
             prop_assert_eq!(left, 0, "{:?} is left with units that nobody can have", pool);
         }
         sound(&run.memory)
@@ -252,9 +252,9 @@ fn decide_agrees_with_a_naive_model() {
             let expected = model.decide(&command, run.now);
             prop_assert_eq!(code(&decision), expected, "{:?}", command);
             for pool in POOLS {
-                let accounts = run.memory.pool(pool).unwrap().accounts;
-                let counted = [accounts.available, accounts.held, accounts.sold, accounts.scrapped];
-                prop_assert_eq!(counted, model.accounts(pool), "{:?} after {:?}", pool, command);
+                let balances = run.memory.pool(pool).unwrap().balances;
+                let counted = [balances.available, balances.held, balances.sold, balances.scrapped];
+                prop_assert_eq!(counted, model.balances(pool), "{:?} after {:?}", pool, command);
             }
             let statuses: BTreeMap<_, _> =
                 run.memory.orders().map(|order| (order.id, order.status)).collect();

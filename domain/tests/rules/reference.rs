@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use firstcome_domain::address::Address;
 use firstcome_domain::command::*;
-use firstcome_domain::event::Fact;
+use firstcome_domain::event::Event;
 use firstcome_domain::journal::Journal;
 use firstcome_domain::kernel::row::Row as _;
-use firstcome_domain::order::{Order, PaymentStatus, Refund, Status};
+use firstcome_domain::order::{Order, PaymentStatus, RefundState, Status};
 use firstcome_domain::outcome::{Done, Kind};
 use firstcome_domain::sale::Phase;
 use firstcome_domain::settings::Settings;
@@ -296,12 +296,12 @@ fn ref21_event_never_precedes_its_order() {
     let decision = shop.ask(customer(1), order_of(1, &[(S, 1)]));
     let place = |table| decision.changes.iter().position(|change| change.table == table).unwrap();
     let (order, facts) = (place(Order::TABLE), place(Journal::TABLE));
-    assert!(!entry(&decision.changes).unwrap().facts.is_empty());
+    assert!(!entry(&decision.changes).unwrap().events.is_empty());
     assert!(order < facts, "one transaction, and the row first even inside it");
     assert_eq!(shop.code(customer(2), order_of(2, &[(S, 1)])), "sold_out");
     for entry in shop.memory.journal() {
-        for fact in &entry.facts {
-            if let Fact::OrderCreated { order, .. } = fact {
+        for fact in &entry.events {
+            if let Event::OrderCreated { order, .. } = fact {
                 assert_eq!(shop.memory.order(*order).unwrap().ticket, entry.stamp);
             }
         }
@@ -488,10 +488,10 @@ fn ref33_cancel_and_return_refund() {
     for id in 1..=3 {
         let payment = shop.row(id).payment;
         assert_eq!(payment.status, PaymentStatus::RefundPending);
-        assert_eq!(payment.captures[0].refund, Refund::Pending);
+        assert_eq!(payment.captures[0].refund, RefundState::Pending);
     }
-    let accounts = shop.stock(S);
-    assert_eq!((accounts.available, accounts.sold, accounts.scrapped), (2, 0, 1));
+    let balances = shop.stock(S);
+    assert_eq!((balances.available, balances.sold, balances.scrapped), (2, 0, 1));
 }
 
 #[test]
@@ -503,13 +503,13 @@ fn ref34_one_payment_exact_amount() {
     for (id, amount) in [(1, PRICE - 1), (2, PRICE + 1)] {
         let order = shop.captured(id, "cap", amount);
         assert_eq!(order.status, Status::PaymentFailed);
-        assert_eq!(order.payment.captures[0].refund, Refund::Pending);
+        assert_eq!(order.payment.captures[0].refund, RefundState::Pending);
     }
     shop.captured(3, "first", PRICE);
     let order = shop.captured(3, "second", PRICE);
     assert_eq!((order.status, order.payment.status), (Status::Paid, PaymentStatus::Paid));
     let refunds: Vec<_> = order.payment.captures.iter().map(|capture| capture.refund).collect();
-    assert_eq!(refunds, [Refund::None, Refund::Pending], "only the second one goes back");
+    assert_eq!(refunds, [RefundState::None, RefundState::Pending], "only the second one goes back");
 }
 
 #[test]
@@ -593,7 +593,7 @@ fn ref38_reads_show_window_and_phase() {
     let Done::Sale(sale, pool, discontinued) = shop.done(STAFF, Action::SaleCreate(ask)) else {
         panic!("a sale");
     };
-    let at = |now| sale.phase(discontinued, pool.accounts.available, Millis::new(now));
+    let at = |now| sale.phase(discontinued, pool.balances.available, Millis::new(now));
     assert_eq!(
         [at(9), at(10), at(19), at(20)],
         [Phase::Scheduled, Phase::Open, Phase::Open, Phase::Closed]

@@ -4,7 +4,7 @@ use firstcome_domain::command::*;
 use firstcome_domain::invariant::check;
 use firstcome_domain::journal::{Journal, LedgerRow, retention};
 use firstcome_domain::kernel::row::Row as _;
-use firstcome_domain::receipt::{ReceiptKey, Scope};
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::settings::Settings;
 use firstcome_domain::sweep::HOUSEKEEPING_ROWS_MAX;
 use firstcome_domain::testing::memory::Memory;
@@ -24,7 +24,7 @@ fn with_many_orders() -> Shop {
     for number in 1..=ORDERS {
         let mut scope = [0; 32];
         scope[..16].copy_from_slice(&number.to_be_bytes());
-        let receipt = Some(ReceiptKey { scope: Scope(scope), fingerprint: [0; 32] });
+        let receipt = Some(ReceiptKey { scope: ReceiptScope(scope), fingerprint: [0; 32] });
         let action = order_of(number, &[(P, 1)]);
         let command = Command { actor: customer(number), receipt, newcomer: None, action };
         assert_eq!(code(&shop.memory.step(&command, Millis::new(0))), "done");
@@ -39,7 +39,7 @@ fn receipts(memory: &Memory) -> usize {
 }
 
 fn with_facts(memory: &Memory) -> usize {
-    memory.journal().filter(|entry| !entry.facts.is_empty()).count()
+    memory.journal().filter(|entry| !entry.events.is_empty()).count()
 }
 
 fn is_due(shop: &Shop) -> bool {
@@ -126,7 +126,7 @@ fn an_entry_that_is_left_empty_is_deleted() {
     shop.now = DAY;
     tick_until_done(&mut shop);
     let entry = find(&shop.memory, paused).unwrap();
-    assert!(entry.receipt.is_none() && entry.facts.len() == 1);
+    assert!(entry.receipt.is_none() && entry.events.len() == 1);
     assert_eq!(find(&shop.memory, refused), None);
     shop.now = WEEK;
     tick_until_done(&mut shop);
@@ -140,7 +140,7 @@ fn facts_may_leave_before_the_receipt() {
     shop.now = HOUR;
     tick_until_done(&mut shop);
     let entry = find(&shop.memory, paused).unwrap();
-    assert!(entry.receipt.is_some() && entry.facts.is_empty());
+    assert!(entry.receipt.is_some() && entry.events.is_empty());
     assert!(find(&shop.memory, refused).unwrap().receipt.is_some());
     let again = shop.ask_with_key(STAFF, key(1, 1), pause(SALE));
     assert!(again.replayed);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use firstcome_domain::command::*;
 use firstcome_domain::email_code::CodePurpose;
-use firstcome_domain::event::Fact;
+use firstcome_domain::event::Event;
 use firstcome_domain::invariant;
 use firstcome_domain::journal::Journal;
 use firstcome_domain::kernel::row::{Index, Row};
@@ -13,11 +13,11 @@ use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::order::Order;
 use firstcome_domain::outcome::Done;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::receipt::{ReceiptKey, Scope};
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::reconciliation::Report;
 use firstcome_domain::registry::Declared;
 use firstcome_domain::sale::Sale;
-use firstcome_domain::stock::{Accounts, PoolId};
+use firstcome_domain::stock::{Balances, PoolId};
 use firstcome_domain::testing::fixture;
 use firstcome_domain::testing::memory::{Lookups as _, Memory, Step};
 use firstcome_domain::throttle::Device;
@@ -57,12 +57,13 @@ pub(crate) fn won(amount: i64) -> Money {
 }
 
 pub(crate) fn key(name: u8, body: u8) -> ReceiptKey {
-    ReceiptKey { scope: Scope([name; 32]), fingerprint: [body; 32] }
+    ReceiptKey { scope: ReceiptScope([name; 32]), fingerprint: [body; 32] }
 }
 
 pub(crate) fn order_of(id: u128, lines: &[(PoolId, u32)]) -> Action {
-    let lines =
-        lines.iter().map(|(target, quantity)| WantedLine { target: *target, quantity: *quantity });
+    let lines = lines
+        .iter()
+        .map(|(target, quantity)| RequestedLine { target: *target, quantity: *quantity });
     Action::OrderCreate(OrderCreate {
         id: oid(id),
         lines: lines.collect(),
@@ -330,14 +331,14 @@ impl Shop {
         (*self.memory.order(oid(id)).unwrap()).clone()
     }
 
-    pub(crate) fn stock(&self, pool: PoolId) -> Accounts {
-        self.memory.pool(pool).unwrap().accounts
+    pub(crate) fn stock(&self, pool: PoolId) -> Balances {
+        self.memory.pool(pool).unwrap().balances
     }
 
     /// Available, held and sold units of a pool.
     pub(crate) fn units(&self, pool: PoolId) -> [u64; 3] {
-        let accounts = self.stock(pool);
-        [accounts.available, accounts.held, accounts.sold]
+        let balances = self.stock(pool);
+        [balances.available, balances.held, balances.sold]
     }
 
     pub(crate) fn sale(&self) -> Sale {
@@ -432,7 +433,7 @@ fn outcome_code(outcome: &Outcome) -> &'static str {
 
 /// The names of what happened.
 pub(crate) fn facts(step: &Step) -> Vec<&'static str> {
-    step.facts().iter().map(Fact::name).collect()
+    step.events().iter().map(Event::name).collect()
 }
 
 /// How many of the changes write a row of this kind.

@@ -730,9 +730,9 @@ fn admins_end_the_sessions_of_others() {
     assert_eq!((entry.action.as_str(), &entry.target), ("SessionClose", &uid(1).to_string()));
 }
 
-fn newcomer(number: u8, key: u8, external: Option<u8>) -> Newcomer {
+fn newcomer(number: u8, key: u8, external: Option<u8>) -> NewCustomer {
     let external = external.map(|byte| Sealed(vec![byte; 40]));
-    Newcomer { id: uid(number), data_key: data_key(key), external }
+    NewCustomer { id: uid(number), data_key: data_key(key), external }
 }
 
 #[test]

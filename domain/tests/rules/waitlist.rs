@@ -2,7 +2,7 @@
 
 use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
-use firstcome_domain::event::Fact;
+use firstcome_domain::event::Event;
 use firstcome_domain::order::{Source, Status};
 use firstcome_domain::outcome::Done;
 use firstcome_domain::settings::Settings;
@@ -378,8 +378,8 @@ fn events_name_the_place_and_its_order() {
     let joined = shop.ask(customer(9), join(9, S, 1));
     assert_eq!(facts(&joined), ["waitlist.joined", "stock.changed"]);
     let canceled = shop.cancel(1);
-    let promoted = canceled.facts().into_iter().find_map(|fact| match fact {
-        Fact::Waitlist { entry, order, .. } => Some((entry, order)),
+    let promoted = canceled.events().into_iter().find_map(|fact| match fact {
+        Event::Waitlist { entry, order, .. } => Some((entry, order)),
         _ => None,
     });
     let order: OrderId = order_from(&shop, 9).id;

@@ -107,7 +107,7 @@ fn events_are_sent_again_from_where_staff_say_whatever_the_leader_does_meanwhile
     refused(&mut shop, ahead, "out_of_range");
     shop.now = 8 * DAY;
     shop.tick();
-    let gone = shop.memory.retention().facts;
+    let gone = shop.memory.retention().events;
     assert!(gone > after.revision, "{gone}");
     refused(&mut shop, WebhookReplay { id: HOOK, after }, "expired");
     let within = EventPosition { revision: gone, offset: 0 };

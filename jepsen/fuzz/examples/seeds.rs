@@ -11,22 +11,22 @@ use firstcome_domain::command::{
     Action, Actor, AddressAdd, AddressExport, AddressRemove, AddressUpdate, Adjustment,
     AdminBootstrap, Allotment, ApiKeyCreate, ApiKeyRevoke, ArchiveCommit, Attempt, ClockAdvance,
     ClusterChange, ClusterKeyAdd, ClusterKeysStep, ClusterRequest, Command, EffectReport,
-    EffectsHold, EffectsRelease, EmailCodeConfirm, EmailCodeRequest, Extended, FeatureLevelRaise,
-    KeyringCreate, LoginFail, MailResend, MasterCheck, MasterVersionActivate, MasterVersionAdd,
-    MasterVersionRetire, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend,
-    OrderRefund, OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset,
-    PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview, PaymentSelect,
-    Permission, ProductSetStatus, ProductUpdate, ProviderReport, ReconciliationReport,
-    ReconciliationRequest, RefundRetry, RekeyedUser, Resolution, RestoreSource, ReturnReceive,
-    Role, RoundEnd, SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen,
-    SessionRotate, SettingsUpdate, Settlement, ShipTo, Tick, UserErase, UserManage, UserReveal,
-    UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave, WantedLine, WebhookCreate,
-    WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate,
-    WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
+    EffectsHold, EffectsRelease, EmailCodeConfirm, EmailCodeRequest, ExtensionTarget,
+    FeatureLevelRaise, KeyringCreate, LoginFail, MailResend, MasterCheck, MasterVersionActivate,
+    MasterVersionAdd, MasterVersionRetire, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver,
+    OrderExtend, OrderRefund, OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange,
+    PasswordReset, PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview,
+    PaymentSelect, Permission, ProductSetStatus, ProductUpdate, ProviderReport,
+    ReconciliationReport, ReconciliationRequest, RefundRetry, RekeyedUser, RequestedLine,
+    Resolution, RestoreSource, ReturnReceive, Role, RoundEnd, SaleCreate, SaleUpdate, Scopes,
+    SessionClose, SessionIssue, SessionOpen, SessionRotate, SettingsUpdate, Settlement, ShipTo,
+    Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate, UsersRekey, WaitlistJoin,
+    WaitlistLeave, WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate,
+    WebhookTest, WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;
-use firstcome_domain::extension::MoreTime;
+use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::journal::Journal;
 use firstcome_domain::kernel::row::{Index as _, Row as _};
 use firstcome_domain::kernel::version::Level;
@@ -299,7 +299,8 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
     let retry = RefundRetry { order: id(1), reason: Sealed(vec![5; 60]) };
     let review = PaymentReview { order: id(1), reason: Sealed(vec![5; 60]) };
     let ship = OrderShip { id: id(1), tracking_no: Some("T-1".into()) };
-    let more = OrderExtend { target: Extended::Order(id(2)), more: MoreTime::Add(600_000) };
+    let more =
+        OrderExtend { target: ExtensionTarget::Order(id(2)), more: ExtensionLength::Add(600_000) };
     let outage = OutageEnd { since: Millis::new(500) };
     let wish = WishlistSet { target: shop::POOLS[1], quantity: 2 };
     let unwish = WishlistRemove { target: shop::POOLS[0] };
@@ -481,7 +482,7 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
     let reconcile = ReconciliationRequest { day, provider };
     let report_of = Report { begun_at: Millis::new(1), compared: 1, findings: Vec::new(), more: 0 };
     let reconciled = ReconciliationReport { day, provider, report: report_of };
-    let lines = vec![WantedLine { target: shop::POOLS[0], quantity: 1 }];
+    let lines = vec![RequestedLine { target: shop::POOLS[0], quantity: 1 }];
     let order = OrderCreate { id: OrderId::new(9), lines, address: None, expected_total: None };
     let order_for = OrderCreateFor { customer: user, order };
     let rotate = SessionRotate { id: session, generation: 0 };
@@ -618,7 +619,10 @@ fn snapshots() -> std::io::Result<()> {
         quantity: 1,
         address: None,
     };
-    let more = OrderExtend { target: Extended::Sale(SaleId::new(1)), more: MoreTime::Add(60_000) };
+    let more = OrderExtend {
+        target: ExtensionTarget::Sale(SaleId::new(1)),
+        more: ExtensionLength::Add(60_000),
+    };
     let more = Action::OrderExtend(more);
     let settings = SettingsUpdate { if_version: 0, settings: Settings::default() };
     let wish = WishlistSet { target: shop::POOLS[0], quantity: 1 };

@@ -106,7 +106,7 @@ impl World {
         for row in self.memory.pools() {
             let held = units(row.id, |status| status == Status::PaymentPending);
             let sold = units(row.id, Status::is_sold);
-            assert_eq!((row.accounts.held, row.accounts.sold), (held, sold), "{:?}", row.id);
+            assert_eq!((row.balances.held, row.balances.sold), (held, sold), "{:?}", row.id);
         }
     }
 
@@ -121,7 +121,7 @@ impl World {
                     .filter(|line| line.target == *pool)
                     .map(|line| u64::from(line.quantity))
                     .sum();
-                let left = self.memory.pool(*pool).expect("a pool that is sold out").accounts;
+                let left = self.memory.pool(*pool).expect("a pool that is sold out").balances;
                 assert!(left.available < wanted || command.receipt.is_some(), "{left:?}");
             }
             Outcome::Done(_) | Outcome::Refused(_) => {}

@@ -4,10 +4,10 @@ use std::sync::OnceLock;
 
 use firstcome_domain::command::{
     Action, Actor, Adjustment, Allotment, Command, OrderCancel, OrderCreate, PaymentSettle,
-    ProductCreate, Role, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, Settlement,
-    StockAdjust, WantedLine,
+    ProductCreate, RequestedLine, Role, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume,
+    Settlement, StockAdjust,
 };
-use firstcome_domain::receipt::{ReceiptKey, Scope};
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::sale::Disclosure;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::memory::Memory;
@@ -36,7 +36,7 @@ pub const fn by(actor: Actor, action: Action) -> Command {
 
 /// A receipt key by number, with a fingerprint by number.
 pub const fn key(name: u8, body: u8) -> ReceiptKey {
-    ReceiptKey { scope: Scope([name; 32]), fingerprint: [body; 32] }
+    ReceiptKey { scope: ReceiptScope([name; 32]), fingerprint: [body; 32] }
 }
 
 /// Creates the product.
@@ -82,7 +82,7 @@ pub fn order(id: u32, lines: &[(PoolId, u32)]) -> Action {
         id: OrderId::new(id.into()),
         lines: lines
             .iter()
-            .map(|(target, quantity)| WantedLine { target: *target, quantity: *quantity })
+            .map(|(target, quantity)| RequestedLine { target: *target, quantity: *quantity })
             .collect(),
         address: None,
         expected_total: None,

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use firstcome_raft::{Change, ClusterStatus, Failure, FailureReason, MemberRole, Node};
+use firstcome_raft::{ClusterStatus, Failure, FailureReason, MemberRole, MembershipChange, Node};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -179,8 +179,9 @@ impl Operator {
             if self.is_gone(at) {
                 return true;
             }
-            let removed: Option<Result<(), Failure>> =
-                self.ask(at, |node| async move { node.change(Change::Remove(id)).await }).await;
+            let removed: Option<Result<(), Failure>> = self
+                .ask(at, |node| async move { node.change(MembershipChange::Remove(id)).await })
+                .await;
             match removed {
                 Some(Ok(())) => return true,
                 // An earlier try was done, and its answer lost.
@@ -240,7 +241,7 @@ impl Operator {
                     return;
                 }
                 let _: Option<Result<(), Failure>> = self
-                    .ask(at, |node| async move { node.change(Change::Promote(id)).await })
+                    .ask(at, |node| async move { node.change(MembershipChange::Promote(id)).await })
                     .await;
                 continue;
             }

@@ -1,4 +1,4 @@
-//! The health of this node, for its [`crate::Report`].
+//! The health of this node, for its [`crate::NodeReport`].
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

@@ -6,7 +6,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
 
-use firstcome_domain::receipt::Scope;
+use firstcome_domain::receipt::ReceiptScope;
 use parking_lot::Mutex;
 
 /// Ended copies that one new copy lets go of: more than one, so that the queues get shorter, and
@@ -22,16 +22,16 @@ pub(crate) struct InFlightKeys {
 #[derive(Default)]
 struct Scopes {
     /// Copies under way, or not long gone.
-    copies: HashMap<Scope, usize>,
+    copies: HashMap<ReceiptScope, usize>,
     /// Copies that have ended, and until when they count nevertheless.
-    decided: VecDeque<(Instant, Scope)>,
-    abandoned: VecDeque<(Instant, Scope)>,
+    decided: VecDeque<(Instant, ReceiptScope)>,
+    abandoned: VecDeque<(Instant, ReceiptScope)>,
 }
 
 /// A copy of a keyed command on its way; it ends when dropped, also if its caller has gone.
 pub(crate) struct InFlightGuard<'f> {
     in_flight: &'f InFlightKeys,
-    scope: Scope,
+    scope: ReceiptScope,
     is_repeat: bool,
     completion: Completion,
 }
@@ -46,7 +46,7 @@ enum Completion {
 
 impl InFlightKeys {
     /// Registers a copy.
-    pub(crate) fn enter(&self, scope: Scope) -> InFlightGuard<'_> {
+    pub(crate) fn enter(&self, scope: ReceiptScope) -> InFlightGuard<'_> {
         let mut scopes = self.scopes.lock();
         scopes.evict(Instant::now());
         let copies = scopes.copies.entry(scope).or_default();
@@ -62,7 +62,7 @@ impl Scopes {
         for _ in 0..EVICT_MAX {
             // All copies in one queue count for the same time.
             let queues = [&mut self.decided, &mut self.abandoned];
-            let over = |queue: &&mut VecDeque<(Instant, Scope)>| {
+            let over = |queue: &&mut VecDeque<(Instant, ReceiptScope)>| {
                 queue.front().is_some_and(|(until, _)| *until <= now)
             };
             let Some((_, scope)) = queues.into_iter().find(over).and_then(VecDeque::pop_front)
@@ -73,7 +73,7 @@ impl Scopes {
         }
     }
 
-    fn leave(&mut self, scope: Scope) {
+    fn leave(&mut self, scope: ReceiptScope) {
         if let Some(copies) = self.copies.get_mut(&scope) {
             *copies -= 1;
             if *copies == 0 {
@@ -121,7 +121,8 @@ mod tests {
 
     #[test]
     fn a_copy_counts_while_it_is_under_way_and_as_long_as_asked_after_that() {
-        let (in_flight, scope, other) = (InFlightKeys::default(), Scope([1; 32]), Scope([2; 32]));
+        let (in_flight, scope, other) =
+            (InFlightKeys::default(), ReceiptScope([1; 32]), ReceiptScope([2; 32]));
         let mut first = in_flight.enter(scope);
         assert!(!first.is_repeat());
         assert!(in_flight.enter(scope).is_repeat());

@@ -15,7 +15,7 @@ use crate::network::tls::PeerKeys;
 
 /// How a node with an empty directory joins a running cluster.
 #[derive(Clone, Debug)]
-pub struct Join {
+pub struct JoinOptions {
     /// Peer addresses of members, `host:port`; one that answers is enough.
     pub peers: Vec<String>,
     /// Whether it stays a learner. Otherwise it becomes a voter once it is in sync.
@@ -95,7 +95,7 @@ pub struct Options {
     /// The feature level at which a new cluster begins, if all its nodes know it.
     pub first_level: Level,
     /// Join a running cluster instead of waiting to be added.
-    pub join: Option<Join>,
+    pub join: Option<JoinOptions>,
     /// How long a node that joins must be in sync before it becomes a voter.
     pub promote_after: Duration,
     /// How long a learner may be silent before the leader removes it.

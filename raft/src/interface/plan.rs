@@ -12,7 +12,7 @@ pub(crate) const SYNC_ENTRIES_MAX: u64 = 1000;
 
 /// A change of the member with this id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Change {
+pub enum MembershipChange {
     /// A learner in sync becomes a voter.
     Promote(u64),
     /// A voter becomes a learner.
@@ -32,7 +32,7 @@ pub enum Change {
     Undrain(u64),
 }
 
-impl Change {
+impl MembershipChange {
     /// The member that is changed or replaced.
     pub const fn member(self) -> u64 {
         let (Self::Promote(id)
@@ -80,13 +80,13 @@ impl ClusterStatus {
     }
 
     /// The voters after a change, or why it is refused.
-    pub fn plan(&self, change: Change) -> Result<Quorum, String> {
+    pub fn plan(&self, change: MembershipChange) -> Result<Quorum, String> {
         let member = self.member(change.member())?;
         match change {
-            Change::Promote(_) if member.role == MemberRole::Learner => {
+            MembershipChange::Promote(_) if member.role == MemberRole::Learner => {
                 self.require_in_sync(member)?;
             }
-            Change::Replace { new, .. } => {
+            MembershipChange::Replace { new, .. } => {
                 let new = self.member(new)?;
                 if new.id == member.id {
                     return Err(format!("{} cannot replace itself", new.name));
@@ -96,24 +96,28 @@ impl ClusterStatus {
                 }
                 self.require_in_sync(new)?;
             }
-            Change::Drain(_) | Change::Undrain(_) if !member.is_reachable() => {
+            MembershipChange::Drain(_) | MembershipChange::Undrain(_) if !member.is_reachable() => {
                 return Err(format!("{} does not answer", member.name));
             }
             _ => {}
         }
         let (before, after) = (self.quorum(), self.count(Some(change)));
         let is_harmless = match change {
-            Change::Undrain(_) => true,
+            MembershipChange::Undrain(_) => true,
             // Even if it is drained already: success says that it may be stopped.
-            Change::Drain(_) => member.role == MemberRole::Learner,
+            MembershipChange::Drain(_) => member.role == MemberRole::Learner,
             _ => after == before,
         };
         if after.can_lose().is_none() && !is_harmless {
             return Err(format!("this would leave no majority: {after}"));
         }
         // One that does not answer has no files to hand over.
-        let leaves =
-            matches!(change, Change::Demote(_) | Change::Remove(_) | Change::Replace { .. });
+        let leaves = matches!(
+            change,
+            MembershipChange::Demote(_)
+                | MembershipChange::Remove(_)
+                | MembershipChange::Replace { .. }
+        );
         if leaves && member.is_reachable() {
             self.require_order_archive(change, after.majority())?;
         }
@@ -121,7 +125,7 @@ impl ClusterStatus {
     }
 
     /// Refuses to let a member go until enough of the remaining voters have the order archive.
-    fn require_order_archive(&self, change: Change, needed: usize) -> Result<(), String> {
+    fn require_order_archive(&self, change: MembershipChange, needed: usize) -> Result<(), String> {
         let copies =
             |member: &Member| member.report.as_ref().map(|it| it.order_archive).unwrap_or_default();
         let files = self.members.iter().map(|member| copies(member).listed).max().unwrap_or(0);
@@ -156,8 +160,8 @@ impl ClusterStatus {
     }
 
     /// The voters after a change.
-    fn voters(&self, change: Option<Change>) -> impl Iterator<Item = &Member> + Clone {
-        use Change::{Demote, Promote, Remove, Replace};
+    fn voters(&self, change: Option<MembershipChange>) -> impl Iterator<Item = &Member> + Clone {
+        use MembershipChange::{Demote, Promote, Remove, Replace};
         self.members.iter().filter(move |member| match change {
             Some(Promote(id) | Replace { new: id, .. }) if id == member.id => true,
             Some(Demote(id) | Remove(id) | Replace { old: id, .. }) if id == member.id => false,
@@ -165,8 +169,8 @@ impl ClusterStatus {
         })
     }
 
-    fn count(&self, change: Option<Change>) -> Quorum {
-        use Change::{Drain, Undrain};
+    fn count(&self, change: Option<MembershipChange>) -> Quorum {
+        use MembershipChange::{Drain, Undrain};
         let voters = self.voters(change);
         let available = voters.clone().filter(|member| match change {
             Some(Drain(id)) if id == member.id => false,
@@ -179,19 +183,19 @@ impl ClusterStatus {
 
 #[cfg(test)]
 mod tests {
-    use super::Change::{Demote, Drain, Promote, Remove, Replace, Undrain};
+    use super::MembershipChange::{Demote, Drain, Promote, Remove, Replace, Undrain};
     use super::*;
-    use crate::interface::status::{OrderArchiveStatus, Report};
+    use crate::interface::status::{NodeReport, OrderArchiveStatus};
 
     /// Members from id 1 on, which leads: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
     /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive, `E` such a voter.
     #[track_caller]
-    fn check(members: &str, change: Change, expected: &str) {
+    fn check(members: &str, change: MembershipChange, expected: &str) {
         let members = (1..).zip(members.chars()).map(|(id, kind)| Member {
             id,
             name: format!("n{id}"),
             role: if "Lbe".contains(kind) { MemberRole::Learner } else { MemberRole::Voter },
-            report: (kind != 'x').then(|| Report {
+            report: (kind != 'x').then(|| NodeReport {
                 last: if kind == 'b' { 0 } else { 1001 },
                 order_archive: OrderArchiveStatus {
                     listed: 7,
@@ -199,7 +203,7 @@ mod tests {
                     missing: 0,
                 },
                 is_drained: kind == 'D',
-                ..Report::default()
+                ..NodeReport::default()
             }),
             lag: (kind == 's').then_some(10_001),
             ..Member::default()

@@ -34,7 +34,7 @@ pub struct Member {
     /// How long ago the leader heard from it, if it ever has.
     pub last_contact: Option<Duration>,
     /// What it says about itself; `None` if it did not answer or was not asked.
-    pub report: Option<Report>,
+    pub report: Option<NodeReport>,
     /// Why this node and the member last refused each other, if they have not talked since.
     pub refusal: Option<String>,
 }
@@ -57,7 +57,7 @@ impl Member {
 /// What a member says about itself. Part of the peer protocol.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about one node")]
-pub struct Report {
+pub struct NodeReport {
     /// The release that it runs.
     pub release: String,
     /// The highest feature level that this release knows.
@@ -68,7 +68,7 @@ pub struct Report {
     pub last: u64,
     /// If it leads: how long ago it heard from each member.
     pub heard: BTreeMap<u64, Duration>,
-    /// See [`crate::Change::Drain`].
+    /// See [`crate::MembershipChange::Drain`].
     pub is_drained: bool,
     /// Whether its clock is within `clock.max` of the voters' median.
     pub is_clock_fit: bool,
@@ -97,10 +97,10 @@ pub struct Report {
     /// The certificates that it uses.
     pub tls: TlsReport,
     /// Why it cannot archive its log.
-    pub archive_trouble: Option<String>,
+    pub archive_error: Option<String>,
     /// Its files of the order archive.
     pub order_archive: OrderArchiveStatus,
-    /// See [`crate::Node::note`].
+    /// See [`crate::Node::update_status`].
     pub notes: ApplicationStatus,
 }
 

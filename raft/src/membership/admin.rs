@@ -17,7 +17,7 @@ use crate::core::Core;
 use crate::core::options::{Options, Peer};
 use crate::format::type_config::TypeConfig;
 use crate::format::types::{Address, LeaderId, LogId, StoredMembership, Vote};
-use crate::interface::plan::{Change, SYNC_ENTRIES_MAX};
+use crate::interface::plan::{MembershipChange, SYNC_ENTRIES_MAX};
 use crate::interface::result::{Executed, Failure, FailureReason, not_executed};
 use crate::membership::bootstrap;
 use crate::monitor::report::{self, STATUS_MAX};
@@ -367,17 +367,17 @@ fn matched(core: &Core, id: u64) -> Option<u64> {
 }
 
 /// Changes the part of a member, if the cluster can afford it as it is now.
-async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), PeerError> {
+async fn apply(core: &Arc<Core>, wanted: MembershipChange) -> Result<(), PeerError> {
     let _turn = core.membership_lock.try_lock().map_err(|_| rejected(BUSY))?;
     let seen = require_uniform_config(core.membership())?;
     let status = report::status(core, false).await.map_err(|_| PeerError::NoQuorum)?;
     status.plan(wanted).map_err(PeerError::Rejected)?;
     let (gone, new) = match wanted {
-        Change::Drain(id) => return drain(core, id, true).await,
-        Change::Undrain(id) => return drain(core, id, false).await,
-        Change::Promote(id) => (None, Some(id)),
-        Change::Demote(id) | Change::Remove(id) => (Some(id), None),
-        Change::Replace { old, new } => (Some(old), Some(new)),
+        MembershipChange::Drain(id) => return drain(core, id, true).await,
+        MembershipChange::Undrain(id) => return drain(core, id, false).await,
+        MembershipChange::Promote(id) => (None, Some(id)),
+        MembershipChange::Demote(id) | MembershipChange::Remove(id) => (Some(id), None),
+        MembershipChange::Replace { old, new } => (Some(old), Some(new)),
     };
     if gone == Some(core.id()) {
         if let Some(new) = new.filter(|_| seen.voter_ids().count() == 1) {
@@ -392,7 +392,7 @@ async fn apply(core: &Arc<Core>, wanted: Change) -> Result<(), PeerError> {
         }
         return Err(PeerError::NotLeader);
     }
-    let retain = matches!(wanted, Change::Promote(_) | Change::Demote(_));
+    let retain = matches!(wanted, MembershipChange::Promote(_) | MembershipChange::Demote(_));
     let voters: BTreeSet<u64> =
         seen.voter_ids().filter(|id| Some(*id) != gone).chain(new).collect();
     let step = match gone {

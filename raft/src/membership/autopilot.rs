@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use firstcome_domain::command::AutomaticChange;
 
 use crate::core::Core;
-use crate::interface::plan::Change;
+use crate::interface::plan::MembershipChange;
 use crate::interface::status::{Member, MemberRole};
 use crate::membership::admin;
 use crate::monitor::report;
@@ -27,7 +27,7 @@ const SYNC_MEMORY: Duration = Duration::from_mins(1);
 
 /// Makes this node a voter once it has been in sync for `promote_after` without a break.
 pub(crate) async fn become_voter(core: Arc<Core>) {
-    let promotion = Change::Promote(core.id());
+    let promotion = MembershipChange::Promote(core.id());
     let mut in_sync_since = None;
     while !core.membership().voter_ids().any(|id| id == core.id()) {
         tokio::time::sleep(PERIOD).await;
@@ -80,7 +80,10 @@ async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64,
         {
             // A refused removal waits its time again, or it would fill the audit log.
             silent_since.remove(&id);
-            if admin::execute(core, AdminRequest::Change(Change::Remove(id))).await.is_ok() {
+            if admin::execute(core, AdminRequest::Change(MembershipChange::Remove(id)))
+                .await
+                .is_ok()
+            {
                 tracing::warn!(id, "removed a learner that has not answered for too long");
             }
         }
@@ -108,7 +111,7 @@ pub(crate) async fn watch_disk(core: Arc<Core>) {
         if mean <= core.options.disk_slow || !core.leadership.is_leader() {
             continue;
         }
-        let status = report::survey(&core, false).await;
+        let status = report::poll_members(&core, false).await;
         let is_faster = |member: &&Member| {
             let time = member.report.as_ref().map(|report| report.sync_time).unwrap_or_default();
             !time.is_zero() && time * 2 < mean && status.require_in_sync(member).is_ok()

@@ -11,7 +11,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use crate::core::Core;
 use crate::core::files;
 use crate::interface::result::{Failure, FailureReason, not_executed};
-use crate::interface::status::{ClusterStatus, Member, MemberRole, Report};
+use crate::interface::status::{ClusterStatus, Member, MemberRole, NodeReport};
 use crate::network::protocol::{Request, Response};
 
 /// Timeout of one status request to a member.
@@ -21,7 +21,7 @@ pub(crate) const STATUS_MAX: Duration = Duration::from_millis(500);
 const RELOAD_MAX: Duration = Duration::from_secs(3);
 
 /// How this node is. Does not wait for its disk.
-pub(crate) fn local(core: &Core) -> Report {
+pub(crate) fn local(core: &Core) -> NodeReport {
     let (term, last, heard) = {
         let metrics = core.leadership.metrics().borrow_watched();
         let heard = metrics.heartbeat.iter().flatten();
@@ -31,7 +31,7 @@ pub(crate) fn local(core: &Core) -> Report {
     let seen = core.membership();
     let stuck = seen.nodes().filter(|(id, _)| core.transfers.is_stuck(term, **id));
     let sync_time = core.health.sync_time();
-    Report {
+    NodeReport {
         release: RELEASE.to_owned(),
         level_max: Level::KNOWN.0,
         applied: core.applied.get(),
@@ -51,14 +51,14 @@ pub(crate) fn local(core: &Core) -> Report {
         is_disputed: core.health.is_disputed(),
         stuck_snapshots: stuck.map(|(_, node)| node.name.clone()).collect(),
         tls: core.options.certificates.as_ref().map(|store| store.report()).unwrap_or_default(),
-        archive_trouble: core.log_archive.problem(),
+        archive_error: core.log_archive.problem(),
         order_archive: crate::recovery::order_archive::copies(core),
         notes: core.health.notes.lock().clone(),
     }
 }
 
 /// How a member is; `None` if it does not answer in time.
-pub(crate) async fn of_member(core: &Core, id: u64) -> Option<Report> {
+pub(crate) async fn of_member(core: &Core, id: u64) -> Option<NodeReport> {
     if id == core.id() {
         return Some(local(core));
     }
@@ -69,7 +69,7 @@ pub(crate) async fn of_member(core: &Core, id: u64) -> Option<Report> {
 }
 
 /// How this node is once it has read its certificates again.
-pub(crate) async fn reloaded(core: &Core) -> Report {
+pub(crate) async fn reloaded(core: &Core) -> NodeReport {
     if let Some(store) = core.options.certificates.clone() {
         drop(files::spawn_blocking(move || store.reload()).await);
     }
@@ -80,7 +80,7 @@ pub(crate) async fn reloaded(core: &Core) -> Report {
 pub(crate) async fn reload_all(core: &Core) -> ClusterStatus {
     // This node first: it may need its new files to reach the others.
     reloaded(core).await;
-    let mut status = survey(core, true).await;
+    let mut status = poll_members(core, true).await;
     let others = status.members.iter_mut().filter(|member| member.id != core.id());
     join_all(others.map(|member| async move {
         let answer = core.call(member.id, Request::ReloadCertificates, RELOAD_MAX).await;
@@ -97,11 +97,11 @@ pub(crate) async fn status(core: &Core, is_local: bool) -> Result<ClusterStatus,
     if core.leadership.leader().is_none() && !is_local {
         return Err(not_executed(FailureReason::NoQuorum));
     }
-    Ok(survey(core, is_local).await)
+    Ok(poll_members(core, is_local).await)
 }
 
 /// The same, with or without a leader.
-pub(crate) async fn survey(core: &Core, is_local: bool) -> ClusterStatus {
+pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
     let seen = core.membership();
     let (leader_id, revision) = (core.leadership.leader(), core.applied.get());
     let term = core.leadership.metrics().borrow_watched().current_term;

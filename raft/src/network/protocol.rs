@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::format::stored::{Address, LogId, Meta, Vote, log_id, raft_log_id};
 use crate::format::type_config;
-use crate::interface::plan::Change;
-use crate::interface::status::Report;
+use crate::interface::plan::MembershipChange;
+use crate::interface::status::NodeReport;
 
 /// The newest peer protocol that this release speaks. Two nodes need one in common.
 pub(crate) const PROTOCOL: u16 = 1;
@@ -160,7 +160,7 @@ pub(crate) enum Request {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum AdminRequest {
     Add(Address),
-    Change(Change),
+    Change(MembershipChange),
     Transfer(Option<u64>),
     Move {
         id: u64,
@@ -187,7 +187,7 @@ pub(crate) enum Response {
         now: i64,
         is_disk_low: bool,
     },
-    Status(Box<Report>),
+    Status(Box<NodeReport>),
     Hash(Option<u128>),
     Admin(u64),
     Failed(PeerError),

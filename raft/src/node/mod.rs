@@ -47,7 +47,7 @@ use crate::election::{clock_skew, disk_space, failover, ticks};
 use crate::format::stored;
 use crate::interface::application::Application;
 use crate::interface::fatal::{FatalErrorSlot, exit};
-use crate::interface::plan::Change;
+use crate::interface::plan::MembershipChange;
 use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::interface::status::{ApplicationStatus, ClusterStatus, NodeHash};
 use crate::membership::{admin, autopilot, bootstrap, feature_level};
@@ -289,8 +289,8 @@ impl Node {
     }
 
     /// Asks every member how it is, also when there is no leader.
-    pub async fn survey(&self) -> ClusterStatus {
-        report::survey(&self.core, false).await
+    pub async fn poll_members(&self) -> ClusterStatus {
+        report::poll_members(&self.core, false).await
     }
 
     /// The same, after each member has read its certificates again.
@@ -306,7 +306,7 @@ impl Node {
     }
 
     /// Whether this node leads, as far as it can tell, and a majority heard from it lately.
-    pub fn leads(&self) -> bool {
+    pub fn is_leader(&self) -> bool {
         self.core.leadership.leader() == Some(self.core.id())
     }
 
@@ -395,7 +395,7 @@ impl Node {
     }
 
     /// Has the leader change a member, unless [`ClusterStatus::plan`] refuses it there.
-    pub async fn change(&self, change: Change) -> Result<(), Failure> {
+    pub async fn change(&self, change: MembershipChange) -> Result<(), Failure> {
         admin::send_to_leader(&self.core, AdminRequest::Change(change)).await.map(drop)
     }
 
@@ -410,7 +410,7 @@ impl Node {
     }
 
     /// Changes what this node reports on behalf of the program around it.
-    pub fn note(&self, change: impl FnOnce(&mut ApplicationStatus)) {
+    pub fn update_status(&self, change: impl FnOnce(&mut ApplicationStatus)) {
         change(&mut self.core.health.notes.lock());
     }
 

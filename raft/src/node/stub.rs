@@ -17,7 +17,7 @@ use crate::core::clock::Clock;
 use crate::core::options::Options;
 use crate::format::stored;
 use crate::format::type_config::AppendRequest;
-use crate::interface::status::Report;
+use crate::interface::status::NodeReport;
 use crate::network::handshake::Handshake;
 use crate::network::listener::Listener;
 use crate::network::protocol::{
@@ -165,7 +165,7 @@ fn respond(name: &str, request: Request) -> Response {
             Response::Clock { now: Clock::new(0, 500).now().get(), is_disk_low: false }
         }
         Request::Status => {
-            Response::Status(Box::new(Report { is_clock_fit: true, ..Report::default() }))
+            Response::Status(Box::new(NodeReport { is_clock_fit: true, ..NodeReport::default() }))
         }
         Request::Hash { .. } => Response::Hash(name.starts_with("odd").then_some(1)),
         Request::ReadIndex

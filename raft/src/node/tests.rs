@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use firstcome_domain::command::{OrderConfirm, Tick};
-use firstcome_domain::receipt::{ReceiptKey, Scope};
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::{Action, Actor, OrderId, Outcome, Refusal, Role, UserId};
 use firstcome_storage::disk::sim::SimDisk;
 use openraft::ChangeMembers::AddVoterIds;
@@ -252,7 +252,7 @@ async fn a_repeat_is_not_answered_early_while_the_first_copy_is_under_way() {
     decides(&node).await;
     let keyed = |n: u8| Command {
         actor: Actor::User { id: UserId::new(1), role: Role::Customer },
-        receipt: Some(ReceiptKey { scope: Scope([n; 32]), fingerprint: [n; 32] }),
+        receipt: Some(ReceiptKey { scope: ReceiptScope([n; 32]), fingerprint: [n; 32] }),
         newcomer: None,
         action: Action::OrderConfirm(OrderConfirm { id: OrderId::new(1) }),
     };
@@ -310,7 +310,7 @@ async fn a_verb_that_waits_for_the_address_of_the_leader_lets_others_go_on() {
     node.core.raft.append_entries(heartbeat).await.unwrap();
     node.core.leadership.record_leader_contact();
     assert_eq!(node.core.leadership.leader(), Some(9));
-    let mut removing = pin!(node.change(Change::Remove(7)));
+    let mut removing = pin!(node.change(MembershipChange::Remove(7)));
     assert!(futures_util::poll!(&mut removing).is_pending());
     assert_eq!(
         node.core.leadership.leader(),
@@ -391,7 +391,7 @@ async fn writes_stop_until_a_state_hash_has_a_majority() {
     assert_eq!(node.propose(tick()).await, Err(not_executed(FailureReason::HashMismatch)));
     node.linearize().await.expect("reads go on");
 
-    node.change(Change::Remove(2)).await.unwrap();
+    node.change(MembershipChange::Remove(2)).await.unwrap();
     hash_check::compare(&node.core).await;
     decides(&node).await;
     node.shutdown().await;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use firstcome_domain::{Millis, Revision};
-use firstcome_storage::archive::{ArchiveWriter, Batch};
+use firstcome_storage::log_archive::{ArchiveWriter, Batch};
 use firstcome_storage::{Error, Log};
 
 use crate::core::Core;

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use firstcome_domain::{Command, Millis};
-use firstcome_storage::archive::Archive;
 use firstcome_storage::backup::Backup;
 use firstcome_storage::dir::{self, IdentityState};
+use firstcome_storage::log_archive::Archive;
 use firstcome_storage::query::ReadView;
 use firstcome_storage::state::Applied;
 use firstcome_storage::{DataDir, Error, Identity};
@@ -17,7 +17,7 @@ use crate::recovery::offline::{self, OfflineNode};
 
 /// How far the archive is replayed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Target {
+pub enum RestoreTarget {
     /// All of it.
     End,
     /// Up to and including this revision.
@@ -60,7 +60,7 @@ pub enum RestoreError {
 /// and none at the end.
 pub fn restore(
     backup: Backup,
-    archive: Option<(Archive, Target)>,
+    archive: Option<(Archive, RestoreTarget)>,
     dir: &Path,
     own: &Peer,
     follow_up: impl FnMut(&ReadView) -> Vec<Command>,
@@ -89,7 +89,11 @@ pub fn restore(
     Ok(reached)
 }
 
-fn replay(node: &OfflineNode, archive: &Archive, target: Target) -> Result<(), RestoreError> {
+fn replay(
+    node: &OfflineNode,
+    archive: &Archive,
+    target: RestoreTarget,
+) -> Result<(), RestoreError> {
     loop {
         let next = node.next_revision();
         if target.is_before(next, None) {
@@ -99,7 +103,7 @@ fn replay(node: &OfflineNode, archive: &Archive, target: Target) -> Result<(), R
             let reached = next.saturating_sub(1);
             return match archive.resumes_after(next) {
                 Some(resumes) => Err(RestoreError::Gap(reached, resumes)),
-                None if target == Target::End => Ok(()),
+                None if target == RestoreTarget::End => Ok(()),
                 None => Err(RestoreError::ArchiveEnds(reached)),
             };
         };
@@ -116,7 +120,7 @@ fn replay(node: &OfflineNode, archive: &Archive, target: Target) -> Result<(), R
     }
 }
 
-impl Target {
+impl RestoreTarget {
     fn is_before(self, revision: u64, time: Option<Millis>) -> bool {
         match self {
             Self::End => false,

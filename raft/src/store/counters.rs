@@ -3,7 +3,7 @@
 use prometheus_client::metrics::counter::Counter;
 
 use crate::store::stages::Stages;
-use firstcome_storage::metrics::Durations;
+use firstcome_storage::metrics::DurationHistogram;
 
 /// One number per event; nothing reads them but [`crate::monitor::metrics`].
 #[derive(Default)]
@@ -19,6 +19,6 @@ pub(crate) struct Counters {
     pub(crate) commands_decoded: Counter,
     pub(crate) leader_changes: Counter,
     /// From a proposal to its decision, on the node that took the request.
-    pub(crate) decisions: Durations,
+    pub(crate) decisions: DurationHistogram,
     pub(crate) stages: Stages,
 }

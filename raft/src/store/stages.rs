@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use firstcome_storage::metrics::Durations;
+use firstcome_storage::metrics::DurationHistogram;
 use parking_lot::Mutex;
 use prometheus_client::metrics::family::Family;
 
@@ -24,11 +24,11 @@ const BATCHES_MAX: usize = 1024;
 
 /// The stages of the commands on one node.
 pub(crate) struct Stages {
-    pub(crate) all: Family<[(&'static str, &'static str); 1], Durations>,
-    queued: Durations,
-    logged: Durations,
-    committed: Durations,
-    applied: Durations,
+    pub(crate) all: Family<[(&'static str, &'static str); 1], DurationHistogram>,
+    queued: DurationHistogram,
+    logged: DurationHistogram,
+    committed: DurationHistogram,
+    applied: DurationHistogram,
     started: Instant,
     /// Since when the oldest command waits for the log: microseconds after `started`. 0: none does.
     waiting_since: AtomicU64,
@@ -38,7 +38,7 @@ pub(crate) struct Stages {
 
 impl Default for Stages {
     fn default() -> Self {
-        let all = Family::<_, Durations>::default();
+        let all = Family::<_, DurationHistogram>::default();
         let stage = |name| all.get_or_create_owned(&[("stage", name)]);
         Self {
             queued: stage("queued"),

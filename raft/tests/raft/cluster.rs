@@ -4,8 +4,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
-use firstcome_domain::command::{OrderCreate, ProductCreate, WantedLine};
-use firstcome_domain::receipt::{ReceiptKey, Scope};
+use firstcome_domain::command::{OrderCreate, ProductCreate, RequestedLine};
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::testing::fixture;
 use firstcome_domain::value::{Currency, Money};
@@ -220,7 +220,7 @@ pub(crate) async fn open_sale(node: &Node, units: u64) {
 pub(crate) fn key(n: u128) -> ReceiptKey {
     let mut scope = [0; 32];
     scope[..16].copy_from_slice(&n.to_be_bytes());
-    ReceiptKey { scope: Scope(scope), fingerprint: scope }
+    ReceiptKey { scope: ReceiptScope(scope), fingerprint: scope }
 }
 
 /// One unit for customer `n`, with a receipt key of its own.
@@ -229,7 +229,7 @@ pub(crate) fn order(n: u128) -> Command {
         customer(n),
         Action::OrderCreate(OrderCreate {
             id: OrderId::new(1_000_000 + n),
-            lines: vec![WantedLine { target: PoolId::Sale(SALE), quantity: 1 }],
+            lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 1 }],
             address: None,
             expected_total: None,
         }),
@@ -249,12 +249,12 @@ pub(crate) fn is_order(reply: &Result<Reply, Failure>) -> bool {
 }
 
 /// The accounts of the sale's pool as this node has applied them.
-pub(crate) fn accounts(node: &Node) -> firstcome_domain::stock::Accounts {
+pub(crate) fn balances(node: &Node) -> firstcome_domain::stock::Balances {
     use firstcome_domain::View;
     node.read(|view| view.get::<Pool>(PoolId::Sale(SALE)))
         .expect("readable")
         .expect("a pool")
-        .accounts
+        .balances
 }
 
 pub(crate) fn revision(node: &Node) -> Revision {

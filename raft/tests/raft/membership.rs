@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use firstcome_domain::View as _;
 use firstcome_domain::audit::AuditEntry;
-use firstcome_raft::{Change, FailureReason, Join, MemberRole, Node, StartError};
+use firstcome_raft::{FailureReason, JoinOptions, MemberRole, MembershipChange, Node, StartError};
 use firstcome_storage::Error;
 use futures_util::future::join_all;
 
-use crate::cluster::{Cluster, accounts, eventually, insist, metric, open_sale, order};
+use crate::cluster::{Cluster, balances, eventually, insist, metric, open_sale, order};
 use crate::shop::Shop;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -45,11 +45,11 @@ async fn a_new_node_catches_up_by_snapshot_and_becomes_a_voter() {
     let newcomer = joining.await.expect("no panic").expect("a node");
     cluster.nodes.push(Some(newcomer.clone()));
     eventually("the newcomer can be promoted", || async {
-        cluster.node(1).change(Change::Promote(id)).await.ok()
+        cluster.node(1).change(MembershipChange::Promote(id)).await.ok()
     })
     .await;
     newcomer.linearize().await.expect("a leader");
-    assert_eq!(accounts(&newcomer).held, 20);
+    assert_eq!(balances(&newcomer).held, 20);
     insist(&newcomer, order(99)).await;
     cluster.assert_equal_hashes().await;
     let status = newcomer.cluster(false).await.expect("a status");
@@ -65,7 +65,7 @@ async fn a_removed_node_stops_and_stays_out() {
     let leader = cluster.leader().await;
     let gone = (leader + 1) % 3;
     let id = gone as u64 + 1;
-    cluster.node(leader).change(Change::Remove(id)).await.expect("removed");
+    cluster.node(leader).change(MembershipChange::Remove(id)).await.expect("removed");
     let (code, reason) = cluster.node(gone).failed().await;
     assert_eq!(code, 77, "{reason}");
     cluster.stop(gone).await;
@@ -79,7 +79,8 @@ async fn a_removed_node_stops_and_stays_out() {
     .await;
     assert!(matches!(again, Some(StartError::Removed)), "{again:?}");
     insist(&cluster.node(leader), order(1)).await;
-    let failure = cluster.node(leader).change(Change::Remove(id)).await.expect_err("gone already");
+    let failure =
+        cluster.node(leader).change(MembershipChange::Remove(id)).await.expect_err("gone already");
     assert!(matches!(failure.reason, FailureReason::Rejected(_)), "{failure:?}");
 }
 
@@ -139,7 +140,7 @@ async fn a_transfer_sticks_while_everybody_buys() {
         stop.store(true, Ordering::Relaxed);
     };
     tokio::join!(buyers, transfers);
-    let held = accounts(&cluster.node(cluster.leader().await)).held;
+    let held = balances(&cluster.node(cluster.leader().await)).held;
     assert_eq!(usize::try_from(held).expect("small"), bought.load(Ordering::Relaxed));
     cluster.assert_equal_hashes().await;
 }
@@ -151,7 +152,7 @@ async fn removing_below_a_majority_is_refused() {
     cluster.stop((leader + 1) % 3).await;
     let id = ((leader + 2) % 3) as u64 + 1;
     let failure = eventually("the leader notices the silent voter", || async {
-        cluster.node(leader).change(Change::Remove(id)).await.err()
+        cluster.node(leader).change(MembershipChange::Remove(id)).await.err()
     })
     .await;
     assert!(matches!(failure.reason, FailureReason::Rejected(_)), "{failure:?}");
@@ -194,7 +195,7 @@ async fn nodes_that_moved_say_where_they_are() {
 async fn join(cluster: &mut Cluster, as_learner: bool) -> Node {
     let (mut options, _) = cluster.newcomer();
     let peers = vec!["127.0.0.1:1".to_owned(), options.peers[0].peer.clone()];
-    options.join = Some(Join { peers, as_learner });
+    options.join = Some(JoinOptions { peers, as_learner });
     options.promote_after = Duration::ZERO;
     let node = Node::start(options, Shop).await.expect("it joins");
     cluster.nodes.push(Some(node.clone()));
@@ -219,7 +220,8 @@ async fn a_node_that_joins_becomes_a_voter_and_a_demoted_leader_still_serves() {
     join(&mut cluster, true).await;
     let voter = join(&mut cluster, false).await;
     has_members(&voter, &[1, 3], &[2]).await;
-    eventually("a demotion", || async { first.change(Change::Demote(1)).await.ok() }).await;
+    eventually("a demotion", || async { first.change(MembershipChange::Demote(1)).await.ok() })
+        .await;
     has_members(&first, &[3], &[1, 2]).await;
     insist(&first, order(1)).await;
     cluster.assert_equal_hashes().await;
@@ -230,15 +232,15 @@ async fn the_only_voter_can_be_replaced() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     open_sale(&cluster.node(0), 5).await;
     let new = join(&mut cluster, true).await;
-    let replace = Change::Replace { old: 1, new: 2 };
+    let replace = MembershipChange::Replace { old: 1, new: 2 };
     eventually("a replacement", || async {
         drop(new.change(replace).await);
-        (new.survey().await.members.iter().map(|it| it.id).eq([2])).then_some(())
+        (new.poll_members().await.members.iter().map(|it| it.id).eq([2])).then_some(())
     })
     .await;
     has_members(&new, &[2], &[]).await;
     insist(&new, order(1)).await;
-    assert_eq!(accounts(&new).held, 1);
+    assert_eq!(balances(&new).held, 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -246,7 +248,8 @@ async fn a_node_does_not_join_another_cluster_or_under_a_used_name() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     for (cluster_name, why) in [("staging", "not staging"), ("firstcome", "named n1 exists")] {
         let (mut options, _) = cluster.newcomer();
-        options.join = Some(Join { peers: vec![options.peers[0].peer.clone()], as_learner: false });
+        options.join =
+            Some(JoinOptions { peers: vec![options.peers[0].peer.clone()], as_learner: false });
         (options.name, options.cluster_name) = ("n1".to_owned(), cluster_name.to_owned());
         let refused = Node::start(options, Shop).await.err().expect("a refusal");
         assert!(refused.to_string().contains(why), "{refused}");
@@ -284,7 +287,8 @@ async fn a_learner_without_its_identity_joins_again_under_a_new_id() {
     let mut options = cluster.options(1);
     options.data_dir.set_extension("empty");
     options.bootstrap = false;
-    options.join = Some(Join { peers: vec![options.peers[0].peer.clone()], as_learner: true });
+    options.join =
+        Some(JoinOptions { peers: vec![options.peers[0].peer.clone()], as_learner: true });
     let again = eventually("it joins", || async { Node::start(options.clone(), Shop).await.ok() });
     has_members(&again.await, &[1], &[3]).await;
 }

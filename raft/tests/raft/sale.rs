@@ -7,7 +7,7 @@ use firstcome_raft::{Executed, FailureReason, Node};
 use firstcome_storage::backup::Backup;
 use futures_util::future::join_all;
 
-use crate::cluster::{Cluster, accounts, eventually, insist, is_order, open_sale, order, revision};
+use crate::cluster::{Cluster, balances, eventually, insist, is_order, open_sale, order, revision};
 use crate::shop::Shop;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -28,7 +28,7 @@ async fn three_nodes_sell_exactly_what_is_stocked() {
     cluster.assert_equal_hashes().await;
     for node in cluster.running() {
         node.linearize().await.expect("a leader");
-        assert_eq!((accounts(&node).held, accounts(&node).available), (20, 0));
+        assert_eq!((balances(&node).held, balances(&node).available), (20, 0));
     }
 }
 
@@ -41,7 +41,7 @@ async fn ref18_unknown_outcome_same_key_recovers() {
     assert_eq!((first.outcome, first.decided), (again.outcome, again.decided));
     assert!(again.replayed && !first.replayed);
     cluster.node(2).linearize().await.expect("a leader");
-    assert_eq!(accounts(&cluster.node(2)).held, 1);
+    assert_eq!(balances(&cluster.node(2)).held, 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -56,7 +56,7 @@ async fn d05_done_survives_any_minority_loss() {
         let other = cluster.running()[0].clone();
         insist(&other, order(round * 10 + 1)).await;
         other.linearize().await.expect("a leader");
-        assert_eq!(u128::from(accounts(&other).held), (round + 1) * 2);
+        assert_eq!(u128::from(balances(&other).held), (round + 1) * 2);
         cluster.restart(leader).await;
         cluster.leader().await;
     }
@@ -84,7 +84,7 @@ async fn d15_minority_refuses_writes() {
     assert!(began.elapsed() < Duration::from_secs(2), "fast: {:?}", began.elapsed());
     let read = node.linearize().await.expect_err("no majority");
     assert_eq!(read.reason, FailureReason::NoQuorum);
-    assert_eq!(accounts(&node).held, 1, "local reads go on");
+    assert_eq!(balances(&node).held, 1, "local reads go on");
     assert!(!node.not_ready().is_empty());
 }
 
@@ -102,7 +102,7 @@ async fn ref09_restart_keeps_holds() {
     cluster.leader().await;
     let node = cluster.node(2);
     node.linearize().await.expect("a leader");
-    assert_eq!((accounts(&node).held, accounts(&node).available), (1, 4));
+    assert_eq!((balances(&node).held, balances(&node).available), (1, 4));
     let again = insist(&node, order(1)).await;
     assert!(again.replayed);
 }

@@ -171,7 +171,7 @@ async fn a_leader_with_a_slow_disk_hands_over() {
     let buyers = AtomicU64::new(0);
     eventually("it reports its disk, and another node leads", || async {
         insist(&node, order(buyers.fetch_add(1, Ordering::Relaxed).into())).await;
-        let report = node.survey().await.members.remove(slow).report?;
+        let report = node.poll_members().await.members.remove(slow).report?;
         (report.is_disk_slow && cluster.leader().await != slow).then_some(())
     })
     .await;

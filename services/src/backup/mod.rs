@@ -124,14 +124,14 @@ fn note_backup(node: &Node, age: Option<Duration>, every: Duration) {
     let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
     let now = node.log_time();
     let at = age.map(|age| now.plus(-ms(age)));
-    node.note(|notes| {
+    node.update_status(|notes| {
         notes.backup_at = at;
         notes.backup_stale_at = Some(at.unwrap_or(now).plus(ms(every.saturating_mul(2))));
     });
 }
 
 async fn leads_others(node: &Node) -> bool {
-    node.leads() && node.cluster(true).await.is_ok_and(|cluster| cluster.members.len() > 1)
+    node.is_leader() && node.cluster(true).await.is_ok_and(|cluster| cluster.members.len() > 1)
 }
 
 /// Where backups are kept, as `NODE.TIME.backup`.

@@ -74,7 +74,7 @@ impl KeyRotation {
         let mut pass = Pass::after(Duration::ZERO);
         loop {
             let mut pause = PERIOD;
-            if self.node.leads() && matches!(self.keyring.follow(), Ok(true)) {
+            if self.node.is_leader() && matches!(self.keyring.follow(), Ok(true)) {
                 self.step_keys().await;
                 if pass.at <= Instant::now() && self.move_users(&mut pass).await {
                     pause = PAUSE;

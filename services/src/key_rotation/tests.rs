@@ -99,7 +99,7 @@ fn rewrap_job_resumes_after_leader_kill() {
     let (own, folder) = (Runtime::new().unwrap(), tempfile::tempdir().unwrap());
     let mut members = start(&own, folder.path());
     let both = keys_of(&[ONE, TWO]);
-    let leads = |members: &[(Runtime, Node)]| members.iter().position(|(_, node)| node.leads());
+    let leads = |members: &[(Runtime, Node)]| members.iter().position(|(_, node)| node.is_leader());
     until("there is a leader", || leads(&members).is_some());
     let node = members[leads(&members).unwrap()].1.clone();
     let keyring = Keyring::new(node.clone(), &both);

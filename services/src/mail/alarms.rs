@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use firstcome_domain::effect::{Effect, Hold, Priority};
+use firstcome_domain::effect::{Effect, MailBlocker, Priority};
 use firstcome_domain::{Millis, View as _};
 use firstcome_storage::query::ReadView;
 
@@ -20,8 +20,10 @@ pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
     held.find_map(|mail| {
         let code = mail.last_code.as_ref()?;
         match mail.hold()? {
-            Hold::Account => Some(format!("the mail server refuses the shop's mail: {code}")),
-            Hold::Server => (now > mail.row.created.now.plus(PATIENCE_MS))
+            MailBlocker::Account => {
+                Some(format!("the mail server refuses the shop's mail: {code}"))
+            }
+            MailBlocker::Server => (now > mail.row.created.now.plus(PATIENCE_MS))
                 .then(|| format!("mail cannot be handed over: {code}")),
         }
     })

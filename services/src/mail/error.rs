@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use firstcome_domain::effect::Hold;
+use firstcome_domain::effect::MailBlocker;
 use firstcome_secrets::keys::KeyError;
 
 use crate::outbound::breaker::Verdict;
@@ -135,7 +135,7 @@ impl MailError {
 
     /// Whether the mail waits for the server or the account, without running out of time.
     pub(crate) fn is_hold(&self) -> bool {
-        Hold::of(self.code).is_some()
+        MailBlocker::of(self.code).is_some()
     }
 
     /// Whether the server closed the connection, or said that it would.

@@ -8,7 +8,7 @@ const COUNTED_MAX: usize = 100;
 
 /// Staff have to decide about a payment.
 pub fn review(rows: &ReadView, _: Millis) -> Option<String> {
-    let page = rows.payments(Attention::Review, Direction::Up, None, COUNTED_MAX);
+    let page = rows.payments(Attention::Review, Direction::Ascending, None, COUNTED_MAX);
     let first = page.items.first()?;
     let (payment, review) = (first.payment_id(), first.payment.extra.review?.as_str());
     let more = match (page.items.len() - 1, page.next) {

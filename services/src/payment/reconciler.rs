@@ -14,7 +14,7 @@ use firstcome_domain::command::{
 };
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::order::{Order, Refund};
+use firstcome_domain::order::{Order, RefundState};
 use firstcome_domain::order_archive::ArchiveFile;
 use firstcome_domain::outcome::Refusal;
 use firstcome_domain::payment::{Call, CallKind, Provider};
@@ -101,7 +101,7 @@ impl Reconciler {
         loop {
             let mut pause = PERIOD;
             for day in self.due(provider).unwrap_or_default() {
-                if !self.node.leads() {
+                if !self.node.is_leader() {
                     break;
                 }
                 if let Err(stopped) = self.reconcile(provider, day).await {
@@ -131,7 +131,7 @@ impl Reconciler {
     /// Days to compare now: those that staff asked for, those since a restore, and then those that
     /// are over and have no report, newest first.
     fn due(&self, provider: Provider) -> Result<Vec<u32>, NodeFailure> {
-        if !self.node.leads() || !self.providers.offers(provider) {
+        if !self.node.is_leader() || !self.providers.offers(provider) {
             return Ok(Vec::new());
         }
         let (now, number) = (self.node.log_time(), provider.number());
@@ -142,7 +142,7 @@ impl Reconciler {
             let mut owed = Self::owed_after_restore(rows, provider, now);
             owed.retain(|day| !days.contains(day));
             days.extend(owed);
-            let first = rows.orders(OrderFilter::default(), Direction::Up, None, 1).items;
+            let first = rows.orders(OrderFilter::default(), Direction::Ascending, None, 1).items;
             let first = first.first().map(|order| Reconciliation::day_of(order.ticket.now));
             // With an archive, the shop is older than its oldest order.
             let Some(first) = rows.last_archive_file().map(|_| 0).or(first) else { return days };
@@ -215,8 +215,9 @@ impl Reconciler {
             }
         };
         loop {
-            let page =
-                self.node.read(|rows| rows.orders(filter, Direction::Up, after, ORDERS_AT_ONCE))?;
+            let page = self
+                .node
+                .read(|rows| rows.orders(filter, Direction::Ascending, after, ORDERS_AT_ONCE))?;
             add(page.items);
             after = page.next;
             if after.is_none() {
@@ -293,7 +294,7 @@ impl Reconciler {
     /// written down another one. That is reported, and what the provider has may be the same money.
     async fn has_other_name(&self, provider: Provider, order: &Order) -> Result<bool, Stopped> {
         for capture in &order.payment.captures {
-            let is_kept = capture.provider == Some(provider) && capture.refund == Refund::None;
+            let is_kept = capture.provider == Some(provider) && capture.refund == RefundState::None;
             if is_kept && self.booked(provider, &capture.provider_ref).await?.is_none() {
                 return Ok(true);
             }
@@ -349,11 +350,12 @@ fn difference(order: Option<&Order>, name: &str, kept: Option<Money>) -> Option<
         (None, Some(_)) => Some(Difference::CaptureMissingHere),
         (Some(_), None) => Some(Difference::CaptureMissingThere),
         (Some(capture), Some(kept)) => match capture.refund {
-            Refund::Pending => None,
-            Refund::Done => (kept.amount > 0).then_some(Difference::RefundMissingThere),
-            Refund::None if kept.amount <= 0 => Some(Difference::RefundedThere),
-            Refund::None => {
-                let refunded = position.map_or(0, |position| order.payment.going(position));
+            RefundState::Pending => None,
+            RefundState::Done => (kept.amount > 0).then_some(Difference::RefundMissingThere),
+            RefundState::None if kept.amount <= 0 => Some(Difference::RefundedThere),
+            RefundState::None => {
+                let refunded =
+                    position.map_or(0, |position| order.payment.refunded_or_pending(position));
                 let ours = Money {
                     amount: capture.amount.saturating_sub(refunded),
                     currency: order.currency,

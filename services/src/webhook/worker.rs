@@ -218,7 +218,7 @@ impl WebhookWorker {
     /// again and again while the cluster takes no writes.
     async fn report(&self, report: WebhookReport) {
         let mut failures = 0;
-        while self.node.leads() {
+        while self.node.is_leader() {
             let action = Action::WebhookReport(report.clone());
             let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
             match self.node.propose(command).await {
@@ -252,7 +252,7 @@ fn page(rows: &ReadView, webhook: &Webhook, after: EventPosition) -> Page {
     let is_last = entries.items.len() < ENTRIES && entries.next.is_none();
     for entry in &entries.items {
         let revision = entry.stamp.revision;
-        let places = (0_u16..).zip(&entry.facts).map(|(offset, fact)| {
+        let places = (0_u16..).zip(&entry.events).map(|(offset, fact)| {
             (EventPosition { revision, offset: offset.into() }, offset, fact)
         });
         let wanted = places.filter(|(place, _, fact)| *place > then && webhook.wants(fact.name()));

@@ -32,7 +32,7 @@ use prometheus_client::registry::Registry;
 
 use crate::dir::{DataDir, LockedDir};
 use crate::error::{Error, FailureHook};
-use crate::metrics::Durations;
+use crate::metrics::DurationHistogram;
 use crate::seeded;
 use crate::segment::index::{self, Index};
 use crate::segment::{Marks, chain};
@@ -66,7 +66,7 @@ impl Default for LogOptions {
 struct Counters {
     entries: Counter,
     bytes: Counter,
-    syncs: Durations,
+    syncs: DurationHistogram,
 }
 
 /// What callers and the log thread share.
@@ -233,7 +233,7 @@ impl Log {
     }
 
     /// The durations of all syncs since the start.
-    pub fn syncs(&self) -> &Durations {
+    pub fn syncs(&self) -> &DurationHistogram {
         &self.shared().counters.syncs
     }
 

@@ -172,8 +172,8 @@ impl IndexCursor {
         drop(indexes);
         let walked = match (edge.map(Bound::Included), self.direction) {
             (None, _) => bounds,
-            (Some(edge), Direction::Up) => (self.low, edge),
-            (Some(edge), Direction::Down) => (edge, self.high),
+            (Some(edge), Direction::Ascending) => (self.low, edge),
+            (Some(edge), Direction::Descending) => (edge, self.high),
         };
         let changed = self.was_there.range(walked).filter(|(_, was_there)| **was_there);
         let before = keys.len();
@@ -182,14 +182,14 @@ impl IndexCursor {
             && let Some(new) = keys.get_mut(begin..)
         {
             new.sort_unstable();
-            if self.direction == Direction::Down {
+            if self.direction == Direction::Descending {
                 new.reverse();
             }
         }
         match (edge.map(Bound::Excluded), self.direction) {
             (None, _) => self.ended = true,
-            (Some(edge), Direction::Up) => self.low = edge,
-            (Some(edge), Direction::Down) => self.high = edge,
+            (Some(edge), Direction::Ascending) => self.low = edge,
+            (Some(edge), Direction::Descending) => self.high = edge,
         }
         self.ended |= is_empty(&self.low, &self.high);
     }
@@ -210,8 +210,8 @@ impl IndexCursor {
         let (low, high) = (self.low.as_ref(), self.high.as_ref());
         let within = |key: &Key| RangeBounds::<Key>::contains(&(low, high), key);
         match self.direction {
-            Direction::Up => now.up_from(low).take_while(within).all(look),
-            Direction::Down => now.down_from(high).take_while(within).all(look),
+            Direction::Ascending => now.up_from(low).take_while(within).all(look),
+            Direction::Descending => now.down_from(high).take_while(within).all(look),
         };
         last
     }
@@ -275,13 +275,13 @@ mod tests {
         indexes.remove(LiveOrders::TABLE, key(2), 6);
         indexes.add(LiveOrders::TABLE, key(7), 7);
         drop(indexes);
-        let up = |revision| seen(&shared, Direction::Up, revision, 9);
+        let up = |revision| seen(&shared, Direction::Ascending, revision, 9);
         assert_eq!(up(5), [key(1), key(2), key(3), key(4)]);
         assert_eq!(up(6), [key(1), key(3), key(4)]);
         assert_eq!(up(NEWEST), [key(1), key(3), key(4), key(7)]);
         assert_eq!(up(1), [key(1)]);
-        assert_eq!(seen(&shared, Direction::Down, 5, 3), [key(4), key(3), key(2)]);
-        assert_eq!(seen(&shared, Direction::Up, 5, 2), [key(1), key(2)]);
+        assert_eq!(seen(&shared, Direction::Descending, 5, 3), [key(4), key(3), key(2)]);
+        assert_eq!(seen(&shared, Direction::Ascending, 5, 2), [key(1), key(2)]);
     }
 
     #[test]
@@ -293,13 +293,13 @@ mod tests {
         indexes.add(LiveOrders::TABLE, key(2), 4);
         indexes.prune(ReadHorizon { oldest: 2, newest: 5 });
         drop(indexes);
-        assert_eq!(seen(&shared, Direction::Up, 2, 9), [key(1)]);
+        assert_eq!(seen(&shared, Direction::Ascending, 2, 9), [key(1)]);
         let mut indexes = shared.write();
         indexes.prune(ReadHorizon { oldest: 4, newest: 5 });
         let (_, index) = indexes.0.iter().find(|(id, _)| *id == LiveOrders::TABLE).unwrap();
         assert!(index.undo_log.is_empty());
         drop(indexes);
-        assert_eq!(seen(&shared, Direction::Up, 4, 9), [key(2)]);
+        assert_eq!(seen(&shared, Direction::Ascending, 4, 9), [key(2)]);
     }
 
     /// Story: an old view looked, under the lock that apply waits for, through all that happened
@@ -323,7 +323,7 @@ mod tests {
             indexes.remove(table, key(1000), 3);
             indexes.add(table, key(1000), 4);
         });
-        for direction in [Direction::Up, Direction::Down] {
+        for direction in [Direction::Ascending, Direction::Descending] {
             let all = (Bound::Unbounded, Bound::Unbounded);
             let mut walk = IndexCursor::new(table, all, direction, 1);
             let (mut found, mut steps) = (Vec::new(), 0);
@@ -341,7 +341,7 @@ mod tests {
                     });
                 }
             }
-            if direction == Direction::Down {
+            if direction == Direction::Descending {
                 found.reverse();
             }
             let wanted: Vec<Key> = old.iter().map(|ticket| key(*ticket)).collect();

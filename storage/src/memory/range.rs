@@ -13,10 +13,10 @@ pub(crate) const EXAMINED_MAX: usize = 4 * BATCH_ROWS_MAX;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Direction {
     /// In key order: oldest first.
-    Up,
+    Ascending,
     /// Against it: newest first.
     #[default]
-    Down,
+    Descending,
 }
 
 /// Whether nothing lies between the bounds; map ranges must not be asked for such.

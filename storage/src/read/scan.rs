@@ -274,14 +274,14 @@ impl MemoryScan {
             let rows = rows.read();
             let mut range = rows.range(self.table, (self.low, self.high), self.revision);
             match self.direction {
-                Direction::Up => range.all(&mut look),
-                Direction::Down => range.rev().all(&mut look),
+                Direction::Ascending => range.all(&mut look),
+                Direction::Descending => range.rev().all(&mut look),
             };
         }
         match (last.map(Bound::Excluded), self.direction) {
             (None, _) => self.ended = true,
-            (Some(edge), Direction::Up) => self.low = edge,
-            (Some(edge), Direction::Down) => self.high = edge,
+            (Some(edge), Direction::Ascending) => self.low = edge,
+            (Some(edge), Direction::Descending) => self.high = edge,
         }
         self.ended |= is_empty(&self.low, &self.high);
     }
@@ -336,8 +336,8 @@ impl DiskScan {
                 return Ok(());
             }
             let row = match self.direction {
-                Direction::Up => self.range.next(),
-                Direction::Down => self.range.next_back(),
+                Direction::Ascending => self.range.next(),
+                Direction::Descending => self.range.next_back(),
             };
             let Some(row) = row else { return Ok(()) };
             let (key, value) = row.map_err(|error| redb_error(&self.path, error))?;
@@ -355,8 +355,8 @@ impl DiskScan {
                 (self.low.as_ref(), self.high.as_ref()).contains(key)
             });
             match self.direction {
-                Direction::Up => self.ahead.extend(wanted),
-                Direction::Down => wanted.for_each(|key| self.ahead.push_front(key)),
+                Direction::Ascending => self.ahead.extend(wanted),
+                Direction::Descending => wanted.for_each(|key| self.ahead.push_front(key)),
             }
         }
     }
@@ -376,8 +376,8 @@ impl Scan {
         let disk = self.disk.as_ref().and_then(|disk| Some(disk.head.as_ref()?.0));
         let keys = memory.chain(disk);
         match self.direction {
-            Direction::Up => keys.min(),
-            Direction::Down => keys.max(),
+            Direction::Ascending => keys.min(),
+            Direction::Descending => keys.max(),
         }
     }
 
@@ -429,7 +429,7 @@ mod tests {
             rows.set((TABLE, Key::of(&n)), Some(Bytes::new()), revision, horizon);
         }
         let rows = Arc::new(RwLock::new(rows));
-        for direction in [Direction::Up, Direction::Down] {
+        for direction in [Direction::Ascending, Direction::Descending] {
             let batch = |revision| {
                 let source = MemorySource::Rows(Arc::clone(&rows));
                 MemoryScan::new(

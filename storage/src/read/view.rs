@@ -107,7 +107,7 @@ impl RowReader<'_> {
             return Ok(rows);
         }
         let low = Bound::Included(Key::of(&first));
-        let mut scan = self.scan(table, low, Bound::Unbounded, Direction::Up)?;
+        let mut scan = self.scan(table, low, Bound::Unbounded, Direction::Ascending)?;
         while let Some((_, found)) = scan.next_row()? {
             rows.push(self.decode(found.bytes())?);
             if rows.len() >= limit {
@@ -211,7 +211,7 @@ impl View for ApplyView<'_> {
 
     fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key> {
         let (low, high) = (Bound::Included(Key::of(&first)), Bound::Included(Key::of(&last)));
-        self.ok(self.rows.keys::<I>(low, high, Direction::Up, limit)).unwrap_or_default()
+        self.ok(self.rows.keys::<I>(low, high, Direction::Ascending, limit)).unwrap_or_default()
     }
 
     fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>> {
@@ -313,7 +313,7 @@ impl View for ReadView {
 
     fn scan<I: Index>(&self, first: I::Key, last: I::Key, limit: usize) -> Vec<I::Key> {
         let (low, high) = (Bound::Included(Key::of(&first)), Bound::Included(Key::of(&last)));
-        self.ok(self.rows().keys::<I>(low, high, Direction::Up, limit)).unwrap_or_default()
+        self.ok(self.rows().keys::<I>(low, high, Direction::Ascending, limit)).unwrap_or_default()
     }
 
     fn rows<R: Declared>(&self, first: R::Key, limit: usize) -> Vec<Arc<R>> {

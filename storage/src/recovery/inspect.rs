@@ -282,7 +282,7 @@ impl Inspection {
         mut visit: impl FnMut(&Key, &[u8]) -> Result<(), Error>,
     ) -> Result<(), Error> {
         let all = (Bound::Unbounded, Bound::Unbounded);
-        let mut scan = self.layers()?.scan(table, all.0, all.1, Direction::Up, NEWEST)?;
+        let mut scan = self.layers()?.scan(table, all.0, all.1, Direction::Ascending, NEWEST)?;
         while let Some((key, found)) = scan.next_row()? {
             visit(&key, found.bytes())?;
         }

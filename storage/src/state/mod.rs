@@ -49,7 +49,7 @@ use crate::error::Error;
 use crate::log::Log;
 use crate::memory::live_index::LiveIndexes;
 use crate::memory::row_cache::RowCache;
-use crate::metrics::Durations;
+use crate::metrics::DurationHistogram;
 use crate::read::scan::{BaseLayer, Layers};
 use crate::read::view::{ApplyView, OpenViews, ReadSet};
 use crate::seeded;
@@ -139,7 +139,7 @@ pub(crate) struct Shared {
     pub(crate) saved: Mutex<StateFile>,
     /// How far the last checkpoint is, for readers that must not wait for a running one.
     checkpointed: Mutex<Applied>,
-    checkpoints: Durations,
+    checkpoints: DurationHistogram,
     failure: Mutex<Poison>,
     /// Bytes in the active memtable.
     unsaved_bytes: AtomicUsize,
@@ -269,7 +269,7 @@ impl State {
             log,
             options,
             checkpointed: Mutex::new(saved.meta.applied()),
-            checkpoints: Durations::default(),
+            checkpoints: DurationHistogram::default(),
             check: dir.check().clone(),
             checking: Mutex::new(()),
             published: RwLock::new(Published::of(&applier)),

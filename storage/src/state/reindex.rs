@@ -184,7 +184,8 @@ fn each_listed(
         // An earlier release wrote the file, and it is only looked at.
         return each_index_row(layers, table, Bound::Unbounded, visit);
     }
-    let mut scan = layers.scan(index, Bound::Unbounded, Bound::Unbounded, Direction::Up, NEWEST)?;
+    let mut scan =
+        layers.scan(index, Bound::Unbounded, Bound::Unbounded, Direction::Ascending, NEWEST)?;
     while let Some((listed, _)) = scan.next_row()? {
         let row = listed.as_slice().len().checked_sub(table.key_bytes);
         let key = row.and_then(|at| Key::from_slice(listed.as_slice().get(at..)?));
@@ -207,7 +208,7 @@ pub(crate) fn each_index_row(
     low: Bound<Key>,
     mut visit: impl FnMut(IndexRow),
 ) -> Result<(), Error> {
-    let mut scan = layers.scan(table, low, Bound::Unbounded, Direction::Up, NEWEST)?;
+    let mut scan = layers.scan(table, low, Bound::Unbounded, Direction::Ascending, NEWEST)?;
     while let Some((_, found)) = scan.next_row()? {
         index_rows_of(layers, table, found.bytes())?.into_iter().for_each(&mut visit);
     }

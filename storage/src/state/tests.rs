@@ -7,7 +7,7 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use firstcome_domain::command::{
-    Action, Actor, OrderCancel, OrderCreate, ProductCreate, Role, WantedLine,
+    Action, Actor, OrderCancel, OrderCreate, ProductCreate, RequestedLine, Role,
 };
 use firstcome_domain::journal::Journal;
 use firstcome_domain::journal::row::{ReceiptsByScope, Retention};
@@ -176,7 +176,7 @@ fn orders(revisions: std::ops::Range<u64>) -> impl Iterator<Item = Committed> {
         let id = OrderId::new(u128::from(revision / 2));
         let target = PoolId::Product(ProductId::new(1));
         let action = if revision % 2 == 0 {
-            let lines = vec![WantedLine { target, quantity: 1 }];
+            let lines = vec![RequestedLine { target, quantity: 1 }];
             Action::OrderCreate(OrderCreate { id, lines, address: None, expected_total: None })
         } else {
             Action::OrderCancel(OrderCancel { id })
@@ -320,7 +320,7 @@ fn an_index_of_many_keys_is_the_same_as_one_of_few() {
     let (shared, saved) = (state.shared(), state.shared().saved.lock());
     let keys = |index: table::Table| {
         let layers = Layers::over(BaseLayer::open(&saved.db, &shared.path).unwrap());
-        let (all, up) = (Bound::Unbounded, crate::memory::range::Direction::Up);
+        let (all, up) = (Bound::Unbounded, crate::memory::range::Direction::Ascending);
         let mut scan = layers.scan(index, all, all, up, NEWEST).unwrap();
         std::iter::from_fn(|| scan.next_row().unwrap()).map(|(key, _)| key).collect::<Vec<_>>()
     };

@@ -73,7 +73,7 @@ fn a_purchase_is_applied_and_readable() {
     let bought = store.state.read(|view| view.get::<Order>(order(1)).unwrap()).unwrap();
     assert_eq!(bought.ticket.now, Millis::new(20));
     let pool = store.state.read(|view| view.get::<Pool>(PoolId::Sale(sale(1))).unwrap()).unwrap();
-    assert_eq!((pool.accounts.available, pool.accounts.held), (8, 2));
+    assert_eq!((pool.balances.available, pool.balances.held), (8, 2));
     assert_eq!(store.state.hash_at(Revision::new(4)), Some(applied.hash));
     assert_eq!(
         store.state.hash_at(Revision::new(3)),
@@ -141,13 +141,13 @@ pub(crate) fn same_rows(memory: &Memory, state: &State) {
     assert!(found == expected, "{found:#?} is not {expected:#?}");
     assert_eq!(found.indexes, found.derived_indexes());
     let view = state.view().unwrap();
-    let orders = view.orders(OrderFilter::default(), Direction::Up, None, 1_000).items;
+    let orders = view.orders(OrderFilter::default(), Direction::Ascending, None, 1_000).items;
     let mut expected: Vec<_> = memory.orders().collect();
     expected.sort_by_key(|order| order.ticket.revision);
     assert!(expected.into_iter().eq(orders.iter().map(|row| &**row)));
     assert!(memory.ledger().eq(view.ledger(None, None, 100_000).items));
     let events = view.events(Revision::new(0), 100_000).items;
-    let expected = memory.journal().filter(|entry| !entry.facts.is_empty());
+    let expected = memory.journal().filter(|entry| !entry.events.is_empty());
     assert!(expected.eq(events.iter().map(|entry| &**entry)));
     assert_eq!(memory.next_due(), view.next_due());
     for (name, rows) in state.row_counts() {
@@ -220,8 +220,9 @@ fn checkpoints_run_beside_apply_and_reads() {
             while last < Some(Revision::new(600)) {
                 let seen = state
                     .read(|view| {
-                        let orders =
-                            view.orders(OrderFilter::default(), Direction::Down, None, 1_000).items;
+                        let orders = view
+                            .orders(OrderFilter::default(), Direction::Descending, None, 1_000)
+                            .items;
                         let newest = orders.iter().map(|row| row.row.updated.revision).max();
                         assert!(newest <= view.applied().revision);
                         view.applied().revision

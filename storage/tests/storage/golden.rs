@@ -95,7 +95,7 @@ fn one_of_each<'de, T: Deserialize<'de> + Debug>(values: &[T]) {
 fn every_outcome_and_every_fact_is_on_record() {
     one_of_each(&[values::done(), level2::done()].concat());
     one_of_each(&[values::refusals(), level2::refusals()].concat());
-    one_of_each(&[values::facts(), level2::facts()].concat());
+    one_of_each(&[values::events(), level2::events()].concat());
 }
 
 #[test]

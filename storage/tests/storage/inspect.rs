@@ -59,8 +59,9 @@ fn a_sound_directory_has_no_findings_and_stays_as_it_is() {
     for (table, (name, rows)) in look.tables().unwrap().iter().zip(counts) {
         assert_eq!((table.name, table.rows), (name, rows));
     }
-    let products =
-        look.read(|view| view.products(false, None, Direction::Up, None, 9, |_| true)).unwrap();
+    let products = look
+        .read(|view| view.products(false, None, Direction::Ascending, None, 9, |_| true))
+        .unwrap();
     assert!(products.items.len() > 1);
     drop(look);
     assert_eq!(disk.calls(), 0, "looking writes nothing");

@@ -10,7 +10,7 @@ use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::{Millis, Revision};
 use firstcome_domain::wishlist::WishlistItem;
 use firstcome_storage::State;
-use firstcome_storage::query::{Direction, OrderFilter, Page, Place, ReadView};
+use firstcome_storage::query::{Cursor, Direction, OrderFilter, Page, ReadView};
 
 use crate::apply::Store;
 use crate::shop::{
@@ -91,7 +91,8 @@ fn matches(filter: &OrderFilter, order: &Order) -> bool {
 fn order_lists_equal_a_filtered_full_scan_in_every_level() {
     for checkpoint_every in [1000, 500, 60, 7] {
         let store = filled(checkpoint_every);
-        let all = orders_by_pages(&store.state, OrderFilter::default(), Direction::Down, 1000);
+        let all =
+            orders_by_pages(&store.state, OrderFilter::default(), Direction::Descending, 1000);
         assert!(all.len() > 50, "too few orders to mean anything");
         let ticket = |order: &Arc<Order>| order.ticket.revision;
         assert!(all.is_sorted_by(|a, b| ticket(a) > ticket(b)), "the newest ticket first");
@@ -101,7 +102,7 @@ fn order_lists_equal_a_filtered_full_scan_in_every_level() {
             let mut expected: Vec<_> =
                 all.iter().filter(|order| matches(&filter, order)).cloned().collect();
             matched += expected.len();
-            for direction in [Direction::Down, Direction::Up] {
+            for direction in [Direction::Descending, Direction::Ascending] {
                 for limit in [1, 3, 100] {
                     let found = orders_by_pages(&store.state, filter, direction, limit);
                     assert_eq!(found, expected, "{filter:?} {direction:?} by {limit}");
@@ -179,7 +180,7 @@ fn catalogue_pages_may_be_short_but_reach_every_row() {
     }
     let rare = |row: &Product| row.id.get().is_multiple_of(500);
     let mut expected = [0, 500, 1000, 1500, 2000];
-    for direction in [Direction::Up, Direction::Down] {
+    for direction in [Direction::Ascending, Direction::Descending] {
         let (found, pages) = by_pages(&store.state, |view, after| {
             view.products(false, None, direction, after, 10, rare)
         });
@@ -208,18 +209,18 @@ fn a_window_of_time_is_found_without_a_walk() {
     let at = |ms| Some(Millis::new(ms));
     let (early, late) = (at(20), at(680));
     for (filter, direction, first) in [
-        (OrderFilter { placed_before: early, ..Default::default() }, Direction::Down, 99),
-        (OrderFilter { placed_after: late, ..Default::default() }, Direction::Up, 3405),
-        (OrderFilter { placed_after: late, ..Default::default() }, Direction::Down, 3500),
-        (OrderFilter { placed_before: early, ..Default::default() }, Direction::Up, 2),
+        (OrderFilter { placed_before: early, ..Default::default() }, Direction::Descending, 99),
+        (OrderFilter { placed_after: late, ..Default::default() }, Direction::Ascending, 3405),
+        (OrderFilter { placed_after: late, ..Default::default() }, Direction::Descending, 3500),
+        (OrderFilter { placed_before: early, ..Default::default() }, Direction::Ascending, 2),
     ] {
         for pool in [None, Some(pool)] {
             let filter = OrderFilter { pool, ..filter };
             let page = store.state.read(|view| view.orders(filter, direction, None, 10)).unwrap();
             let tickets: Vec<_> = page.items.iter().map(|row| row.ticket.revision.get()).collect();
             let expected: Vec<u64> = match direction {
-                Direction::Up => (first..first + 10).collect(),
-                Direction::Down => (first - 9..=first).rev().collect(),
+                Direction::Ascending => (first..first + 10).collect(),
+                Direction::Descending => (first - 9..=first).rev().collect(),
             };
             assert_eq!(tickets, expected, "{filter:?} {direction:?}");
         }
@@ -230,7 +231,7 @@ fn a_window_of_time_is_found_without_a_walk() {
         OrderFilter { placed_before: at(0), ..Default::default() },
         OrderFilter { placed_after: at(1_000_000), ..Default::default() },
     ] {
-        for direction in [Direction::Up, Direction::Down] {
+        for direction in [Direction::Ascending, Direction::Descending] {
             let page = store.state.read(|view| view.orders(filter, direction, None, 10)).unwrap();
             assert!(page.items.is_empty() && page.next.is_none(), "{filter:?} {direction:?}");
         }
@@ -257,7 +258,7 @@ fn orders_of_a_product_with_many_sales_are_looked_for_among_all() {
         let pool = if n == 700 { PoolId::Sale(sale(50)) } else { PoolId::Product(product(2)) };
         next(buy(n, n, pool, 1, None));
     }
-    for direction in [Direction::Up, Direction::Down] {
+    for direction in [Direction::Ascending, Direction::Descending] {
         let filter = OrderFilter { product: Some(product(1)), ..Default::default() };
         let (found, pages) =
             by_pages(&store.state, |view, after| view.orders(filter, direction, after, 10));
@@ -273,7 +274,7 @@ fn orders_of_a_product_with_many_sales_are_looked_for_among_all() {
 /// Every page of a list joined, and how many there were.
 pub(crate) fn by_pages<T, I: Copy>(
     state: &State,
-    page: impl Fn(&ReadView, Option<Place<I>>) -> Page<Arc<T>, Place<I>>,
+    page: impl Fn(&ReadView, Option<Cursor<I>>) -> Page<Arc<T>, Cursor<I>>,
 ) -> (Vec<Arc<T>>, usize) {
     let (mut found, mut after, mut pages) = (Vec::new(), None, 0);
     loop {
@@ -307,7 +308,7 @@ fn catalogue_lists_equal_a_filtered_full_scan_by_ticket() {
         assert!(products.iter().any(|row| row.discontinued), "all products are offered");
         assert!(products.iter().any(|row| !row.discontinued), "no product is offered");
         assert!(sales.iter().any(|row| row.closed) && sales.iter().any(|row| !row.closed));
-        for direction in [Direction::Up, Direction::Down] {
+        for direction in [Direction::Ascending, Direction::Descending] {
             for offered in [false, true] {
                 let (found, _) = by_pages(&store.state, |view, after| {
                     view.products(offered, None, direction, after, 2, |_| true)
@@ -332,7 +333,7 @@ fn catalogue_lists_equal_a_filtered_full_scan_by_ticket() {
 fn open_sales_of_a_product_leave_out_the_closed() {
     for checkpoint_every in [1000, 60] {
         let store = filled(checkpoint_every);
-        let all = |view: &ReadView| view.sales(None, Direction::Down, None, 100, |_| true);
+        let all = |view: &ReadView| view.sales(None, Direction::Descending, None, 100, |_| true);
         let sales = store.state.read(all).unwrap().items;
         assert!(sales.iter().any(|row| row.closed) && sales.iter().any(|row| !row.closed));
         for n in 0..3 {
@@ -422,7 +423,7 @@ fn pages_of_a_wishlist_join_and_hold_nobody_elses_items() {
             let mut own: Vec<_> =
                 all.iter().filter(|item| item.customer == customer(who)).copied().collect();
             own.sort_by_key(|item| item.row.created.revision);
-            for direction in [Direction::Up, Direction::Down] {
+            for direction in [Direction::Ascending, Direction::Descending] {
                 for limit in [1, 2, 100] {
                     let (mut found, mut after) = (Vec::new(), None);
                     loop {
@@ -454,7 +455,7 @@ fn a_full_wishlist_is_one_page() {
         store.apply(&committed(revision + 1, 0, Some(wish(1, PoolId::Sale(sale(n)), 1))));
     }
     let list = |limit| {
-        let read = |view: &ReadView| view.wishlist(customer(1), Direction::Down, None, limit);
+        let read = |view: &ReadView| view.wishlist(customer(1), Direction::Descending, None, limit);
         store.state.read(read).unwrap()
     };
     assert_eq!((list(100).items.len(), list(100).next), (100, None));
@@ -472,7 +473,7 @@ fn addresses_are_listed_in_the_order_in_which_they_were_saved() {
         store.apply(&committed(revision + 1, 0, Some(save_address(n, 2 + n))));
     }
     for _ in 0..2 {
-        for (direction, first) in [(Direction::Up, 99), (Direction::Down, 80)] {
+        for (direction, first) in [(Direction::Ascending, 99), (Direction::Descending, 80)] {
             for limit in [1, 7, 20, 100] {
                 let (mut found, mut after, mut pages) = (Vec::new(), None, 0);
                 loop {

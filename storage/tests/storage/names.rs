@@ -167,7 +167,7 @@ fn products_by_a_part_of_their_name_are_those_of_a_full_scan() {
             if !offered {
                 assert_eq!(wanted.len(), matches, "{part:?}");
             }
-            for direction in [Direction::Up, Direction::Down] {
+            for direction in [Direction::Ascending, Direction::Descending] {
                 for limit in [3, 1000] {
                     let (found, _) = list(&store.state, part, offered, direction, limit);
                     let found: Vec<_> = found.iter().map(|row| &**row).collect();
@@ -186,10 +186,10 @@ fn a_rare_part_looks_at_its_matches_only() {
     let store = filled();
     for reopened in [false, true] {
         for (part, at_most) in [("teapot", 3), ("zzzz", 0), ("one tea", 4), ("\u{cc3b}", 2)] {
-            let (_, looked_at) = list(&store.state, part, false, Direction::Up, 1000);
+            let (_, looked_at) = list(&store.state, part, false, Direction::Ascending, 1000);
             assert!(looked_at <= at_most, "{part:?} {reopened}: {looked_at} products");
         }
-        let (found, looked_at) = list(&store.state, COMMON, false, Direction::Up, 2000);
+        let (found, looked_at) = list(&store.state, COMMON, false, Direction::Ascending, 2000);
         assert_eq!(found.len() as u64, COMMON_MAX);
         assert!(looked_at as u64 > COMMON_MAX, "{looked_at} products: this is no full scan");
         store.state.checkpoint().unwrap();

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use firstcome_domain::command::{Action, Actor, Command, OrderCreate, Role, ShipTo, WantedLine};
+use firstcome_domain::command::{Action, Actor, Command, OrderCreate, RequestedLine, Role, ShipTo};
 use firstcome_domain::id::{OrderId, UserId};
-use firstcome_domain::receipt::{ReceiptKey, Scope};
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::registry::{INDEXES, TABLES};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::value::Sealed;
@@ -54,11 +54,11 @@ fn purchase(revision: u64) -> Command {
     scope[..16].copy_from_slice(&spread.to_be_bytes());
     Command {
         actor: Actor::User { id: UserId::new(spread), role: Role::Customer },
-        receipt: Some(ReceiptKey { scope: Scope(scope), fingerprint: [5; 32] }),
+        receipt: Some(ReceiptKey { scope: ReceiptScope(scope), fingerprint: [5; 32] }),
         newcomer: None,
         action: Action::OrderCreate(OrderCreate {
             id: OrderId::new((u128::from(revision) << 64) | (spread >> 64)),
-            lines: vec![WantedLine { target: PoolId::Sale(sale(1)), quantity: 1 }],
+            lines: vec![RequestedLine { target: PoolId::Sale(sale(1)), quantity: 1 }],
             address: Some(ShipTo::Sent(Sealed(vec![9; 120]))),
             expected_total: None,
         }),
@@ -118,7 +118,7 @@ fn a_purchase_writes_at_most_five_rows() {
     let look = Inspection::open(&path).unwrap();
     assert_eq!(look.check().unwrap(), vec![]);
     let pool = look.read(|view| view.get::<Pool>(PoolId::Sale(sale(1)))).unwrap().unwrap();
-    assert_eq!(pool.accounts.held, PURCHASES);
+    assert_eq!(pool.balances.held, PURCHASES);
     for table in look.tables().unwrap() {
         let found = before.get(table.name).map_or(0, |rows| rows.len() as u64);
         assert_eq!(table.file_rows, found, "{}", table.name);

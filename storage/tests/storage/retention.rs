@@ -82,7 +82,7 @@ fn first_event(state: &State) -> (Option<Revision>, Revision) {
 fn check(state: &State, old: Revision, movements: &[LedgerRow]) {
     let rows = journal(state);
     let is_old = |row: &&Journal| row.stamp.revision <= old;
-    assert!(rows.iter().filter(is_old).all(|row| row.receipt.is_none() && row.facts.is_empty()));
+    assert!(rows.iter().filter(is_old).all(|row| row.receipt.is_none() && row.events.is_empty()));
     assert!(rows.iter().filter(is_old).all(|row| !row.movements.is_empty()), "an empty row stayed");
     assert!(rows.iter().any(|row| row.receipt.is_some()), "newer receipts are there");
     let found = ledger(state);
@@ -91,8 +91,8 @@ fn check(state: &State, old: Revision, movements: &[LedgerRow]) {
     assert!(removed >= old && first > Some(removed), "{first:?} after {removed}");
     let view = state.view().unwrap();
     let (marks, listed) = (view.retention(), view.events(Revision::new(1), 100_000));
-    assert!(marks.receipts >= old && marks.facts == removed);
-    let newer = rows.iter().filter(|row| row.stamp.revision > removed && !row.facts.is_empty());
+    assert!(marks.receipts >= old && marks.events == removed);
+    let newer = rows.iter().filter(|row| row.stamp.revision > removed && !row.events.is_empty());
     assert!(listed.items.iter().map(|row| &**row).eq(newer), "the list goes on behind the mark");
     let found = contents(state);
     assert_eq!(found.indexes, found.derived_indexes());

@@ -10,9 +10,9 @@ use firstcome_domain::command::{
     Attempt, Command, EffectReport, EmailCodeConfirm, EmailCodeRequest, FeatureLevelRaise,
     LoginFail, OrderCancel, OrderCreate, OrderShip, PasswordChange, PasswordReset, PaymentSettle,
     Permission, ProductCreate, ProductSetStatus, ReconciliationReport, ReconciliationRequest,
-    SaleClose, SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen,
-    SessionRotate, Settlement, ShipTo, StockAdjust, Tick, UserManage, UserSignUp, UserUpdate,
-    WaitlistJoin, WaitlistLeave, WantedLine, WishlistClear, WishlistOrder, WishlistRemove,
+    RequestedLine, SaleClose, SaleCreate, SaleUpdate, Scopes, SessionClose, SessionIssue,
+    SessionOpen, SessionRotate, Settlement, ShipTo, StockAdjust, Tick, UserManage, UserSignUp,
+    UserUpdate, WaitlistJoin, WaitlistLeave, WishlistClear, WishlistOrder, WishlistRemove,
     WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
@@ -21,7 +21,7 @@ use firstcome_domain::id::{
 };
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::receipt::{ReceiptKey, Scope};
+use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::reconciliation::Report;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::fixture;
@@ -122,7 +122,7 @@ pub(crate) fn by_customer(n: u128, key: Option<u64>, action: Action) -> Command 
         let mut scope = [0; 32];
         scope[..8].copy_from_slice(&key.to_be_bytes());
         scope[31] = u8::try_from(n % 256).unwrap();
-        ReceiptKey { scope: Scope(scope), fingerprint: [5; 32] }
+        ReceiptKey { scope: ReceiptScope(scope), fingerprint: [5; 32] }
     });
     Command { actor, receipt, newcomer: None, action }
 }
@@ -147,7 +147,7 @@ pub(crate) fn create_sale(n: u128, of: u128, units: u64, limit: u32) -> Command 
 pub(crate) fn buy(id: u128, who: u128, target: PoolId, quantity: u32, key: Option<u64>) -> Command {
     let ask = OrderCreate {
         id: order(id),
-        lines: vec![WantedLine { target, quantity }],
+        lines: vec![RequestedLine { target, quantity }],
         address: Some(ShipTo::Sent(Sealed(vec![9; 64]))),
         expected_total: None,
     };

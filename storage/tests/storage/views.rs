@@ -55,7 +55,7 @@ fn lists(view: &ReadView) -> String {
         }
     }
     let mut text = format!("{:?} {:?}\n", view.applied(), view.next_due());
-    for direction in [Direction::Up, Direction::Down] {
+    for direction in [Direction::Ascending, Direction::Descending] {
         for filter in &filters {
             let orders = view.orders(*filter, direction, None, 1_000).items;
             let ids: Vec<_> = orders.iter().map(|row| (row.id, row.status)).collect();
@@ -210,7 +210,7 @@ fn a_reader_in_the_middle_of_a_scan_does_not_delay_apply() {
                 if list {
                     let keep = std::cell::RefCell::new(stand_still);
                     let keep = |row: &Product| keep.borrow_mut()(row);
-                    let page = view.products(true, None, Direction::Up, None, 999, keep);
+                    let page = view.products(true, None, Direction::Ascending, None, 999, keep);
                     assert!(page.next.is_none());
                 } else {
                     view.each::<Product>(&mut stand_still);

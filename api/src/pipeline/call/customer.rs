@@ -1,6 +1,6 @@
 //! Whose personal data a request carries, and the key that seals it.
 
-use firstcome_domain::command::Newcomer;
+use firstcome_domain::command::NewCustomer;
 use firstcome_domain::user::User;
 use firstcome_domain::{UserId, View as _};
 use firstcome_secrets::account;
@@ -77,7 +77,7 @@ impl Call {
         let key = known.map_or_else(|| DataKey::draw(keys, id), Ok)?;
         if !is_known {
             let external = name.map(|name| account::seal_name(&key, &name)).transpose()?;
-            let newcomer = Newcomer { id, data_key: key.wrapped.clone(), external };
+            let newcomer = NewCustomer { id, data_key: key.wrapped.clone(), external };
             *self.newcomer.lock() = Some(Box::new(newcomer));
         }
         Ok(key)

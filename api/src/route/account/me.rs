@@ -237,7 +237,7 @@ const EXPORT_STEP: usize = 100;
 
 async fn export(call: Call) -> Result<Answer, Problem> {
     let caller = call.caller()?;
-    let (id, down) = (caller.id, Direction::Down);
+    let (id, down) = (caller.id, Direction::Descending);
     let read = call.read(|rows| {
         let user = rows.get::<User>(id);
         let addresses = rows.addresses(id, down, None, ADDRESSES_MAX).items;
@@ -287,7 +287,7 @@ async fn exported_orders(
     let filter = OrderFilter { customer: Some(customer), ..OrderFilter::default() };
     let (mut orders, mut after) = (Vec::new(), None);
     loop {
-        let page = |rows: &ReadView| rows.orders(filter, Direction::Down, after, EXPORT_STEP);
+        let page = |rows: &ReadView| rows.orders(filter, Direction::Descending, after, EXPORT_STEP);
         let page = call.app.node.read(page)?;
         for order in &page.items {
             let address = order.address.as_ref();

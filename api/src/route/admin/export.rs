@@ -10,15 +10,15 @@ use axum::body::Body;
 use bytes::Bytes;
 use firstcome_api_types::product::status_word;
 use firstcome_api_types::rfc3339;
-use firstcome_api_types::words::{account_word, actor_text, pool_text};
+use firstcome_api_types::words::{actor_text, bucket_word, pool_text};
 use firstcome_domain::command::AddressExport;
-use firstcome_domain::kernel::currency::show_price;
+use firstcome_domain::kernel::currency::format_price;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::User;
 use firstcome_domain::{Action, Permission, Revision, View as _};
 use firstcome_secrets::seal::seal_reason;
-use firstcome_storage::query::{Direction, OrderFilter, OrderPlace};
+use firstcome_storage::query::{Direction, OrderCursor, OrderFilter};
 use futures_util::stream;
 
 use super::audit::{REASON_CHARS_MAX, address_of};
@@ -195,9 +195,9 @@ async fn orders(call: Call) -> Result<Answer, Problem> {
         note_addresses(&call, filter).await?;
         columns.extend(ADDRESS_COLUMNS);
     }
-    file(call, columns, move |call, until, after: Option<OrderPlace>, sheet| {
+    file(call, columns, move |call, until, after: Option<OrderCursor>, sheet| {
         let read = call.read_applied(|view| {
-            let page = view.orders(filter, Direction::Up, after, PAGE_ROWS);
+            let page = view.orders(filter, Direction::Ascending, after, PAGE_ROWS);
             let orders = page.items.iter().filter(|order| order.ticket.revision <= until);
             let orders =
                 orders.filter(|order| !is_for_labels || order.payment.extra.review.is_none());
@@ -252,7 +252,7 @@ async fn note_addresses(call: &Call, filter: OrderFilter) -> Result<(), Problem>
 }
 
 fn order_cells(order: &Order) -> impl Iterator<Item = [Cow<'static, str>; ORDER_COLUMNS.len()]> {
-    let price = |amount| text(&show_price(amount, order.currency.as_str()));
+    let price = |amount| text(&format_price(amount, order.currency.as_str()));
     order.lines.iter().map(move |line| {
         let sale = match line.pool {
             PoolId::Product(_) => None,
@@ -300,7 +300,7 @@ fn address_cells(
 async fn products(call: Call) -> Result<Answer, Problem> {
     file(call, PRODUCT_COLUMNS.to_vec(), |call, until, after, sheet| {
         let read = call.read_applied(|view| {
-            let page = view.products(false, None, Direction::Up, after, PAGE_ROWS, |_| true);
+            let page = view.products(false, None, Direction::Ascending, after, PAGE_ROWS, |_| true);
             let products = page.items.into_iter();
             let products = products.filter(|product| product.row.created.revision <= until);
             let products =
@@ -312,12 +312,12 @@ async fn products(call: Call) -> Result<Answer, Problem> {
             sheet.line([
                 text(&product.id),
                 text(&product.name),
-                text(&show_price(product.price.amount, product.price.currency.as_str())),
+                text(&format_price(product.price.amount, product.price.currency.as_str())),
                 status_word(product.discontinued, &pool).into(),
-                text(&pool.accounts.available),
-                text(&pool.accounts.held),
-                text(&pool.accounts.sold),
-                text(&pool.accounts.scrapped),
+                text(&pool.balances.available),
+                text(&pool.balances.held),
+                text(&pool.balances.sold),
+                text(&pool.balances.scrapped),
                 text(&product.no_shipping),
                 text(&product.waitlist),
                 optional(product.description.as_ref()),
@@ -340,8 +340,8 @@ async fn ledger(call: Call) -> Result<Answer, Problem> {
                 text(&row.key.offset),
                 text(&rfc3339::format(row.stamp.now)),
                 text(&pool_text(row.key.pool)),
-                account_word(row.movement.from).into(),
-                account_word(row.movement.to).into(),
+                bucket_word(row.movement.from).into(),
+                bucket_word(row.movement.to).into(),
                 text(&row.movement.quantity),
                 row.movement.reason.as_str().into(),
                 optional(row.order),

@@ -2,8 +2,8 @@
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::rfc3339;
-use firstcome_domain::command::{Extended, OrderExtend};
-use firstcome_domain::extension::MoreTime;
+use firstcome_domain::command::{ExtensionTarget, OrderExtend};
+use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::{Action, Done, Outcome, Permission};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -77,19 +77,19 @@ struct ExtensionBody {
     revision: u64,
 }
 
-fn more(call: &Call) -> Result<MoreTime, Problem> {
+fn more(call: &Call) -> Result<ExtensionLength, Problem> {
     let NewExtension { pay_by, add_seconds } = call.json()?;
     let mut fields = Fields::default();
     let more = match (pay_by, add_seconds) {
         (Some(at), None) => {
             let at = rfc3339::parse(&at);
             fields.check(at.is_some(), "/pay_by", "invalid", "must be an RFC 3339 time");
-            at.map(MoreTime::Until)
+            at.map(ExtensionLength::Until)
         }
         (None, Some(seconds)) => {
             let right = (1..=86_400).contains(&seconds);
             fields.check(right, "/add_seconds", "out_of_range", "must be 1 to 86400");
-            Some(MoreTime::Add(seconds.saturating_mul(1000)))
+            Some(ExtensionLength::Add(seconds.saturating_mul(1000)))
         }
         (Some(_), Some(_)) => {
             fields.check(false, "/add_seconds", "invalid", "must not be sent with pay_by");
@@ -105,19 +105,19 @@ fn more(call: &Call) -> Result<MoreTime, Problem> {
 }
 
 async fn extend_order(call: Call) -> Result<Answer, Problem> {
-    let ask = OrderExtend { target: Extended::Order(call.id()?), more: more(&call)? };
+    let ask = OrderExtend { target: ExtensionTarget::Order(call.id()?), more: more(&call)? };
     answer(&call, &call.propose(Action::OrderExtend(ask)).await?, "/v1/admin/orders")
 }
 
 async fn extend_sale(call: Call) -> Result<Answer, Problem> {
-    let ask = OrderExtend { target: Extended::Sale(call.id()?), more: more(&call)? };
+    let ask = OrderExtend { target: ExtensionTarget::Sale(call.id()?), more: more(&call)? };
     let reply = call.propose(Action::OrderExtend(ask)).await?;
     let Outcome::Done(Done::SaleExtended { sale, more }) = &reply.outcome else {
         return Err(unexpected(&reply));
     };
     let (pay_by, add_seconds) = match more {
-        MoreTime::Until(at) => (Some(rfc3339::format(*at)), None),
-        MoreTime::Add(ms) => (None, Some(ms / 1000)),
+        ExtensionLength::Until(at) => (Some(rfc3339::format(*at)), None),
+        ExtensionLength::Add(ms) => (None, Some(ms / 1000)),
     };
     let (sale_id, revision) = (sale.to_string(), reply.decided.revision.get());
     let body = ExtensionBody { object: "extension", sale_id, pay_by, add_seconds, revision };

@@ -4,7 +4,7 @@ use firstcome_api_types::ledger::LedgerRowBody;
 use firstcome_api_types::words::pool_of;
 use firstcome_domain::journal::LedgerRow;
 use firstcome_domain::order_archive::CarryForward;
-use firstcome_domain::stock::{Accounts, LedgerKey, Pool, PoolId};
+use firstcome_domain::stock::{Balances, LedgerKey, Pool, PoolId};
 use firstcome_domain::{Permission, View as _};
 use firstcome_storage::query::{Page, ReadView};
 use serde::Serialize;
@@ -101,7 +101,7 @@ async fn opening(call: Call) -> Result<Answer, Problem> {
     let read =
         call.read(|view| view.get::<Pool>(pool).map(|_| view.get::<CarryForward>(pool))).await?;
     let carried = read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
-    let Accounts { available, held, sold, scrapped } =
+    let Balances { available, held, sold, scrapped } =
         carried.map(|it| it.opening).unwrap_or_default();
     call.shown(
         &OpeningBody { object: "opening_balance", available, held, sold, scrapped },

@@ -16,7 +16,7 @@ use firstcome_secrets::account;
 use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::seal::DataKey;
 use firstcome_secrets::token::access::{Life, SessionClaim};
-use firstcome_storage::query::{Page, Place};
+use firstcome_storage::query::{Cursor, Page};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -214,7 +214,7 @@ async fn list(call: Call) -> Result<Answer, Problem> {
         Some(email) => {
             let user = account::find(rows, &ring.own, email);
             let user = user.filter(|user| role.is_none_or(|role| user.role == role));
-            Page { items: user.into_iter().collect(), next: None::<Place<UserId>> }
+            Page { items: user.into_iter().collect(), next: None::<Cursor<UserId>> }
         }
     });
     let Read { value: page, revision } = read.await?;

@@ -99,7 +99,7 @@ fn show(call: &Call, cluster: ClusterStatus) -> Result<Answer, Problem> {
 }
 
 async fn status(call: Call) -> Result<Answer, Problem> {
-    show(&call, call.app.node.survey().await)
+    show(&call, call.app.node.poll_members().await)
 }
 
 async fn reload(call: Call) -> Result<Answer, Problem> {

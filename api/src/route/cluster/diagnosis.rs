@@ -47,7 +47,7 @@ pub(super) fn register(routes: Routes) -> Routes {
 }
 
 async fn alarms(call: Call) -> Result<Answer, Problem> {
-    let cluster = call.app.node.survey().await;
+    let cluster = call.app.node.poll_members().await;
     whole_list(&call, alarm::raised(&call.app.node, &cluster, call.now()), cluster.revision)
 }
 
@@ -66,7 +66,7 @@ struct DiagnosisBody {
 }
 
 async fn diagnosis(call: Call) -> Result<Answer, Problem> {
-    let cluster = call.app.node.survey().await;
+    let cluster = call.app.node.poll_members().await;
     let body = DiagnosisBody {
         object: "diagnosis",
         quorum: quorum_body(cluster.quorum()),
@@ -102,7 +102,7 @@ async fn dump(call: Call) -> Result<Answer, Problem> {
         object: "dump",
         created_at: rfc3339::format(call.now()),
         commit: call.app.options.commit,
-        cluster: cluster_body(&call.app.node, &call.app.node.survey().await, call.now()),
+        cluster: cluster_body(&call.app.node, &call.app.node.poll_members().await, call.now()),
         settings: call.app.options.settings.clone(),
         metrics: metrics.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect(),
         log: recent_log::lines(),

@@ -5,7 +5,7 @@ use std::num::NonZeroU64;
 use firstcome_api_types::cluster::QuorumBody;
 use firstcome_api_types::words;
 use firstcome_domain::command::ClusterRequest;
-use firstcome_raft::{Change, MemberRole};
+use firstcome_raft::{MemberRole, MembershipChange};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -160,33 +160,33 @@ async fn role_of(call: &Call, id: u64) -> Result<&'static str, Problem> {
 }
 
 /// Records a change, then carries it out.
-async fn apply(call: &Call, change: Change) -> Result<(), Problem> {
+async fn apply(call: &Call, change: MembershipChange) -> Result<(), Problem> {
     let request = match change {
-        Change::Promote(id) => ClusterRequest::PromoteMember(id),
-        Change::Demote(id) => ClusterRequest::DemoteMember(id),
-        Change::Remove(id) => ClusterRequest::RemoveMember(id),
-        Change::Replace { old, new } => ClusterRequest::ReplaceMember(old, new),
-        Change::Drain(id) => ClusterRequest::DrainMember(id),
-        Change::Undrain(id) => ClusterRequest::UndrainMember(id),
+        MembershipChange::Promote(id) => ClusterRequest::PromoteMember(id),
+        MembershipChange::Demote(id) => ClusterRequest::DemoteMember(id),
+        MembershipChange::Remove(id) => ClusterRequest::RemoveMember(id),
+        MembershipChange::Replace { old, new } => ClusterRequest::ReplaceMember(old, new),
+        MembershipChange::Drain(id) => ClusterRequest::DrainMember(id),
+        MembershipChange::Undrain(id) => ClusterRequest::UndrainMember(id),
     };
     record(call, request).await?;
     Ok(call.app.node.change(change).await?)
 }
 
 async fn remove(call: Call) -> Result<Answer, Problem> {
-    apply(&call, Change::Remove(call.id()?)).await?;
+    apply(&call, MembershipChange::Remove(call.id()?)).await?;
     Answer::json(call.route, &())
 }
 
 async fn promote(call: Call) -> Result<Answer, Problem> {
     let (id, EmptyBody {}) = (call.id()?, call.json()?);
-    apply(&call, Change::Promote(id)).await?;
+    apply(&call, MembershipChange::Promote(id)).await?;
     changed(&call, id, "voter")
 }
 
 async fn demote(call: Call) -> Result<Answer, Problem> {
     let (id, EmptyBody {}) = (call.id()?, call.json()?);
-    apply(&call, Change::Demote(id)).await?;
+    apply(&call, MembershipChange::Demote(id)).await?;
     changed(&call, id, "learner")
 }
 
@@ -201,18 +201,18 @@ struct Replacement {
 
 async fn replace(call: Call) -> Result<Answer, Problem> {
     let (old, Replacement { with: new }) = (call.id()?, call.json()?);
-    apply(&call, Change::Replace { old, new }).await?;
+    apply(&call, MembershipChange::Replace { old, new }).await?;
     changed(&call, new, "voter")
 }
 
 async fn drain(call: Call) -> Result<Answer, Problem> {
     let (id, EmptyBody {}) = (call.id()?, call.json()?);
-    apply(&call, Change::Drain(id)).await?;
+    apply(&call, MembershipChange::Drain(id)).await?;
     changed(&call, id, role_of(&call, id).await?)
 }
 
 async fn undrain(call: Call) -> Result<Answer, Problem> {
-    apply(&call, Change::Undrain(call.id()?)).await?;
+    apply(&call, MembershipChange::Undrain(call.id()?)).await?;
     Answer::json(call.route, &())
 }
 
@@ -230,15 +230,15 @@ struct PlanBody {
 async fn plan(call: Call) -> Result<Answer, Problem> {
     let (id, with) = (call.id()?, call.query.typed::<NonZeroU64>("with", "the ID of a member")?);
     let change = match call.inner_id.as_str() {
-        "promote" => Change::Promote(id),
-        "demote" => Change::Demote(id),
-        "remove" => Change::Remove(id),
+        "promote" => MembershipChange::Promote(id),
+        "demote" => MembershipChange::Demote(id),
+        "remove" => MembershipChange::Remove(id),
         "replace" => {
             let missing = || query::wrong("with", "required", "must be the ID of the learner");
-            Change::Replace { old: id, new: with.ok_or_else(missing)?.get() }
+            MembershipChange::Replace { old: id, new: with.ok_or_else(missing)?.get() }
         }
-        "drain" => Change::Drain(id),
-        "undrain" => Change::Undrain(id),
+        "drain" => MembershipChange::Drain(id),
+        "undrain" => MembershipChange::Undrain(id),
         _ => return Err(Problem::new(Code::NotFound)),
     };
     let cluster = call.app.cluster_status.run(call.app.node.cluster(false)).await?;

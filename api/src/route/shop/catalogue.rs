@@ -10,7 +10,7 @@ use firstcome_domain::kernel::currency::currencies;
 use firstcome_domain::product::Product;
 use firstcome_domain::product::row::words;
 use firstcome_domain::sale::{Phase, Sale};
-use firstcome_domain::stock::{Accounts, Pool, PoolId};
+use firstcome_domain::stock::{Balances, Pool, PoolId};
 use firstcome_domain::value::RowStamp;
 use firstcome_domain::{Millis, Permission, Revision, View as _};
 use firstcome_storage::query::ReadView;
@@ -256,7 +256,7 @@ fn wanted(view: &ReadView, product: &Product, status: Option<Wanted>, part: Opti
     if part.is_some_and(|part| !product.name.to_lowercase().contains(part)) {
         return false;
     }
-    let empty = || pool_of(view, PoolId::Product(product.id)).accounts.available == 0;
+    let empty = || pool_of(view, PoolId::Product(product.id)).balances.available == 0;
     match status {
         None => !product.discontinued,
         Some(Wanted::Available) => !product.discontinued && !empty(),
@@ -269,8 +269,8 @@ fn wanted(view: &ReadView, product: &Product, status: Option<Wanted>, part: Opti
 pub(crate) fn pool_of(view: &ReadView, id: PoolId) -> Pool {
     let Some(pool) = view.get::<Pool>(id) else {
         tracing::error!(pool = ?id, "a pool row is missing");
-        let (accounts, row) = (Accounts::default(), RowStamp::default());
-        return Pool { id, accounts, waiting: 0, row };
+        let (balances, row) = (Balances::default(), RowStamp::default());
+        return Pool { id, balances, waiting: 0, row };
     };
     *pool
 }

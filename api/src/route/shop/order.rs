@@ -6,9 +6,9 @@ use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::command::{
-    OrderCancel, OrderConfirm, OrderCreate, OrderReturn, ShipTo, WantedLine,
+    OrderCancel, OrderConfirm, OrderCreate, OrderReturn, RequestedLine, ShipTo,
 };
-use firstcome_domain::extension::later;
+use firstcome_domain::extension::lazy;
 use firstcome_domain::id::{AddressId, OrderId};
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::order_archive::ArchivedOrder;
@@ -16,7 +16,7 @@ use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::{LINE_QUANTITY_MAX, LINES_MAX};
 use firstcome_domain::{Action, Done, Outcome, UserId, View as _};
 use firstcome_raft::Reply;
-use firstcome_storage::query::{Direction, OrderFilter, OrderPlace, ReadView};
+use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, ReadView};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use uuid::Uuid;
@@ -165,7 +165,7 @@ pub(crate) struct NewLine {
 
 impl NewLine {
     /// The line of the command; `None` if its target cannot exist.
-    fn wanted(&self, at: usize, fields: &mut Fields) -> Option<WantedLine> {
+    fn wanted(&self, at: usize, fields: &mut Fields) -> Option<RequestedLine> {
         check_quantity(fields, &format!("/lines/{at}/quantity"), self.quantity);
         let target = match (&self.sale_id, &self.product_id) {
             (Some(id), None) => id.parse().map(PoolId::Sale).ok(),
@@ -176,7 +176,7 @@ impl NewLine {
                 None
             }
         };
-        target.map(|target| WantedLine { target, quantity: self.quantity })
+        target.map(|target| RequestedLine { target, quantity: self.quantity })
     }
 }
 
@@ -299,9 +299,9 @@ pub(crate) fn page_of(
     view: &ReadView,
     filter: OrderFilter,
     direction: Direction,
-    after: Option<OrderPlace>,
+    after: Option<OrderCursor>,
     limit: usize,
-) -> (Vec<OrderBody>, Option<OrderPlace>) {
+) -> (Vec<OrderBody>, Option<OrderCursor>) {
     let page = view.orders(filter, direction, after, limit);
     let shown = page.items.iter().map(|order| OrderBody::of(&current(view, order)));
     (shown.collect(), page.next)
@@ -309,7 +309,7 @@ pub(crate) fn page_of(
 
 /// An order as it is with all the time to pay that it was given.
 pub(crate) fn current(view: &ReadView, order: &Arc<Order>) -> Arc<Order> {
-    later::extended(view, order).map_or_else(|| Arc::clone(order), Arc::new)
+    lazy::extended(view, order).map_or_else(|| Arc::clone(order), Arc::new)
 }
 
 /// Reads an order of this customer, or of any. Another customer's is 404, archived or not.

@@ -18,15 +18,15 @@ pub(crate) fn register_stock(rows: &ReadView, now: Millis, registry: &mut Regist
     let units = Family::<[(&str, String); 3], Gauge>::default();
     let lines = Family::<[(&str, String); 2], Gauge>::default();
     let number = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
-    let open = rows.sales(Some(false), Direction::Down, None, SALES_MAX, |sale| {
+    let open = rows.sales(Some(false), Direction::Descending, None, SALES_MAX, |sale| {
         sale.opens_at <= now && !sale.is_over(now)
     });
     for sale in open.items {
         let Some(pool) = rows.get::<Pool>(PoolId::Sale(sale.id)) else { continue };
         let [id, title] = [("sale", sale.id.to_string()), ("title", sale.title.clone())];
-        let accounts = pool.accounts;
+        let balances = pool.balances;
         for (account, count) in
-            [("available", accounts.available), ("held", accounts.held), ("sold", accounts.sold)]
+            [("available", balances.available), ("held", balances.held), ("sold", balances.sold)]
         {
             let labels = [id.clone(), title.clone(), ("account", account.to_owned())];
             units.get_or_create(&labels).set(number(count));

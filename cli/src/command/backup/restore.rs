@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::RestoreSource;
 use firstcome_domain::{Command, Millis};
-use firstcome_raft::{Peer, RestoreError, Target};
+use firstcome_raft::{Peer, RestoreError, RestoreTarget};
 use firstcome_services::after_restore::AfterRestore;
-use firstcome_storage::archive::Archive;
 use firstcome_storage::backup::{Backup, BackupHeader};
 use firstcome_storage::inspect::Inspection;
+use firstcome_storage::log_archive::Archive;
 use firstcome_storage::query::ReadView;
 use firstcome_storage::state::Applied;
 use firstcome_storage::{DataDir, Error};
@@ -106,7 +106,10 @@ impl Source {
         })
     }
 
-    fn open_archive(&self, head: &BackupHeader) -> anyhow::Result<Option<(Archive, Target)>> {
+    fn open_archive(
+        &self,
+        head: &BackupHeader,
+    ) -> anyhow::Result<Option<(Archive, RestoreTarget)>> {
         let Some(dir) = &self.archive else { return Ok(None) };
         let BackupHeader { cluster_uuid, incarnation, .. } = head;
         let Some(archive) = Archive::open(dir, cluster_uuid, *incarnation)? else {
@@ -117,8 +120,9 @@ impl Source {
             );
             return Err(Stop::new(Exit::Refused, message).into());
         };
-        let target = self.to_time.map(Target::Time).or(self.to_revision.map(Target::Revision));
-        Ok(Some((archive, target.unwrap_or(Target::End))))
+        let target =
+            self.to_time.map(RestoreTarget::Time).or(self.to_revision.map(RestoreTarget::Revision));
+        Ok(Some((archive, target.unwrap_or(RestoreTarget::End))))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use firstcome_domain::kernel::currency::show_price;
+use firstcome_domain::kernel::currency::format_price;
 use serde_json::{Value, json};
 
 use super::advice::{self, Finding};
@@ -87,7 +87,7 @@ impl Report {
         if let Some(share) = self.share_of_limit() {
             paid = format!("{paid}, {share:.2} of the limit");
         }
-        let [orders, charged] = self.money().map(|sum| show_price(sum, plan.preset.price().1));
+        let [orders, charged] = self.money().map(|sum| format_price(sum, plan.preset.price().1));
         let (calls, webhooks) = (self.provider.total(), books.webhooks);
         let provider = format!(
             "{}, {} answered 429 ({:.1} %), up to {} at once; {} of {} accepted",

@@ -14,7 +14,7 @@ use crate::network::protocol::Channel;
 use crate::network::stream::Connection;
 use crate::network::{Dialer, listener::Listener};
 use crate::node::stub::{self, DEADLINE};
-use crate::{Change, Node, PeerKeys};
+use crate::{MembershipChange, Node, PeerKeys};
 
 struct Authority(CertifiedIssuer<'static, KeyPair>);
 
@@ -167,7 +167,7 @@ async fn a_removed_node_loses_its_connections_and_gets_no_new_one() {
     server.node.add_member("n2".to_owned(), String::new(), address).await.unwrap();
     let (mut reader, _writer) = server.call(keys.clone(), 1).await.unwrap();
 
-    server.node.change(Change::Remove(2)).await.unwrap();
+    server.node.change(MembershipChange::Remove(2)).await.unwrap();
     let closed = tokio::time::timeout(DEADLINE, reader.read_bytes()).await;
     assert_eq!(closed.expect("it is closed").unwrap(), None);
     server.refuses(keys, 1, "removed from the cluster").await;

@@ -345,7 +345,7 @@ impl ProviderCall<'_> {
     async fn begun<T>(&self, call: Response<'_, T>) -> Result<Option<T>, CallError> {
         if !seeded::asks_without_leave() {
             let begun = self.report_attempt(Attempt::Begun).await;
-            if !matches!(begun, Some(Outcome::Done(Done::Accepted))) || !self.node.leads() {
+            if !matches!(begun, Some(Outcome::Done(Done::Accepted))) || !self.node.is_leader() {
                 return Ok(None);
             }
         }

@@ -1,5 +1,5 @@
 use firstcome_domain::command::{
-    OrderCreate, PaymentBegin, PaymentLook, PaymentSelect, ProductCreate, WantedLine,
+    OrderCreate, PaymentBegin, PaymentLook, PaymentSelect, ProductCreate, RequestedLine,
 };
 use firstcome_domain::payment::PaymentStatus;
 use firstcome_domain::stock::PoolId;
@@ -40,7 +40,7 @@ async fn confirmed(token: &str) -> (TempDir, PaymentWorker) {
         price: Money { amount: PRICE, currency: Currency::new("KRW").unwrap() },
         ..fixture::product(target, 1)
     };
-    let lines = vec![WantedLine { target: PoolId::Product(target), quantity: 1 }];
+    let lines = vec![RequestedLine { target: PoolId::Product(target), quantity: 1 }];
     let order = OrderCreate { id: ORDER, lines, address: None, expected_total: None };
     let (provider, reference) = (Provider::Sandbox, Some(token.to_owned()));
     let select = PaymentSelect { order: ORDER, provider, two_phase: false, reference };

@@ -7,7 +7,7 @@ use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::id::{AddressId, UserId};
 use firstcome_domain::value::ADDRESSES_MAX;
 
-use super::page::{Page, Place};
+use super::page::{Cursor, Page};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -17,9 +17,9 @@ impl ReadView {
         &self,
         customer: UserId,
         direction: Direction,
-        after: Option<Place<AddressId>>,
+        after: Option<Cursor<AddressId>>,
         limit: usize,
-    ) -> Page<Arc<Address>, Place<AddressId>> {
+    ) -> Page<Arc<Address>, Cursor<AddressId>> {
         let most = ADDRESSES_MAX;
         self.own_rows::<AddressesByCustomer, _, _>(customer, direction, after, limit, most)
     }

@@ -8,7 +8,7 @@ use firstcome_domain::api_key::row::ApiKeysByTicket;
 use firstcome_domain::id::ApiKeyId;
 
 use super::merge::{IndexPrefix, TicketRange};
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -17,12 +17,12 @@ impl ReadView {
     pub fn api_keys(
         &self,
         direction: Direction,
-        after: Option<Place<ApiKeyId>>,
+        after: Option<Cursor<ApiKeyId>>,
         limit: usize,
-    ) -> Page<Arc<ApiKey>, Place<ApiKeyId>> {
+    ) -> Page<Arc<ApiKey>, Cursor<ApiKeyId>> {
         let mut builder = PageBuilder::new(limit);
         let source = IndexPrefix::of::<ApiKeysByTicket, _>(&());
-        let visit = |place: Place<ApiKeyId>| builder.push(place, self.get::<ApiKey>(place.id));
+        let visit = |cursor: Cursor<ApiKeyId>| builder.push(cursor, self.get::<ApiKey>(cursor.id));
         self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
         builder.finish()
     }

@@ -22,8 +22,8 @@ impl ReadView {
         let mut builder = PageBuilder::new(limit);
         let after = after.map_or(Bound::Unbounded, |after| Bound::Excluded(Key::of(&after)));
         let (low, high) = match direction {
-            Direction::Up => (after, Bound::Unbounded),
-            Direction::Down => (Bound::Unbounded, after),
+            Direction::Ascending => (after, Bound::Unbounded),
+            Direction::Descending => (Bound::Unbounded, after),
         };
         self.ok(self
             .visit::<ArchiveFile>(low, high, direction, |row| builder.push(row.key(), Some(row))));
@@ -32,6 +32,6 @@ impl ReadView {
 
     /// The newest file of the order archive.
     pub fn last_archive_file(&self) -> Option<Arc<ArchiveFile>> {
-        self.archive_files(Direction::Down, None, 1).items.pop()
+        self.archive_files(Direction::Descending, None, 1).items.pop()
     }
 }

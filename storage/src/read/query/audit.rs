@@ -20,17 +20,19 @@ impl ReadView {
         let mut builder = PageBuilder::new(limit);
         let newest = self.get::<AuditHead>(()).map_or(0, |head| head.seq);
         let mut next = match (direction, after) {
-            (Direction::Up, after) => after.unwrap_or_default().checked_add(1),
-            (Direction::Down, None) => Some(newest),
-            (Direction::Down, Some(after)) => after.min(newest.saturating_add(1)).checked_sub(1),
+            (Direction::Ascending, after) => after.unwrap_or_default().checked_add(1),
+            (Direction::Descending, None) => Some(newest),
+            (Direction::Descending, Some(after)) => {
+                after.min(newest.saturating_add(1)).checked_sub(1)
+            }
         };
         while let Some(seq) = next.filter(|seq| (1..=newest).contains(seq)) {
             if !builder.push(seq, self.get::<AuditEntry>(seq)) {
                 break;
             }
             next = match direction {
-                Direction::Up => seq.checked_add(1),
-                Direction::Down => seq.checked_sub(1),
+                Direction::Ascending => seq.checked_add(1),
+                Direction::Descending => seq.checked_sub(1),
             };
         }
         builder.finish()

@@ -10,7 +10,7 @@ use firstcome_domain::id::EffectId;
 use firstcome_domain::value::Millis;
 
 use super::merge::{IndexPrefix, TicketRange};
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -20,14 +20,15 @@ impl ReadView {
         &self,
         failed: Option<bool>,
         direction: Direction,
-        after: Option<Place<EffectId>>,
+        after: Option<Cursor<EffectId>>,
         limit: usize,
-    ) -> Page<Arc<Effect>, Place<EffectId>> {
+    ) -> Page<Arc<Effect>, Cursor<EffectId>> {
         let mut builder = PageBuilder::new(limit);
         let source = IndexPrefix::of::<EffectsByTicket, _>(&());
-        let visit = |place: Place<EffectId>| {
-            let effect = self.get::<Effect>(place.id);
-            builder.push(place, effect.filter(|it| failed.is_none_or(|failed| it.failed == failed)))
+        let visit = |cursor: Cursor<EffectId>| {
+            let effect = self.get::<Effect>(cursor.id);
+            builder
+                .push(cursor, effect.filter(|it| failed.is_none_or(|failed| it.failed == failed)))
         };
         self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
         builder.finish()

@@ -17,7 +17,7 @@ impl ReadView {
         if limit == 0 {
             return page;
         }
-        let gone = self.retention().facts;
+        let gone = self.retention().events;
         let from = from.max(Revision::new(gone.get().saturating_add(1)));
         let mut examined = 0;
         let walked = self.walk_journal(from, |row| {
@@ -26,7 +26,7 @@ impl ReadView {
                 return false;
             }
             examined += 1;
-            if !row.facts.is_empty() {
+            if !row.events.is_empty() {
                 page.items.push(row);
             }
             page.items.len() < limit
@@ -37,6 +37,6 @@ impl ReadView {
 
     /// The newest revision whose events were removed by retention (0 if none was).
     pub fn events_removed_until(&self) -> Revision {
-        self.retention().facts
+        self.retention().events
     }
 }

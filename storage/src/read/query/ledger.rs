@@ -30,9 +30,9 @@ impl ReadView {
             let mut wanted = journal
                 .ledger()
                 .filter(|row| {
-                    let place = |key: LedgerKey| (key.revision, key.offset);
+                    let cursor = |key: LedgerKey| (key.revision, key.offset);
                     pool.is_none_or(|pool| row.key.pool == pool)
-                        && after.is_none_or(|after| place(row.key) > place(after))
+                        && after.is_none_or(|after| cursor(row.key) > cursor(after))
                 })
                 .peekable();
             if wanted.peek().is_none() {
@@ -61,7 +61,7 @@ impl ReadView {
         let table =
             table::find(LedgerByPool::TABLE).ok_or_else(|| self.rows().damaged("ledger"))?;
         let (low, high) = (Bound::Included(Key::of(&(pool, first))), prefix_end(Key::of(&pool)));
-        let mut scan = self.rows().scan(table, low, high, Direction::Up)?;
+        let mut scan = self.rows().scan(table, low, high, Direction::Ascending)?;
         while let Some((key, _)) = scan.next_row()? {
             let damaged = || self.rows().damaged(LedgerByPool::NAME);
             let (_, revision): (PoolId, Revision) = key.decode().ok_or_else(damaged)?;

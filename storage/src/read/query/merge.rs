@@ -9,7 +9,7 @@ use firstcome_domain::kernel::key::{Key, KeyPart};
 use firstcome_domain::kernel::row::{Index, TableId};
 use firstcome_domain::value::Revision;
 
-use super::page::Place;
+use super::page::Cursor;
 use crate::db::table;
 use crate::error::Error;
 use crate::read::scan::{Direction, Scan, prefix_end};
@@ -54,17 +54,17 @@ impl ReadView {
         sources: &[IndexPrefix],
         tickets: TicketRange,
         direction: Direction,
-        after: Option<Place<I>>,
-        mut visit: impl FnMut(Place<I>) -> bool,
+        after: Option<Cursor<I>>,
+        mut visit: impl FnMut(Cursor<I>) -> bool,
     ) -> Result<(), Error> {
         let mut scans: Vec<(Scan, usize, &'static str)> = Vec::with_capacity(sources.len());
         let mut heads: BinaryHeap<(HeapKey<I>, usize)> = BinaryHeap::new();
         let next = |(scan, start, name): &mut (Scan, usize, &'static str)| {
             let Some((key, _)) = scan.next_row()? else { return Ok(None) };
-            let mut place = key.as_slice().get(*start..).unwrap_or_default();
-            let place = Revision::take(&mut place).zip(I::take(&mut place));
-            let (ticket, id) = place.ok_or_else(|| self.rows().damaged(name))?;
-            Ok::<_, Error>(Some(HeapKey::new(Place { ticket, id }, direction)))
+            let mut cursor = key.as_slice().get(*start..).unwrap_or_default();
+            let cursor = Revision::take(&mut cursor).zip(I::take(&mut cursor));
+            let (ticket, id) = cursor.ok_or_else(|| self.rows().damaged(name))?;
+            Ok::<_, Error>(Some(HeapKey::new(Cursor { ticket, id }, direction)))
         };
         for source in sources {
             let table = table::find(source.table).ok_or_else(|| self.rows().damaged("an index"))?;
@@ -72,9 +72,9 @@ impl ReadView {
             let end = tickets.end.map(|ticket| source.key(&ticket));
             let (mut low, mut high) =
                 (Bound::Included(first), end.map_or(prefix_end(source.prefix), Bound::Excluded));
-            match (direction, after.map(|place| source.key(&(place.ticket, place.id)))) {
-                (Direction::Up, Some(key)) if first <= key => low = Bound::Excluded(key),
-                (Direction::Down, Some(key)) if end.is_none_or(|end| key < end) => {
+            match (direction, after.map(|cursor| source.key(&(cursor.ticket, cursor.id)))) {
+                (Direction::Ascending, Some(key)) if first <= key => low = Bound::Excluded(key),
+                (Direction::Descending, Some(key)) if end.is_none_or(|end| key < end) => {
                     high = Bound::Excluded(key);
                 }
                 _ => {}
@@ -85,14 +85,14 @@ impl ReadView {
             scans.push(scan);
         }
         let mut last = None;
-        while let Some((head, place)) = heads.pop() {
-            let row = head.place();
+        while let Some((head, cursor)) = heads.pop() {
+            let row = head.cursor();
             if last != Some(row) && !visit(row) {
                 break;
             }
             last = Some(row);
-            if let Some(scan) = scans.get_mut(place) {
-                heads.extend(next(scan)?.map(|head| (head, place)));
+            if let Some(scan) = scans.get_mut(cursor) {
+                heads.extend(next(scan)?.map(|head| (head, cursor)));
             }
         }
         Ok(())
@@ -102,21 +102,21 @@ impl ReadView {
 /// A cursor as a heap sorts it: what a list shows first is the greatest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum HeapKey<I> {
-    Up(Reverse<Place<I>>),
-    Down(Place<I>),
+    Ascending(Reverse<Cursor<I>>),
+    Descending(Cursor<I>),
 }
 
 impl<I: Copy> HeapKey<I> {
-    const fn new(place: Place<I>, direction: Direction) -> Self {
+    const fn new(cursor: Cursor<I>, direction: Direction) -> Self {
         match direction {
-            Direction::Up => Self::Up(Reverse(place)),
-            Direction::Down => Self::Down(place),
+            Direction::Ascending => Self::Ascending(Reverse(cursor)),
+            Direction::Descending => Self::Descending(cursor),
         }
     }
 
-    const fn place(self) -> Place<I> {
+    const fn cursor(self) -> Cursor<I> {
         match self {
-            Self::Up(Reverse(place)) | Self::Down(place) => place,
+            Self::Ascending(Reverse(cursor)) | Self::Descending(cursor) => cursor,
         }
     }
 }

@@ -25,8 +25,8 @@ mod waitlist;
 mod webhooks;
 mod wishlist;
 
-pub use self::orders::{OrderFilter, OrderPlace};
-pub use self::page::{Page, Place};
+pub use self::orders::{OrderCursor, OrderFilter};
+pub use self::page::{Cursor, Page};
 pub use self::payments::Attention;
 pub use crate::read::scan::Direction;
 pub use crate::read::view::ReadView;

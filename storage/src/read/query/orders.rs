@@ -16,7 +16,7 @@ use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::{Millis, Revision};
 
 use super::merge::{IndexPrefix, TicketRange};
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
@@ -25,9 +25,9 @@ use crate::read::view::ReadView;
 const POOLS_MAX: usize = 64;
 
 /// The position of an order in a list.
-pub type OrderPlace = Place<OrderId>;
+pub type OrderCursor = Cursor<OrderId>;
 
-impl OrderPlace {
+impl OrderCursor {
     /// The cursor of an order.
     pub fn of(order: &Order) -> Self {
         Self { ticket: order.ticket.revision, id: order.id }
@@ -72,13 +72,13 @@ impl ReadView {
         &self,
         filter: OrderFilter,
         direction: Direction,
-        after: Option<OrderPlace>,
+        after: Option<OrderCursor>,
         limit: usize,
-    ) -> Page<Arc<Order>, OrderPlace> {
+    ) -> Page<Arc<Order>, OrderCursor> {
         let mut builder = PageBuilder::new(limit);
-        let visit = |place: OrderPlace| {
-            let order = self.get::<Order>(place.id);
-            builder.push(place, order.filter(|order| filter.matches(order)))
+        let visit = |cursor: OrderCursor| {
+            let order = self.get::<Order>(cursor.id);
+            builder.push(cursor, order.filter(|order| filter.matches(order)))
         };
         let sources = self.order_sources(&filter);
         self.ok(self.merge(&sources, self.tickets(&filter), direction, after, visit));
@@ -102,7 +102,8 @@ impl ReadView {
         while low < high {
             let middle = low + (high - low) / 2;
             let from = Bound::Included(Key::of(&Revision::new(middle)));
-            let keys = self.rows().keys::<OrdersByTicket>(from, Bound::Unbounded, Direction::Up, 1);
+            let keys =
+                self.rows().keys::<OrdersByTicket>(from, Bound::Unbounded, Direction::Ascending, 1);
             let next = self.ok(keys).and_then(|keys| keys.first().copied());
             match next.and_then(|(_, id)| self.get::<Order>(id)) {
                 Some(order) if !fits(order.ticket.now) => {
@@ -142,7 +143,7 @@ impl ReadView {
     fn pools_of(&self, product: ProductId) -> Option<Vec<PoolId>> {
         let prefix = Key::of(&product);
         let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
-        let sales = self.rows().keys::<SalesByProduct>(low, high, Direction::Up, POOLS_MAX);
+        let sales = self.rows().keys::<SalesByProduct>(low, high, Direction::Ascending, POOLS_MAX);
         let sales = self.ok(sales)?;
         let own = std::iter::once(PoolId::Product(product));
         (sales.len() < POOLS_MAX)

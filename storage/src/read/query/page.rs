@@ -7,7 +7,7 @@ pub(super) const EXAMINED_MAX: usize = 1000;
 
 /// The position of a row in a list, which is ordered by the log entry that created it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Place<I> {
+pub struct Cursor<I> {
     /// The log entry; an order's ticket.
     pub ticket: Revision,
     /// The row.

@@ -8,7 +8,7 @@ use firstcome_domain::order::Order;
 use firstcome_domain::order::row::{OrdersOwed, OrdersToReview};
 
 use super::merge::{IndexPrefix, TicketRange};
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -27,15 +27,15 @@ impl ReadView {
         &self,
         attention: Attention,
         direction: Direction,
-        after: Option<Place<OrderId>>,
+        after: Option<Cursor<OrderId>>,
         limit: usize,
-    ) -> Page<Arc<Order>, Place<OrderId>> {
+    ) -> Page<Arc<Order>, Cursor<OrderId>> {
         let mut builder = PageBuilder::new(limit);
         let source = match attention {
             Attention::Owed => IndexPrefix::of::<OrdersOwed, _>(&()),
             Attention::Review => IndexPrefix::of::<OrdersToReview, _>(&()),
         };
-        let visit = |place: Place<OrderId>| builder.push(place, self.get::<Order>(place.id));
+        let visit = |cursor: Cursor<OrderId>| builder.push(cursor, self.get::<Order>(cursor.id));
         self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
         builder.finish()
     }

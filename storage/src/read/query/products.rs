@@ -11,7 +11,7 @@ use firstcome_domain::product::Product;
 use firstcome_domain::product::row::{ProductsByName, ProductsByTicket, ProductsOffered, words};
 
 use super::merge::{IndexPrefix, TicketRange};
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
@@ -28,27 +28,27 @@ impl ReadView {
         offered: bool,
         name: Option<&str>,
         direction: Direction,
-        after: Option<Place<ProductId>>,
+        after: Option<Cursor<ProductId>>,
         limit: usize,
         keep: impl Fn(&Product) -> bool,
-    ) -> Page<Arc<Product>, Place<ProductId>> {
+    ) -> Page<Arc<Product>, Cursor<ProductId>> {
         let mut builder = PageBuilder::new(limit);
-        let mut visit = |place: Place<ProductId>| {
-            let row = self.get::<Product>(place.id).filter(|row| !offered || !row.discontinued);
-            builder.push(place, row.filter(|row| keep(row)))
+        let mut visit = |cursor: Cursor<ProductId>| {
+            let row = self.get::<Product>(cursor.id).filter(|row| !offered || !row.discontinued);
+            builder.push(cursor, row.filter(|row| keep(row)))
         };
         if let Some(named) = name.and_then(|name| self.by_name(name)) {
-            let comes = |place: &Place<ProductId>| match (direction, after) {
+            let comes = |cursor: &Cursor<ProductId>| match (direction, after) {
                 (_, None) => true,
-                (Direction::Up, Some(after)) => *place > after,
-                (Direction::Down, Some(after)) => *place < after,
+                (Direction::Ascending, Some(after)) => *cursor > after,
+                (Direction::Descending, Some(after)) => *cursor < after,
             };
-            let mut places: Vec<_> = named.into_iter().filter(comes).collect();
-            if direction == Direction::Down {
-                places.reverse();
+            let mut cursors: Vec<_> = named.into_iter().filter(comes).collect();
+            if direction == Direction::Descending {
+                cursors.reverse();
             }
-            for place in places {
-                if !visit(place) {
+            for cursor in cursors {
+                if !visit(cursor) {
                     break;
                 }
             }
@@ -65,14 +65,15 @@ impl ReadView {
 
     /// Products with a word that holds the longest word of `text`, by ticket; `None` if there are
     /// many, or if `text` has no word.
-    fn by_name(&self, text: &str) -> Option<BTreeSet<Place<ProductId>>> {
+    fn by_name(&self, text: &str) -> Option<BTreeSet<Cursor<ProductId>>> {
         let word = words(text).into_iter().max_by_key(String::len)?;
         let part = word.as_bytes().get(..word.len().min(22))?;
         let prefix = Key::from_slice(part)?;
         let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
-        let keys = self.rows().keys::<ProductsByName>(low, high, Direction::Up, NAMES_MAX + 1);
+        let keys =
+            self.rows().keys::<ProductsByName>(low, high, Direction::Ascending, NAMES_MAX + 1);
         let keys = self.ok(keys)?;
-        let places = keys.iter().map(|(_, ticket, id)| Place { ticket: *ticket, id: *id });
-        (keys.len() <= NAMES_MAX).then(|| places.collect())
+        let cursors = keys.iter().map(|(_, ticket, id)| Cursor { ticket: *ticket, id: *id });
+        (keys.len() <= NAMES_MAX).then(|| cursors.collect())
     }
 }

@@ -25,8 +25,8 @@ impl ReadView {
         let mut low = Bound::Included(Key::of(&(first, 0u8)));
         let mut high = Bound::Included(Key::of(&(last, u8::MAX)));
         match (direction, after.map(|after| Bound::Excluded(Key::of(&after)))) {
-            (Direction::Up, Some(after)) => low = after,
-            (Direction::Down, Some(after)) => high = after,
+            (Direction::Ascending, Some(after)) => low = after,
+            (Direction::Descending, Some(after)) => high = after,
             (_, None) => {}
         }
         self.ok(self.visit::<Reconciliation>(low, high, direction, |row| {

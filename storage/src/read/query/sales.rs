@@ -10,7 +10,7 @@ use firstcome_domain::sale::Sale;
 use firstcome_domain::sale::row::{SalesByClosed, SalesByProduct, SalesByTicket};
 
 use super::merge::{IndexPrefix, TicketRange};
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
@@ -21,18 +21,18 @@ impl ReadView {
         &self,
         closed: Option<bool>,
         direction: Direction,
-        after: Option<Place<SaleId>>,
+        after: Option<Cursor<SaleId>>,
         limit: usize,
         keep: impl Fn(&Sale) -> bool,
-    ) -> Page<Arc<Sale>, Place<SaleId>> {
+    ) -> Page<Arc<Sale>, Cursor<SaleId>> {
         let mut builder = PageBuilder::new(limit);
         let source = match closed {
             None => IndexPrefix::of::<SalesByTicket, _>(&()),
             Some(closed) => IndexPrefix::of::<SalesByClosed, _>(&closed),
         };
-        let visit = |place: Place<SaleId>| {
-            let row = self.get::<Sale>(place.id).filter(|row| keep(row));
-            builder.push(place, row)
+        let visit = |cursor: Cursor<SaleId>| {
+            let row = self.get::<Sale>(cursor.id).filter(|row| keep(row));
+            builder.push(cursor, row)
         };
         self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
         builder.finish()
@@ -42,7 +42,7 @@ impl ReadView {
     pub fn open_sales_of(&self, product: ProductId, limit: usize) -> Vec<Arc<Sale>> {
         let prefix = Key::of(&(product, false));
         let (low, high) = (Bound::Included(prefix), prefix_end(prefix));
-        let keys = self.rows().keys::<SalesByProduct>(low, high, Direction::Down, limit);
+        let keys = self.rows().keys::<SalesByProduct>(low, high, Direction::Descending, limit);
         let keys = self.ok(keys).unwrap_or_default();
         keys.into_iter().filter_map(|(.., id)| self.get::<Sale>(id)).collect()
     }

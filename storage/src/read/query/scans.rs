@@ -11,7 +11,7 @@ use firstcome_domain::kernel::row::{Index, Row as _};
 use firstcome_domain::registry::Declared;
 use firstcome_domain::value::Revision;
 
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::db::table;
 use crate::error::Error;
 use crate::read::scan::{Direction, prefix_end};
@@ -21,7 +21,7 @@ impl ReadView {
     /// Every row of a kind, in key order, until told to stop: for checks, not for requests.
     pub fn each<R: Declared>(&self, mut visit: impl FnMut(&R) -> bool) {
         let all = (Bound::Unbounded, Bound::Unbounded);
-        self.ok(self.visit::<R>(all.0, all.1, Direction::Up, |row| visit(&row)));
+        self.ok(self.visit::<R>(all.0, all.1, Direction::Ascending, |row| visit(&row)));
     }
 
     /// Visits rows between two keys until told to stop.
@@ -47,10 +47,10 @@ impl ReadView {
         &self,
         customer: UserId,
         direction: Direction,
-        after: Option<Place<T>>,
+        after: Option<Cursor<T>>,
         limit: usize,
         most: usize,
-    ) -> Page<Arc<R>, Place<T>>
+    ) -> Page<Arc<R>, Cursor<T>>
     where
         I: Index<Key = (UserId, Revision, T)>,
         R: Declared<Key = (UserId, T)>,
@@ -59,16 +59,16 @@ impl ReadView {
         let mut builder = PageBuilder::new(limit);
         let prefix = Key::of(&customer);
         let (mut low, mut high) = (Bound::Included(prefix), prefix_end(prefix));
-        if let Some(place) = after {
-            let key = Bound::Excluded(Key::of(&(customer, place.ticket, place.id)));
+        if let Some(cursor) = after {
+            let key = Bound::Excluded(Key::of(&(customer, cursor.ticket, cursor.id)));
             match direction {
-                Direction::Up => low = key,
-                Direction::Down => high = key,
+                Direction::Ascending => low = key,
+                Direction::Descending => high = key,
             }
         }
         let keys = self.rows().keys::<I>(low, high, direction, most);
         for (_, ticket, id) in self.ok(keys).unwrap_or_default() {
-            if !builder.push(Place { ticket, id }, self.get::<R>((customer, id))) {
+            if !builder.push(Cursor { ticket, id }, self.get::<R>((customer, id))) {
                 break;
             }
         }
@@ -83,7 +83,7 @@ impl ReadView {
     ) -> Result<(), Error> {
         let table = table::find(Journal::TABLE).ok_or_else(|| self.rows().damaged("journal"))?;
         let low = Bound::Included(Key::of(&first));
-        let mut scan = self.rows().scan(table, low, Bound::Unbounded, Direction::Up)?;
+        let mut scan = self.rows().scan(table, low, Bound::Unbounded, Direction::Ascending)?;
         while let Some((_, found)) = scan.next_row()? {
             if !visit(self.rows().decode(found.bytes())?) {
                 break;

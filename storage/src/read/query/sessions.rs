@@ -8,7 +8,7 @@ use firstcome_domain::session::Session;
 use firstcome_domain::session::row::{IssuedByUser, LoginsByUser};
 
 use super::merge::{IndexPrefix, TicketRange};
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -18,13 +18,14 @@ impl ReadView {
         &self,
         user: UserId,
         direction: Direction,
-        after: Option<Place<SessionId>>,
+        after: Option<Cursor<SessionId>>,
         limit: usize,
-    ) -> Page<Arc<Session>, Place<SessionId>> {
+    ) -> Page<Arc<Session>, Cursor<SessionId>> {
         let mut builder = PageBuilder::new(limit);
         let sources =
             [IndexPrefix::of::<LoginsByUser, _>(&user), IndexPrefix::of::<IssuedByUser, _>(&user)];
-        let visit = |place: Place<SessionId>| builder.push(place, self.get::<Session>(place.id));
+        let visit =
+            |cursor: Cursor<SessionId>| builder.push(cursor, self.get::<Session>(cursor.id));
         self.ok(self.merge(&sources, TicketRange::ALL, direction, after, visit));
         builder.finish()
     }

@@ -8,7 +8,7 @@ use firstcome_domain::user::row::{StaffByRole, UsersByTicket};
 use firstcome_domain::{Role, View};
 
 use super::merge::{IndexPrefix, TicketRange};
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -18,17 +18,17 @@ impl ReadView {
         &self,
         role: Option<Role>,
         direction: Direction,
-        after: Option<Place<UserId>>,
+        after: Option<Cursor<UserId>>,
         limit: usize,
-    ) -> Page<Arc<User>, Place<UserId>> {
+    ) -> Page<Arc<User>, Cursor<UserId>> {
         let mut builder = PageBuilder::new(limit);
         let source = match role {
             None | Some(Role::Customer) => IndexPrefix::of::<UsersByTicket, _>(&()),
             Some(role) => IndexPrefix::of::<StaffByRole, _>(&role.place()),
         };
-        let visit = |place: Place<UserId>| {
-            let user = self.get::<User>(place.id);
-            builder.push(place, user.filter(|user| role.is_none_or(|role| user.role == role)))
+        let visit = |cursor: Cursor<UserId>| {
+            let user = self.get::<User>(cursor.id);
+            builder.push(cursor, user.filter(|user| role.is_none_or(|role| user.role == role)))
         };
         self.ok(self.merge(&[source], TicketRange::ALL, direction, after, visit));
         builder.finish()

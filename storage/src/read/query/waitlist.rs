@@ -8,7 +8,7 @@ use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::waitlist::row::WaitlistByCustomer;
 
 use super::merge::{IndexPrefix, TicketRange};
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -20,17 +20,17 @@ impl ReadView {
         customer: UserId,
         ended: Option<bool>,
         direction: Direction,
-        after: Option<Place<WaitlistEntryId>>,
+        after: Option<Cursor<WaitlistEntryId>>,
         limit: usize,
-    ) -> Page<Arc<WaitlistEntry>, Place<WaitlistEntryId>> {
+    ) -> Page<Arc<WaitlistEntry>, Cursor<WaitlistEntryId>> {
         let mut builder = PageBuilder::new(limit);
         let wanted =
             [false, true].into_iter().filter(|one| ended.is_none_or(|ended| ended == *one));
         let sources: Vec<_> = wanted
             .map(|ended| IndexPrefix::of::<WaitlistByCustomer, _>(&(customer, ended)))
             .collect();
-        let visit = |place: Place<WaitlistEntryId>| {
-            builder.push(place, self.get::<WaitlistEntry>(place.id))
+        let visit = |cursor: Cursor<WaitlistEntryId>| {
+            builder.push(cursor, self.get::<WaitlistEntry>(cursor.id))
         };
         self.ok(self.merge(&sources, TicketRange::ALL, direction, after, visit));
         builder.finish()

@@ -7,7 +7,7 @@ use firstcome_domain::id::WebhookId;
 use firstcome_domain::value::WEBHOOKS_MAX;
 use firstcome_domain::webhook::Webhook;
 
-use super::page::{Page, PageBuilder, Place};
+use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -16,22 +16,22 @@ impl ReadView {
     pub fn webhooks(
         &self,
         direction: Direction,
-        after: Option<Place<WebhookId>>,
+        after: Option<Cursor<WebhookId>>,
         limit: usize,
-    ) -> Page<Arc<Webhook>, Place<WebhookId>> {
+    ) -> Page<Arc<Webhook>, Cursor<WebhookId>> {
         let mut builder = PageBuilder::new(limit);
-        let place = |row: &Webhook| Place { ticket: row.row.created.revision, id: row.id };
+        let cursor = |row: &Webhook| Cursor { ticket: row.row.created.revision, id: row.id };
         let mut rows = View::rows::<Webhook>(self, WebhookId::new(0), WEBHOOKS_MAX);
-        rows.sort_by_key(|row| place(row));
-        if direction == Direction::Down {
+        rows.sort_by_key(|row| cursor(row));
+        if direction == Direction::Descending {
             rows.reverse();
         }
         for row in rows {
             let is_next = after.is_none_or(|after| match direction {
-                Direction::Up => place(&row) > after,
-                Direction::Down => place(&row) < after,
+                Direction::Ascending => cursor(&row) > after,
+                Direction::Descending => cursor(&row) < after,
             });
-            if is_next && !builder.push(place(&row), Some(row)) {
+            if is_next && !builder.push(cursor(&row), Some(row)) {
                 break;
             }
         }

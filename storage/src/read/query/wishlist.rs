@@ -8,7 +8,7 @@ use firstcome_domain::value::WISHLIST_ITEMS_MAX;
 use firstcome_domain::wishlist::WishlistItem;
 use firstcome_domain::wishlist::row::WishlistByCustomer;
 
-use super::page::{Page, Place};
+use super::page::{Cursor, Page};
 use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
@@ -18,9 +18,9 @@ impl ReadView {
         &self,
         customer: UserId,
         direction: Direction,
-        after: Option<Place<PoolId>>,
+        after: Option<Cursor<PoolId>>,
         limit: usize,
-    ) -> Page<Arc<WishlistItem>, Place<PoolId>> {
+    ) -> Page<Arc<WishlistItem>, Cursor<PoolId>> {
         let most = WISHLIST_ITEMS_MAX;
         self.own_rows::<WishlistByCustomer, _, _>(customer, direction, after, limit, most)
     }

@@ -15,16 +15,16 @@ use firstcome_domain::command::{
     Action, AddressAdd, AddressExport, AddressRemove, AddressUpdate, Adjustment, AdminBootstrap,
     Allotment, ApiKeyCreate, ApiKeyRevoke, ArchiveCommit, Attempt, ClockAdvance, ClusterChange,
     ClusterKeyAdd, ClusterKeysStep, ClusterRequest, EffectReport, EffectsHold, EffectsRelease,
-    EmailCodeConfirm, EmailCodeRequest, Extended, FeatureLevelRaise, KeyringCreate, LoginFail,
-    MasterCheck, MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, Newcomer,
-    OrderCancel, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund,
-    OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset, PaymentBegin,
-    PaymentLook, PaymentResolve, PaymentSelect, PaymentSettle, Permission, ProductCreate,
-    ProductSetStatus, ProductUpdate, ReconciliationReport, ReconciliationRequest, RekeyedUser,
-    Resolution, RestoreSource, ReturnReceive, RoundEnd, SaleAllot, SaleClose, SaleCreate,
-    SalePause, SaleResume, SaleUpdate, Scopes, SessionClose, SessionIssue, SessionOpen,
-    SessionRotate, SettingsUpdate, Settlement, ShipTo, StockAdjust, Tick, UserErase, UserManage,
-    UserReveal, UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave, WantedLine,
+    EmailCodeConfirm, EmailCodeRequest, ExtensionTarget, FeatureLevelRaise, KeyringCreate,
+    LoginFail, MasterCheck, MasterVersionActivate, MasterVersionAdd, MasterVersionRetire,
+    NewCustomer, OrderCancel, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend,
+    OrderRefund, OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset,
+    PaymentBegin, PaymentLook, PaymentResolve, PaymentSelect, PaymentSettle, Permission,
+    ProductCreate, ProductSetStatus, ProductUpdate, ReconciliationReport, ReconciliationRequest,
+    RekeyedUser, RequestedLine, Resolution, RestoreSource, ReturnReceive, RoundEnd, SaleAllot,
+    SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate, Scopes, SessionClose, SessionIssue,
+    SessionOpen, SessionRotate, SettingsUpdate, Settlement, ShipTo, StockAdjust, Tick, UserErase,
+    UserManage, UserReveal, UserSignUp, UserUpdate, UsersRekey, WaitlistJoin, WaitlistLeave,
     WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate, WebhookTest,
     WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
@@ -32,9 +32,9 @@ use firstcome_domain::effect::{Effect, Mail, Notice, PaymentCall, Work};
 use firstcome_domain::email_code::row::Proof;
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
 use firstcome_domain::event::{
-    EventLine, EventPosition, Fact, PaymentFact, ProductFact, SaleFact, SessionFact, UserFact,
+    Event, EventLine, EventPosition, PaymentEvent, ProductEvent, SaleEvent, SessionEvent, UserEvent,
 };
-use firstcome_domain::extension::{Extension, MoreTime};
+use firstcome_domain::extension::{Extension, ExtensionLength};
 use firstcome_domain::id::{
     AddressId, ApiKeyId, EffectId, EventId, OrderId, ProductId, SaleId, SessionId, UserId,
     WaitlistEntryId, WebhookId,
@@ -43,16 +43,17 @@ use firstcome_domain::journal::row::Retention;
 use firstcome_domain::journal::{Journal, LedgerEntry};
 use firstcome_domain::kernel::version::{Level, Versioned};
 use firstcome_domain::keyring::{
-    ClusterKey, KeptKey, KeyState, Keyring, MasterState, MasterVersion, Purpose,
+    ClusterKey, KeyState, Keyring, KeyringEntry, MasterState, MasterVersion, Purpose,
 };
 use firstcome_domain::order::{
-    Capture, EndReason, Line, Order, OrderExtra, Payment, PaymentStatus, Refund, Source, Status,
+    Capture, EndReason, Line, Order, OrderExtra, Payment, PaymentStatus, RefundState, Source,
+    Status,
 };
 use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
 use firstcome_domain::outcome::{Done, Kind, Outcome, Refusal};
 use firstcome_domain::payment::{Call, Method, PaymentExtra, Provider};
 use firstcome_domain::product::Product;
-use firstcome_domain::receipt::{OutcomeBytes, Receipt, ReceiptKey, Scope};
+use firstcome_domain::receipt::{OutcomeBytes, Receipt, ReceiptKey, ReceiptScope};
 use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
 use firstcome_domain::registry::Declared;
 use firstcome_domain::restore::Restored;
@@ -60,7 +61,7 @@ use firstcome_domain::sale::{Disclosure, Phase, Sale};
 use firstcome_domain::session::Session;
 use firstcome_domain::session::row::SessionKind;
 use firstcome_domain::settings::Settings;
-use firstcome_domain::stock::{Account, Accounts, Movement, Pool, PoolId, Reason, Usage};
+use firstcome_domain::stock::{Balances, Bucket, Movement, Pool, PoolId, Reason, Usage};
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::throttle::{Device, LoginFailures};
 use firstcome_domain::user::{self, User, UserStatus};
@@ -132,12 +133,12 @@ fn sale() -> Sale {
     }
 }
 
-fn accounts() -> Accounts {
-    Accounts { available: 250, held: 251, sold: 70_000, scrapped: 5_000_000_000 }
+fn balances() -> Balances {
+    Balances { available: 250, held: 251, sold: 70_000, scrapped: 5_000_000_000 }
 }
 
 fn pool() -> Pool {
-    Pool { id: PoolId::Sale(SALE), accounts: accounts(), waiting: 300, row: row() }
+    Pool { id: PoolId::Sale(SALE), balances: balances(), waiting: 300, row: row() }
 }
 
 pub(super) fn order() -> Order {
@@ -182,7 +183,7 @@ pub(super) fn order() -> Order {
                 provider: Some(Provider::Sandbox),
                 provider_ref: "p-1".into(),
                 amount: 36,
-                refund: Refund::Done,
+                refund: RefundState::Done,
             }],
             last_code: Some("insufficient_funds".into()),
             extra: PaymentExtra::default(),
@@ -200,7 +201,7 @@ fn extension() -> Extension {
         stamp: stamp(8),
         sale: Some(SALE),
         since: Millis::new(45),
-        more: MoreTime::Add(60_000),
+        more: ExtensionLength::Add(60_000),
         latest: Millis::new(46),
     }
 }
@@ -410,17 +411,17 @@ fn keyring() -> Keyring {
     let (known, active) = (MasterState::Known, MasterState::Active);
     let versions =
         vec![version(1, MasterState::Retired), version(3, active), version(70_000, known)];
-    let kept = |key| KeptKey { key, state: KeyState::Next, until: Some(Millis::new(24)) };
+    let kept = |key| KeyringEntry { key, state: KeyState::Next, until: Some(Millis::new(24)) };
     Keyring { versions, keys: cluster_keys(3).into_iter().map(kept).collect(), row: row() }
 }
 
 fn key() -> ReceiptKey {
-    ReceiptKey { scope: Scope([7; 32]), fingerprint: [8; 32] }
+    ReceiptKey { scope: ReceiptScope([7; 32]), fingerprint: [8; 32] }
 }
 
-pub(super) fn facts() -> Vec<Fact> {
+pub(super) fn events() -> Vec<Event> {
     vec![
-        Fact::OrderCreated {
+        Event::OrderCreated {
             order: ORDER,
             lines: vec![EventLine { pool: PoolId::Sale(SALE), quantity: 2, unit_price: 5 }],
             total: 10,
@@ -428,28 +429,28 @@ pub(super) fn facts() -> Vec<Fact> {
             pay_by: Millis::new(15),
             source: Source::Direct,
         },
-        Fact::OrderStatus {
+        Event::OrderStatus {
             order: ORDER,
             from: Status::Paid,
             to: Status::Shipping,
             due_at: Some(Millis::new(16)),
             tracking_no: Some("TR-9".into()),
         },
-        Fact::OrderExtended { order: ORDER, pay_by: Millis::new(44) },
-        Fact::Payment {
+        Event::OrderExtended { order: ORDER, pay_by: Millis::new(44) },
+        Event::Payment {
             payment: ORDER.payment(),
-            what: PaymentFact::DuplicateCapture,
+            what: PaymentEvent::DuplicateCapture,
             amount: -1,
             code: Some("again".into()),
         },
-        Fact::StockChanged { pool: PoolId::Product(PRODUCT), accounts: accounts(), waiting: 300 },
-        Fact::Sale { sale: SALE, what: SaleFact::AvailableAgain, phase: Phase::Open },
-        Fact::Product { product: PRODUCT, what: ProductFact::StatusChanged, discontinued: true },
-        Fact::SettingsChanged,
-        Fact::User { user: USER, what: UserFact::Unblocked },
-        Fact::User { user: USER, what: UserFact::Erased },
-        Fact::Session { session: SESSION, user: USER, what: SessionFact::ReuseDetected },
-        Fact::Waitlist {
+        Event::StockChanged { pool: PoolId::Product(PRODUCT), balances: balances(), waiting: 300 },
+        Event::Sale { sale: SALE, what: SaleEvent::AvailableAgain, phase: Phase::Open },
+        Event::Product { product: PRODUCT, what: ProductEvent::StatusChanged, discontinued: true },
+        Event::SettingsChanged,
+        Event::User { user: USER, what: UserEvent::Unblocked },
+        Event::User { user: USER, what: UserEvent::Erased },
+        Event::Session { session: SESSION, user: USER, what: SessionEvent::ReuseDetected },
+        Event::Waitlist {
             entry: ENTRY,
             pool: PoolId::Sale(SALE),
             status: EntryStatus::Closed,
@@ -535,7 +536,7 @@ fn actions() -> Vec<Action> {
         Action::SaleClose(SaleClose { id, if_version }),
         Action::OrderCreate(OrderCreate {
             id: ORDER,
-            lines: vec![WantedLine { target: PoolId::Sale(SALE), quantity: 100 }],
+            lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 100 }],
             address: Some(ShipTo::Sent(Sealed(vec![3; 40]))),
             expected_total: Some(money(700)),
         }),
@@ -690,7 +691,7 @@ fn people() -> Vec<Action> {
             customer: USER,
             order: OrderCreate {
                 id: ORDER,
-                lines: vec![WantedLine { target: PoolId::Sale(SALE), quantity: 2 }],
+                lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }],
                 address: None,
                 expected_total: None,
             },
@@ -711,8 +712,8 @@ fn people() -> Vec<Action> {
             report: books(),
         }),
         Action::OrderExtend(OrderExtend {
-            target: Extended::Order(ORDER),
-            more: MoreTime::Until(Millis::new(42)),
+            target: ExtensionTarget::Order(ORDER),
+            more: ExtensionLength::Until(Millis::new(42)),
         }),
         Action::OutageEnd(OutageEnd { since: Millis::new(43) }),
         Action::WaitlistJoin(WaitlistJoin {
@@ -886,7 +887,7 @@ pub(super) fn done() -> Vec<Done> {
         Done::Session(Arc::new(session())),
         Done::ApiKey(Arc::new(api_key())),
         Done::WaitlistEntry { entry: Arc::new(waitlist_entry()), position: 300 },
-        Done::SaleExtended { sale: SALE, more: MoreTime::Until(Millis::new(41)) },
+        Done::SaleExtended { sale: SALE, more: ExtensionLength::Until(Millis::new(41)) },
         Done::Noted("remove member 300".to_owned()),
         Done::Webhook(Arc::new(webhook()), Arc::new(webhook_progress())),
         Done::Reconciliation(Arc::new(reconciliation())),
@@ -921,7 +922,7 @@ fn journal() -> Journal {
     let outcome = Outcome::Refused(Refusal::SalePaused);
     let outcome = OutcomeBytes(codec::encode_at(&outcome, Level::FIRST));
     let movement =
-        Movement { from: Account::Available, to: Account::Held, quantity: 4, reason: Reason::Hold };
+        Movement { from: Bucket::Available, to: Bucket::Held, quantity: 4, reason: Reason::Hold };
     Journal {
         stamp: stamp(7),
         actor: Actor::User { id: USER, role: Role::Operator },
@@ -934,7 +935,7 @@ fn journal() -> Journal {
             by_node: true,
             note: Some("counted".into()),
         }],
-        facts: facts(),
+        events: events(),
     }
 }
 
@@ -950,7 +951,7 @@ pub(super) fn all(level: Level) -> Values {
     add_row(all, &Usage { sale: SALE, customer: USER, used: 2, holding: Some(ORDER), row: row() });
     add_row(all, &journal());
     let (receipts, facts_until) = (Revision::new(300), Revision::new(70_001));
-    add_row(all, &Retention { receipts, facts: facts_until, row: row() });
+    add_row(all, &Retention { receipts, events: facts_until, row: row() });
     add_row(all, &FeatureLevel { level: 2, release: "0.2.0".into(), row: row() });
     add_row(all, &user());
     add_row(all, &session());
@@ -991,7 +992,7 @@ pub(super) fn all(level: Level) -> Values {
             counted: vec![(sale, 5)],
         },
     );
-    let opening = Accounts { available: 1, held: 2, sold: 3, scrapped: 4 };
+    let opening = Balances { available: 1, held: 2, sold: 3, scrapped: 4 };
     add_row(all, &CarryForward { pool: PoolId::Sale(sale), opening, sold: 5 });
     for status in Status::ALL {
         add(all, format!("orders.{}", status.as_str()), &Order { status, ..order() });
@@ -1008,10 +1009,13 @@ pub(super) fn all(level: Level) -> Values {
     add(all, "effects.payment", &effect(Work::Payment(call)));
     let notice = Mail::Notice { user: USER, notice: Notice::Promoted { order: ORDER } };
     add(all, "effects.promoted", &effect(Work::Mail(notice)));
-    add_facts(all, facts());
+    add_facts(all, events());
     add_actions(all, "", actions());
-    let newcomer =
-        Newcomer { id: USER, data_key: Sealed(vec![10; 66]), external: Some(Sealed(vec![18; 60])) };
+    let newcomer = NewCustomer {
+        id: USER,
+        data_key: Sealed(vec![10; 66]),
+        external: Some(Sealed(vec![18; 60])),
+    };
     let command = Command {
         actor: Actor::Anyone,
         receipt: None,
@@ -1027,11 +1031,11 @@ pub(super) fn all(level: Level) -> Values {
     values
 }
 
-fn add_facts(all: &mut Values, facts: Vec<Fact>) {
-    for fact in facts {
+fn add_facts(all: &mut Values, events: Vec<Event>) {
+    for fact in events {
         let name = format!("journal.{}", fact.name());
-        let facts = vec![fact];
-        add(all, name, &Journal { receipt: None, movements: Vec::new(), facts, ..journal() });
+        let events = vec![fact];
+        add(all, name, &Journal { receipt: None, movements: Vec::new(), events, ..journal() });
     }
 }
 

@@ -57,14 +57,14 @@ pub(crate) fn refusals() -> Vec<Refusal> {
     vec![review, Refusal::TooManyRefunds, Refusal::MailNotFailed, Refusal::MailExpired]
 }
 
-pub(crate) fn facts() -> Vec<Fact> {
+pub(crate) fn events() -> Vec<Event> {
     vec![]
 }
 
 /// An order with its optional fields set.
 pub(crate) fn full_order() -> Order {
     let mut order = order();
-    order.extra.last_look_until = Some(Millis::new(50));
+    order.extra.final_lookup_until = Some(Millis::new(50));
     order.extra.confirmed_at = Some(Millis::new(56));
     let refund = RefundEntry {
         id: REFUND,
@@ -103,16 +103,16 @@ pub(crate) fn all() -> Values {
         add(all, name, &effect(Work::Payment(call)));
     }
     let kinds = [
-        PaymentFact::RefundFailed,
-        PaymentFact::Disputed,
-        PaymentFact::DisputeClosed,
-        PaymentFact::Reviewed,
+        PaymentEvent::RefundFailed,
+        PaymentEvent::Disputed,
+        PaymentEvent::DisputeClosed,
+        PaymentEvent::Reviewed,
     ];
     add_facts(
         all,
-        kinds.map(|what| Fact::Payment { payment, what, amount: 61, code: None }).into(),
+        kinds.map(|what| Event::Payment { payment, what, amount: 61, code: None }).into(),
     );
-    add_facts(all, facts());
+    add_facts(all, events());
     add_actions(all, "level2.", actions());
     add_outcomes(all, "level2.", done(), refusals());
     values

@@ -2,7 +2,7 @@
 
 use super::row::Extension;
 use crate::draft::Draft;
-use crate::journal::event::Fact;
+use crate::journal::event::Event;
 use crate::kernel::id::OrderId;
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::{Millis, Revision};
@@ -64,7 +64,7 @@ pub(crate) fn catch_up<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
 pub(crate) fn store<V: View>(draft: &mut Draft<'_, V>, order: Order) {
     let order = draft.put(order);
     if let Some(pay_by) = order.pay_by {
-        draft.publish(Fact::OrderExtended { order: order.id, pay_by });
+        draft.publish(Event::OrderExtended { order: order.id, pay_by });
     }
 }
 
