@@ -2,7 +2,7 @@
 
 mod server;
 
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::{BufRead as _, BufReader};
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -487,28 +487,19 @@ fn files_that_cannot_be_used_are_named_at_start() {
     assert!(message(&options).contains("mail.smtp.password_file"), "{}", message(&options));
 }
 
-/// Says that the test was not run, past the capture of test output; the gate repeats it at its end.
-fn not_run(why: &str) {
-    let line = format!("NOT RUN: mail to aiosmtpd: {why}\n");
-    std::io::stderr().write_all(line.as_bytes()).unwrap();
-}
-
 #[tokio::test]
+#[ignore = "needs Python and pip; the gate runs it with the other tools tests"]
 async fn aiosmtpd_takes_mail_over_starttls_and_its_refusals_are_understood() {
     let here = tempfile::tempdir().unwrap();
     let succeeds = |program: &str, arguments: &[&str]| {
         let output = Command::new(program).args(arguments).current_dir(here.path()).output();
         output.is_ok_and(|output| output.status.success())
     };
-    if !succeeds("python3", &["-m", "venv", "venv"]) {
-        return not_run("python3 with venv is missing");
-    }
+    assert!(succeeds("python3", &["-m", "venv", "venv"]), "install python3 with venv");
     let python = here.path().join("venv/bin/python");
     let python = python.to_str().unwrap();
     let install = ["-m", "pip", "install", "--quiet", "--retries=0", "aiosmtpd>=1.4.6,<2"];
-    if !succeeds(python, &install) {
-        return not_run("pip cannot install aiosmtpd");
-    }
+    assert!(succeeds(python, &install), "pip cannot install aiosmtpd");
     let CertifiedKey { cert, signing_key } =
         generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let (ca_file, key_file) = (here.path().join("ca.pem"), here.path().join("key.pem"));
