@@ -3,7 +3,6 @@
 use serde::{Deserialize, Deserializer};
 
 /// Distinguishes `null` (remove) from an absent field (keep) in a PATCH.
-#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 pub fn nullable<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
 where
     T: Deserialize<'de>,

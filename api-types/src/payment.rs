@@ -200,6 +200,7 @@ impl PaymentBody {
     }
 
     /// The same for its buyer.
+    #[must_use]
     pub fn with_checkout(self, checkout: CheckoutBody) -> Self {
         Self { checkout: Some(checkout), ..self }
     }

@@ -243,10 +243,8 @@ async fn admit<'a>(
     }
     if caller.is_some() || route.verb != Verb::Get {
         app.options.shedder.give_way();
-    } else if route.budget == Budget::PublicRead {
-        if !app.options.shedder.admit().await {
-            return Err(Problem::new(Code::Overloaded));
-        }
+    } else if route.budget == Budget::PublicRead && !app.options.shedder.admit().await {
+        return Err(Problem::new(Code::Overloaded));
     }
     let body_size = body_size?;
     let query = Query::parse(parts.uri.query(), route)?;

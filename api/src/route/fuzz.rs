@@ -80,5 +80,5 @@ pub fn signed(secret: &[u8], header: &[u8], claims: &[u8]) -> String {
 /// How many keys of a JSON Web Key Set are used.
 pub fn jwks(bytes: &[u8]) -> Option<usize> {
     let public = [IssuerAlgorithm::Rs256, IssuerAlgorithm::Es256, IssuerAlgorithm::EdDsa];
-    KeyRing::parse_jwks(bytes, &public).ok().map(|ring| ring.len())
+    KeyRing::parse_jwks(bytes, &public).ok().map(|ring| ring.key_count())
 }

@@ -63,7 +63,7 @@ impl Keys {
     }
 
     /// The same versions, for a node that has not yet read the keyring of its cluster.
-    pub fn for_node(&self) -> Self {
+    pub(crate) fn for_node(&self) -> Self {
         Self { versions: Arc::clone(&self.versions), ring: RwLock::new(None) }
     }
 

@@ -130,7 +130,7 @@ impl KeyRing {
     }
 
     /// How many keys it has.
-    pub const fn len(&self) -> usize {
+    pub const fn key_count(&self) -> usize {
         self.keys.len()
     }
 }
@@ -257,17 +257,17 @@ mod tests {
             let alone = parse(&json!([unusable])).unwrap_err();
             assert!(matches!(alone, KeyRingError::NoUsableKey(1, _)), "{unusable}: {alone}");
             let beside = parse(&json!([unusable, ed25519_jwk("good")])).unwrap();
-            assert_eq!(beside.len(), 1, "{unusable}");
+            assert_eq!(beside.key_count(), 1, "{unusable}");
         }
         let usable = json!({ "use": "sig", "key_ops": ["verify"], "x5t": "AA", "note": [1] });
-        assert_eq!(parse(&json!([with(es256_jwk("e"), &usable)])).unwrap().len(), 1);
+        assert_eq!(parse(&json!([with(es256_jwk("e"), &usable)])).unwrap().key_count(), 1);
     }
 
     #[test]
     fn a_key_of_an_algorithm_that_is_not_configured_is_not_kept() {
         let set = json!({ "keys": [rs256_jwk("r"), es256_jwk("e")] }).to_string();
         let ring = KeyRing::parse_jwks(set.as_bytes(), &[IssuerAlgorithm::Rs256]).unwrap();
-        assert_eq!(ring.len(), 1);
+        assert_eq!(ring.key_count(), 1);
         assert!(ring.find(IssuerAlgorithm::Es256, Some("e")).is_err());
     }
 
@@ -290,7 +290,7 @@ mod tests {
         }
         assert_eq!(parse(&json!([])).unwrap_err(), KeyRingError::NoUsableKey(0, names()));
         let mut many: Vec<_> = (0..100).map(|n| ed25519_jwk(&n.to_string())).collect();
-        assert_eq!(parse(&json!(many)).unwrap().len(), 100);
+        assert_eq!(parse(&json!(many)).unwrap().key_count(), 100);
         many.push(ed25519_jwk("100"));
         assert_eq!(parse(&json!(many)).unwrap_err(), KeyRingError::TooManyKeys(101));
         let blank = vec![b' '; JWKS_BYTES_MAX + 1];

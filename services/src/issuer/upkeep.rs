@@ -100,7 +100,7 @@ impl KeyFile {
         match read_keys(&issuer.options, &self.path) {
             Ok(ring) => {
                 if !is_first {
-                    tracing::info!(issuer = name, keys = ring.len(), "read {file} again");
+                    tracing::info!(issuer = name, keys = ring.key_count(), "read {file} again");
                 }
                 issuer.replace(ring);
             }
@@ -126,7 +126,7 @@ where
         let pause = match fetched {
             Ok(()) => REFRESH,
             Err(error) => {
-                let (issuer, known) = (&issuer.options.issuer, issuer.ring().len());
+                let (issuer, known) = (&issuer.options.issuer, issuer.ring().key_count());
                 tracing::warn!(issuer, known, "cannot fetch keys: {error}; known keys stay in use");
                 FETCH_PAUSE
             }
@@ -141,7 +141,7 @@ where
 /// Uses a key set that was fetched, and keeps it for the next start.
 fn take(issuer: &Issuer, kept: &Kept, bytes: &[u8]) -> Result<(), KeyRingError> {
     let ring = KeyRing::parse_jwks(bytes, &issuer.options.algorithms)?;
-    tracing::debug!(issuer = issuer.options.issuer, keys = ring.len(), "fetched keys");
+    tracing::debug!(issuer = issuer.options.issuer, keys = ring.key_count(), "fetched keys");
     issuer.replace(ring);
     if let Err(error) = kept.save(bytes) {
         let file = kept.file.display();

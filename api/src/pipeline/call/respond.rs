@@ -1,6 +1,6 @@
 //! Builds the response of a handler: one object, or a page of a list.
 
-use firstcome_domain::{Revision, View as _};
+use firstcome_domain::Revision;
 use firstcome_raft::Reply;
 use firstcome_storage::query::Direction;
 use serde::Serialize;
