@@ -6,7 +6,7 @@
 //! | request body | 10 s ([`crate::request::body`]) |
 //! | handler | 15 s for most routes ([`crate::openapi::spec`]) |
 //! | response of which the client takes nothing | 30 s |
-//! | between two requests | 60 s, or until another connection needs the slot ([`slots`]) |
+//! | between two requests | 60 s, or until another connection needs the slot ([`crate::limit::connections`]) |
 //! | the connection | 1 hour, then it closes after a response; streams go on |
 //! | a body that nobody reads, after the response | 5 s, 16 MiB |
 //!

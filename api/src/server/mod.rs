@@ -1,6 +1,6 @@
 //! Connections: accepted up to a limit, each served by [`connection`], drained at shutdown.
 //!
-//! [`connection::slots`] decides which connections are admitted.
+//! [`crate::limit::connections`] decides which connections are admitted.
 
 pub(crate) mod connection;
 pub(crate) mod startup_gate;

@@ -1,13 +1,14 @@
 //! What a starting node tells its operator.
 
+use std::io::{self, IsTerminal as _};
+use std::net::SocketAddr;
+use std::path::Path;
+
 use crate::client::DEFAULT_URL;
 use crate::config::Config;
 use crate::config::settings::Settings;
 use crate::output;
 use crate::version::VERSION;
-use std::io::{self, IsTerminal as _};
-use std::net::SocketAddr;
-use std::path::Path;
 
 /// Logs the version, addresses and changed settings, so that the log alone explains the node.
 pub(super) fn announce(

@@ -1,16 +1,17 @@
 //! The addresses that a node listens on, and the server behind the API's.
 
-use crate::config::settings::Settings;
-use crate::config::{self};
-use crate::exit::{Exit, Stop};
-use firstcome_api::{ApiOptions, StartupGate};
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
+
+use firstcome_api::{ApiOptions, StartupGate};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
-
 use tokio::task::JoinHandle;
+
+use crate::config::settings::Settings;
+use crate::config::{self};
+use crate::exit::{Exit, Stop};
 
 /// Connections that may wait to be accepted, as far as `net.core.somaxconn` allows. At an opening,
 /// one that finds no room tries again only after a second.

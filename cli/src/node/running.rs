@@ -3,18 +3,19 @@
 //! Stop: fail `/readyz` and hand over leadership, serve on for `node.stop_grace`, stop the workers,
 //! close the REST port, finish in-flight requests, and close the files.
 
-use crate::config::settings::Settings;
-use crate::exit::{Exit, Stop};
+use std::time::Duration;
+
 use anyhow::Context as _;
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::Keyring;
-use std::time::Duration;
+use firstcome_services::Workers;
 
 use super::listen::Server;
 use super::runtimes::Runtimes;
 use super::signals::Signals;
 use super::{starts, systemd};
-use firstcome_services::Workers;
+use crate::config::settings::Settings;
+use crate::exit::{Exit, Stop};
 
 /// In-flight requests have this long to finish before the node is closed anyway.
 const DRAIN_LIMIT: Duration = Duration::from_secs(12);

@@ -1,22 +1,23 @@
 //! Turns the settings into the parts of a node.
 
-use crate::config::Config;
-use crate::config::settings::{NodeEntry, Settings};
-use crate::exit::Stop;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
 use firstcome_api::ApiOptions;
 use firstcome_raft::{Options, Peer};
 use firstcome_secrets::keys::MasterKey;
+use firstcome_services::Services;
 use firstcome_services::backup::Backups;
 use firstcome_services::certificate::Certificates;
 use firstcome_services::issuer::Issuers;
 use firstcome_services::mail::Mailer;
 use firstcome_services::payment::Providers;
 use firstcome_services::webhook::WebhookSender;
-use std::net::SocketAddr;
-use std::sync::Arc;
 
 use super::Launch;
-use firstcome_services::Services;
+use crate::config::Config;
+use crate::config::settings::{NodeEntry, Settings};
+use crate::exit::Stop;
 
 /// The services, once the files that the settings name have been read.
 pub(super) fn services(settings: &Settings) -> Result<Services, Stop> {
