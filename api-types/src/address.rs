@@ -6,6 +6,7 @@ use firstcome_domain::address::Address;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::patch::nullable;
 use crate::rfc3339;
 
 /// A saved address; only its owner sees it.
@@ -105,4 +106,48 @@ pub struct DeliveryAddress {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub line2: Option<String>,
+}
+
+/// The fields to change; all others keep their values.
+#[derive(Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "is_default": true }))]
+#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
+pub struct AddressChange {
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 50)]
+    pub label: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = String, required = false, min_length = 1, max_length = 50)]
+    pub recipient: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = String, required = false, min_length = 8, max_length = 20)]
+    pub phone: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = String, required = false, example = "KR", pattern = "^[A-Z]{2}$")]
+    pub country: Option<Option<String>>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 20)]
+    pub postcode: Option<Option<String>>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
+    pub region: Option<Option<String>>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
+    pub city: Option<Option<String>>,
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = String, required = false, min_length = 1, max_length = 200)]
+    pub line1: Option<Option<String>>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, min_length = 1, max_length = 200)]
+    pub line2: Option<Option<String>>,
+    /// `true` takes the default from the address that has it. The default itself cannot be `false`.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = bool, required = false)]
+    pub is_default: Option<Option<bool>>,
 }

@@ -6,6 +6,7 @@ use firstcome_domain::api_key::ApiKey;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::password::Password;
 use crate::rfc3339;
 
 /// An API key, without its secret.
@@ -61,4 +62,34 @@ impl ApiKeyBody {
             revision: key.row.created.revision.get(),
         }
     }
+}
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({
+    "name": "web", "scopes": ["orders:create"], "current_password": "correct horse battery",
+}))]
+pub struct ApiKeyRequest {
+    /// What it is for, 1 to 100 characters.
+    #[schema(min_length = 1, max_length = 100, example = "web")]
+    pub name: String,
+    /// Permissions of staff that it may use. No key may have `users:manage`, `apikeys:manage` or
+    /// `keys:rotate`.
+    #[schema(min_items = 1, example = json!(["orders:create", "tokens:issue"]))]
+    pub scopes: Vec<String>,
+    /// Addresses and networks from which it may be used, 32 at most; from anywhere unless sent.
+    #[serde(default)]
+    #[schema(max_items = 32, example = json!(["203.0.113.0/24"]))]
+    pub networks: Vec<String>,
+    /// The user whose permissions it uses; the caller unless sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner_id: Option<String>,
+    /// 1 to 31536000, which is 365 days; 90 days unless sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 31_536_000)]
+    pub ttl_seconds: Option<i64>,
+    /// The caller's password; required unless the token is one of `firstcome token`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub current_password: Option<Password>,
 }

@@ -1,10 +1,15 @@
 //! Reads an entry of the audit log back, for clients that recompute its hash.
 
+use std::borrow::Cow;
+
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Revision, Stamp};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use utoipa::ToSchema;
 
+use crate::address::DeliveryAddress;
 use crate::rfc3339;
 
 /// Reads an entry as the API shows it.
@@ -30,4 +35,70 @@ pub fn read_audit_entry(shown: &Value) -> Option<AuditEntry> {
         previous: bytes(text("previous")?)?.try_into().ok()?,
         hash: bytes(text("hash")?)?.try_into().ok()?,
     })
+}
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RevealRequest {
+    /// 1 to 200 characters.
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: String,
+}
+
+/// The personal data of an order.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = OrderReveal)]
+pub struct OrderRevealBody {
+    /// Always `order_reveal`.
+    #[schema(example = "order_reveal")]
+    pub object: Cow<'static, str>,
+    pub order_id: String,
+    pub customer_id: String,
+    /// `null` if nothing is shipped, or the customer was erased.
+    pub address: Option<DeliveryAddress>,
+}
+
+/// The personal data of a user; `null` without an account.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = UserReveal)]
+pub struct UserRevealBody {
+    /// Always `user_reveal`.
+    #[schema(example = "user_reveal")]
+    pub object: Cow<'static, str>,
+    pub user_id: String,
+    pub email: Option<String>,
+    pub name: Option<String>,
+    pub phone: Option<String>,
+}
+
+/// What one command of staff did.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = AuditEntry)]
+pub struct AuditEntryBody {
+    /// Always `audit_entry`.
+    #[schema(example = "audit_entry")]
+    pub object: Cow<'static, str>,
+    /// Counts up from 1 without gaps.
+    pub seq: u64,
+    /// The log entry that decided it.
+    pub revision: u64,
+    #[schema(format = DateTime)]
+    pub at: String,
+    /// `usr_...`; all zeros for a change of members that the nodes made by themselves.
+    pub actor_id: String,
+    /// `key_...`, if a program did it for them with an API key.
+    pub api_key_id: Option<String>,
+    /// The name of the command.
+    #[schema(example = "OrderShip")]
+    pub action: String,
+    /// The id of what it was done to, or a word for it.
+    pub target: String,
+    /// Why, where staff have to say.
+    pub reason: Option<String>,
+    /// The reason as the hash covers it, in hex.
+    pub reason_sealed: Option<String>,
+    /// SHA-256 of the entry before, in hex.
+    pub previous: String,
+    /// SHA-256 over `previous` and this entry, in hex; docs/operations/accounts.md says how.
+    pub hash: String,
 }

@@ -103,3 +103,19 @@ fn short(version: &MasterVersion) -> String {
     let head = version.check.first_chunk().copied().unwrap_or_default();
     format!("{:08x}", u32::from_be_bytes(head))
 }
+
+/// A key is to be replaced.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "after_seconds": 600 }))]
+pub struct RotationRequest {
+    /// How long the nodes have to learn the new key before it is used, 1 to 604800. With less than the
+    /// default, a node that lags behind may refuse what the others sign.
+    #[serde(default = "ten_minutes")]
+    #[schema(minimum = 1, maximum = 604_800, default = 600)]
+    pub after_seconds: i64,
+}
+
+const fn ten_minutes() -> i64 {
+    600
+}

@@ -61,3 +61,16 @@ impl LedgerRowBody {
         }
     }
 }
+
+/// The accounts of a pool before the oldest row of its ledger; all 0 unless rows were archived.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = OpeningBalance)]
+pub struct OpeningBody {
+    /// Always `opening_balance`.
+    #[schema(example = "opening_balance")]
+    pub object: Cow<'static, str>,
+    pub available: u64,
+    pub held: u64,
+    pub sold: u64,
+    pub scrapped: u64,
+}

@@ -1,5 +1,7 @@
 //! Amounts of money.
 
+use std::borrow::Cow;
+
 use firstcome_domain::value::Currency;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -22,4 +24,31 @@ impl MoneyBody {
     pub fn of(amount: i64, currency: Currency) -> Self {
         Self { amount, currency: currency.as_str().to_owned() }
     }
+}
+
+/// Every currency.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Currencies)]
+pub struct CurrenciesBody {
+    /// Always `list`.
+    #[schema(example = "list")]
+    pub object: Cow<'static, str>,
+    /// Sorted by code.
+    pub data: Vec<CurrencyBody>,
+    /// Always `null`.
+    pub next_cursor: Option<String>,
+}
+
+/// A currency of ISO 4217.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Currency)]
+pub struct CurrencyBody {
+    /// Always `currency`.
+    #[schema(example = "currency")]
+    pub object: Cow<'static, str>,
+    #[schema(example = "EUR")]
+    pub code: Cow<'static, str>,
+    /// Decimals of the minor unit: with 2, an `amount` of 1999 is 19.99.
+    #[schema(example = 2)]
+    pub exponent: u8,
 }

@@ -128,3 +128,99 @@ impl OrderBody {
         self
     }
 }
+
+/// An order for a customer, named by `customer_id` or by `external_subject`.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({
+    "customer_id": "usr_01JD9XK3VQZ6T8M2N4P5R7S9WA",
+    "lines": [{ "sale_id": "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA", "quantity": 1 }],
+}))]
+pub struct NewOrderFor {
+    /// `usr_...`
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customer_id: Option<String>,
+    /// One of `auth.issuers`. It may be left out where exactly one is configured; it is `self` where
+    /// none is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub issuer: Option<String>,
+    /// The shop's own id of the customer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 255)]
+    pub external_subject: Option<String>,
+    /// 1 to 20 lines, ordered together or not at all. Lines with the same target are added up.
+    #[schema(min_items = 1, max_items = 20)]
+    pub lines: Vec<NewLine>,
+    /// A saved address of the customer, instead of `address`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address_id: Option<String>,
+    /// Required unless every product has `no_shipping`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<DeliveryAddress>,
+    /// The total the buyer saw. If it differs, the order is refused with `price_changed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total: Option<MoneyBody>,
+}
+
+/// How the order was paid.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "reference": "Bank transfer 4711" }))]
+pub struct PaidOutside {
+    /// A note by staff, such as the number of a bank transfer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
+    pub reference: Option<String>,
+}
+
+/// The shipment.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "tracking_no": "1Z999" }))]
+pub struct Shipment {
+    /// The tracking number of the carrier.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 64)]
+    pub tracking_no: Option<String>,
+}
+
+/// The condition of the returned goods.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReturnReceipt {
+    /// Whether the units can be sold again; otherwise they are scrapped.
+    pub restock: bool,
+}
+
+/// The lines to order, and the delivery address.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewOrder {
+    /// 1 to 20 lines, ordered together or not at all. Lines with the same target are added up.
+    #[schema(min_items = 1, max_items = 20)]
+    pub lines: Vec<NewLine>,
+    /// A saved address, instead of `address`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address_id: Option<String>,
+    /// Required unless every product has `no_shipping`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<DeliveryAddress>,
+    /// The total the buyer saw. If it differs, the order is refused with `price_changed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total: Option<MoneyBody>,
+}
+
+/// A sale or a product, with a quantity.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "sale_id": "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA", "quantity": 1 }))]
+pub struct NewLine {
+    /// `sal_...`; send either this or `product_id`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sale_id: Option<String>,
+    /// `prd_...`, to order from general stock.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub product_id: Option<String>,
+    #[schema(minimum = 1, maximum = 100)]
+    pub quantity: u32,
+}

@@ -226,3 +226,88 @@ impl PaymentDetailsBody {
         }
     }
 }
+
+/// Why staff do this.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Lookup {
+    /// Kept in the audit log.
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: String,
+}
+
+/// What staff know.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "reason": "The bank says so.", "outcome": "not_captured" }))]
+pub struct NewResolution {
+    /// Kept in the audit log.
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: String,
+    pub outcome: ResolutionKind,
+    /// What the provider calls the capture, for `captured` only: the `paymentKey` of Toss Payments, or
+    /// the `PaymentIntent` of Stripe (`pi_...`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
+    pub provider_ref: Option<String>,
+    /// Minor units that were taken; for `captured` only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1)]
+    pub amount: Option<i64>,
+}
+
+/// `captured`: the provider took the money. `not_captured`: it did not. `refunded`: everything that
+/// was to go back went back.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ResolutionKind {
+    Captured,
+    NotCaptured,
+    Refunded,
+}
+
+/// What becomes of the goods.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "restock": true }))]
+pub struct NewRefund {
+    /// Whether units that were delivered can be sold again; otherwise they are scrapped.
+    #[serde(default = "yes")]
+    #[schema(default = true)]
+    pub restock: bool,
+}
+
+/// How the customer pays.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewPayment {
+    /// One of the available providers of `/v1/payment-methods`.
+    #[schema(example = "sandbox")]
+    pub provider: String,
+    /// For the sandbox, what is to happen: `ok`, `declined`, `timeout_then_ok`, `unknown`,
+    /// `late_webhook` or `duplicate_webhook`. Default `ok`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "ok")]
+    pub token: Option<String>,
+}
+
+/// What the customer agrees to.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Confirmation {
+    /// What the customer saw, in minor units: the order's total.
+    #[schema(example = 15000)]
+    pub amount: i64,
+    /// For Toss: `paymentKey`, as the browser got it back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
+    pub payment_key: Option<String>,
+    /// For Toss: `orderId`, as the browser got it back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "pay_06evx8d0hxr5kbd64hqp5ts7jg-1")]
+    pub provider_order_id: Option<String>,
+}
+
+const fn yes() -> bool {
+    true
+}

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::money::MoneyBody;
+use crate::patch::nullable;
 use crate::sale::SaleBody;
 use crate::stock::StockBody;
 use crate::{rfc3339, words};
@@ -84,4 +85,68 @@ impl ProductBody {
         self.sales = Some(sales);
         self
     }
+}
+
+/// A product and its initial stock.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({
+    "name": "Lamp", "price": { "amount": 15000, "currency": "KRW" }, "stock": 100,
+    "no_shipping": true,
+}))]
+pub struct NewProduct {
+    #[schema(min_length = 1, max_length = 100, example = "Lamp")]
+    pub name: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 5000)]
+    pub description: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 500)]
+    pub image_url: Option<String>,
+    /// Whether it can be ordered without an address.
+    #[serde(default)]
+    pub no_shipping: bool,
+    pub price: MoneyBody,
+    /// Initial stock, in units.
+    #[schema(maximum = 1_000_000_000)]
+    pub stock: u64,
+    /// Whether customers may wait in line when it is sold out.
+    #[serde(default)]
+    pub waitlist: bool,
+}
+
+/// The fields to change; all others keep their values.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "price": { "amount": 12000, "currency": "KRW" } }))]
+#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
+pub struct ProductChange {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 100, example = "Lamp")]
+    pub name: Option<String>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 5000)]
+    pub description: Option<Option<String>>,
+    /// `null` removes it.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 500)]
+    pub image_url: Option<Option<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub no_shipping: Option<bool>,
+    /// In the currency of the product.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price: Option<MoneyBody>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waitlist: Option<bool>,
+    /// Discontinues the product, or makes it available again. Must be the only field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub status: Option<ProductStatus>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ProductStatus {
+    Available,
+    Discontinued,
 }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::money::MoneyBody;
+use crate::patch::nullable;
 use crate::rfc3339;
 use crate::stock::StockBody;
 use crate::words::{self, disclosure_word, phase_word};
@@ -98,4 +99,151 @@ impl SaleBody {
             revision: sale.row.updated.revision.get(),
         }
     }
+}
+
+/// A sale of a limited number of units.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({
+    "product_id": "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA", "title": "Spring", "units": 50,
+    "opens_at": "2026-01-01T00:00:00Z", "allow_past": true,
+}))]
+pub struct NewSale {
+    /// `prd_...`
+    pub product_id: String,
+    #[schema(min_length = 1, max_length = 100)]
+    pub title: String,
+    /// Units to take from the product's available stock.
+    #[schema(maximum = 1_000_000_000)]
+    pub units: u64,
+    /// Price of one unit; default: the product's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price: Option<MoneyBody>,
+    /// When it opens.
+    #[schema(format = DateTime)]
+    pub opens_at: String,
+    /// When it closes; default: when staff close it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub closes_at: Option<String>,
+    /// Maximum number of units one customer may hold or own; default 1.
+    #[serde(default = "one")]
+    #[schema(minimum = 1, maximum = 100)]
+    pub per_customer_limit: u32,
+    /// How long an order may stay unpaid, 60 to 86400; default: the setting of the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 60, maximum = 86400)]
+    pub pay_within_seconds: Option<i64>,
+    /// How much of the stock the public sees; default `exact`.
+    #[serde(default)]
+    #[schema(value_type = words::Disclosure)]
+    pub disclosure: DisclosureBody,
+    /// Whether customers may wait in line when it is sold out.
+    #[serde(default)]
+    pub waitlist: bool,
+    /// Needed for a window that is over, or an `opens_at` more than a day past or five years ahead:
+    /// without it, that is taken for a typo.
+    #[serde(default)]
+    pub allow_past: bool,
+}
+
+/// How much of the stock the public sees.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum DisclosureBody {
+    #[default]
+    Exact,
+    Bucketed,
+    Hidden,
+}
+
+impl From<DisclosureBody> for Disclosure {
+    fn from(body: DisclosureBody) -> Self {
+        match body {
+            DisclosureBody::Exact => Self::Exact,
+            DisclosureBody::Bucketed => Self::Bucketed,
+            DisclosureBody::Hidden => Self::Hidden,
+        }
+    }
+}
+
+/// The fields to change; all others keep their values.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "title": "Summer" }))]
+#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
+pub struct SaleChange {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 100)]
+    pub title: Option<String>,
+    /// Only before the sale opens.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price: Option<MoneyBody>,
+    /// Only before the sale opens.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub opens_at: Option<String>,
+    /// In the future; `null`: when staff close it.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub closes_at: Option<Option<String>>,
+    /// Lowering it does not take units from customers who have more.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 100)]
+    pub per_customer_limit: Option<u32>,
+    /// Only before the sale opens; `null`: the setting of the cluster.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<i64>, minimum = 60, maximum = 86400)]
+    pub pay_within_seconds: Option<Option<i64>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<words::Disclosure>)]
+    pub disclosure: Option<DisclosureBody>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waitlist: Option<bool>,
+}
+
+/// Units to move.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AllotmentChange {
+    /// Units to move into the sale; negative to return them to the product. Not 0.
+    #[schema(minimum = -1_000_000_000, maximum = 1_000_000_000)]
+    pub delta: i64,
+    /// Where the units for the sale come from; default `general`.
+    #[serde(default)]
+    pub from: AllotFrom,
+    /// The reason, recorded in the ledger.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: Option<String>,
+}
+
+/// Units to move, as seen from the product.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ProductAllotment {
+    /// `sal_...`: a sale of this product.
+    pub sale_id: String,
+    /// Units to move into general stock; negative to move them into the sale. Not 0.
+    #[schema(minimum = -1_000_000_000, maximum = 1_000_000_000)]
+    pub delta: i64,
+    /// The reason, recorded in the ledger.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: Option<String>,
+}
+
+/// Where the units for a sale come from.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum AllotFrom {
+    /// The product's available stock.
+    #[default]
+    General,
+    /// New units, added to the product first.
+    New,
+}
+
+const fn one() -> u32 {
+    1
 }

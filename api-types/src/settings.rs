@@ -6,6 +6,8 @@ use firstcome_domain::settings::Settings;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::patch::nullable;
+
 /// The replicated settings that decisions depend on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Settings)]
@@ -85,5 +87,96 @@ impl SettingsBody {
             version: settings.row.version,
             revision: settings.row.updated.revision.get(),
         }
+    }
+}
+
+/// The settings to change; all others keep their values.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "pay_within_seconds": 600 }))]
+#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
+pub struct SettingsChange {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pay_within_seconds: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub confirm_grace_seconds: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pay_attempts: Option<u32>,
+    /// `null`: any amount.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<i64>)]
+    pub refund_limit: Option<Option<i64>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_pending_orders: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waitlist_cap: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outage_grace_min_seconds: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outage_grace_max_seconds: Option<i64>,
+    /// `null`: only staff move the order on.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<i64>)]
+    pub ship_after_seconds: Option<Option<i64>>,
+    /// `null`: only staff move the order on.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<i64>)]
+    pub deliver_after_seconds: Option<Option<i64>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub return_window_seconds: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub return_after_seconds: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub receipt_retention_seconds: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub event_retention_seconds: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub access_token_seconds: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refresh_idle_seconds: Option<i64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refresh_absolute_seconds: Option<i64>,
+    /// `null`: never archive.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<i64>)]
+    pub order_retention_seconds: Option<Option<i64>>,
+    /// `null`: never archive.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<i64>)]
+    pub ledger_retention_seconds: Option<Option<i64>>,
+}
+
+impl SettingsChange {
+    pub fn apply(self, settings: &mut Settings) {
+        let set = |to: &mut i64, seconds: Option<i64>| {
+            if let Some(seconds) = seconds {
+                *to = seconds.saturating_mul(1000);
+            }
+        };
+        set(&mut settings.pay_within_ms, self.pay_within_seconds);
+        set(&mut settings.confirm_grace_ms, self.confirm_grace_seconds);
+        set(&mut settings.outage_grace_min_ms, self.outage_grace_min_seconds);
+        set(&mut settings.outage_grace_max_ms, self.outage_grace_max_seconds);
+        set(&mut settings.return_window_ms, self.return_window_seconds);
+        set(&mut settings.return_after_ms, self.return_after_seconds);
+        set(&mut settings.receipt_retention_ms, self.receipt_retention_seconds);
+        set(&mut settings.event_retention_ms, self.event_retention_seconds);
+        set(&mut settings.access_token_ms, self.access_token_seconds);
+        set(&mut settings.refresh_idle_ms, self.refresh_idle_seconds);
+        set(&mut settings.refresh_absolute_ms, self.refresh_absolute_seconds);
+        let set = |to: &mut Option<i64>, seconds: Option<Option<i64>>| {
+            if let Some(seconds) = seconds {
+                *to = seconds.map(|seconds| seconds.saturating_mul(1000));
+            }
+        };
+        set(&mut settings.ship_after_ms, self.ship_after_seconds);
+        set(&mut settings.deliver_after_ms, self.deliver_after_seconds);
+        set(&mut settings.order_retention_ms, self.order_retention_seconds);
+        set(&mut settings.ledger_retention_ms, self.ledger_retention_seconds);
+        settings.pay_attempts = self.pay_attempts.unwrap_or(settings.pay_attempts);
+        settings.refund_limit = self.refund_limit.unwrap_or(settings.refund_limit);
+        settings.max_pending_orders =
+            self.max_pending_orders.unwrap_or(settings.max_pending_orders);
+        settings.waitlist_cap = self.waitlist_cap.unwrap_or(settings.waitlist_cap);
     }
 }

@@ -104,6 +104,22 @@ fn level(pool: &Pool) -> &'static str {
     }
 }
 
+/// Units to add or remove.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct StockChange {
+    /// Units to add; negative to remove. Not 0.
+    #[schema(minimum = -1_000_000_000, maximum = 1_000_000_000)]
+    pub delta: i64,
+    /// The reason, recorded in the ledger.
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: String,
+    /// Scrap available units (negative) or make scrapped ones available again (positive), instead
+    /// of adding and removing units.
+    #[serde(default)]
+    pub scrap: bool,
+}
+
 #[cfg(test)]
 mod tests {
     use firstcome_domain::SaleId;

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::password::Password;
 use crate::words;
 
 /// The caller. A user without an account, such as a shop's own, has neither address nor name here.
@@ -63,4 +64,53 @@ pub struct StaffUserBody {
     pub version: u64,
     /// The log entry that last wrote the user.
     pub revision: u64,
+}
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "role": "support" }))]
+pub struct UserChange {
+    /// Staff need an account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<words::Role>)]
+    pub role: Option<String>,
+    /// `true` blocks the user, `false` unblocks them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub blocked: Option<bool>,
+}
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AdminRequest {
+    #[schema(min_length = 3, max_length = 254)]
+    pub email: String,
+    /// 8 to 128 characters.
+    #[schema(value_type = String, min_length = 8, max_length = 128)]
+    pub password: Password,
+    /// 1 to 50 characters.
+    #[schema(min_length = 1, max_length = 50)]
+    pub name: String,
+    /// 8 to 20 digits, `+` and `-`.
+    #[schema(min_length = 8, max_length = 20)]
+    pub phone: String,
+}
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "user_id": "usr_01JD9XK3VQZ6T8M2N4P5R7S9WA", "ttl_seconds": 600 }))]
+pub struct TokenRequest {
+    /// `usr_...`; or name the user by `external_subject`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user_id: Option<String>,
+    /// One of `auth.issuers`. It may be left out where exactly one is configured; it is `self` where
+    /// none is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub issuer: Option<String>,
+    /// The shop's own id of the user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 255)]
+    pub external_subject: Option<String>,
+    /// 1 to 3600.
+    #[schema(minimum = 1, maximum = 3600)]
+    pub ttl_seconds: i64,
 }

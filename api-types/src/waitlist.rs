@@ -92,6 +92,20 @@ impl WaitlistEntryBody {
     }
 }
 
+/// How many units, and where they go.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewPlace {
+    #[schema(minimum = 1, maximum = 100)]
+    pub quantity: u32,
+    /// A saved address, instead of `address`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address_id: Option<String>,
+    /// Required unless the product has `no_shipping`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<DeliveryAddress>,
+}
+
 #[cfg(test)]
 mod tests {
     use firstcome_domain::value::RowStamp;

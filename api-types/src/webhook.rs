@@ -155,3 +155,50 @@ impl DeliveriesBody {
         Self { object: "list".into(), data, next_cursor: None }
     }
 }
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewWebhook {
+    /// Where events are sent: an `https` URL, up to 1000 characters.
+    #[schema(min_length = 1, max_length = 1000, example = "https://shop.example/events")]
+    pub url: String,
+    /// The types of the events that are sent; all unless sent.
+    #[serde(default)]
+    #[schema(max_items = 100, example = json!(["order.paid", "order.canceled"]))]
+    pub events: Vec<String>,
+}
+
+/// The fields to change; all others keep their values.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "enabled": true }))]
+pub struct WebhookChange {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 1000)]
+    pub url: Option<String>,
+    /// Empty for all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_items = 100)]
+    pub events: Option<Vec<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub enabled: Option<bool>,
+}
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "overlap_seconds": 3600 }))]
+pub struct Rotation {
+    /// How long the old secret signs as well, 0 to 604800, which is 7 days; a day unless sent. Send 0
+    /// if others know it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 0, maximum = 604_800)]
+    pub overlap_seconds: Option<i64>,
+}
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Replay {
+    /// `REVISION:OFFSET` of an event, or `REVISION` for the end of a log entry.
+    #[schema(pattern = "^[0-9]{1,19}(:[0-9]{1,9})?$", example = "918273:0")]
+    pub after: String,
+}

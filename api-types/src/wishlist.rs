@@ -7,6 +7,7 @@ use firstcome_domain::wishlist::Wish;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::address::DeliveryAddress;
 use crate::money::MoneyBody;
 use crate::product::status_word;
 use crate::rfc3339;
@@ -81,4 +82,29 @@ impl WishBody {
             revision: item.row.updated.revision.get(),
         }
     }
+}
+
+/// How many units.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewQuantity {
+    /// Replaces the quantity of an item that is on the list.
+    #[schema(minimum = 1, maximum = 100)]
+    pub quantity: u32,
+}
+
+/// Where the order goes.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "address_id": "adr_01JD9XK3VQZ6T8M2N4P5R7S9WA" }))]
+pub struct NewWishlistOrder {
+    /// A saved address, instead of `address`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address_id: Option<String>,
+    /// Required unless every product has `no_shipping`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<DeliveryAddress>,
+    /// The total the buyer saw. If it differs, the order is refused with `price_changed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected_total: Option<MoneyBody>,
 }

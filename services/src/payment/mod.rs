@@ -46,7 +46,7 @@ pub use self::options::{
     InvalidUrl, PaymentOptions, PaymentSetupError, ProviderLimits, ProviderUrl, StripeOptions,
     TossOptions,
 };
-pub use self::reconciler::{Reconciler, day_text};
+pub use self::reconciler::Reconciler;
 use self::sandbox::Sandbox;
 pub use self::sandbox::TOKENS;
 use self::stripe::Stripe;

@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api_types::rfc3339;
+use firstcome_api_types::reconciliation::day_text;
 use firstcome_domain::command::{
     PaymentReport, PaymentSettle, ProviderReport, ReconciliationReport, Settlement,
 };
@@ -364,9 +364,4 @@ fn difference(order: Option<&Order>, name: &str, kept: Option<Money>) -> Option<
             }
         },
     }
-}
-
-/// A day as `2026-12-21`.
-pub fn day_text(day: u32) -> String {
-    rfc3339::format(Reconciliation::start_of(day)).chars().take(10).collect()
 }

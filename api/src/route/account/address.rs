@@ -5,15 +5,12 @@
 
 use std::time::Duration;
 
-use firstcome_api_types::address::{AddressBody, DeliveryAddress};
-use firstcome_api_types::patch::nullable;
+use firstcome_api_types::address::{AddressBody, AddressChange, DeliveryAddress};
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{AddressAdd, AddressRemove, AddressUpdate};
 use firstcome_domain::id::AddressId;
 use firstcome_domain::{Action, Done, Outcome, View as _};
 use firstcome_raft::Reply;
-use serde::Deserialize;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::openapi::spec::{IfMatch, Spec, Success, schema_of};
@@ -87,64 +84,22 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&REMOVE, remove)
 }
 
-/// The fields to change; all others keep their values.
-#[derive(Clone, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "is_default": true }))]
-#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
-struct AddressChange {
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 50)]
-    label: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = String, required = false, min_length = 1, max_length = 50)]
-    recipient: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = String, required = false, min_length = 8, max_length = 20)]
-    phone: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = String, required = false, example = "KR", pattern = "^[A-Z]{2}$")]
-    country: Option<Option<String>>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 20)]
-    postcode: Option<Option<String>>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
-    region: Option<Option<String>>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
-    city: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = String, required = false, min_length = 1, max_length = 200)]
-    line1: Option<Option<String>>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 200)]
-    line2: Option<Option<String>>,
-    /// `true` takes the default from the address that has it. The default itself cannot be `false`.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = bool, required = false)]
-    is_default: Option<Option<bool>>,
-}
-
-impl AddressChange {
-    /// The address with the changed fields, unchecked but for those that cannot be removed.
-    fn of(self, old: DeliveryAddress, fields: &mut Fields) -> DeliveryAddress {
-        DeliveryAddress {
-            label: self.label.unwrap_or(old.label),
-            recipient: kept("/recipient", self.recipient, fields).unwrap_or(old.recipient),
-            phone: kept("/phone", self.phone, fields).unwrap_or(old.phone),
-            country: kept("/country", self.country, fields).or(old.country),
-            postcode: self.postcode.unwrap_or(old.postcode),
-            region: self.region.unwrap_or(old.region),
-            city: self.city.unwrap_or(old.city),
-            line1: kept("/line1", self.line1, fields).unwrap_or(old.line1),
-            line2: self.line2.unwrap_or(old.line2),
-        }
+/// The address with the changed fields, unchecked but for those that cannot be removed.
+fn changed_address(
+    body: AddressChange,
+    old: DeliveryAddress,
+    fields: &mut Fields,
+) -> DeliveryAddress {
+    DeliveryAddress {
+        label: body.label.unwrap_or(old.label),
+        recipient: kept("/recipient", body.recipient, fields).unwrap_or(old.recipient),
+        phone: kept("/phone", body.phone, fields).unwrap_or(old.phone),
+        country: kept("/country", body.country, fields).or(old.country),
+        postcode: body.postcode.unwrap_or(old.postcode),
+        region: body.region.unwrap_or(old.region),
+        city: body.city.unwrap_or(old.city),
+        line1: kept("/line1", body.line1, fields).unwrap_or(old.line1),
+        line2: body.line2.unwrap_or(old.line2),
     }
 }
 
@@ -238,7 +193,12 @@ async fn changed(
     let owner = call.data_key(owner)?;
     let old = open_address(owner.as_ref(), &address.body, id)?;
     let owner = owner.ok_or_else(|| Problem::new(Code::Internal))?;
-    let new = clean_address(change.of(old, &mut fields), "", call.app.options.country, &mut fields);
+    let new = clean_address(
+        changed_address(change, old, &mut fields),
+        "",
+        call.app.options.country,
+        &mut fields,
+    );
     fields.finish()?;
     Ok(Action::AddressUpdate(AddressUpdate {
         id,

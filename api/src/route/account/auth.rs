@@ -7,6 +7,9 @@
 use std::sync::Arc;
 
 use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::auth::{
+    CodeRequest, EmailRequest, LoginRequest, RefreshRequest, ResetRequest, SignUpRequest,
+};
 use firstcome_api_types::password::Password;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::session::{LoginBody, TokensBody, VerificationBody};
@@ -34,8 +37,6 @@ use firstcome_secrets::token::one_time::{OneTimeCode, draw_secret, hash_of};
 use firstcome_secrets::token::refresh::{RefreshToken, refresh_token};
 use firstcome_secrets::{account, password};
 use firstcome_services::mail::{Letter, Template};
-use serde::Deserialize;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
@@ -155,74 +156,6 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&LOGOUT, log_out)
         .with(&RESET, reset)
         .with(&RESET_CONFIRM, confirm_reset)
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct EmailRequest {
-    /// 3 to 254 bytes.
-    #[schema(min_length = 3, max_length = 254)]
-    email: String,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct CodeRequest {
-    #[schema(min_length = 3, max_length = 254)]
-    email: String,
-    /// Six digits.
-    #[schema(pattern = "^[0-9]{6}$", example = "123456")]
-    code: String,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct SignUpRequest {
-    #[schema(min_length = 3, max_length = 254)]
-    email: String,
-    /// 8 to 128 characters.
-    #[schema(value_type = String, min_length = 8, max_length = 128)]
-    password: Password,
-    /// 1 to 50 characters.
-    #[schema(min_length = 1, max_length = 50)]
-    name: String,
-    /// 8 to 20 digits, `+` and `-`.
-    #[schema(min_length = 8, max_length = 20)]
-    phone: String,
-    /// From the confirmation of the address.
-    verification_token: String,
-    /// A first saved address.
-    #[serde(default)]
-    address: Option<DeliveryAddress>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct LoginRequest {
-    #[schema(min_length = 3, max_length = 254)]
-    email: String,
-    #[schema(value_type = String, max_length = 128)]
-    password: Password,
-    /// From the last login on this device. With it, wrong passwords that were tried elsewhere do not
-    /// delay this login.
-    #[serde(default)]
-    device_token: Option<String>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct RefreshRequest {
-    refresh_token: String,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct ResetRequest {
-    /// From the mail.
-    reset_token: String,
-    /// 8 to 128 characters.
-    #[schema(value_type = String, min_length = 8, max_length = 128)]
-    new_password: Password,
 }
 
 /// Does the work of a request that names an e-mail address, within the limit of that address. It

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use firstcome_api_types::address::AddressBody;
+use firstcome_api_types::me::{ExportBody, ExportedWish, PasswordRequest, ProfileChange};
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::password::Password;
 use firstcome_api_types::session::SessionBody;
@@ -21,8 +22,6 @@ use firstcome_domain::{Action, SessionId, UserId, View as _};
 use firstcome_secrets::account::{Opened, Profile, seal_profile};
 use firstcome_secrets::seal::DataKey;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use super::auth::{new_password_hash, seal_password};
 use crate::limit::budget::Budget;
@@ -125,30 +124,6 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&END_SESSION, end_session)
 }
 
-#[derive(Clone, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "phone": "010-1234-5678" }))]
-struct ProfileChange {
-    /// 1 to 50 characters.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 50)]
-    name: Option<String>,
-    /// 8 to 20 digits, `+` and `-`.
-    #[serde(default)]
-    #[schema(min_length = 8, max_length = 20)]
-    phone: Option<String>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct PasswordRequest {
-    #[schema(value_type = String, max_length = 128)]
-    current_password: Password,
-    /// 8 to 128 characters.
-    #[schema(value_type = String, min_length = 8, max_length = 128)]
-    new_password: Password,
-}
-
 async fn get(call: Call) -> Result<Answer, Problem> {
     let caller = call.caller()?;
     let Read { value, revision } = call.read(|rows| rows.get::<User>(caller.id)).await?;
@@ -203,31 +178,6 @@ async fn erase(call: Call) -> Result<Answer, Problem> {
     call.wrote(&(), &reply)
 }
 
-/// What is kept of a person.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Export)]
-struct ExportBody {
-    /// Always `export`.
-    #[schema(example = "export")]
-    object: &'static str,
-    user: UserBody,
-    addresses: Vec<AddressBody>,
-    wishlist: Vec<ExportedWish>,
-    /// Places in line; the newest 100 of those that have ended.
-    waitlist_entries: Vec<WaitlistEntryBody>,
-    sessions: Vec<SessionBody>,
-    /// Newest first.
-    orders: Vec<OrderBody>,
-}
-
-/// What the caller keeps for later.
-#[derive(Serialize, ToSchema)]
-struct ExportedWish {
-    /// `sal_...` or `prd_...`
-    target_id: String,
-    quantity: u32,
-}
-
 /// Orders of an export.
 const EXPORTED_ORDERS_MAX: usize = 1_000;
 /// Sessions of an export: all there can be.
@@ -267,7 +217,7 @@ async fn export(call: Call) -> Result<Answer, Problem> {
         quantity: item.quantity,
     };
     let body = ExportBody {
-        object: "export",
+        object: "export".into(),
         addresses: addresses.iter().map(address).collect::<Result<_, _>>()?,
         wishlist: wishes.iter().map(wish).collect(),
         waitlist_entries: places.into_iter().map(place).collect::<Result<_, _>>()?,

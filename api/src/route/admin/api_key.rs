@@ -2,16 +2,13 @@
 
 use std::net::IpAddr;
 
-use firstcome_api_types::api_key::{ApiKeyBody, NewApiKeyBody};
-use firstcome_api_types::password::Password;
+use firstcome_api_types::api_key::{ApiKeyBody, ApiKeyRequest, NewApiKeyBody};
 use firstcome_domain::api_key::{ApiKey, Network};
 use firstcome_domain::command::{ApiKeyCreate, ApiKeyRevoke, Scopes};
 use firstcome_domain::value::NAME_CHARS_MAX;
 use firstcome_domain::{Action, ApiKeyId, Done, Outcome, Permission, View as _};
 use firstcome_secrets::token::api_key;
 use ipnet::IpNet;
-use serde::Deserialize;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
@@ -80,36 +77,6 @@ const TTL_SECONDS_MAX: i64 = 365 * 24 * 60 * 60;
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&CREATE, create).with(&LIST, list).with(&GET, get).with(&REVOKE, revoke)
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({
-    "name": "web", "scopes": ["orders:create"], "current_password": "correct horse battery",
-}))]
-struct ApiKeyRequest {
-    /// What it is for, 1 to 100 characters.
-    #[schema(min_length = 1, max_length = 100, example = "web")]
-    name: String,
-    /// Permissions of staff that it may use. No key may have `users:manage`, `apikeys:manage` or
-    /// `keys:rotate`.
-    #[schema(min_items = 1, example = json!(["orders:create", "tokens:issue"]))]
-    scopes: Vec<String>,
-    /// Addresses and networks from which it may be used, 32 at most; from anywhere unless sent.
-    #[serde(default)]
-    #[schema(max_items = 32, example = json!(["203.0.113.0/24"]))]
-    networks: Vec<String>,
-    /// The user whose permissions it uses; the caller unless sent.
-    #[serde(default)]
-    owner_id: Option<String>,
-    /// 1 to 31536000, which is 365 days; 90 days unless sent.
-    #[serde(default)]
-    #[schema(minimum = 1, maximum = 31_536_000)]
-    ttl_seconds: Option<i64>,
-    /// The caller's password; required unless the token is one of `firstcome token`.
-    #[serde(default)]
-    #[schema(value_type = Option<String>, max_length = 128)]
-    current_password: Option<Password>,
 }
 
 async fn create(call: Call) -> Result<Answer, Problem> {

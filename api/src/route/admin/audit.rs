@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::audit::{AuditEntryBody, OrderRevealBody, RevealRequest, UserRevealBody};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{OrderReveal, UserReveal};
@@ -14,8 +15,6 @@ use firstcome_raft::Executed;
 use firstcome_secrets::account::Opened;
 use firstcome_secrets::seal::{DataKey, open_reason, seal_reason};
 use firstcome_services::order_archive;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
@@ -73,89 +72,21 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&REVEAL_ORDER, reveal_order).with(&REVEAL_USER, reveal_user).with(&LIST, list)
 }
 
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct RevealRequest {
-    /// 1 to 200 characters.
-    #[schema(min_length = 1, max_length = 200)]
-    reason: String,
-}
-
-/// The personal data of an order.
-#[derive(Serialize, ToSchema)]
-#[schema(as = OrderReveal)]
-struct OrderRevealBody {
-    /// Always `order_reveal`.
-    #[schema(example = "order_reveal")]
-    object: &'static str,
-    order_id: String,
-    customer_id: String,
-    /// `null` if nothing is shipped, or the customer was erased.
-    address: Option<DeliveryAddress>,
-}
-
-/// The personal data of a user; `null` without an account.
-#[derive(Serialize, ToSchema)]
-#[schema(as = UserReveal)]
-struct UserRevealBody {
-    /// Always `user_reveal`.
-    #[schema(example = "user_reveal")]
-    object: &'static str,
-    user_id: String,
-    email: Option<String>,
-    name: Option<String>,
-    phone: Option<String>,
-}
-
-/// What one command of staff did.
-#[derive(Serialize, ToSchema)]
-#[schema(as = AuditEntry)]
-struct AuditEntryBody {
-    /// Always `audit_entry`.
-    #[schema(example = "audit_entry")]
-    object: &'static str,
-    /// Counts up from 1 without gaps.
-    seq: u64,
-    /// The log entry that decided it.
-    revision: u64,
-    #[schema(format = DateTime)]
-    at: String,
-    /// `usr_...`; all zeros for a change of members that the nodes made by themselves.
-    actor_id: String,
-    /// `key_...`, if a program did it for them with an API key.
-    api_key_id: Option<String>,
-    /// The name of the command.
-    #[schema(example = "OrderShip")]
-    action: String,
-    /// The id of what it was done to, or a word for it.
-    target: String,
-    /// Why, where staff have to say.
-    reason: Option<String>,
-    /// The reason as the hash covers it, in hex.
-    reason_sealed: Option<String>,
-    /// SHA-256 of the entry before, in hex.
-    previous: String,
-    /// SHA-256 over `previous` and this entry, in hex; docs/operations/accounts.md says how.
-    hash: String,
-}
-
-impl AuditEntryBody {
-    fn of(call: &Call, entry: &AuditEntry) -> Self {
-        let reason = entry.reason.as_ref();
-        Self {
-            object: "audit_entry",
-            seq: entry.seq,
-            revision: entry.stamp.revision.get(),
-            at: rfc3339::format(entry.stamp.now),
-            actor_id: entry.actor.to_string(),
-            api_key_id: entry.api_key.map(|key| key.to_string()),
-            action: entry.action.clone(),
-            target: entry.target.clone(),
-            reason: reason.and_then(|it| open_reason(&call.app.keys, &entry.target, it)),
-            reason_sealed: reason.map(|reason| hex::encode(&reason.0)),
-            previous: hex::encode(entry.previous),
-            hash: hex::encode(entry.hash),
-        }
+fn entry_body(call: &Call, entry: &AuditEntry) -> AuditEntryBody {
+    let reason = entry.reason.as_ref();
+    AuditEntryBody {
+        object: "audit_entry".into(),
+        seq: entry.seq,
+        revision: entry.stamp.revision.get(),
+        at: rfc3339::format(entry.stamp.now),
+        actor_id: entry.actor.to_string(),
+        api_key_id: entry.api_key.map(|key| key.to_string()),
+        action: entry.action.clone(),
+        target: entry.target.clone(),
+        reason: reason.and_then(|it| open_reason(&call.app.keys, &entry.target, it)),
+        reason_sealed: reason.map(|reason| hex::encode(&reason.0)),
+        previous: hex::encode(entry.previous),
+        hash: hex::encode(entry.hash),
     }
 }
 
@@ -196,7 +127,7 @@ async fn reveal_order(call: Call) -> Result<Answer, Problem> {
     let customer = call.read_current(|rows| rows.get::<User>(order.customer)).await;
     let customer = customer.map_err(|problem| problem.executed(Executed::Maybe))?.value;
     let body = OrderRevealBody {
-        object: "order_reveal",
+        object: "order_reveal".into(),
         order_id: order.id.to_string(),
         customer_id: order.customer.to_string(),
         address: address_of(&call, &order, customer.as_deref())?,
@@ -226,7 +157,7 @@ async fn reveal_user(call: Call) -> Result<Answer, Problem> {
     let profile = opened.as_ref().map(Opened::profile).transpose()?;
     let (name, phone) = profile.map(|profile| (profile.name, profile.phone)).unzip();
     let body = UserRevealBody {
-        object: "user_reveal",
+        object: "user_reveal".into(),
         user_id: user.id.to_string(),
         email: email.map(|email| email.as_str().to_owned()),
         name,
@@ -240,6 +171,6 @@ async fn list(call: Call) -> Result<Answer, Problem> {
         call.page_of(ListName::new("audit_log"), &[])?;
     let Read { value: page, revision } =
         call.read(|rows| rows.audit(direction, after, limit)).await?;
-    let items: Vec<_> = page.items.iter().map(|entry| AuditEntryBody::of(&call, entry)).collect();
+    let items: Vec<_> = page.items.iter().map(|entry| entry_body(&call, entry)).collect();
     call.page(&list, &items, page.next.as_ref(), revision)
 }

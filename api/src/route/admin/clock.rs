@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
+use firstcome_api_types::time::{Advance, TimeBody};
 use firstcome_domain::command::ClockAdvance;
 use firstcome_domain::{Action, Permission, View};
-use serde::Deserialize;
 use tokio::time::Instant;
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Spec, Success, schema_of};
@@ -15,7 +14,7 @@ use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::answer::Answer;
 use crate::route::routes::Routes;
-use crate::route::shop::catalogue::TimeBody;
+use crate::route::shop::catalogue::time_body;
 
 const ADVANCE: Spec = Spec {
     path: "/v1/admin/test-clock/advances",
@@ -33,15 +32,6 @@ const ADVANCE: Spec = Spec {
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&ADVANCE, advance)
-}
-
-/// How far.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct Advance {
-    /// Log time never goes back.
-    #[schema(minimum = 1, maximum = 315_360_000)]
-    seconds: i64,
 }
 
 /// How long to wait for what has become due.
@@ -72,5 +62,5 @@ async fn advance(call: Call) -> Result<Answer, Problem> {
     while is_pending()? && Instant::now() < deadline {
         tokio::time::sleep(PAUSE).await;
     }
-    call.wrote(&TimeBody::of(&call, reply.decided.revision), &reply)
+    call.wrote(&time_body(&call, reply.decided.revision), &reply)
 }

@@ -1,12 +1,11 @@
 //! Staff: more time to pay, for one order or for all unpaid orders of a sale.
 
+use firstcome_api_types::extension::{ExtensionBody, NewExtension};
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::{ExtensionTarget, OrderExtend};
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::{Action, Done, Outcome, Permission};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
@@ -44,37 +43,6 @@ const SALE: Spec = Spec {
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&ORDER, extend_order).with(&SALE, extend_sale)
-}
-
-/// Either of the two.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "add_seconds": 600 }))]
-struct NewExtension {
-    /// When the hold ends, in RFC 3339.
-    #[serde(default)]
-    #[schema(format = DateTime)]
-    pay_by: Option<String>,
-    /// How much later than now planned it ends.
-    #[serde(default)]
-    #[schema(minimum = 1, maximum = 86400)]
-    add_seconds: Option<i64>,
-}
-
-/// More time for the unpaid orders of a sale.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Extension)]
-struct ExtensionBody {
-    /// Always `extension`.
-    #[schema(example = "extension")]
-    object: &'static str,
-    /// `sal_...`
-    sale_id: String,
-    #[schema(format = DateTime)]
-    pay_by: Option<String>,
-    add_seconds: Option<i64>,
-    /// The log entry that gave it.
-    revision: u64,
 }
 
 fn more(call: &Call) -> Result<ExtensionLength, Problem> {
@@ -120,6 +88,6 @@ async fn extend_sale(call: Call) -> Result<Answer, Problem> {
         ExtensionLength::Add(ms) => (None, Some(ms / 1000)),
     };
     let (sale_id, revision) = (sale.to_string(), reply.decided.revision.get());
-    let body = ExtensionBody { object: "extension", sale_id, pay_by, add_seconds, revision };
+    let body = ExtensionBody { object: "extension".into(), sale_id, pay_by, add_seconds, revision };
     call.wrote(&body, &reply)
 }

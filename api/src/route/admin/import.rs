@@ -7,7 +7,9 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::import::{ImportBody, RefusedLine};
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::product::NewProduct;
 use firstcome_domain::command::{OrderShip, ProductCreate};
 use firstcome_domain::id::{OrderId, ProductId};
 use firstcome_domain::kernel::currency::parse_price;
@@ -18,12 +20,10 @@ use firstcome_domain::value::TRACKING_CHARS_MAX;
 use firstcome_domain::{Action, Permission, View as _};
 use firstcome_raft::{Executed, Reply};
 use futures_util::future::join_all;
-use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use utoipa::ToSchema;
 use uuid::Builder;
 
-use super::product::NewProduct;
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, KeyRule, Parameter, Spec, Success, parameter, schema_of};
 use crate::pipeline::call::Call;
@@ -32,6 +32,7 @@ use crate::request::fields::Fields;
 use crate::request::sheet;
 use crate::request::sheet::{Columns, Line};
 use crate::response::answer::Answer;
+use crate::route::admin::product::product_command;
 use crate::route::routes::Routes;
 
 /// Commands of one import that are decided at the same time.
@@ -100,32 +101,6 @@ struct ProductFile(String);
 #[expect(dead_code, reason = "describes a body that is not JSON")]
 struct ShipmentFile(String);
 
-/// What became of a file.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Import)]
-struct ImportBody {
-    /// Always `import`.
-    #[schema(example = "import")]
-    object: &'static str,
-    /// Whether the lines were only checked.
-    dry_run: bool,
-    /// Lines that were imported; in a dry run, those that would be.
-    imported: usize,
-    /// Lines that had been imported before.
-    unchanged: usize,
-    /// Lines that were right when the file was checked, and no longer when their turn came.
-    refused: Vec<RefusedLine>,
-}
-
-/// A line that was refused by itself.
-#[derive(Serialize, ToSchema)]
-struct RefusedLine {
-    line: usize,
-    /// See `docs/errors.md`.
-    #[schema(example = "wrong_status")]
-    code: &'static str,
-}
-
 /// A line that is to be imported.
 struct Part {
     line: usize,
@@ -193,7 +168,7 @@ fn product_of(line: &Line, fields: &mut Fields) -> Option<ProductCreate> {
         stock,
         waitlist,
     };
-    product.into_command(&at, fields)
+    product_command(product, &at, fields)
 }
 
 /// The key of a product in a file, and its id: both follow from what the line says, so the same line
@@ -273,7 +248,7 @@ async fn shipments(call: Call) -> Result<Answer, Problem> {
 async fn carry_out(call: &Call, wanted: usize, parts: Vec<Part>) -> Result<Answer, Problem> {
     let dry_run = call.query.word("dry_run", &[("true", true), ("false", false)])?;
     let mut body = ImportBody {
-        object: "import",
+        object: "import".into(),
         dry_run: dry_run.unwrap_or_default(),
         imported: 0,
         unchanged: wanted.saturating_sub(parts.len()),
@@ -294,7 +269,8 @@ async fn carry_out(call: &Call, wanted: usize, parts: Vec<Part>) -> Result<Answe
                     // Somebody sends the same file.
                     Code::IdInUse => body.unchanged += 1,
                     code if matches!(problem.status().as_u16(), 404 | 409 | 422) => {
-                        body.refused.push(RefusedLine { line: part.line, code: code.as_str() });
+                        body.refused
+                            .push(RefusedLine { line: part.line, code: code.as_str().into() });
                     }
                     _ => stopped = Some(problem),
                 },

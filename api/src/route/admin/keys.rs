@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use firstcome_api_types::keyring::KeyringBody;
+use firstcome_api_types::keyring::{KeyringBody, RotationRequest};
 use firstcome_domain::command::{ClusterKeyAdd, MasterVersionActivate, MasterVersionRetire};
 use firstcome_domain::effect::{Effect, Mail, Work};
 use firstcome_domain::keyring::{Keyring, MasterVersion, Purpose};
@@ -15,8 +15,6 @@ use firstcome_domain::{Action, Done, EffectId, Outcome, Permission, UserId, View
 use firstcome_raft::Reply;
 use firstcome_secrets::keyring::{next_key, wrap_again};
 use firstcome_storage::query::ReadView;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, Parameter, Spec, Success, parameter, schema_of};
@@ -83,22 +81,6 @@ const ROTATE: Spec = Spec {
 pub(crate) fn register(routes: Routes) -> Routes {
     let routes = routes.with(&GET, get).with(&ACTIVATE, activate).with(&RETIRE, retire);
     routes.with(&ROTATE, rotate)
-}
-
-/// A key is to be replaced.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "after_seconds": 600 }))]
-struct RotationRequest {
-    /// How long the nodes have to learn the new key before it is used, 1 to 604800. With less than the
-    /// default, a node that lags behind may refuse what the others sign.
-    #[serde(default = "ten_minutes")]
-    #[schema(minimum = 1, maximum = 604_800, default = 600)]
-    after_seconds: i64,
-}
-
-const fn ten_minutes() -> i64 {
-    600
 }
 
 async fn get(call: Call) -> Result<Answer, Problem> {

@@ -1,14 +1,12 @@
 //! Staff: the ledger of stock movements.
 
-use firstcome_api_types::ledger::LedgerRowBody;
+use firstcome_api_types::ledger::{LedgerRowBody, OpeningBody};
 use firstcome_api_types::words::pool_of;
 use firstcome_domain::journal::LedgerRow;
 use firstcome_domain::order_archive::CarryForward;
 use firstcome_domain::stock::{Balances, LedgerKey, Pool, PoolId};
 use firstcome_domain::{Permission, View as _};
 use firstcome_storage::query::{Page, ReadView};
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
@@ -83,19 +81,6 @@ pub(crate) fn page_of(
     Ok(view.ledger(pool, after, limit))
 }
 
-/// The accounts of a pool before the oldest row of its ledger; all 0 unless rows were archived.
-#[derive(Serialize, ToSchema)]
-#[schema(as = OpeningBalance)]
-struct OpeningBody {
-    /// Always `opening_balance`.
-    #[schema(example = "opening_balance")]
-    object: &'static str,
-    available: u64,
-    held: u64,
-    sold: u64,
-    scrapped: u64,
-}
-
 async fn opening(call: Call) -> Result<Answer, Problem> {
     let pool = pool_of(&call.path_id).ok_or_else(|| Problem::new(Code::NotFound))?;
     let read =
@@ -104,7 +89,7 @@ async fn opening(call: Call) -> Result<Answer, Problem> {
     let Balances { available, held, sold, scrapped } =
         carried.map(|it| it.opening).unwrap_or_default();
     call.shown(
-        &OpeningBody { object: "opening_balance", available, held, sold, scrapped },
+        &OpeningBody { object: "opening_balance".into(), available, held, sold, scrapped },
         read.revision,
     )
 }

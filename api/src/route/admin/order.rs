@@ -2,9 +2,9 @@
 
 use std::str::FromStr;
 
-use firstcome_api_types::address::DeliveryAddress;
-use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::order::{
+    NewOrder, NewOrderFor, OrderBody, PaidOutside, ReturnReceipt, Shipment,
+};
 use firstcome_domain::command::{
     OrderCancel, OrderCreateFor, OrderDeliver, OrderShip, PaymentSettle, ReturnReceive, Settlement,
 };
@@ -16,8 +16,6 @@ use firstcome_domain::value::{NOTE_CHARS_MAX, Revision, TRACKING_CHARS_MAX};
 use firstcome_domain::{Action, Permission, View as _};
 use firstcome_secrets::account::external_name;
 use firstcome_storage::query::OrderFilter;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, KeyRule, Parameter, Spec, Success, parameter, schema_of};
@@ -28,9 +26,7 @@ use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::answer::Answer;
 use crate::route::routes::Routes;
-use crate::route::shop::order::{
-    NewLine, NewOrder, STATUS, answer, current, read_order, status_of,
-};
+use crate::route::shop::order::{STATUS, answer, current, order_command, read_order, status_of};
 
 const LIST: Spec = Spec {
     path: "/v1/admin/orders",
@@ -219,39 +215,6 @@ fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
     Ok(body)
 }
 
-/// An order for a customer, named by `customer_id` or by `external_subject`.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({
-    "customer_id": "usr_01JD9XK3VQZ6T8M2N4P5R7S9WA",
-    "lines": [{ "sale_id": "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA", "quantity": 1 }],
-}))]
-struct NewOrderFor {
-    /// `usr_...`
-    #[serde(default)]
-    customer_id: Option<String>,
-    /// One of `auth.issuers`. It may be left out where exactly one is configured; it is `self` where
-    /// none is.
-    #[serde(default)]
-    issuer: Option<String>,
-    /// The shop's own id of the customer.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 255)]
-    external_subject: Option<String>,
-    /// 1 to 20 lines, ordered together or not at all. Lines with the same target are added up.
-    #[schema(min_items = 1, max_items = 20)]
-    lines: Vec<NewLine>,
-    /// A saved address of the customer, instead of `address`.
-    #[serde(default)]
-    address_id: Option<String>,
-    /// Required unless every product has `no_shipping`.
-    #[serde(default)]
-    address: Option<DeliveryAddress>,
-    /// The total the buyer saw. If it differs, the order is refused with `price_changed`.
-    #[serde(default)]
-    expected_total: Option<MoneyBody>,
-}
-
 async fn create(call: Call) -> Result<Answer, Problem> {
     let make = || {
         let body: NewOrderFor = call.json()?;
@@ -261,7 +224,7 @@ async fn create(call: Call) -> Result<Answer, Problem> {
         let NewOrderFor { lines, address_id, address, expected_total, .. } = body;
         let order = NewOrder { lines, address_id, address, expected_total };
         let customer_id = customer.id;
-        let order = order.into_command(&call, customer)?;
+        let order = order_command(order, &call, customer)?;
         Ok(Action::OrderCreateFor(OrderCreateFor { customer: customer_id, order }))
     };
     answer(&call, &call.propose_sealed(make).await?, "/v1/admin/orders")
@@ -284,17 +247,6 @@ async fn step(call: Call, action: fn(OrderId) -> Action) -> Result<Answer, Probl
     act(&call, action(id)).await
 }
 
-/// How the order was paid.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "reference": "Bank transfer 4711" }))]
-struct PaidOutside {
-    /// A note by staff, such as the number of a bank transfer.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 200)]
-    reference: Option<String>,
-}
-
 async fn settle(call: Call) -> Result<Answer, Problem> {
     let order: OrderId = call.id()?;
     let body: PaidOutside = call.json()?;
@@ -305,17 +257,6 @@ async fn settle(call: Call) -> Result<Answer, Problem> {
     act(&call, Action::PaymentSettle(PaymentSettle { order, settlement })).await
 }
 
-/// The shipment.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "tracking_no": "1Z999" }))]
-struct Shipment {
-    /// The tracking number of the carrier.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 64)]
-    tracking_no: Option<String>,
-}
-
 async fn ship(call: Call) -> Result<Answer, Problem> {
     let id: OrderId = call.id()?;
     let body: Shipment = call.json()?;
@@ -324,14 +265,6 @@ async fn ship(call: Call) -> Result<Answer, Problem> {
         fields.optional_text("/tracking_no", body.tracking_no, TRACKING_CHARS_MAX, false);
     fields.finish()?;
     act(&call, Action::OrderShip(OrderShip { id, tracking_no })).await
-}
-
-/// The condition of the returned goods.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct ReturnReceipt {
-    /// Whether the units can be sold again; otherwise they are scrapped.
-    restock: bool,
 }
 
 async fn receive(call: Call) -> Result<Answer, Problem> {

@@ -1,7 +1,9 @@
 //! Staff: payments that need a look or that nobody can tell the outcome of, and refunds.
 
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment::PaymentDetailsBody;
+use firstcome_api_types::payment::{
+    Lookup, NewRefund, NewResolution, PaymentDetailsBody, ResolutionKind,
+};
 use firstcome_domain::command::{
     OrderRefund, PaymentLook, PaymentResolve, PaymentReview, RefundRetry, Resolution,
 };
@@ -9,8 +11,6 @@ use firstcome_domain::id::{OrderId, PaymentId};
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_storage::query::Attention;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
 use super::audit::sealed_reason;
 use crate::limit::budget::Budget;
@@ -134,63 +134,22 @@ async fn get(call: Call) -> Result<Answer, Problem> {
     call.shown(&PaymentDetailsBody::of(&read.value), read.revision)
 }
 
-/// Why staff do this.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct Lookup {
-    /// Kept in the audit log.
-    #[schema(min_length = 1, max_length = 200)]
-    reason: String,
-}
-
-/// What staff know.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "reason": "The bank says so.", "outcome": "not_captured" }))]
-struct NewResolution {
-    /// Kept in the audit log.
-    #[schema(min_length = 1, max_length = 200)]
-    reason: String,
-    outcome: ResolutionKind,
-    /// What the provider calls the capture, for `captured` only: the `paymentKey` of Toss Payments, or
-    /// the `PaymentIntent` of Stripe (`pi_...`).
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 200)]
-    provider_ref: Option<String>,
-    /// Minor units that were taken; for `captured` only.
-    #[serde(default)]
-    #[schema(minimum = 1)]
-    amount: Option<i64>,
-}
-
-/// `captured`: the provider took the money. `not_captured`: it did not. `refunded`: everything that
-/// was to go back went back.
-#[derive(Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-enum ResolutionKind {
-    Captured,
-    NotCaptured,
-    Refunded,
-}
-
-impl NewResolution {
-    fn resolution(&self, fields: &mut Fields) -> Resolution {
-        let is_captured = self.outcome == ResolutionKind::Captured;
-        let given = (self.provider_ref.is_some(), self.amount.is_some());
-        let detail = if is_captured { "is required" } else { "is only for captured" };
-        let code = if is_captured { "required" } else { "invalid" };
-        fields.check(given.0 == is_captured, "/provider_ref", code, detail);
-        fields.check(given.1 == is_captured, "/amount", code, detail);
-        match self.outcome {
-            ResolutionKind::Captured => {
-                let reference = self.provider_ref.clone().unwrap_or_default();
-                let amount = self.amount.unwrap_or_default();
-                fields.check(amount > 0 || !given.1, "/amount", "out_of_range", "must be above 0");
-                Resolution::Captured { provider_ref: reference, amount }
-            }
-            ResolutionKind::NotCaptured => Resolution::NotCaptured,
-            ResolutionKind::Refunded => Resolution::Refunded,
+fn resolution_of(body: &NewResolution, fields: &mut Fields) -> Resolution {
+    let is_captured = body.outcome == ResolutionKind::Captured;
+    let given = (body.provider_ref.is_some(), body.amount.is_some());
+    let detail = if is_captured { "is required" } else { "is only for captured" };
+    let code = if is_captured { "required" } else { "invalid" };
+    fields.check(given.0 == is_captured, "/provider_ref", code, detail);
+    fields.check(given.1 == is_captured, "/amount", code, detail);
+    match body.outcome {
+        ResolutionKind::Captured => {
+            let reference = body.provider_ref.clone().unwrap_or_default();
+            let amount = body.amount.unwrap_or_default();
+            fields.check(amount > 0 || !given.1, "/amount", "out_of_range", "must be above 0");
+            Resolution::Captured { provider_ref: reference, amount }
         }
+        ResolutionKind::NotCaptured => Resolution::NotCaptured,
+        ResolutionKind::Refunded => Resolution::Refunded,
     }
 }
 
@@ -220,7 +179,7 @@ async fn resolve(call: Call) -> Result<Answer, Problem> {
     let id: PaymentId = call.id()?;
     let body: NewResolution = call.json()?;
     let mut fields = Fields::default();
-    let resolution = body.resolution(&mut fields);
+    let resolution = resolution_of(&body, &mut fields);
     let reason = sealed_reason(&call, &id.order().to_string(), &body.reason, fields)?;
     let resolve = PaymentResolve { order: id.order(), resolution, reason };
     act(&call, Action::PaymentResolve(resolve)).await
@@ -231,21 +190,6 @@ async fn act(call: &Call, action: Action) -> Result<Answer, Problem> {
     let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(&reply)) };
     let answer = call.wrote(&PaymentDetailsBody::of(order), &reply)?;
     Ok(answer.located(format!("/v1/admin/payments/{}", order.payment_id())))
-}
-
-/// What becomes of the goods.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "restock": true }))]
-struct NewRefund {
-    /// Whether units that were delivered can be sold again; otherwise they are scrapped.
-    #[serde(default = "yes")]
-    #[schema(default = true)]
-    restock: bool,
-}
-
-const fn yes() -> bool {
-    true
 }
 
 async fn refund(call: Call) -> Result<Answer, Problem> {

@@ -1,15 +1,11 @@
 //! Staff: products.
 
-use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::patch::nullable;
-use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::product::{NewProduct, ProductBody, ProductChange, ProductStatus};
 use firstcome_domain::command::{ProductCreate, ProductSetStatus, ProductUpdate};
 use firstcome_domain::id::ProductId;
 use firstcome_domain::value::{DESCRIPTION_CHARS_MAX, IMAGE_URL_CHARS_MAX, NAME_CHARS_MAX};
 use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_raft::Reply;
-use serde::Deserialize;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
@@ -58,98 +54,35 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&CREATE, create).with(&UPDATE, update).with(&DISCONTINUE, discontinue)
 }
 
-/// A product and its initial stock.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({
-    "name": "Lamp", "price": { "amount": 15000, "currency": "KRW" }, "stock": 100,
-    "no_shipping": true,
-}))]
-pub(crate) struct NewProduct {
-    #[schema(min_length = 1, max_length = 100, example = "Lamp")]
-    pub(crate) name: String,
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 5000)]
-    pub(crate) description: Option<String>,
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 500)]
-    pub(crate) image_url: Option<String>,
-    /// Whether it can be ordered without an address.
-    #[serde(default)]
-    pub(crate) no_shipping: bool,
-    pub(crate) price: MoneyBody,
-    /// Initial stock, in units.
-    #[schema(maximum = 1_000_000_000)]
-    pub(crate) stock: u64,
-    /// Whether customers may wait in line when it is sold out.
-    #[serde(default)]
-    pub(crate) waitlist: bool,
-}
-
-impl NewProduct {
-    /// The command, with a new id, unless a field is wrong. `at` is where the product is in the request.
-    pub(crate) fn into_command(self, at: &str, fields: &mut Fields) -> Option<ProductCreate> {
-        let pointer = |name| format!("{at}/{name}");
-        let name = fields.text(pointer("name"), &self.name, NAME_CHARS_MAX, false);
-        let (text, chars_max) = (self.description, DESCRIPTION_CHARS_MAX);
-        let description = fields.optional_text(pointer("description"), text, chars_max, true);
-        let image_url =
-            fields.optional_url(pointer("image_url"), self.image_url, IMAGE_URL_CHARS_MAX);
-        let price = fields.unit_price(&pointer("price"), &self.price);
-        fields.units(&pointer("stock"), self.stock, 0);
-        Some(ProductCreate {
-            id: ProductId::new(Uuid::now_v7().as_u128()),
-            name,
-            description,
-            image_url,
-            no_shipping: self.no_shipping,
-            price: price?,
-            stock: self.stock,
-            waitlist: self.waitlist,
-        })
-    }
-}
-
-/// The fields to change; all others keep their values.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "price": { "amount": 12000, "currency": "KRW" } }))]
-#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
-struct ProductChange {
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 100, example = "Lamp")]
-    name: Option<String>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = Option<String>, max_length = 5000)]
-    description: Option<Option<String>>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = Option<String>, max_length = 500)]
-    image_url: Option<Option<String>>,
-    #[serde(default)]
-    no_shipping: Option<bool>,
-    /// In the currency of the product.
-    #[serde(default)]
-    price: Option<MoneyBody>,
-    #[serde(default)]
-    waitlist: Option<bool>,
-    /// Discontinues the product, or makes it available again. Must be the only field.
-    #[serde(default)]
-    status: Option<ProductStatus>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-enum ProductStatus {
-    Available,
-    Discontinued,
+/// The command, with a new id, unless a field is wrong. `at` is where the product is in the request.
+pub(crate) fn product_command(
+    body: NewProduct,
+    at: &str,
+    fields: &mut Fields,
+) -> Option<ProductCreate> {
+    let pointer = |name| format!("{at}/{name}");
+    let name = fields.text(pointer("name"), &body.name, NAME_CHARS_MAX, false);
+    let (text, chars_max) = (body.description, DESCRIPTION_CHARS_MAX);
+    let description = fields.optional_text(pointer("description"), text, chars_max, true);
+    let image_url = fields.optional_url(pointer("image_url"), body.image_url, IMAGE_URL_CHARS_MAX);
+    let price = fields.unit_price(&pointer("price"), &body.price);
+    fields.units(&pointer("stock"), body.stock, 0);
+    Some(ProductCreate {
+        id: ProductId::new(Uuid::now_v7().as_u128()),
+        name,
+        description,
+        image_url,
+        no_shipping: body.no_shipping,
+        price: price?,
+        stock: body.stock,
+        waitlist: body.waitlist,
+    })
 }
 
 async fn create(call: Call) -> Result<Answer, Problem> {
     let body: NewProduct = call.json()?;
     let mut fields = Fields::default();
-    let command = body.into_command("", &mut fields);
+    let command = product_command(body, "", &mut fields);
     fields.finish()?;
     let command = command.ok_or_else(|| Problem::new(Code::Internal))?;
     answer(&call, &call.propose(Action::ProductCreate(command)).await?)

@@ -1,14 +1,11 @@
 //! Staff: reports about the books of payment providers.
 
-use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::{rfc3339, words};
+use firstcome_api_types::reconciliation::{NewReconciliation, ReconciliationBody, day_text};
+use firstcome_api_types::rfc3339;
 use firstcome_domain::command::ReconciliationRequest;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::reconciliation::{Finding, Reconciliation, Report};
+use firstcome_domain::reconciliation::Reconciliation;
 use firstcome_domain::{Action, Done, Outcome, Permission};
-use firstcome_services::payment::day_text;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
@@ -51,102 +48,6 @@ const CREATE: Spec = Spec {
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&LIST, list).with(&CREATE, create)
-}
-
-/// What to compare.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "day": "2026-12-21", "provider": "toss" }))]
-struct NewReconciliation {
-    /// In UTC; not later than today.
-    #[schema(example = "2026-12-21")]
-    day: String,
-    /// `toss` or `stripe`.
-    #[schema(value_type = words::PaymentProvider)]
-    provider: String,
-}
-
-/// The books of a payment provider for one day, against the orders.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Reconciliation)]
-struct ReconciliationBody {
-    /// Always `reconciliation`.
-    #[schema(example = "reconciliation")]
-    object: &'static str,
-    /// In UTC.
-    #[schema(example = "2026-12-21")]
-    day: String,
-    #[schema(value_type = words::PaymentProvider)]
-    provider: &'static str,
-    /// When staff asked for a report that is not there yet.
-    requested_at: Option<String>,
-    /// The newest report.
-    report: Option<ReportBody>,
-}
-
-/// What came out.
-#[derive(Serialize, ToSchema)]
-#[schema(as = ReconciliationReport)]
-struct ReportBody {
-    /// What happened later may be missing.
-    began_at: String,
-    /// Payments that were compared.
-    compared: u64,
-    /// What differs; at most 100.
-    findings: Vec<FindingBody>,
-    /// How many more there are.
-    more_findings: u64,
-}
-
-/// One difference.
-#[derive(Serialize, ToSchema)]
-#[schema(as = ReconciliationFinding)]
-struct FindingBody {
-    #[schema(value_type = words::ReconciliationDifference)]
-    difference: &'static str,
-    /// What the provider calls the money.
-    provider_ref: String,
-    /// `pay_...`
-    payment_id: String,
-    /// `ord_...`
-    order_id: String,
-    /// What the provider has: taken, less what went back. `null` if it knows nothing of the money.
-    provider_amount: Option<MoneyBody>,
-}
-
-impl ReconciliationBody {
-    fn of(row: &Reconciliation) -> Self {
-        Self {
-            object: "reconciliation",
-            day: day_text(row.day),
-            provider: row.provider.as_str(),
-            requested_at: row.wanted_at.map(rfc3339::format),
-            report: row.report.as_ref().map(ReportBody::of),
-        }
-    }
-}
-
-impl ReportBody {
-    fn of(report: &Report) -> Self {
-        Self {
-            began_at: rfc3339::format(report.begun_at),
-            compared: report.compared,
-            findings: report.findings.iter().map(FindingBody::of).collect(),
-            more_findings: report.more,
-        }
-    }
-}
-
-impl FindingBody {
-    fn of(finding: &Finding) -> Self {
-        Self {
-            difference: finding.difference.as_str(),
-            provider_ref: finding.provider_ref.clone(),
-            payment_id: finding.payment.to_string(),
-            order_id: finding.payment.order().to_string(),
-            provider_amount: finding.there.map(|kept| MoneyBody::of(kept.amount, kept.currency)),
-        }
-    }
 }
 
 /// Reads a date. Time zones and times of day have no place in it.

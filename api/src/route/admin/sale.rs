@@ -1,9 +1,8 @@
 //! Staff: sales and their units.
 
-use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::patch::nullable;
-use firstcome_api_types::sale::{SaleBody, SaleContext};
-use firstcome_api_types::words;
+use firstcome_api_types::sale::{
+    AllotFrom, AllotmentChange, NewSale, ProductAllotment, SaleBody, SaleChange, SaleContext,
+};
 use firstcome_domain::command::{
     Allotment, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
 };
@@ -14,8 +13,6 @@ use firstcome_domain::value::{NOTE_CHARS_MAX, TITLE_CHARS_MAX};
 use firstcome_domain::{Action, Done, Outcome, Permission, View as _};
 use firstcome_raft::Reply;
 use http::header::IF_MATCH;
-use serde::Deserialize;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
@@ -116,111 +113,6 @@ pub(crate) fn register(routes: Routes) -> Routes {
         })
         .with(&ALLOT, allot)
         .with(&ALLOT_OF_PRODUCT, allot_of_product)
-}
-
-/// A sale of a limited number of units.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({
-    "product_id": "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA", "title": "Spring", "units": 50,
-    "opens_at": "2026-01-01T00:00:00Z", "allow_past": true,
-}))]
-struct NewSale {
-    /// `prd_...`
-    product_id: String,
-    #[schema(min_length = 1, max_length = 100)]
-    title: String,
-    /// Units to take from the product's available stock.
-    #[schema(maximum = 1_000_000_000)]
-    units: u64,
-    /// Price of one unit; default: the product's.
-    #[serde(default)]
-    price: Option<MoneyBody>,
-    /// When it opens.
-    #[schema(format = DateTime)]
-    opens_at: String,
-    /// When it closes; default: when staff close it.
-    #[serde(default)]
-    #[schema(format = DateTime)]
-    closes_at: Option<String>,
-    /// Maximum number of units one customer may hold or own; default 1.
-    #[serde(default = "one")]
-    #[schema(minimum = 1, maximum = 100)]
-    per_customer_limit: u32,
-    /// How long an order may stay unpaid, 60 to 86400; default: the setting of the cluster.
-    #[serde(default)]
-    #[schema(minimum = 60, maximum = 86400)]
-    pay_within_seconds: Option<i64>,
-    /// How much of the stock the public sees; default `exact`.
-    #[serde(default)]
-    #[schema(value_type = words::Disclosure)]
-    disclosure: DisclosureBody,
-    /// Whether customers may wait in line when it is sold out.
-    #[serde(default)]
-    waitlist: bool,
-    /// Needed for a window that is over, or an `opens_at` more than a day past or five years ahead:
-    /// without it, that is taken for a typo.
-    #[serde(default)]
-    allow_past: bool,
-}
-
-const fn one() -> u32 {
-    1
-}
-
-/// How much of the stock the public sees.
-#[derive(Clone, Copy, Default, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum DisclosureBody {
-    #[default]
-    Exact,
-    Bucketed,
-    Hidden,
-}
-
-impl From<DisclosureBody> for Disclosure {
-    fn from(body: DisclosureBody) -> Self {
-        match body {
-            DisclosureBody::Exact => Self::Exact,
-            DisclosureBody::Bucketed => Self::Bucketed,
-            DisclosureBody::Hidden => Self::Hidden,
-        }
-    }
-}
-
-/// The fields to change; all others keep their values.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "title": "Summer" }))]
-#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
-struct SaleChange {
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 100)]
-    title: Option<String>,
-    /// Only before the sale opens.
-    #[serde(default)]
-    price: Option<MoneyBody>,
-    /// Only before the sale opens.
-    #[serde(default)]
-    #[schema(format = DateTime)]
-    opens_at: Option<String>,
-    /// In the future; `null`: when staff close it.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    closes_at: Option<Option<String>>,
-    /// Lowering it does not take units from customers who have more.
-    #[serde(default)]
-    #[schema(minimum = 1, maximum = 100)]
-    per_customer_limit: Option<u32>,
-    /// Only before the sale opens; `null`: the setting of the cluster.
-    #[serde(default, deserialize_with = "nullable")]
-    #[schema(value_type = Option<i64>, minimum = 60, maximum = 86400)]
-    pay_within_seconds: Option<Option<i64>>,
-    #[serde(default)]
-    #[schema(value_type = Option<words::Disclosure>)]
-    disclosure: Option<DisclosureBody>,
-    #[serde(default)]
-    waitlist: Option<bool>,
 }
 
 fn limit(fields: &mut Fields, limit: u32) {
@@ -324,48 +216,6 @@ async fn step(call: Call, action: fn(SaleId, Option<u64>) -> Action) -> Result<A
     let sent = call.headers.contains_key(IF_MATCH);
     let if_version = sent.then(|| call.if_match()).transpose()?;
     answer(&call, &call.propose(action(id, if_version)).await?)
-}
-
-/// Units to move.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct AllotmentChange {
-    /// Units to move into the sale; negative to return them to the product. Not 0.
-    #[schema(minimum = -1_000_000_000, maximum = 1_000_000_000)]
-    delta: i64,
-    /// Where the units for the sale come from; default `general`.
-    #[serde(default)]
-    from: AllotFrom,
-    /// The reason, recorded in the ledger.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 200)]
-    reason: Option<String>,
-}
-
-/// Units to move, as seen from the product.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct ProductAllotment {
-    /// `sal_...`: a sale of this product.
-    sale_id: String,
-    /// Units to move into general stock; negative to move them into the sale. Not 0.
-    #[schema(minimum = -1_000_000_000, maximum = 1_000_000_000)]
-    delta: i64,
-    /// The reason, recorded in the ledger.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 200)]
-    reason: Option<String>,
-}
-
-/// Where the units for a sale come from.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-enum AllotFrom {
-    /// The product's available stock.
-    #[default]
-    General,
-    /// New units, added to the product first.
-    New,
 }
 
 async fn allot(call: Call) -> Result<Answer, Problem> {

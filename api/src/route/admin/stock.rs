@@ -2,13 +2,11 @@
 
 use std::str::FromStr;
 
-use firstcome_api_types::stock::StockBody;
+use firstcome_api_types::stock::{StockBody, StockChange};
 use firstcome_domain::command::{Adjustment, StockAdjust};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::NOTE_CHARS_MAX;
 use firstcome_domain::{Action, Done, Outcome, Permission};
-use serde::Deserialize;
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
@@ -46,22 +44,6 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes
         .with(&ADJUST_PRODUCT, |call: Call| adjust(call, PoolId::Product))
         .with(&ADJUST_SALE, |call: Call| adjust(call, PoolId::Sale))
-}
-
-/// Units to add or remove.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct StockChange {
-    /// Units to add; negative to remove. Not 0.
-    #[schema(minimum = -1_000_000_000, maximum = 1_000_000_000)]
-    delta: i64,
-    /// The reason, recorded in the ledger.
-    #[schema(min_length = 1, max_length = 200)]
-    reason: String,
-    /// Scrap available units (negative) or make scrapped ones available again (positive), instead
-    /// of adding and removing units.
-    #[serde(default)]
-    scrap: bool,
 }
 
 /// Adjusts one pool.

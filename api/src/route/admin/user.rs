@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use firstcome_api_types::password::Password;
+use firstcome_api_types::rfc3339;
 use firstcome_api_types::session::{IssuedTokenBody, SessionBody};
-use firstcome_api_types::user::{StaffUserBody, UserBody};
-use firstcome_api_types::{rfc3339, words};
+use firstcome_api_types::user::{AdminRequest, StaffUserBody, TokenRequest, UserBody, UserChange};
 use firstcome_domain::command::{
     AdminBootstrap, SessionClose, SessionIssue, UserErase, UserManage,
 };
@@ -17,8 +16,6 @@ use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::seal::DataKey;
 use firstcome_secrets::token::access::{Life, SessionClaim};
 use firstcome_storage::query::{Cursor, Page};
-use serde::Deserialize;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
@@ -145,55 +142,6 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&END_SESSION, end_session)
         .with(&BOOTSTRAP, bootstrap)
         .with(&ISSUE, issue)
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "role": "support" }))]
-struct UserChange {
-    /// Staff need an account.
-    #[serde(default)]
-    #[schema(value_type = Option<words::Role>)]
-    role: Option<String>,
-    /// `true` blocks the user, `false` unblocks them.
-    #[serde(default)]
-    blocked: Option<bool>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct AdminRequest {
-    #[schema(min_length = 3, max_length = 254)]
-    email: String,
-    /// 8 to 128 characters.
-    #[schema(value_type = String, min_length = 8, max_length = 128)]
-    password: Password,
-    /// 1 to 50 characters.
-    #[schema(min_length = 1, max_length = 50)]
-    name: String,
-    /// 8 to 20 digits, `+` and `-`.
-    #[schema(min_length = 8, max_length = 20)]
-    phone: String,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "user_id": "usr_01JD9XK3VQZ6T8M2N4P5R7S9WA", "ttl_seconds": 600 }))]
-struct TokenRequest {
-    /// `usr_...`; or name the user by `external_subject`.
-    #[serde(default)]
-    user_id: Option<String>,
-    /// One of `auth.issuers`. It may be left out where exactly one is configured; it is `self` where
-    /// none is.
-    #[serde(default)]
-    issuer: Option<String>,
-    /// The shop's own id of the user.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 255)]
-    external_subject: Option<String>,
-    /// 1 to 3600.
-    #[schema(minimum = 1, maximum = 3600)]
-    ttl_seconds: i64,
 }
 
 async fn list(call: Call) -> Result<Answer, Problem> {

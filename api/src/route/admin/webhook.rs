@@ -1,7 +1,10 @@
 //! Staff: webhooks, which tell a shop's own server of events.
 
 use firstcome_api_types::event::{EventBody, event_position};
-use firstcome_api_types::webhook::{DeliveriesBody, DeliveryBody, WebhookBody, WebhookWithSecret};
+use firstcome_api_types::webhook::{
+    DeliveriesBody, DeliveryBody, NewWebhook, Replay, Rotation, WebhookBody, WebhookChange,
+    WebhookWithSecret,
+};
 use firstcome_domain::command::{
     WebhookCreate, WebhookRemove, WebhookReplay, WebhookRotate, WebhookTest, WebhookUpdate,
 };
@@ -14,9 +17,7 @@ use firstcome_raft::Reply;
 use firstcome_secrets::keys::random_key;
 use firstcome_secrets::seal::seal_webhook_secret;
 use firstcome_services::webhook::{Endpoint, Message, delivery, secret_text};
-use serde::Deserialize;
 use serde_json::json;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
@@ -142,53 +143,6 @@ pub(crate) fn register(routes: Routes) -> Routes {
     let routes = routes.with(&CREATE, create).with(&LIST, list).with(&GET, get);
     let routes = routes.with(&UPDATE, update).with(&REMOVE, remove).with(&ROTATE, rotate);
     routes.with(&TEST, test).with(&DELIVERIES, deliveries).with(&REPLAY, replay)
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewWebhook {
-    /// Where events are sent: an `https` URL, up to 1000 characters.
-    #[schema(min_length = 1, max_length = 1000, example = "https://shop.example/events")]
-    url: String,
-    /// The types of the events that are sent; all unless sent.
-    #[serde(default)]
-    #[schema(max_items = 100, example = json!(["order.paid", "order.canceled"]))]
-    events: Vec<String>,
-}
-
-/// The fields to change; all others keep their values.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "enabled": true }))]
-struct WebhookChange {
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 1000)]
-    url: Option<String>,
-    /// Empty for all.
-    #[serde(default)]
-    #[schema(max_items = 100)]
-    events: Option<Vec<String>>,
-    #[serde(default)]
-    enabled: Option<bool>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "overlap_seconds": 3600 }))]
-struct Rotation {
-    /// How long the old secret signs as well, 0 to 604800, which is 7 days; a day unless sent. Send 0
-    /// if others know it.
-    #[serde(default)]
-    #[schema(minimum = 0, maximum = 604_800)]
-    overlap_seconds: Option<i64>,
-}
-
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct Replay {
-    /// `REVISION:OFFSET` of an event, or `REVISION` for the end of a log entry.
-    #[schema(pattern = "^[0-9]{1,19}(:[0-9]{1,9})?$", example = "918273:0")]
-    after: String,
 }
 
 async fn create(call: Call) -> Result<Answer, Problem> {

@@ -1,11 +1,10 @@
 //! The certificates of all members. Both routes work without a leader: a certificate may be why
 //! there is none.
 
+use firstcome_api_types::certificate::{Certificate, CertificatesBody, MemberCertificates};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{CertificateInfo, ClusterStatus, Member};
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use super::{CHANGE, READ, record};
 use crate::openapi::spec::{Reads, Spec, Success, schema_of};
@@ -39,63 +38,28 @@ pub(super) fn register(routes: Routes) -> Routes {
     routes.with(&STATUS, status).with(&RELOAD, reload)
 }
 
-/// The certificates of a cluster.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Certificates)]
-struct CertificatesBody {
-    /// Always `certificates`.
-    #[schema(example = "certificates")]
-    object: &'static str,
-    members: Vec<MemberCertificates>,
-}
-
-/// The certificates that a member uses.
-#[derive(Serialize, ToSchema)]
-struct MemberCertificates {
-    id: u64,
-    #[schema(example = "n1")]
-    name: String,
-    reachable: bool,
-    /// Why it does not use what is in its files now, or cannot be talked to.
-    errors: Vec<String>,
-    certificates: Vec<Certificate>,
-}
-
-/// One certificate.
-#[derive(Serialize, ToSchema)]
-struct Certificate {
-    /// `node` and `ca` between nodes; `api` and `client_ca` for REST.
-    #[schema(example = "node")]
-    usage: &'static str,
-    /// The first 8 bytes of its SHA-256, in hex.
-    #[schema(example = "5d1c0e7a9b3f4a26")]
-    fingerprint: String,
-    /// For `node`: the fingerprint of its `ca`.
-    #[schema(example = "c47be0915a6d3f88")]
-    issuer: Option<String>,
-    #[schema(format = DateTime)]
-    expires_at: String,
-}
-
-impl From<CertificateInfo> for Certificate {
-    fn from(CertificateInfo { usage, fingerprint, issuer, expires_at }: CertificateInfo) -> Self {
-        Self { usage: usage.word(), fingerprint, issuer, expires_at: rfc3339::format(expires_at) }
+fn certificate_of(
+    CertificateInfo { usage, fingerprint, issuer, expires_at }: CertificateInfo,
+) -> Certificate {
+    Certificate {
+        usage: usage.word().into(),
+        fingerprint,
+        issuer,
+        expires_at: rfc3339::format(expires_at),
     }
 }
 
-impl From<Member> for MemberCertificates {
-    fn from(Member { id, name, report, refusal, .. }: Member) -> Self {
-        let reachable = report.is_some();
-        let tls = report.unwrap_or_default().tls;
-        let errors = if reachable { tls.errors } else { refusal.into_iter().collect() };
-        let certificates = tls.certificates.into_iter().map(Into::into).collect();
-        Self { id, name, reachable, errors, certificates }
-    }
+fn member_certificates(Member { id, name, report, refusal, .. }: Member) -> MemberCertificates {
+    let reachable = report.is_some();
+    let tls = report.unwrap_or_default().tls;
+    let errors = if reachable { tls.errors } else { refusal.into_iter().collect() };
+    let certificates = tls.certificates.into_iter().map(certificate_of).collect();
+    MemberCertificates { id, name, reachable, errors, certificates }
 }
 
 fn show(call: &Call, cluster: ClusterStatus) -> Result<Answer, Problem> {
-    let members = cluster.members.into_iter().map(Into::into).collect();
-    Answer::json(call.route, &CertificatesBody { object: "certificates", members })
+    let members = cluster.members.into_iter().map(member_certificates).collect();
+    Answer::json(call.route, &CertificatesBody { object: "certificates".into(), members })
 }
 
 async fn status(call: Call) -> Result<Answer, Problem> {

@@ -1,11 +1,10 @@
 //! What is wrong with the cluster. All of it works without a leader.
 
-use firstcome_api_types::cluster::{Alarm, ClusterBody, QuorumBody};
+use firstcome_api_types::cluster::Alarm;
+use firstcome_api_types::diagnosis::{DiagnosisBody, DumpBody};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Permission;
 use firstcome_services::alarm;
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use super::{READ, whole_list};
 use crate::openapi::spec::{Reads, Spec, Success, schema_of};
@@ -51,24 +50,10 @@ async fn alarms(call: Call) -> Result<Answer, Problem> {
     whole_list(&call, alarm::raised(&call.app.node, &cluster, call.now()), cluster.revision)
 }
 
-/// The result of all checks.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Diagnosis)]
-struct DiagnosisBody {
-    /// Always `diagnosis`.
-    #[schema(example = "diagnosis")]
-    object: &'static str,
-    quorum: QuorumBody,
-    /// The checks that fail; empty if the cluster is healthy.
-    alarms: Vec<Alarm>,
-    /// What works, but is unwise for a real shop.
-    advice: Vec<String>,
-}
-
 async fn diagnosis(call: Call) -> Result<Answer, Problem> {
     let cluster = call.app.node.poll_members().await;
     let body = DiagnosisBody {
-        object: "diagnosis",
+        object: "diagnosis".into(),
         quorum: quorum_body(cluster.quorum()),
         alarms: alarm::raised(&call.app.node, &cluster, call.now()),
         advice: alarm::advice(&cluster),
@@ -76,32 +61,12 @@ async fn diagnosis(call: Call) -> Result<Answer, Problem> {
     Answer::json(call.route, &body)
 }
 
-/// One node, for a bug report.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Dump)]
-struct DumpBody {
-    /// Always `dump`.
-    #[schema(example = "dump")]
-    object: &'static str,
-    created_at: String,
-    /// What the node was built from.
-    #[schema(example = "3f2a9c41d0")]
-    commit: &'static str,
-    cluster: ClusterBody,
-    /// The settings that differ from their defaults. Secrets are in files, never in settings.
-    settings: Vec<String>,
-    /// The samples of `/metrics`.
-    metrics: Vec<String>,
-    /// The last 1000 lines of the log at level `info` or above.
-    log: Vec<String>,
-}
-
 async fn dump(call: Call) -> Result<Answer, Problem> {
     let metrics = metrics_text(&call).await?;
     let body = DumpBody {
-        object: "dump",
+        object: "dump".into(),
         created_at: rfc3339::format(call.now()),
-        commit: call.app.options.commit,
+        commit: call.app.options.commit.into(),
         cluster: cluster_body(&call.app.node, &call.app.node.poll_members().await, call.now()),
         settings: call.app.options.settings.clone(),
         metrics: metrics.lines().filter(|line| !line.starts_with('#')).map(str::to_owned).collect(),

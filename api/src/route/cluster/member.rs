@@ -2,12 +2,11 @@
 
 use std::num::NonZeroU64;
 
-use firstcome_api_types::cluster::QuorumBody;
-use firstcome_api_types::words;
+use firstcome_api_types::membership::{
+    MemberChangeBody, NewAddress, NewMember, PlanBody, Replacement,
+};
 use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{MemberRole, MembershipChange};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use super::{CHANGE, READ, record, rejected};
 use crate::openapi::spec::{Form, Parameter, Reads, Spec, Success, Verb, parameter, schema_of};
@@ -111,31 +110,6 @@ pub(super) fn register(routes: Routes) -> Routes {
         .with(&PLAN, plan)
 }
 
-/// A node that is waiting to join.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewMember {
-    /// Unique in the cluster.
-    #[schema(min_length = 1, max_length = 64, example = "n4")]
-    name: String,
-    /// Address of its REST API, `host:port`.
-    api: String,
-    /// Address of its peer protocol, `host:port`.
-    peer: String,
-}
-
-/// A member that was added or changed.
-#[derive(Serialize, ToSchema)]
-#[schema(as = MemberChange)]
-struct MemberChangeBody {
-    /// Always `member`.
-    #[schema(example = "member")]
-    object: &'static str,
-    id: u64,
-    #[schema(value_type = words::MemberRole)]
-    role: &'static str,
-}
-
 async fn add(call: Call) -> Result<Answer, Problem> {
     let body: NewMember = call.json()?;
     let mut fields = Fields::default();
@@ -149,7 +123,10 @@ async fn add(call: Call) -> Result<Answer, Problem> {
 }
 
 fn changed(call: &Call, id: u64, role: &'static str) -> Result<Answer, Problem> {
-    let answer = Answer::json(call.route, &MemberChangeBody { object: "member", id, role })?;
+    let answer = Answer::json(
+        call.route,
+        &MemberChangeBody { object: "member".into(), id, role: role.into() },
+    )?;
     Ok(answer.located("/v1/cluster/members".to_owned()))
 }
 
@@ -190,15 +167,6 @@ async fn demote(call: Call) -> Result<Answer, Problem> {
     changed(&call, id, "learner")
 }
 
-/// The member that takes a voter's place.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "with": 4 }))]
-struct Replacement {
-    /// ID of a learner that is in sync.
-    with: u64,
-}
-
 async fn replace(call: Call) -> Result<Answer, Problem> {
     let (old, Replacement { with: new }) = (call.id()?, call.json()?);
     apply(&call, MembershipChange::Replace { old, new }).await?;
@@ -214,17 +182,6 @@ async fn drain(call: Call) -> Result<Answer, Problem> {
 async fn undrain(call: Call) -> Result<Answer, Problem> {
     apply(&call, MembershipChange::Undrain(call.id()?)).await?;
     Answer::json(call.route, &())
-}
-
-/// What a change of a member would do.
-#[derive(Serialize, ToSchema)]
-#[schema(as = MemberPlan)]
-struct PlanBody {
-    /// Always `member_plan`.
-    #[schema(example = "member_plan")]
-    object: &'static str,
-    before: QuorumBody,
-    after: QuorumBody,
 }
 
 async fn plan(call: Call) -> Result<Answer, Problem> {
@@ -245,18 +202,8 @@ async fn plan(call: Call) -> Result<Answer, Problem> {
     let after = quorum_body(cluster.plan(change).map_err(rejected)?);
     Answer::json(
         call.route,
-        &PlanBody { object: "member_plan", before: quorum_body(cluster.quorum()), after },
+        &PlanBody { object: "member_plan".into(), before: quorum_body(cluster.quorum()), after },
     )
-}
-
-/// Where a member is reached from now on.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewAddress {
-    /// `HOST:PORT` of its REST API.
-    api: String,
-    /// `HOST:PORT` of its peer protocol.
-    peer: String,
 }
 
 async fn relocate(call: Call) -> Result<Answer, Problem> {

@@ -11,13 +11,13 @@ use std::io;
 use axum::body::Body;
 use bytes::Bytes;
 use firstcome_api_types::cluster::{ClusterBody, HashBody, MemberBody};
+use firstcome_api_types::membership::{LeaderTransferBody, SnapshotBody, Transfer};
 use firstcome_domain::command::{ClusterChange, ClusterRequest};
 use firstcome_domain::value::Revision;
 use firstcome_domain::{Action, Permission};
 use firstcome_raft::ClusterStatus;
 use futures_util::stream;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use serde::Serialize;
 
 use super::routes::Routes;
 use crate::limit::budget::Budget;
@@ -161,48 +161,18 @@ async fn record(call: &Call, request: ClusterRequest) -> Result<(), Problem> {
     call.propose(Action::ClusterChange(ClusterChange { request })).await.map(drop)
 }
 
-/// The next leader.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "to": 2 }))]
-struct Transfer {
-    /// ID of a voter that is in sync; default: the most advanced one.
-    #[serde(default)]
-    to: Option<u64>,
-}
-
-/// The current leader.
-#[derive(Serialize, ToSchema)]
-#[schema(as = LeaderTransfer)]
-struct LeaderTransferBody {
-    /// Always `leader_transfer`.
-    #[schema(example = "leader_transfer")]
-    object: &'static str,
-    leader_id: u64,
-}
-
 async fn transfer(call: Call) -> Result<Answer, Problem> {
     let Transfer { to } = call.json()?;
     record(&call, ClusterRequest::TransferLeader(to)).await?;
     let leader_id = call.app.node.transfer_leader(to).await?;
-    let body = LeaderTransferBody { object: "leader_transfer", leader_id };
+    let body = LeaderTransferBody { object: "leader_transfer".into(), leader_id };
     Ok(Answer::json(call.route, &body)?.located("/v1/cluster".to_owned()))
-}
-
-/// The snapshot.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Snapshot)]
-struct SnapshotBody {
-    /// Always `snapshot`.
-    #[schema(example = "snapshot")]
-    object: &'static str,
-    revision: u64,
 }
 
 async fn snapshot(call: Call) -> Result<Answer, Problem> {
     let EmptyBody {} = call.json()?;
     let revision = call.app.node.snapshot().await?;
-    let body = SnapshotBody { object: "snapshot", revision: revision.get() };
+    let body = SnapshotBody { object: "snapshot".into(), revision: revision.get() };
     Ok(Answer::json(call.route, &body)?.located("/v1/cluster".to_owned()))
 }
 

@@ -1,9 +1,10 @@
 //! The one alarm that an operator ends by hand.
 
+use firstcome_api_types::reconciliation::day_text;
 use firstcome_domain::command::EffectsRelease;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::{Action, Permission};
-use firstcome_services::payment::{Reconciler, day_text};
+use firstcome_services::payment::Reconciler;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, IfMatch, Spec, parameter};

@@ -1,12 +1,10 @@
 //! The last step of a rolling upgrade: raising the feature level once every member knows the next one.
 
-use firstcome_api_types::cluster::MemberBody;
+use firstcome_api_types::upgrade::UpgradeBody;
 use firstcome_domain::Action;
 use firstcome_domain::command::FeatureLevelRaise;
 use firstcome_domain::kernel::version::RELEASE;
 use firstcome_raft::ClusterStatus;
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use super::{CHANGE, READ, rejected};
 use crate::openapi::spec::{Reads, Spec, Success, schema_of};
@@ -40,46 +38,28 @@ pub(super) fn register(routes: Routes) -> Routes {
     routes.with(&STATUS, status).with(&FINALIZE, finalize)
 }
 
-/// How far an upgrade is.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Upgrade)]
-struct UpgradeBody {
-    /// Always `upgrade`.
-    #[schema(example = "upgrade")]
-    object: &'static str,
-    /// The level that the cluster uses.
-    feature_level: u16,
-    /// The highest level that any member knows.
-    feature_level_max: u16,
-    /// Why the upgrade cannot be finalized yet, one sentence for each member.
-    blockers: Vec<String>,
-    members: Vec<MemberBody>,
-}
-
-impl UpgradeBody {
-    fn of(cluster: &ClusterStatus) -> Self {
-        let known = cluster.members.iter().filter_map(|it| Some(it.report.as_ref()?.level_max));
-        let target = known.max().unwrap_or(cluster.level);
-        let blockers = cluster.members.iter().filter_map(|member| match &member.report {
-            None => Some(format!("{} does not answer: start it or remove it", member.name)),
-            Some(report) if report.level_max < target => {
-                Some(format!("{} still runs {}: upgrade it", member.name, report.release))
-            }
-            Some(_) => None,
-        });
-        Self {
-            object: "upgrade",
-            feature_level: cluster.level,
-            feature_level_max: target,
-            blockers: blockers.collect(),
-            members: cluster.members.iter().map(member_body).collect(),
+fn upgrade_body(cluster: &ClusterStatus) -> UpgradeBody {
+    let known = cluster.members.iter().filter_map(|it| Some(it.report.as_ref()?.level_max));
+    let target = known.max().unwrap_or(cluster.level);
+    let blockers = cluster.members.iter().filter_map(|member| match &member.report {
+        None => Some(format!("{} does not answer: start it or remove it", member.name)),
+        Some(report) if report.level_max < target => {
+            Some(format!("{} still runs {}: upgrade it", member.name, report.release))
         }
+        Some(_) => None,
+    });
+    UpgradeBody {
+        object: "upgrade".into(),
+        feature_level: cluster.level,
+        feature_level_max: target,
+        blockers: blockers.collect(),
+        members: cluster.members.iter().map(member_body).collect(),
     }
 }
 
 async fn current(call: &Call) -> Result<UpgradeBody, Problem> {
     call.app.node.linearize().await?;
-    Ok(UpgradeBody::of(&call.app.node.cluster(false).await?))
+    Ok(upgrade_body(&call.app.node.cluster(false).await?))
 }
 
 async fn status(call: Call) -> Result<Answer, Problem> {

@@ -12,7 +12,7 @@ use crate::problem::Problem;
 use crate::request::body::EmptyBody;
 use crate::response::answer::Answer;
 use crate::route::routes::Routes;
-use crate::route::shop::order::NewOrder;
+use crate::route::shop::order::order_command;
 
 /// `POST /v1/bench/noop`
 const NOOP: Spec = Spec {
@@ -49,7 +49,7 @@ struct NoopBody {
 }
 
 async fn noop(call: Call) -> Result<Answer, Problem> {
-    let command = call.json::<NewOrder>()?.into_command(&call, Customer::caller(&call)?)?;
+    let command = order_command(call.json()?, &call, Customer::caller(&call)?)?;
     let stamp = call.app.node.applied();
     let body = NoopBody {
         object: "noop",

@@ -1,14 +1,12 @@
 //! Health and counters, for monitoring. Tokens are ignored.
 
-use firstcome_api_types::words;
+use firstcome_api_types::health::HealthBody;
 use firstcome_domain::Permission;
 use firstcome_domain::kernel::version::RELEASE;
 use firstcome_services::alarm;
 use prometheus_client::encoding::prometheus_text;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Reads, Spec, Success, schema_of};
@@ -53,19 +51,8 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&LIVE, live).with(&READY, ready).with(&METRICS, metrics)
 }
 
-/// The node is healthy.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Health)]
-struct HealthBody {
-    #[schema(value_type = words::HealthStatus)]
-    status: &'static str,
-    /// What an operator should see to, although the node is ready; left out if there is nothing.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
-}
-
 async fn live(call: Call) -> Result<Answer, Problem> {
-    Answer::json(call.route, &HealthBody { status: "live", warnings: Vec::new() })
+    Answer::json(call.route, &HealthBody { status: "live".into(), warnings: Vec::new() })
 }
 
 async fn ready(call: Call) -> Result<Answer, Problem> {
@@ -76,7 +63,7 @@ async fn ready(call: Call) -> Result<Answer, Problem> {
     }
     if failing.is_empty() {
         let warnings = call.app.node.warnings();
-        Answer::json(call.route, &HealthBody { status: "ready", warnings })
+        Answer::json(call.route, &HealthBody { status: "ready".into(), warnings })
     } else {
         Err(Problem::new(Code::NotReady).member("failing", failing))
     }

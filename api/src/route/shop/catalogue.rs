@@ -1,9 +1,11 @@
 //! What anyone may read: log time, products, sales, stock.
 
+use firstcome_api_types::money::{CurrenciesBody, CurrencyBody};
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::{SaleBody, SaleContext, phase, stock};
 use firstcome_api_types::stock::StockBody;
+use firstcome_api_types::time::TimeBody;
 use firstcome_api_types::words::PHASES;
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::kernel::currency::currencies;
@@ -14,9 +16,7 @@ use firstcome_domain::stock::{Balances, Pool, PoolId};
 use firstcome_domain::value::RowStamp;
 use firstcome_domain::{Millis, Permission, Revision, View as _};
 use firstcome_storage::query::ReadView;
-use serde::Serialize;
 use unicode_normalization::UnicodeNormalization as _;
-use utoipa::ToSchema;
 
 use crate::caller::Caller;
 use crate::limit::budget::Budget;
@@ -141,69 +141,29 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&SALE_EVENTS, sale_events)
 }
 
-/// Log time.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Time)]
-pub(crate) struct TimeBody {
-    /// Always `time`.
-    #[schema(example = "time")]
-    object: &'static str,
-    #[schema(format = DateTime)]
-    now: String,
-    revision: u64,
-    /// Present if the node was started with `--test-clock`: log time can be moved.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    test_clock: Option<bool>,
-}
-
-impl TimeBody {
-    pub(crate) fn of(call: &Call, revision: Revision) -> Self {
-        Self {
-            object: "time",
-            now: rfc3339::format(call.now()),
-            revision: revision.get(),
-            test_clock: call.app.options.test_clock.then_some(true),
-        }
+pub(crate) fn time_body(call: &Call, revision: Revision) -> TimeBody {
+    TimeBody {
+        object: "time".into(),
+        now: rfc3339::format(call.now()),
+        revision: revision.get(),
+        test_clock: call.app.options.test_clock.then_some(true),
     }
 }
 
 async fn time(call: Call) -> Result<Answer, Problem> {
     let read = call.read(|_| ()).await?;
-    call.shown(&TimeBody::of(&call, read.revision), read.revision)
-}
-
-/// Every currency.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Currencies)]
-struct CurrenciesBody {
-    /// Always `list`.
-    #[schema(example = "list")]
-    object: &'static str,
-    /// Sorted by code.
-    data: Vec<CurrencyBody>,
-    /// Always `null`.
-    next_cursor: Option<String>,
-}
-
-/// A currency of ISO 4217.
-#[derive(Serialize, ToSchema)]
-#[schema(as = Currency)]
-struct CurrencyBody {
-    /// Always `currency`.
-    #[schema(example = "currency")]
-    object: &'static str,
-    #[schema(example = "EUR")]
-    code: &'static str,
-    /// Decimals of the minor unit: with 2, an `amount` of 1999 is 19.99.
-    #[schema(example = 2)]
-    exponent: u8,
+    call.shown(&time_body(&call, read.revision), read.revision)
 }
 
 async fn list_currencies(call: Call) -> Result<Answer, Problem> {
-    let body = |(code, exponent)| CurrencyBody { object: "currency", code, exponent };
+    let body = |(code, exponent): (&'static str, u8)| CurrencyBody {
+        object: "currency".into(),
+        code: code.into(),
+        exponent,
+    };
     let mut data: Vec<_> = currencies().map(body).collect();
-    data.sort_unstable_by_key(|currency| currency.code);
-    Answer::json(call.route, &CurrenciesBody { object: "list", data, next_cursor: None })
+    data.sort_unstable_by(|a, b| a.code.cmp(&b.code));
+    Answer::json(call.route, &CurrenciesBody { object: "list".into(), data, next_cursor: None })
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

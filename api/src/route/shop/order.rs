@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use firstcome_api_types::address::DeliveryAddress;
-use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::order::{NewLine, NewOrder, OrderBody};
 use firstcome_domain::command::{
     OrderCancel, OrderConfirm, OrderCreate, OrderReturn, RequestedLine, ShipTo,
 };
@@ -17,8 +16,6 @@ use firstcome_domain::value::{LINE_QUANTITY_MAX, LINES_MAX};
 use firstcome_domain::{Action, Done, Outcome, UserId, View as _};
 use firstcome_raft::Reply;
 use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, ReadView};
-use serde::Deserialize;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
@@ -130,78 +127,41 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&RECEIVE, |call: Call| step(call, |id| Action::OrderConfirm(OrderConfirm { id })))
 }
 
-/// The lines to order, and the delivery address.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct NewOrder {
-    /// 1 to 20 lines, ordered together or not at all. Lines with the same target are added up.
-    #[schema(min_items = 1, max_items = 20)]
-    pub(crate) lines: Vec<NewLine>,
-    /// A saved address, instead of `address`.
-    #[serde(default)]
-    pub(crate) address_id: Option<String>,
-    /// Required unless every product has `no_shipping`.
-    #[serde(default)]
-    pub(crate) address: Option<DeliveryAddress>,
-    /// The total the buyer saw. If it differs, the order is refused with `price_changed`.
-    #[serde(default)]
-    pub(crate) expected_total: Option<MoneyBody>,
+/// The line of the command; `None` if its target cannot exist.
+fn requested_line(body: &NewLine, at: usize, fields: &mut Fields) -> Option<RequestedLine> {
+    check_quantity(fields, &format!("/lines/{at}/quantity"), body.quantity);
+    let target = match (&body.sale_id, &body.product_id) {
+        (Some(id), None) => id.parse().map(PoolId::Sale).ok(),
+        (None, Some(id)) => id.parse().map(PoolId::Product).ok(),
+        _ => {
+            let detail = "must have either sale_id or product_id";
+            fields.wrong(format!("/lines/{at}"), "invalid", detail);
+            None
+        }
+    };
+    target.map(|target| RequestedLine { target, quantity: body.quantity })
 }
 
-/// A sale or a product, with a quantity.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "sale_id": "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA", "quantity": 1 }))]
-pub(crate) struct NewLine {
-    /// `sal_...`; send either this or `product_id`.
-    #[serde(default)]
-    sale_id: Option<String>,
-    /// `prd_...`, to order from general stock.
-    #[serde(default)]
-    product_id: Option<String>,
-    #[schema(minimum = 1, maximum = 100)]
-    quantity: u32,
-}
-
-impl NewLine {
-    /// The line of the command; `None` if its target cannot exist.
-    fn wanted(&self, at: usize, fields: &mut Fields) -> Option<RequestedLine> {
-        check_quantity(fields, &format!("/lines/{at}/quantity"), self.quantity);
-        let target = match (&self.sale_id, &self.product_id) {
-            (Some(id), None) => id.parse().map(PoolId::Sale).ok(),
-            (None, Some(id)) => id.parse().map(PoolId::Product).ok(),
-            _ => {
-                let detail = "must have either sale_id or product_id";
-                fields.wrong(format!("/lines/{at}"), "invalid", detail);
-                None
-            }
-        };
-        target.map(|target| RequestedLine { target, quantity: self.quantity })
-    }
-}
-
-impl NewOrder {
-    /// Checks everything that needs no rows, and seals the address for the customer.
-    pub(crate) fn into_command(
-        self,
-        call: &Call,
-        customer: Customer,
-    ) -> Result<OrderCreate, Problem> {
-        let mut fields = Fields::default();
-        let some = (1..=LINES_MAX).contains(&self.lines.len());
-        fields.check(some, "/lines", "out_of_range", "must have 1 to 20 lines");
-        let wanted = self.lines.iter().enumerate();
-        let wanted: Vec<_> = wanted.map(|(at, line)| line.wanted(at, &mut fields)).collect();
-        let delivery = Delivery::clean(call, self.address_id, self.address, &mut fields);
-        let expected_total =
-            self.expected_total.and_then(|total| fields.total("/expected_total", &total));
-        fields.finish()?;
-        // Text that is not an id of its kind names no target either.
-        let lines = wanted.into_iter().collect::<Option<Vec<_>>>();
-        let lines = lines.ok_or_else(no_target)?;
-        let address = delivery.ship_to(call, customer)?;
-        Ok(OrderCreate { id: fresh_id(), lines, address, expected_total })
-    }
+/// Checks everything that needs no rows, and seals the address for the customer.
+pub(crate) fn order_command(
+    body: NewOrder,
+    call: &Call,
+    customer: Customer,
+) -> Result<OrderCreate, Problem> {
+    let mut fields = Fields::default();
+    let some = (1..=LINES_MAX).contains(&body.lines.len());
+    fields.check(some, "/lines", "out_of_range", "must have 1 to 20 lines");
+    let wanted = body.lines.iter().enumerate();
+    let wanted: Vec<_> = wanted.map(|(at, line)| requested_line(line, at, &mut fields)).collect();
+    let delivery = Delivery::clean(call, body.address_id, body.address, &mut fields);
+    let expected_total =
+        body.expected_total.and_then(|total| fields.total("/expected_total", &total));
+    fields.finish()?;
+    // Text that is not an id of its kind names no target either.
+    let lines = wanted.into_iter().collect::<Option<Vec<_>>>();
+    let lines = lines.ok_or_else(no_target)?;
+    let address = delivery.ship_to(call, customer)?;
+    Ok(OrderCreate { id: fresh_id(), lines, address, expected_total })
 }
 
 /// Where an order goes, as the request says.
@@ -268,7 +228,7 @@ pub(crate) fn fresh_id() -> OrderId {
 
 async fn create(call: Call) -> Result<Answer, Problem> {
     let make = || {
-        let order = call.json::<NewOrder>()?.into_command(&call, Customer::caller(&call)?)?;
+        let order = order_command(call.json()?, &call, Customer::caller(&call)?)?;
         Ok(Action::OrderCreate(order))
     };
     answer(&call, &call.propose_sealed(make).await?, "/v1/orders")

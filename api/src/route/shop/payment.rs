@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api_types::payment::{CheckoutBody, PaymentBody};
+use firstcome_api_types::payment::{CheckoutBody, Confirmation, NewPayment, PaymentBody};
 use firstcome_domain::command::{PaymentBegin, PaymentSelect};
 use firstcome_domain::id::{OrderId, PaymentId};
 use firstcome_domain::order::{Order, PaymentStatus, Status};
@@ -15,8 +15,6 @@ use firstcome_domain::{Action, Done, Outcome, Revision, View as _};
 use firstcome_raft::{Executed, Reply};
 use firstcome_secrets::account::Opened;
 use firstcome_services::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description};
-use serde::Deserialize;
-use utoipa::ToSchema;
 
 use super::order::read_order;
 use crate::limit::budget::Budget;
@@ -79,41 +77,25 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&SELECT, select).with(&GET, get).with(&CONFIRM, confirm)
 }
 
-/// How the customer pays.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewPayment {
-    /// One of the available providers of `/v1/payment-methods`.
-    #[schema(example = "sandbox")]
-    provider: String,
-    /// For the sandbox, what is to happen: `ok`, `declined`, `timeout_then_ok`, `unknown`,
-    /// `late_webhook` or `duplicate_webhook`. Default `ok`.
-    #[serde(default)]
-    #[schema(example = "ok")]
-    token: Option<String>,
-}
-
-impl NewPayment {
-    fn into_command(self, call: &Call, order: OrderId) -> Result<PaymentSelect, Problem> {
-        let mut fields = Fields::default();
-        let provider = provider_of(&self.provider);
-        let offered = provider.filter(|provider| call.app.options.payments.offers(*provider));
-        let code = if provider.is_some() { "not_available" } else { "invalid" };
-        let detail = "must be an available provider of /v1/payment-methods";
-        fields.check(offered.is_some(), "/provider", code, detail);
-        let is_sandbox = provider == Some(Provider::Sandbox);
-        let token = self.token.or_else(|| is_sandbox.then(|| "ok".to_owned()));
-        let token_is_known = token.as_deref().is_none_or(|token| TOKENS.contains(&token));
-        if is_sandbox {
-            fields.check(token_is_known, "/token", "invalid", "must be a token of the sandbox");
-        } else {
-            fields.check(token.is_none(), "/token", "invalid", "is only for the sandbox");
-        }
-        fields.finish()?;
-        let provider = offered.ok_or_else(|| Problem::new(Code::Internal))?;
-        let two_phase = Providers::is_two_phase(provider);
-        Ok(PaymentSelect { order, provider, two_phase, reference: token })
+fn select_command(body: NewPayment, call: &Call, order: OrderId) -> Result<PaymentSelect, Problem> {
+    let mut fields = Fields::default();
+    let provider = provider_of(&body.provider);
+    let offered = provider.filter(|provider| call.app.options.payments.offers(*provider));
+    let code = if provider.is_some() { "not_available" } else { "invalid" };
+    let detail = "must be an available provider of /v1/payment-methods";
+    fields.check(offered.is_some(), "/provider", code, detail);
+    let is_sandbox = provider == Some(Provider::Sandbox);
+    let token = body.token.or_else(|| is_sandbox.then(|| "ok".to_owned()));
+    let token_is_known = token.as_deref().is_none_or(|token| TOKENS.contains(&token));
+    if is_sandbox {
+        fields.check(token_is_known, "/token", "invalid", "must be a token of the sandbox");
+    } else {
+        fields.check(token.is_none(), "/token", "invalid", "is only for the sandbox");
     }
+    fields.finish()?;
+    let provider = offered.ok_or_else(|| Problem::new(Code::Internal))?;
+    let two_phase = Providers::is_two_phase(provider);
+    Ok(PaymentSelect { order, provider, two_phase, reference: token })
 }
 
 pub(crate) fn provider_of(word: &str) -> Option<Provider> {
@@ -128,7 +110,7 @@ async fn select(call: Call) -> Result<Answer, Problem> {
         order = call.read_current(|view| view.get::<Order>(id)).await?.value;
     }
     let make = || {
-        let command = call.json::<NewPayment>()?.into_command(&call, id)?;
+        let command = select_command(call.json()?, &call, id)?;
         require_payable(&call, &command, order.as_deref())?;
         if command.two_phase {
             // What the provider has for the buyer's browser is going to be sealed for them.
@@ -227,39 +209,20 @@ async fn get(call: Call) -> Result<Answer, Problem> {
     call.shown(&shown(&call, &read.value)?, read.revision)
 }
 
-/// What the customer agrees to.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct Confirmation {
-    /// What the customer saw, in minor units: the order's total.
-    #[schema(example = 15000)]
-    amount: i64,
-    /// For Toss: `paymentKey`, as the browser got it back.
-    #[serde(default)]
-    #[schema(min_length = 1, max_length = 200)]
-    payment_key: Option<String>,
-    /// For Toss: `orderId`, as the browser got it back.
-    #[serde(default)]
-    #[schema(example = "pay_06evx8d0hxr5kbd64hqp5ts7jg-1")]
-    provider_order_id: Option<String>,
-}
-
-impl Confirmation {
-    /// The attempt that the browser authenticated.
-    fn attempt(&self, payment: PaymentId) -> Result<Option<u32>, Problem> {
-        let pointer = "/provider_order_id";
-        let Some(order_id) = &self.provider_order_id else {
-            if self.payment_key.is_none() {
-                return Ok(None);
-            }
-            return Err(Problem::field(pointer, "required", "is required with payment_key"));
-        };
-        let named = attempt_of(order_id).filter(|(named, _)| *named == payment);
-        let detail = "must be the provider_order_id of this payment's checkout";
-        named
-            .map(|(_, attempt)| Some(attempt))
-            .ok_or_else(|| Problem::field(pointer, "invalid", detail))
-    }
+/// The attempt that the browser authenticated.
+fn confirmed_attempt(body: &Confirmation, payment: PaymentId) -> Result<Option<u32>, Problem> {
+    let pointer = "/provider_order_id";
+    let Some(order_id) = &body.provider_order_id else {
+        if body.payment_key.is_none() {
+            return Ok(None);
+        }
+        return Err(Problem::field(pointer, "required", "is required with payment_key"));
+    };
+    let named = attempt_of(order_id).filter(|(named, _)| *named == payment);
+    let detail = "must be the provider_order_id of this payment's checkout";
+    named
+        .map(|(_, attempt)| Some(attempt))
+        .ok_or_else(|| Problem::field(pointer, "invalid", detail))
 }
 
 /// Refuses what the browser authenticated for another attempt than the next one. The provider would,
@@ -282,7 +245,7 @@ async fn require_next(call: &Call, id: PaymentId, attempt: u32) -> Result<(), Pr
 async fn confirm(call: Call) -> Result<Answer, Problem> {
     let payment: PaymentId = call.id()?;
     let ask: Confirmation = call.json()?;
-    if let Some(attempt) = ask.attempt(payment)? {
+    if let Some(attempt) = confirmed_attempt(&ask, payment)? {
         require_next(&call, payment, attempt).await?;
     }
     let order = payment.order();

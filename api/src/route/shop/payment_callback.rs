@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::payment_method::{ReceivedBody, SandboxNews};
 use firstcome_domain::command::{PaymentLook, PaymentReport, ProviderReport};
 use firstcome_domain::effect::{Effect, Work};
 use firstcome_domain::id::{EffectId, OrderId};
@@ -16,8 +17,6 @@ use firstcome_domain::payment::{Call as ProviderCall, Provider};
 use firstcome_domain::{Action, Actor, Permission, View as _};
 use firstcome_services::payment::{Claim, News};
 use firstcome_storage::query::ReadView;
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
 use super::payment::provider_of;
 use crate::limit::budget::Budget;
@@ -50,24 +49,6 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&WEBHOOK, webhook)
 }
 
-/// What the sandbox sends. Toss and Stripe send their own events.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct SandboxNews {
-    /// `pay_...`; anything else is ignored.
-    #[schema(example = "pay_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
-    payment_id: String,
-}
-
-/// The callback was received.
-#[derive(Serialize, ToSchema)]
-#[schema(as = WebhookReceipt)]
-struct ReceivedBody {
-    /// Always `webhook_receipt`.
-    #[schema(example = "webhook_receipt")]
-    object: &'static str,
-}
-
 async fn webhook(call: Call) -> Result<Answer, Problem> {
     let (payments, now) = (&call.app.options.payments, call.now());
     let provider = provider_of(&call.path_id).filter(|provider| payments.offers(*provider));
@@ -89,7 +70,7 @@ async fn webhook(call: Call) -> Result<Answer, Problem> {
             call.propose_as(Actor::Node, &[], action).await?;
         }
     }
-    Answer::json(call.route, &ReceivedBody { object: "webhook_receipt" })
+    Answer::json(call.route, &ReceivedBody { object: "webhook_receipt".into() })
 }
 
 /// What a callback leads to, if anything. One about a payment that this shop does not know is no

@@ -1,12 +1,10 @@
 //! Which payment providers a buyer can choose.
 
-use firstcome_api_types::words;
+use firstcome_api_types::payment_method::{MethodBody, MethodsBody};
 use firstcome_domain::Permission;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::value::{Currency, Money};
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, Reads, Spec, Success, parameter, schema_of};
@@ -44,48 +42,20 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&LIST, list)
 }
 
-/// The payment providers.
-#[derive(Serialize, ToSchema)]
-#[schema(as = PaymentMethodList)]
-struct MethodsBody {
-    /// Always `list`.
-    #[schema(example = "list")]
-    object: &'static str,
-    data: Vec<MethodBody>,
-    next_cursor: Option<String>,
-}
-
-/// A payment provider.
-#[derive(Serialize, ToSchema)]
-#[schema(as = PaymentMethod)]
-struct MethodBody {
-    /// Always `payment_method`.
-    #[schema(example = "payment_method")]
-    object: &'static str,
-    #[schema(value_type = words::PaymentProvider)]
-    provider: &'static str,
-    /// Whether an order can be paid with it now.
-    available: bool,
-    /// Why it does not take the total that the request names.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<words::ProviderRefusal>)]
-    reason: Option<&'static str>,
-}
-
 async fn list(call: Call) -> Result<Answer, Problem> {
     let (payments, total) = (&call.app.options.payments, total(&call)?);
     let shown = |provider: Provider| {
         let is_offered = payments.offers(provider);
         let refusal = total.filter(|_| is_offered).and_then(|it| payments.refusal(provider, it));
         MethodBody {
-            object: "payment_method",
-            provider: provider.as_str(),
+            object: "payment_method".into(),
+            provider: provider.as_str().into(),
             available: is_offered && refusal.is_none(),
-            reason: refusal.map(Unpayable::as_str),
+            reason: refusal.map(Unpayable::as_str).map(Into::into),
         }
     };
     let data = Provider::ALL.into_iter().map(shown).collect();
-    Answer::json(call.route, &MethodsBody { object: "list", data, next_cursor: None })
+    Answer::json(call.route, &MethodsBody { object: "list".into(), data, next_cursor: None })
 }
 
 fn total(call: &Call) -> Result<Option<Money>, Problem> {

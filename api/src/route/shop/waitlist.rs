@@ -1,15 +1,12 @@
 //! The caller's places in line for sold-out stock.
 
-use firstcome_api_types::address::DeliveryAddress;
-use firstcome_api_types::waitlist::{POSITION_MAX, WaitlistEntryBody};
+use firstcome_api_types::waitlist::{NewPlace, POSITION_MAX, WaitlistEntryBody};
 use firstcome_domain::command::{WaitlistJoin, WaitlistLeave};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::waitlist::position::position;
 use firstcome_domain::{Action, Done, Outcome, View as _, WaitlistEntryId};
 use firstcome_storage::query::ReadView;
-use serde::Deserialize;
-use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::order::{Delivery, check_quantity, no_target};
@@ -107,20 +104,6 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&GET, get)
         .with(&LEAVE, leave)
         .with(&LIST, list)
-}
-
-/// How many units, and where they go.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewPlace {
-    #[schema(minimum = 1, maximum = 100)]
-    quantity: u32,
-    /// A saved address, instead of `address`.
-    #[serde(default)]
-    address_id: Option<String>,
-    /// Required unless the product has `no_shipping`.
-    #[serde(default)]
-    address: Option<DeliveryAddress>,
 }
 
 async fn join(call: Call, target: Option<PoolId>) -> Result<Answer, Problem> {

@@ -1,9 +1,7 @@
 //! The caller's wishlist: what they keep for later, at the prices of now.
 
-use firstcome_api_types::address::DeliveryAddress;
-use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::wishlist::WishBody;
+use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_api_types::words;
 use firstcome_domain::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
 use firstcome_domain::product::Product;
@@ -12,8 +10,6 @@ use firstcome_domain::stock::PoolId;
 use firstcome_domain::wishlist::{Wish, WishlistItem};
 use firstcome_domain::{Action, Done, Outcome, View as _};
 use firstcome_storage::query::ReadView;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
 use super::catalogue::{is_staff, pool_of};
 use super::order::{self, Delivery, check_quantity, fresh_id};
@@ -90,31 +86,6 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&REMOVE, remove)
         .with(&CLEAR, |call: Call| take_off(call, Action::WishlistClear(WishlistClear)))
         .with(&ORDER, order)
-}
-
-/// How many units.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewQuantity {
-    /// Replaces the quantity of an item that is on the list.
-    #[schema(minimum = 1, maximum = 100)]
-    quantity: u32,
-}
-
-/// Where the order goes.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "address_id": "adr_01JD9XK3VQZ6T8M2N4P5R7S9WA" }))]
-struct NewWishlistOrder {
-    /// A saved address, instead of `address`.
-    #[serde(default)]
-    address_id: Option<String>,
-    /// Required unless every product has `no_shipping`.
-    #[serde(default)]
-    address: Option<DeliveryAddress>,
-    /// The total the buyer saw. If it differs, the order is refused with `price_changed`.
-    #[serde(default)]
-    expected_total: Option<MoneyBody>,
 }
 
 async fn list(call: Call) -> Result<Answer, Problem> {

@@ -1,0 +1,82 @@
+//! Mails and provider calls that are still to be done.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::words;
+
+/// A mail that is not sent, or a call to a payment provider that is not done.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Effect)]
+pub struct EffectBody {
+    /// Always `effect`.
+    #[schema(example = "effect")]
+    pub object: Cow<'static, str>,
+    /// `eff_...`; of a mail also its `Message-ID`.
+    pub id: String,
+    #[schema(value_type = words::EffectKind)]
+    pub kind: Cow<'static, str>,
+    /// What the mail is about, or what the provider is asked.
+    #[schema(value_type = words::EffectSubject)]
+    pub subject: Cow<'static, str>,
+    /// The user that a mail is for, if it is for one.
+    pub user_id: Option<String>,
+    /// The order that it is about, if it is about one.
+    pub order_id: Option<String>,
+    #[schema(value_type = words::EffectState)]
+    pub state: Cow<'static, str>,
+    /// Attempts that failed.
+    pub attempts: u32,
+    /// Why the last one failed.
+    pub last_code: Option<String>,
+    /// When the next attempt is due; `null` if there is none.
+    pub next_at: Option<String>,
+    /// Whether it is a failed mail that staff can resend now.
+    pub resendable: bool,
+    pub created_at: String,
+    pub updated_at: String,
+}
+
+/// A page of effects.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = EffectList)]
+pub struct EffectsBody {
+    /// Always `list`.
+    #[schema(example = "list")]
+    pub object: Cow<'static, str>,
+    pub data: Vec<EffectBody>,
+    pub next_cursor: Option<String>,
+    /// The circuit breakers of the node that responds. Only the leader sends mail and asks payment
+    /// providers.
+    pub breakers: Vec<BreakerBody>,
+}
+
+/// A circuit breaker: after repeated failures, attempts pause for a while.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Breaker)]
+pub struct BreakerBody {
+    /// `mail`, or a payment provider: `sandbox`, `toss` or `stripe`.
+    #[schema(example = "mail")]
+    pub target: Cow<'static, str>,
+    /// Of which node.
+    pub node: String,
+    #[schema(value_type = words::BreakerState)]
+    pub state: Cow<'static, str>,
+    /// Failures in a row.
+    pub failures: u32,
+    /// How long until an open one lets an attempt through.
+    pub retry_in_seconds: Option<u64>,
+}
+
+/// A failed mail that is in the queue again.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = MailResend)]
+pub struct ResendBody {
+    /// Always `mail_resend`.
+    #[schema(example = "mail_resend")]
+    pub object: Cow<'static, str>,
+    /// Of the mail: `eff_...`
+    pub id: String,
+}

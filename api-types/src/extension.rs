@@ -1,0 +1,37 @@
+//! Extensions of the time to pay.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// Either of the two.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "add_seconds": 600 }))]
+pub struct NewExtension {
+    /// When the hold ends, in RFC 3339.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub pay_by: Option<String>,
+    /// How much later than now planned it ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 86400)]
+    pub add_seconds: Option<i64>,
+}
+
+/// More time for the unpaid orders of a sale.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Extension)]
+pub struct ExtensionBody {
+    /// Always `extension`.
+    #[schema(example = "extension")]
+    pub object: Cow<'static, str>,
+    /// `sal_...`
+    pub sale_id: String,
+    #[schema(format = DateTime)]
+    pub pay_by: Option<String>,
+    pub add_seconds: Option<i64>,
+    /// The log entry that gave it.
+    pub revision: u64,
+}

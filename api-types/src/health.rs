@@ -1,0 +1,19 @@
+//! Health checks.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::words;
+
+/// The node is healthy.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Health)]
+pub struct HealthBody {
+    #[schema(value_type = words::HealthStatus)]
+    pub status: Cow<'static, str>,
+    /// What an operator should see to, although the node is ready; left out if there is nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}

@@ -1,0 +1,62 @@
+//! Changes to one's own account, and the export of its data.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::address::AddressBody;
+use crate::order::OrderBody;
+use crate::password::Password;
+use crate::session::SessionBody;
+use crate::user::UserBody;
+use crate::waitlist::WaitlistEntryBody;
+
+#[derive(Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "phone": "010-1234-5678" }))]
+pub struct ProfileChange {
+    /// 1 to 50 characters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 50)]
+    pub name: Option<String>,
+    /// 8 to 20 digits, `+` and `-`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 8, max_length = 20)]
+    pub phone: Option<String>,
+}
+
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PasswordRequest {
+    #[schema(value_type = String, max_length = 128)]
+    pub current_password: Password,
+    /// 8 to 128 characters.
+    #[schema(value_type = String, min_length = 8, max_length = 128)]
+    pub new_password: Password,
+}
+
+/// What is kept of a person.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Export)]
+pub struct ExportBody {
+    /// Always `export`.
+    #[schema(example = "export")]
+    pub object: Cow<'static, str>,
+    pub user: UserBody,
+    pub addresses: Vec<AddressBody>,
+    pub wishlist: Vec<ExportedWish>,
+    /// Places in line; the newest 100 of those that have ended.
+    pub waitlist_entries: Vec<WaitlistEntryBody>,
+    pub sessions: Vec<SessionBody>,
+    /// Newest first.
+    pub orders: Vec<OrderBody>,
+}
+
+/// What the caller keeps for later.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct ExportedWish {
+    /// `sal_...` or `prd_...`
+    pub target_id: String,
+    pub quantity: u32,
+}

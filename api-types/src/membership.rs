@@ -1,0 +1,94 @@
+//! Changes to the members of the cluster.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::cluster::QuorumBody;
+use crate::words;
+
+/// A node that is waiting to join.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewMember {
+    /// Unique in the cluster.
+    #[schema(min_length = 1, max_length = 64, example = "n4")]
+    pub name: String,
+    /// Address of its REST API, `host:port`.
+    pub api: String,
+    /// Address of its peer protocol, `host:port`.
+    pub peer: String,
+}
+
+/// A member that was added or changed.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = MemberChange)]
+pub struct MemberChangeBody {
+    /// Always `member`.
+    #[schema(example = "member")]
+    pub object: Cow<'static, str>,
+    pub id: u64,
+    #[schema(value_type = words::MemberRole)]
+    pub role: Cow<'static, str>,
+}
+
+/// The member that takes a voter's place.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "with": 4 }))]
+pub struct Replacement {
+    /// ID of a learner that is in sync.
+    pub with: u64,
+}
+
+/// What a change of a member would do.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = MemberPlan)]
+pub struct PlanBody {
+    /// Always `member_plan`.
+    #[schema(example = "member_plan")]
+    pub object: Cow<'static, str>,
+    pub before: QuorumBody,
+    pub after: QuorumBody,
+}
+
+/// Where a member is reached from now on.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewAddress {
+    /// `HOST:PORT` of its REST API.
+    pub api: String,
+    /// `HOST:PORT` of its peer protocol.
+    pub peer: String,
+}
+
+/// The next leader.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "to": 2 }))]
+pub struct Transfer {
+    /// ID of a voter that is in sync; default: the most advanced one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to: Option<u64>,
+}
+
+/// The current leader.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = LeaderTransfer)]
+pub struct LeaderTransferBody {
+    /// Always `leader_transfer`.
+    #[schema(example = "leader_transfer")]
+    pub object: Cow<'static, str>,
+    pub leader_id: u64,
+}
+
+/// The snapshot.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Snapshot)]
+pub struct SnapshotBody {
+    /// Always `snapshot`.
+    #[schema(example = "snapshot")]
+    pub object: Cow<'static, str>,
+    pub revision: u64,
+}

@@ -1,0 +1,54 @@
+//! Payment providers, and their callbacks.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::words;
+
+/// What the sandbox sends. Toss and Stripe send their own events.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SandboxNews {
+    /// `pay_...`; anything else is ignored.
+    #[schema(example = "pay_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub payment_id: String,
+}
+
+/// The callback was received.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = WebhookReceipt)]
+pub struct ReceivedBody {
+    /// Always `webhook_receipt`.
+    #[schema(example = "webhook_receipt")]
+    pub object: Cow<'static, str>,
+}
+
+/// The payment providers.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = PaymentMethodList)]
+pub struct MethodsBody {
+    /// Always `list`.
+    #[schema(example = "list")]
+    pub object: Cow<'static, str>,
+    pub data: Vec<MethodBody>,
+    pub next_cursor: Option<String>,
+}
+
+/// A payment provider.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = PaymentMethod)]
+pub struct MethodBody {
+    /// Always `payment_method`.
+    #[schema(example = "payment_method")]
+    pub object: Cow<'static, str>,
+    #[schema(value_type = words::PaymentProvider)]
+    pub provider: Cow<'static, str>,
+    /// Whether an order can be paid with it now.
+    pub available: bool,
+    /// Why it does not take the total that the request names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<words::ProviderRefusal>)]
+    pub reason: Option<Cow<'static, str>>,
+}

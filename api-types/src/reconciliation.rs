@@ -1,0 +1,111 @@
+//! Comparisons of the orders with what a provider recorded.
+
+use std::borrow::Cow;
+
+use firstcome_domain::reconciliation::{Finding, Reconciliation, Report};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::money::MoneyBody;
+use crate::{rfc3339, words};
+
+/// What to compare.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "day": "2026-12-21", "provider": "toss" }))]
+pub struct NewReconciliation {
+    /// In UTC; not later than today.
+    #[schema(example = "2026-12-21")]
+    pub day: String,
+    /// `toss` or `stripe`.
+    #[schema(value_type = words::PaymentProvider)]
+    pub provider: String,
+}
+
+/// The books of a payment provider for one day, against the orders.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Reconciliation)]
+pub struct ReconciliationBody {
+    /// Always `reconciliation`.
+    #[schema(example = "reconciliation")]
+    pub object: Cow<'static, str>,
+    /// In UTC.
+    #[schema(example = "2026-12-21")]
+    pub day: String,
+    #[schema(value_type = words::PaymentProvider)]
+    pub provider: Cow<'static, str>,
+    /// When staff asked for a report that is not there yet.
+    pub requested_at: Option<String>,
+    /// The newest report.
+    pub report: Option<ReportBody>,
+}
+
+impl ReconciliationBody {
+    pub fn of(row: &Reconciliation) -> Self {
+        Self {
+            object: "reconciliation".into(),
+            day: day_text(row.day),
+            provider: row.provider.as_str().into(),
+            requested_at: row.wanted_at.map(rfc3339::format),
+            report: row.report.as_ref().map(ReportBody::of),
+        }
+    }
+}
+
+/// What came out.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = ReconciliationReport)]
+pub struct ReportBody {
+    /// What happened later may be missing.
+    pub began_at: String,
+    /// Payments that were compared.
+    pub compared: u64,
+    /// What differs; at most 100.
+    pub findings: Vec<FindingBody>,
+    /// How many more there are.
+    pub more_findings: u64,
+}
+
+impl ReportBody {
+    pub fn of(report: &Report) -> Self {
+        Self {
+            began_at: rfc3339::format(report.begun_at),
+            compared: report.compared,
+            findings: report.findings.iter().map(FindingBody::of).collect(),
+            more_findings: report.more,
+        }
+    }
+}
+
+/// One difference.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = ReconciliationFinding)]
+pub struct FindingBody {
+    #[schema(value_type = words::ReconciliationDifference)]
+    pub difference: Cow<'static, str>,
+    /// What the provider calls the money.
+    pub provider_ref: String,
+    /// `pay_...`
+    pub payment_id: String,
+    /// `ord_...`
+    pub order_id: String,
+    /// What the provider has: taken, less what went back. `null` if it knows nothing of the money.
+    pub provider_amount: Option<MoneyBody>,
+}
+
+impl FindingBody {
+    pub fn of(finding: &Finding) -> Self {
+        Self {
+            difference: finding.difference.as_str().into(),
+            provider_ref: finding.provider_ref.clone(),
+            payment_id: finding.payment.to_string(),
+            order_id: finding.payment.order().to_string(),
+            provider_amount: finding.there.map(|kept| MoneyBody::of(kept.amount, kept.currency)),
+        }
+    }
+}
+
+/// A day as `2026-12-21`.
+pub fn day_text(day: u32) -> String {
+    rfc3339::format(Reconciliation::start_of(day)).chars().take(10).collect()
+}

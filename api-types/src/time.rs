@@ -1,0 +1,30 @@
+//! Log time.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// How far.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Advance {
+    /// Log time never goes back.
+    #[schema(minimum = 1, maximum = 315_360_000)]
+    pub seconds: i64,
+}
+
+/// Log time.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Time)]
+pub struct TimeBody {
+    /// Always `time`.
+    #[schema(example = "time")]
+    pub object: Cow<'static, str>,
+    #[schema(format = DateTime)]
+    pub now: String,
+    pub revision: u64,
+    /// Present if the node was started with `--test-clock`: log time can be moved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub test_clock: Option<bool>,
+}

@@ -1,0 +1,24 @@
+//! The feature level, and which members support it.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::cluster::MemberBody;
+
+/// How far an upgrade is.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Upgrade)]
+pub struct UpgradeBody {
+    /// Always `upgrade`.
+    #[schema(example = "upgrade")]
+    pub object: Cow<'static, str>,
+    /// The level that the cluster uses.
+    pub feature_level: u16,
+    /// The highest level that any member knows.
+    pub feature_level_max: u16,
+    /// Why the upgrade cannot be finalized yet, one sentence for each member.
+    pub blockers: Vec<String>,
+    pub members: Vec<MemberBody>,
+}
