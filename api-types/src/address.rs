@@ -45,6 +45,21 @@ pub struct AddressBody {
 }
 
 impl AddressBody {
+    /// The address alone, as an order shows it.
+    pub fn to_delivery_address(&self) -> DeliveryAddress {
+        DeliveryAddress {
+            label: self.label.clone(),
+            recipient: self.recipient.clone(),
+            phone: self.phone.clone(),
+            country: self.country.clone(),
+            postcode: self.postcode.clone(),
+            region: self.region.clone(),
+            city: self.city.clone(),
+            line1: self.line1.clone(),
+            line2: self.line2.clone(),
+        }
+    }
+
     /// Shows a row with its opened body.
     pub fn of(row: &Address, body: DeliveryAddress) -> Self {
         Self {
@@ -112,7 +127,6 @@ pub struct DeliveryAddress {
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "is_default": true }))]
-#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 pub struct AddressChange {
     /// `null` removes it.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]

@@ -1,7 +1,7 @@
 //! What clients of the REST API send and receive: one file per kind of object.
 //!
-//! The server serializes these types and derives the OpenAPI document from them. The web pages and
-//! the command line deserialize the same types, so a renamed field fails to compile everywhere.
+//! The server serializes these types and derives the OpenAPI document from them. Clients
+//! that deserialize the same types, as the web pages do, fail to compile when a field is renamed.
 //! Responses are built from rows alone, by a function named `of`.
 //!
 //! A field that takes one of a few words is a string, not an enum, so that a client can read a word

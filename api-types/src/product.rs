@@ -119,7 +119,6 @@ pub struct NewProduct {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "price": { "amount": 12000, "currency": "KRW" } }))]
-#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 pub struct ProductChange {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 100, example = "Lamp")]

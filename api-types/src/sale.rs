@@ -171,7 +171,6 @@ impl From<DisclosureBody> for Disclosure {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "title": "Summer" }))]
-#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 pub struct SaleChange {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 100)]

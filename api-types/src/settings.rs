@@ -94,7 +94,6 @@ impl SettingsBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "pay_within_seconds": 600 }))]
-#[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 pub struct SettingsChange {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pay_within_seconds: Option<i64>,

@@ -38,7 +38,7 @@ pub struct StockBody {
 }
 
 /// The numbers of units.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = StockNumbers)]
 pub struct Numbers {
     /// All units.

@@ -1,11 +1,17 @@
 //! Who buys: signing up, logging in, addresses, places in the line.
 
+use firstcome_api_types::address::AddressBody;
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::session::{LoginBody, VerificationBody};
+use firstcome_api_types::user::UserBody;
+use firstcome_api_types::waitlist::WaitlistEntryBody;
 use http::{Method, StatusCode};
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
 use crate::look::{field, optional_field, refusal};
-use crate::model::{Address, List, Login, Place, Problem, Product, Proof, Sale, User};
+use crate::model::{List, Problem};
 use crate::purchase::address_lines;
 use crate::visit::{PageError, Visit};
 use crate::{Page, Shown, look, pending};
@@ -55,7 +61,7 @@ pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
         "password": secret(v),
         "device_token": v.device_token(),
     });
-    match v.act_as_stranger::<Login>("/v1/auth/login", &body).await {
+    match v.act_as_stranger::<LoginBody>("/v1/auth/login", &body).await {
         Ok(login) => {
             v.log_in(&login);
             Ok(Page::Moved(v.next()))
@@ -136,14 +142,14 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
         "" => {
             let body = json!({ "email": email, "code": v.entered("code") });
             let path = "/v1/auth/email-verifications/confirm";
-            match v.act_as_stranger::<Proof>(path, &body).await {
+            match v.act_as_stranger::<VerificationBody>(path, &body).await {
                 Ok(proof) => proof.verification_token,
                 Err(trouble) => {
                     return again(v, trouble, |problem| details_page(v, None, Some(problem)));
                 }
             }
         }
-        proof => proof.to_owned(),
+        proof => proof.to_owned().into(),
     };
     let body = json!({
         "email": email, "name": name, "phone": v.entered("phone"), "password": secret(v),
@@ -217,9 +223,9 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 }
 
 async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageError> {
-    let user: User = v.own("/v1/me").await?;
-    let addresses: List<Address> = v.own("/v1/me/addresses").await?;
-    let places: List<Place> = v.own("/v1/me/waitlist-entries").await?;
+    let user: UserBody = v.own("/v1/me").await?;
+    let addresses: List<AddressBody> = v.own("/v1/me/addresses").await?;
+    let places: List<WaitlistEntryBody> = v.own("/v1/me/waitlist-entries").await?;
     let mut rows = Vec::new();
     for place in &places.data {
         rows.push(place_row(v, place, &awaited(v, place).await.unwrap_or_default()));
@@ -254,15 +260,15 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
 }
 
 /// The name of what a place in the line is for.
-async fn awaited(v: &Visit, place: &Place) -> Option<String> {
+async fn awaited(v: &Visit, place: &WaitlistEntryBody) -> Option<String> {
     if let Some(id) = &place.sale_id {
-        return Some(v.nearby::<Sale>(&format!("/v1/sales/{id}")).await.ok()?.title);
+        return Some(v.nearby::<SaleBody>(&format!("/v1/sales/{id}")).await.ok()?.title);
     }
     let path = format!("/v1/products/{}", place.product_id.as_ref()?);
-    Some(v.nearby::<Product>(&path).await.ok()?.name)
+    Some(v.nearby::<ProductBody>(&path).await.ok()?.name)
 }
 
-fn place_row(v: &Visit, place: &Place, name: &str) -> Markup {
+fn place_row(v: &Visit, place: &WaitlistEntryBody, name: &str) -> Markup {
     let target = place.sale_id.as_ref().or(place.product_id.as_ref());
     html! {
         a href=(look::page_of(target.map_or("", String::as_str))) { span { (name) " × " (place.quantity) } }
@@ -282,7 +288,7 @@ fn place_row(v: &Visit, place: &Place, name: &str) -> Markup {
     }
 }
 
-fn address_row(v: &Visit, address: &Address) -> Markup {
+fn address_row(v: &Visit, address: &AddressBody) -> Markup {
     let button = |step: &str, label: &str| {
         html! {
             form method="post" action={ "/account/addresses/" (address.id) "/" (step) } {
@@ -291,7 +297,7 @@ fn address_row(v: &Visit, address: &Address) -> Markup {
         }
     };
     html! {
-        (address_lines(address))
+        (address_lines(&address.to_delivery_address()))
         @if address.is_default { span.state { (v.say("Orders go here", "기본 배송지")) } }
         @else { (button("default", v.say("Send orders here", "기본 배송지로"))) }
         (button("removal", v.say("Remove", "삭제")))

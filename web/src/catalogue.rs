@@ -1,9 +1,11 @@
 //! What there is to buy.
 
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
 use maud::{Markup, html};
 
 use crate::look::{countdown, money, stock};
-use crate::model::{List, Product, Sale};
+use crate::model::List;
 use crate::visit::{PageError, Visit};
 use crate::{Page, Shown, look};
 
@@ -14,16 +16,16 @@ const AGAIN_SECONDS: u32 = 5;
 pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     let search = v.parameter("q");
     let is_first = search.is_none() && v.cursor().is_empty();
-    let mut sales: Vec<Sale> = Vec::new();
+    let mut sales: Vec<SaleBody> = Vec::new();
     if is_first {
         for state in ["open", "scheduled"] {
             let path = format!("/v1/sales?limit=24&state={state}");
-            sales.extend(v.public::<List<Sale>>(&path).await?.data);
+            sales.extend(v.public::<List<SaleBody>>(&path).await?.data);
         }
     }
     let query = search.as_ref().map(|text| format!("&q={}", look::escaped(text)));
     let path = format!("/v1/products?limit=24{}{}", query.unwrap_or_default(), v.cursor());
-    let products: List<Product> = v.public(&path).await?;
+    let products: List<ProductBody> = v.public(&path).await?;
     let body = html! {
         h1.hidden { (v.shop_name) }
         @if !sales.is_empty() {
@@ -56,7 +58,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::public(v.say("Shop", "쇼핑몰"), body))
 }
 
-fn sale_card(v: &Visit, sale: &Sale, products: &[Product]) -> Markup {
+fn sale_card(v: &Visit, sale: &SaleBody, products: &[ProductBody]) -> Markup {
     let product = products.iter().find(|product| product.id == sale.product_id);
     html! {
         a.card href={ "/sales/" (sale.id) } {
@@ -70,7 +72,7 @@ fn sale_card(v: &Visit, sale: &Sale, products: &[Product]) -> Markup {
     }
 }
 
-fn product_card(v: &Visit, product: &Product) -> Markup {
+fn product_card(v: &Visit, product: &ProductBody) -> Markup {
     html! {
         a.card href={ "/products/" (product.id) } {
             (picture(product.image_url.as_deref(), &product.name))
@@ -93,8 +95,8 @@ fn picture(url: Option<&str>, name: &str) -> Markup {
 
 /// One sale: its clock, its stock, and the button.
 pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let sale: Sale = v.nearby(&format!("/v1/sales/{}", look::escaped(id))).await?;
-    let product: Product = v.nearby(&format!("/v1/products/{}", sale.product_id)).await?;
+    let sale: SaleBody = v.nearby(&format!("/v1/sales/{}", look::escaped(id))).await?;
+    let product: ProductBody = v.nearby(&format!("/v1/products/{}", sale.product_id)).await?;
     let is_scheduled = sale.state == "scheduled";
     let body = html! {
         article.product data-sale=(sale.id) data-state=(sale.state) data-opens-at=(sale.opens_at) {
@@ -107,7 +109,7 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
                     p.opening { (v.say("Opens in ", "시작까지 ")) (countdown(&sale.opens_at)) }
                 }
                 p.standing hidden[is_scheduled] { (state(v, if is_scheduled { "open" } else { &sale.state })) " " (stock(v, &sale.stock)) }
-                @match sale.state.as_str() {
+                @match &*sale.state {
                     "scheduled" | "open" => {
                         (buy_form(v, &sale.id, sale.per_customer_limit, is_scheduled))
                         (wish_form(v, &sale.id))
@@ -139,19 +141,19 @@ fn state(v: &Visit, state: &str) -> Markup {
 
 /// One product with its general stock.
 pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let product: Product = v.nearby(&format!("/v1/products/{}", look::escaped(id))).await?;
+    let product: ProductBody = v.nearby(&format!("/v1/products/{}", look::escaped(id))).await?;
     let body = html! {
         article.product {
             (picture(product.image_url.as_deref(), &product.name))
             div data-live=(product.status) {
                 h1 { (product.name) }
                 p.price { (money(v, &product.price)) }
-                @for sale in &product.sales {
+                @for sale in product.sales.iter().flatten() {
                     p.won { (v.say("Limited sale: ", "한정 판매: "))
                         a href={ "/sales/" (sale.id) } { (sale.title) ", " (money(v, &sale.price)) } }
                 }
                 p data-live data-every="5" { (stock(v, &product.stock)) }
-                @match product.status.as_str() {
+                @match &*product.status {
                     "available" => {
                         (buy_form(v, &product.id, 10, false))
                         (wish_form(v, &product.id))
@@ -166,7 +168,7 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::public(product.name, body))
 }
 
-fn about(product: &Product) -> Markup {
+fn about(product: &ProductBody) -> Markup {
     html! {
         @if let Some(text) = &product.description {
             div.about { @for line in text.lines() { p { (line) } } }

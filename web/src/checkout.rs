@@ -4,15 +4,17 @@
 //! that the buyer chose. The provider sends the buyer back with a `GET`, which moves no money: it
 //! shows the form that confirms.
 
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::payment::PaymentBody;
+use firstcome_api_types::payment_method::MethodBody;
 use http::Method;
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
 use crate::look::{countdown, hidden, money};
-use crate::model::{Order, Payment};
 use crate::visit::{PageError, Visit};
 use crate::words::{listed, word};
-use crate::{Page, Shown, assets, look, model};
+use crate::{Page, Shown, assets, look};
 
 const TOSS_SCRIPT: &str = "https://js.tosspayments.com/v2/standard";
 /// The window of Toss goes on to the pages of card issuers, which nobody can list.
@@ -28,7 +30,7 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
     img-src 'self' data: https:; base-uri 'none'; frame-ancestors 'none'";
 
 /// A button for each way to pay.
-pub(super) fn choices(v: &Visit, order: &Order, methods: &[model::Method]) -> Markup {
+pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> Markup {
     let refusals = &order.payment.refusals;
     let offers = |name: &str| {
         methods.iter().any(|it| it.available && it.provider == name)
@@ -60,7 +62,7 @@ pub(super) fn choices(v: &Visit, order: &Order, methods: &[model::Method]) -> Ma
 }
 
 /// Why the last attempt did not pay: what the provider sent the buyer back with, or its decline.
-pub(super) fn failure(v: &Visit, order: &Order) -> Markup {
+pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     let is_payable = order.status == "payment_pending";
     let sent_back = v.parameter("code").filter(|_| is_payable);
     let declined = order.payment.decline_code.as_ref();
@@ -101,7 +103,7 @@ pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 async fn has_refused(v: &Visit, id: &str) -> Result<bool, PageError> {
-    let order: Order = v.own(&format!("/v1/orders/{id}")).await?;
+    let order: OrderBody = v.own(&format!("/v1/orders/{id}")).await?;
     Ok(order.payment.refusals.iter().any(|it| it.provider == v.entered("provider")))
 }
 
@@ -115,8 +117,8 @@ fn filled(v: &Visit, names: [&str; 2]) -> Value {
 
 /// The page with the provider's form.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let order: Order = v.own(&format!("/v1/orders/{id}")).await?;
-    let payment: Payment = v.own(&format!("/v1/payments/{}", order.payment.id)).await?;
+    let order: OrderBody = v.own(&format!("/v1/orders/{id}")).await?;
+    let payment: PaymentBody = v.own(&format!("/v1/payments/{}", order.payment.id)).await?;
     let back = format!("/orders/{id}");
     let (checkout, script, policy) = match (payment.checkout, payment.provider.as_deref()) {
         (Some(checkout), Some("toss")) => (checkout, TOSS_SCRIPT, TOSS_POLICY),
@@ -173,7 +175,7 @@ pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Page {
 
 /// Has the provider take the total of the order.
 pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let order: Order = v.own(&format!("/v1/orders/{id}")).await?;
+    let order: OrderBody = v.own(&format!("/v1/orders/{id}")).await?;
     let path = format!("/v1/payments/{}/confirmations", order.payment.id);
     let mut body = filled(v, ["payment_key", "provider_order_id"]);
     body["amount"] = json!(order.total.amount);

@@ -2,9 +2,8 @@
 
 use std::net::IpAddr;
 
+use firstcome_api_types::session::TokensBody;
 use http::{HeaderMap, HeaderValue, header};
-
-use crate::model::Tokens;
 
 /// The access token ends earlier than the cookie may say; then the other one gets a new one.
 const REFRESH: &str = "fc_rt";
@@ -52,7 +51,7 @@ impl Cookies {
     }
 
     /// Keeps the tokens of a session.
-    pub(super) fn keep(&mut self, tokens: &Tokens) {
+    pub(super) fn keep(&mut self, tokens: &TokensBody) {
         self.set(ACCESS, &tokens.access_token, tokens.expires_in_seconds);
         self.set(REFRESH, &tokens.refresh_token, REFRESH_SECONDS);
         self.access = Some(tokens.access_token.clone());
@@ -118,7 +117,11 @@ mod tests {
     #[test]
     fn tokens_are_out_of_reach_of_scripts_and_other_sites() {
         let mut cookies = sent("shop.example", "x=y");
-        let tokens = Tokens {
+        let tokens = TokensBody {
+            token_type: "Bearer".into(),
+            refresh_expires_at: String::new(),
+            session_id: String::new(),
+            user_id: String::new(),
             access_token: "a".to_owned(),
             refresh_token: "r".to_owned(),
             expires_in_seconds: 900,

@@ -4,11 +4,13 @@ use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
 use firstcome_api::{Accept, HTML_POLICY};
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::stock::StockBody;
 use firstcome_domain::kernel::currency::currencies;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use maud::{DOCTYPE, Markup, html};
 
-use crate::model::{Money, Problem, Stock};
+use crate::model::Problem;
 use crate::visit::Visit;
 use crate::words::word;
 use crate::{Shown, assets};
@@ -155,7 +157,7 @@ pub(super) fn hidden(name: &str, value: &str) -> Markup {
 }
 
 /// An amount with its currency, as people write it: `15,000 KRW`, `12.50 EUR`, `15,000원`.
-pub(super) fn money(v: &Visit, money: &Money) -> String {
+pub(super) fn money(v: &Visit, money: &MoneyBody) -> String {
     match money.currency.as_str() {
         "KRW" if v.is_korean => format!("{}원", amount(money)),
         currency => format!("{} {currency}", amount(money)),
@@ -163,8 +165,8 @@ pub(super) fn money(v: &Visit, money: &Money) -> String {
 }
 
 /// The same without the currency.
-pub(super) fn amount(money: &Money) -> String {
-    let Money { amount, currency } = money;
+pub(super) fn amount(money: &MoneyBody) -> String {
+    let MoneyBody { amount, currency } = money;
     let places = currencies().find(|(code, _)| code == currency).map_or(0, |(_, places)| places);
     let digits = format!("{:0width$}", amount.unsigned_abs(), width = usize::from(places) + 1);
     let (whole, rest) = digits.split_at(digits.len() - usize::from(places));
@@ -200,8 +202,8 @@ pub(super) fn countdown(until: &str) -> Markup {
 }
 
 /// How much is left, as far as that is told.
-pub(super) fn stock(v: &Visit, stock: &Stock) -> Markup {
-    let text = match (stock.available, stock.level.as_deref()) {
+pub(super) fn stock(v: &Visit, stock: &StockBody) -> Markup {
+    let text = match (stock.numbers.map(|it| it.available), stock.level.as_deref()) {
         (Some(left), _) => format!("{left}{}", v.say(" left", "개 남음")),
         (None, Some("plenty")) => v.say("In stock", "재고 있음").to_owned(),
         (None, Some("low")) => v.say("Almost gone", "품절 임박").to_owned(),

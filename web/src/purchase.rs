@@ -1,14 +1,20 @@
 //! From the button to the parcel: orders, the wishlist and the line.
 
+use firstcome_api_types::address::{AddressBody, DeliveryAddress};
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::payment_method::MethodBody;
+use firstcome_api_types::waitlist::WaitlistEntryBody;
+use firstcome_api_types::wishlist::WishBody;
 use http::Method;
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
 use crate::look::{countdown, money, time};
-use crate::model::{Address, List, Order, Place, Wish};
+use crate::model::List;
 use crate::visit::{PageError, Visit};
 use crate::words::badge;
-use crate::{Page, Shown, checkout, look, model};
+use crate::{Page, Shown, checkout, look};
 
 /// While a payment is being looked up, its page is loaded again this often.
 const AGAIN_SECONDS: u32 = 3;
@@ -33,7 +39,7 @@ fn line(target: &str, quantity: u32) -> Value {
 }
 
 async fn name_address(v: &Visit, body: &mut Value) -> Result<(), PageError> {
-    let saved: List<Address> = v.own("/v1/me/addresses?consistency=local").await?;
+    let saved: List<AddressBody> = v.own("/v1/me/addresses?consistency=local").await?;
     let default = saved.data.into_iter().find(|address| address.is_default);
     if let (Some(address), Some(body)) = (default, body.as_object_mut()) {
         body.insert("address_id".to_owned(), address.id.into());
@@ -42,7 +48,7 @@ async fn name_address(v: &Visit, body: &mut Value) -> Result<(), PageError> {
 }
 
 /// The page of a new order.
-fn ordered(v: &Visit, answer: Result<Order, PageError>) -> Result<Page, PageError> {
+fn ordered(v: &Visit, answer: Result<OrderBody, PageError>) -> Result<Page, PageError> {
     match answer {
         Ok(order) => Ok(Page::Moved(format!("/orders/{}", order.id))),
         Err(trouble) => address_first(v, trouble),
@@ -62,7 +68,7 @@ fn address_first(v: &Visit, trouble: PageError) -> Result<Page, PageError> {
 /// The customer's orders.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let path = format!("/v1/orders?limit=20{}", v.cursor());
-    let orders: List<Order> = v.own(&path).await?;
+    let orders: List<OrderBody> = v.own(&path).await?;
     let body = html! {
         h1 { (v.say("My orders", "내 주문")) }
         @if orders.data.is_empty() {
@@ -88,8 +94,8 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// What has become of an order, in words.
-fn status<'t>(v: &Visit, order: &Order) -> &'t str {
-    let (english, korean) = match (order.status.as_str(), order.payment.status.as_str()) {
+fn status<'t>(v: &Visit, order: &OrderBody) -> &'t str {
+    let (english, korean) = match (&*order.status, &*order.payment.status) {
         ("payment_pending", "confirming") => ("Payment is being checked", "결제 확인 중"),
         ("payment_pending", _) => ("Waiting for payment", "결제 대기"),
         ("paid", _) => ("Paid", "결제 완료"),
@@ -107,13 +113,13 @@ fn status<'t>(v: &Visit, order: &Order) -> &'t str {
 
 /// One order, and what can be done with it now.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let order: Order = v.own(&format!("/v1/orders/{}", look::escaped(id))).await?;
+    let order: OrderBody = v.own(&format!("/v1/orders/{}", look::escaped(id))).await?;
     let is_asked = order.payment.status == "confirming";
     let is_payable = order.status == "payment_pending" && !is_asked;
-    let methods: Vec<model::Method> = if is_payable {
-        let model::Money { amount, currency } = &order.total;
+    let methods: Vec<MethodBody> = if is_payable {
+        let MoneyBody { amount, currency } = &order.total;
         let path = format!("/v1/payment-methods?amount={amount}&currency={currency}");
-        v.public::<List<model::Method>>(&path).await?.data
+        v.public::<List<MethodBody>>(&path).await?.data
     } else {
         Vec::new()
     };
@@ -164,7 +170,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 ("receptions", &["delivered"], v.say("I have received it", "구매 확정")),
                 ("returns", &["delivered"], v.say("Return it", "반품 신청")),
             ] {
-                @if from.contains(&order.status.as_str()) && !is_asked {
+                @if from.contains(&&*order.status) && !is_asked {
                     form method="post" action={ "/orders/" (order.id) "/" (step) } {
                         (look::key())
                         input type="hidden" name="next" value={ "/orders/" (order.id) };
@@ -180,11 +186,11 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 /// A refund that failed is shown until another one follows it.
-fn refunds(v: &Visit, order: &Order) -> Markup {
+fn refunds(v: &Visit, order: &OrderBody) -> Markup {
     let refunds = &order.payment.refunds;
     html! {
         @for (position, refund) in refunds.iter().enumerate() {
-            @match refund.status.as_str() {
+            @match &*refund.status {
                 "pending" => p { (money(v, &refund.amount))
                     (v.say(" is being refunded.", " 환불이 진행 중입니다.")) },
                 "succeeded" => p { (money(v, &refund.amount))
@@ -197,7 +203,7 @@ fn refunds(v: &Visit, order: &Order) -> Markup {
     }
 }
 
-pub(super) fn address_lines(address: &Address) -> Markup {
+pub(super) fn address_lines(address: &DeliveryAddress) -> Markup {
     let place = [&address.postcode, &address.region, &address.city];
     let place: Vec<&str> = place.into_iter().flatten().map(String::as_str).collect();
     html! {
@@ -223,7 +229,7 @@ pub(super) async fn wait_in_line(v: &Visit) -> Result<Page, PageError> {
     let path = format!("/v1{}/waitlist-entries", look::page_of(target));
     let mut body = json!({ "quantity": quantity(v) });
     name_address(v, &mut body).await?;
-    match v.act::<Place>(Method::POST, &path, Some(v.entered("key")), &body).await {
+    match v.act::<WaitlistEntryBody>(Method::POST, &path, Some(v.entered("key")), &body).await {
         Err(trouble) => address_first(v, trouble),
         Ok(_) => Ok(Page::Moved("/account#places".to_owned())),
     }
@@ -238,7 +244,7 @@ pub(super) async fn leave_line(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// The wishlist, which can be ordered as a whole.
 pub(super) async fn wishlist(v: &Visit) -> Result<Page, PageError> {
-    let accept: List<Wish> = v.own("/v1/me/wishlist?limit=100").await?;
+    let accept: List<WishBody> = v.own("/v1/me/wishlist?limit=100").await?;
     let body = html! {
         h1 { (v.say("Wishlist", "위시리스트")) }
         @if accept.data.is_empty() {

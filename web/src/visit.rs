@@ -7,6 +7,7 @@ use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use firstcome_api::{PeerAddress, prefers_korean, read_body};
+use firstcome_api_types::session::{LoginBody, TokensBody};
 use firstcome_secrets::keys::Keys;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header};
 use http_body_util::BodyExt as _;
@@ -17,7 +18,7 @@ use tokio::sync::Semaphore;
 use tower::ServiceExt as _;
 
 use crate::cookies::Cookies;
-use crate::model::{Login, Problem, Tokens};
+use crate::model::Problem;
 use crate::sealed_form::Form;
 use crate::{Pages, recent, sealed_form};
 
@@ -249,7 +250,7 @@ impl Visit {
     }
 
     /// Logs the browser in.
-    pub(super) fn log_in(&self, login: &Login) {
+    pub(super) fn log_in(&self, login: &LoginBody) {
         let mut cookies = self.cookies.lock();
         cookies.keep(&login.tokens);
         cookies.keep_device(&login.device_token);
@@ -293,7 +294,7 @@ impl Visit {
     pub(super) async fn renew(&self) -> Result<String, PageError> {
         let token = self.cookies.lock().refresh.clone().ok_or(PageError::LoggedOut)?;
         let body = json!({ "refresh_token": token });
-        match self.act_as_stranger::<Tokens>("/v1/auth/refresh", &body).await {
+        match self.act_as_stranger::<TokensBody>("/v1/auth/refresh", &body).await {
             Ok(tokens) => {
                 self.cookies.lock().keep(&tokens);
                 Ok(tokens.access_token)

@@ -1,25 +1,28 @@
 //! Sales and products, as staff see them.
 
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::time::TimeBody;
 use maud::html;
 
 use super::drop::{bar, figures, links};
 use super::{cell, edit, more, or_dash, require_staff, table, titled, verb};
 use crate::Page;
 use crate::look::{money, time};
-use crate::model::{List, Now, Product, Sale};
+use crate::model::List;
 use crate::visit::{PageError, Visit};
 use crate::words::{badge, word};
 
 pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
-    let sales: List<Sale> = v.own(&format!("/v1/sales?limit=50{}", v.cursor())).await?;
-    let products: List<Product> = v.own("/v1/products?limit=100").await?;
+    let sales: List<SaleBody> = v.own(&format!("/v1/sales?limit=50{}", v.cursor())).await?;
+    let products: List<ProductBody> = v.own("/v1/products?limit=100").await?;
     let rows = sales.data.iter().map(|sale| {
         [
             html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },
             badge(v, &sale.state),
             time(&sale.opens_at),
-            or_dash(sale.stock.available),
+            or_dash(sale.stock.numbers.map(|it| it.available)),
             bar(v, &sale.stock),
         ]
     });
@@ -34,17 +37,17 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// The form for a sale of one of these products.
-async fn new_sale(v: &Visit, products: &[Product]) -> Result<maud::Markup, PageError> {
+async fn new_sale(v: &Visit, products: &[ProductBody]) -> Result<maud::Markup, PageError> {
     if products.is_empty() {
         let label = v.say("Start with a product", "상품부터 만들기");
         return Ok(html! { a.button href="/console/products" { (label) } });
     }
-    let Now { now } = v.public("/v1/time").await?;
+    let TimeBody { now, .. } = v.public("/v1/time").await?;
     let given = html! {
         input type="hidden" name="now" value=(now);
         label { span { (word(v, "product_id")) }
             select name="product_id" required { @for product in products {
-                option value=(product.id) { (product.name) " (" (or_dash(product.stock.available)) ")" }
+                option value=(product.id) { (product.name) " (" (or_dash(product.stock.numbers.map(|it| it.available))) ")" }
             } }
         }
     };
@@ -55,13 +58,13 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let filter = v.parameters(&["q", "status"]);
     let path = format!("/v1/products?limit=50&consistency=linearizable{filter}{}", v.cursor());
-    let products: List<Product> = v.own(&path).await?;
+    let products: List<ProductBody> = v.own(&path).await?;
     let rows = products.data.iter().map(|product| {
         [
             html! { a href={ "/console/products/" (product.id) } { (product.name) } },
             badge(v, &product.status),
             cell(money(v, &product.price)),
-            or_dash(product.stock.available),
+            or_dash(product.stock.numbers.map(|it| it.available)),
         ]
     });
     let body = html! {
@@ -75,7 +78,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
 
 pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     require_staff(v).await?;
-    let product: Product = v.own(&format!("/v1/products/{id}")).await?;
+    let product: ProductBody = v.own(&format!("/v1/products/{id}")).await?;
     let new_sale = new_sale(v, std::slice::from_ref(&product)).await?;
     let body = html! {
         section data-live {

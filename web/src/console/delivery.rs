@@ -1,23 +1,14 @@
 //! The table of what was sent to a webhook, and how that went.
 
+use firstcome_api_types::webhook::DeliveryBody;
 use maud::{Markup, html};
-use serde::Deserialize;
 
 use super::{or_dash, table};
 use crate::look::exact_time;
 use crate::visit::Visit;
 use crate::words::badge;
 
-#[derive(Deserialize)]
-pub(super) struct Delivery {
-    at: String,
-    event: Option<String>,
-    code: Option<String>,
-    status: Option<u16>,
-    took_ms: u64,
-}
-
-pub(super) fn deliveries(v: &Visit, all: impl IntoIterator<Item = Delivery>) -> Markup {
+pub(super) fn deliveries(v: &Visit, all: impl IntoIterator<Item = DeliveryBody>) -> Markup {
     let rows = all.into_iter().map(|it| {
         [
             exact_time(&it.at),

@@ -2,13 +2,17 @@
 //!
 //! The page has the figures of this second. The script keeps them, and draws the charts.
 
+use firstcome_api_types::cluster::ClusterBody;
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::stock::{Numbers, StockBody};
 use maud::{Markup, html};
 use serde_json::json;
 
-use super::cluster::{self, Cluster};
+use super::cluster::{self};
 use super::{cell, edit, if_allowed, orders, table, titled, traffic, verb};
 use crate::look::{countdown, money};
-use crate::model::{List, Order, Sale, Stock};
+use crate::model::List;
 use crate::visit::{PageError, Visit};
 use crate::words::{badge, word};
 use crate::{Page, look};
@@ -17,15 +21,17 @@ use crate::{Page, look};
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let id = look::escaped(id);
     let orders = format!("/v1/admin/orders?sale_id={id}&limit=8&consistency=local");
-    let orders: List<Order> = v.own(&orders).await?;
-    let sale: Sale = match v.own(&format!("/v1/sales/{id}?consistency=local")).await {
+    let orders: List<OrderBody> = v.own(&orders).await?;
+    let sale: SaleBody = match v.own(&format!("/v1/sales/{id}?consistency=local")).await {
         Ok(sale) => sale,
         // A sale that was just created may not have reached this node.
         Err(_) => v.own(&format!("/v1/sales/{id}?consistency=linearizable")).await?,
     };
-    let is_over = ["closed", "discontinued"].contains(&sale.state.as_str());
-    let cluster: Option<Cluster> = if_allowed(v, cluster::LOCAL).await?;
-    let Stock { sold, held, available, .. } = sale.stock;
+    let is_over = ["closed", "discontinued"].contains(&&*sale.state);
+    let cluster: Option<ClusterBody> = if_allowed(v, cluster::LOCAL).await?;
+    let numbers = sale.stock.numbers;
+    let (sold, held, available) =
+        (numbers.map(|it| it.sold), numbers.map(|it| it.held), numbers.map(|it| it.available));
     let mut sample = json!({ "sold": sold, "held": held, "available": available });
     if let Some(cluster) = &cluster {
         sample["node"] = json!(cluster.node);
@@ -77,10 +83,15 @@ fn chart(v: &Visit, id: &str, title: &str, series: [&str; 3]) -> Markup {
     }
 }
 
-fn nodes(v: &Visit, cluster: &Cluster) -> Markup {
+fn nodes(v: &Visit, cluster: &ClusterBody) -> Markup {
     let rows = cluster.members.iter().map(|member| {
         let rate = |name: &str| html! { span data-node=(member.name) data-rate=(name) { "–" } };
-        [cell(&member.name), badge(v, cluster.role(member)), rate("requests"), rate("refusals")]
+        [
+            cell(&member.name),
+            badge(v, cluster::role(cluster, member)),
+            rate("requests"),
+            rate("refusals"),
+        ]
     });
     html! {
         h2 { (v.say("Traffic per second", "노드별 초당 트래픽")) }
@@ -97,12 +108,12 @@ pub(super) fn links(v: &Visit, id: &str) -> Markup {
     }
 }
 
-pub(super) fn figures(v: &Visit, stock: &Stock) -> Markup {
-    let Stock { sold, held, available, waiting, .. } = *stock;
+pub(super) fn figures(v: &Visit, stock: &StockBody) -> Markup {
+    let Numbers { sold, held, available, waiting, .. } = stock.numbers.unwrap_or_default();
     html! {
         dl.figures {
-            @for (name, units) in [("sold", sold), ("held", held), ("available", available), ("waiting", waiting)] {
-                div { dt { (word(v, name)) } dd { (units.unwrap_or_default()) } }
+            @for (name, units) in [("sold", sold), ("held", held), ("available", available), ("waiting", waiting.into())] {
+                div { dt { (word(v, name)) } dd { (units) } }
             }
         }
         (bar(v, stock))
@@ -110,12 +121,10 @@ pub(super) fn figures(v: &Visit, stock: &Stock) -> Markup {
 }
 
 /// Sold, held and free units as one bar.
-pub(super) fn bar(v: &Visit, stock: &Stock) -> Markup {
-    let part = |units: Option<u64>| {
-        let all = stock.stocked.unwrap_or_default().max(1);
-        units.unwrap_or_default().saturating_mul(1000).checked_div(all).unwrap_or_default()
-    };
-    let (sold, held) = (part(stock.sold), part(stock.held));
+pub(super) fn bar(v: &Visit, stock: &StockBody) -> Markup {
+    let Numbers { stocked, sold, held, .. } = stock.numbers.unwrap_or_default();
+    let part = |units: u64| units.saturating_mul(1000) / stocked.max(1);
+    let (sold, held) = (part(sold), part(held));
     html! {
         svg.bar viewBox="0 0 1000 10" preserveAspectRatio="none" role="img" aria-label=(units(v, stock)) {
             rect.sold width=(sold) height="10" {}
@@ -124,11 +133,12 @@ pub(super) fn bar(v: &Visit, stock: &Stock) -> Markup {
     }
 }
 
-fn units(v: &Visit, stock: &Stock) -> String {
+fn units(v: &Visit, stock: &StockBody) -> String {
+    let numbers = stock.numbers.unwrap_or_default();
     let figures = [
-        (stock.sold, v.say("paid", "결제")),
-        (stock.held, v.say("held", "대기")),
-        (stock.available, v.say("left", "남음")),
+        (numbers.sold, v.say("paid", "결제")),
+        (numbers.held, v.say("held", "대기")),
+        (numbers.available, v.say("left", "남음")),
     ];
-    figures.map(|(units, what)| format!("{} {what}", units.unwrap_or_default())).join(", ")
+    figures.map(|(units, what)| format!("{units} {what}")).join(", ")
 }

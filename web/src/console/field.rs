@@ -1,5 +1,6 @@
 //! Fields of forms: how a member of a JSON body is shown, entered and read back.
 
+use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::Permission;
 use firstcome_domain::kernel::currency::parse_price;
 use maud::{Markup, html};
@@ -7,7 +8,7 @@ use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use crate::look;
-use crate::model::{Money, Problem};
+use crate::model::Problem;
 use crate::visit::{PageError, Visit};
 use crate::words::word;
 
@@ -83,7 +84,7 @@ impl Field {
         match (self.1, value) {
             (_, Value::Null) => String::new(),
             (Kind::Time, Value::String(at)) => at.get(..19).unwrap_or(at).to_owned(),
-            (Kind::Price, _) => Money::deserialize(value)
+            (Kind::Price, _) => MoneyBody::deserialize(value)
                 .map(|price| look::amount(&price).replace(',', "") + &price.currency)
                 .unwrap_or_default(),
             (_, Value::String(text)) => text.clone(),
@@ -93,7 +94,7 @@ impl Field {
 
     /// A value of the API as it is read.
     pub(super) fn shown(self, v: &Visit, value: &Value) -> String {
-        match (self.1, Money::deserialize(value)) {
+        match (self.1, MoneyBody::deserialize(value)) {
             _ if value.is_null() => "–".to_owned(),
             (Kind::Price, Ok(price)) => look::money(v, &price),
             (Kind::Flag | Kind::OneOf(_), _) => word(v, &self.text(value)),

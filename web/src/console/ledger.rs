@@ -1,7 +1,7 @@
 //! The stock ledger of a sale or product, with the balances after each movement.
 
+use firstcome_api_types::ledger::LedgerRowBody;
 use maud::html;
-use serde::Deserialize;
 use serde_json::Value;
 
 use super::{link, more, or_dash, table, titled};
@@ -13,23 +13,11 @@ use crate::{Page, look};
 
 const ACCOUNTS: [&str; 4] = ["available", "held", "sold", "scrapped"];
 
-#[derive(Deserialize)]
-struct Movement {
-    decided_at: String,
-    from: String,
-    to: String,
-    quantity: i64,
-    reason: String,
-    note: Option<String>,
-    order_id: Option<String>,
-    peer: Option<String>,
-}
-
 /// Oldest first. The link to the next page carries the balances forward.
 pub(super) async fn show(v: &Visit, pool: &str) -> Result<Page, PageError> {
     let path =
         format!("/v1/admin/stock-ledger?limit=50&pool={}{}", look::escaped(pool), v.cursor());
-    let movements: List<Movement> = v.own(&path).await?;
+    let movements: List<LedgerRowBody> = v.own(&path).await?;
     let object: Value = v.own(&format!("/v1{}", look::page_of(pool))).await?;
     let name = or_dash(object["title"].as_str().or(object["name"].as_str()));
     let opening: Value =
@@ -40,7 +28,8 @@ pub(super) async fn show(v: &Visit, pool: &str) -> Result<Page, PageError> {
     let mut balances = ACCOUNTS.map(|name| (name, carried(name)));
     let rows = movements.data.iter().map(|it| {
         let [available, held, sold, scrapped] = balances.each_mut().map(|(name, sum)| {
-            let change = it.quantity * (i64::from(it.to == *name) - i64::from(it.from == *name));
+            let change = it.quantity.cast_signed()
+                * (i64::from(it.to == *name) - i64::from(it.from == *name));
             *sum = sum.saturating_add(change);
             html! { (*sum) @if change != 0 { " " small { (format!("({change:+})")) } } }
         });

@@ -1,47 +1,33 @@
 //! Changes of one member. The voters are counted, before and after, above the button.
 
+use firstcome_api_types::cluster::{ClusterBody, MemberBody};
+use firstcome_api_types::membership::PlanBody;
 use http::Method;
 use maud::html;
-use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, Member};
-use super::{cell, table, titled};
+use super::{cell, cluster, table, titled};
 use crate::visit::{PageError, Visit};
 use crate::words::word;
 use crate::{Page, look};
 
-#[derive(Deserialize)]
-struct Plan {
-    before: Quorum,
-    after: Quorum,
-}
-
-#[derive(Deserialize)]
-struct Quorum {
-    voters: u64,
-    available: u64,
-    majority: u64,
-    can_lose: u64,
-}
-
-fn find<'c>(cluster: &'c Cluster, id: &str) -> Result<&'c Member, PageError> {
+fn find<'c>(cluster: &'c ClusterBody, id: &str) -> Result<&'c MemberBody, PageError> {
     cluster.members.iter().find(|member| Ok(member.id) == id.parse()).ok_or(PageError::NoPage)
 }
 
 /// A member, and the changes that fit its role.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let cluster = Cluster::read(v).await?;
+    let cluster = cluster::read(v).await?;
     let member = find(&cluster, id)?;
     let drain = if member.drained == Some(true) { "undrain" } else { "drain" };
-    let changes: &[&str] = match cluster.role(member) {
+    let changes: &[&str] = match cluster::role(&cluster, member) {
         "leader" => &[drain, "demote", "remove"],
         "voter" => &["transfer", drain, "demote", "remove"],
         _ => &["promote", drain, "remove"],
     };
     let spares = cluster.members.iter().filter(|it| it.role == "learner" && member.role == "voter");
     let body = html! {
-        (cluster.table(v, std::slice::from_ref(member)))
+        (cluster::member_table(v, &cluster, std::slice::from_ref(member)))
         div.steps {
             @for change in changes { a.button.quiet href={ (v.path()) "/" (change) } { (word(v, change)) "…" } }
             @for spare in spares {
@@ -54,7 +40,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// What a change would do. One that the cluster would refuse gets no button.
 pub(super) async fn plan(v: &Visit, id: &str, change: &str) -> Result<Page, PageError> {
-    let cluster = Cluster::read(v).await?;
+    let cluster = cluster::read(v).await?;
     let mut title = format!("{}: {}", word(v, change), find(&cluster, id)?.name);
     if let Some(with) = v.parameter("with") {
         title = format!("{title} → {}", find(&cluster, &with)?.name);
@@ -63,7 +49,7 @@ pub(super) async fn plan(v: &Visit, id: &str, change: &str) -> Result<Page, Page
         html! { p { (v.say("The voters stay the same. ", "투표 노드는 그대로입니다. ")) (word(v, "can_lose")) ": " (cluster.can_lose) } }
     } else {
         let with = v.parameters(&["with"]).replace('&', "?");
-        let Plan { before, after } =
+        let PlanBody { before, after, .. } =
             v.own(&format!("/v1/cluster/members/{id}/plans/{change}{with}")).await?;
         let rows = [("before", &before), ("after", &after)].map(|(when, it)| {
             [

@@ -1,10 +1,12 @@
 //! Orders of all customers, and what staff do with one.
 
+use firstcome_api_types::audit::OrderRevealBody;
+use firstcome_api_types::order::OrderBody;
 use maud::{Markup, html};
 
 use super::{cell, link, more, payments, story, table, titled, verb};
 use crate::look::{exact_time, money};
-use crate::model::{List, Order, Revealed};
+use crate::model::List;
 use crate::purchase::address_lines;
 use crate::visit::{PageError, Visit};
 use crate::words::{badge, word};
@@ -44,7 +46,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
         }
     }
     let path = format!("/v1/admin/orders?limit=30&consistency=local{filter}{}", v.cursor());
-    let orders: List<Order> = v.own(&path).await?;
+    let orders: List<OrderBody> = v.own(&path).await?;
     let label = v.say("Order, customer, sale or product ID", "주문, 고객, 판매, 상품 ID");
     let body = html! {
         (super::search(v, ("q", label), ("status", &STATUSES)))
@@ -55,7 +57,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// Orders, one a line.
-pub(super) fn rows(v: &Visit, orders: &[Order]) -> Markup {
+pub(super) fn rows(v: &Visit, orders: &[OrderBody]) -> Markup {
     let rows = orders.iter().map(|order| {
         [
             html! { a href={ "/console/orders/" (order.id) } {
@@ -74,12 +76,12 @@ pub(super) fn rows(v: &Visit, orders: &[Order]) -> Markup {
 pub(super) async fn show(
     v: &Visit,
     id: &str,
-    revealed: Option<Revealed>,
+    revealed: Option<OrderRevealBody>,
 ) -> Result<Page, PageError> {
-    let order: Order = v.own(&format!("/v1/admin/orders/{id}")).await?;
+    let order: OrderBody = v.own(&format!("/v1/admin/orders/{id}")).await?;
     let story = story::of(v, &order).await?;
     let money_facts = payments::of(v, &order).await?;
-    let steps: &[&str] = match order.status.as_str() {
+    let steps: &[&str] = match &*order.status {
         "payment_pending" => &["settlements", "extensions", "cancellations"],
         "paid" => &["shipments", "cancellations"],
         "shipping" => &["deliveries"],
@@ -100,7 +102,7 @@ pub(super) async fn show(
             a href={ "/console/orders?q=" (order.customer_id) } { (v.say("All orders of this customer", "고객의 모든 주문")) }
         }
         div.steps { @for step in steps { (button(step)) } (button("reveals")) }
-        @if let Some(Revealed { address }) = &revealed {
+        @if let Some(OrderRevealBody { address, .. }) = &revealed {
             div.won { @match address {
                 Some(address) => (address_lines(address)),
                 None => (v.say("This order has no delivery address.", "배송지가 없는 주문입니다.")),

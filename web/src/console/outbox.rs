@@ -1,9 +1,10 @@
 //! What the shop still has to tell others: mail, calls to payment providers, and webhooks.
 
+use firstcome_api_types::effect::EffectBody;
+use firstcome_api_types::webhook::{DeliveryBody, WebhookBody};
 use maud::html;
-use serde::Deserialize;
 
-use super::delivery::{Delivery, deliveries};
+use super::delivery::deliveries;
 use super::{cell, edit, link, more, or_dash, table, titled, verb};
 use crate::Page;
 use crate::look::exact_time;
@@ -11,44 +12,10 @@ use crate::model::List;
 use crate::visit::{PageError, Visit};
 use crate::words::{badge, word};
 
-#[derive(Deserialize)]
-struct Effect {
-    id: String,
-    kind: String,
-    subject: String,
-    state: String,
-    attempts: u32,
-    last_code: Option<String>,
-    next_at: Option<String>,
-    order_id: Option<String>,
-    user_id: Option<String>,
-    resendable: bool,
-}
-
-#[derive(Deserialize)]
-struct Webhook {
-    id: String,
-    url: String,
-    events: Vec<String>,
-    enabled: bool,
-    failures: u32,
-    retry_at: Option<String>,
-}
-
-impl Webhook {
-    const fn state(&self) -> &'static str {
-        match (self.enabled, self.failures) {
-            (false, _) => "disabled",
-            (true, 0) => "active",
-            (true, _) => "failing",
-        }
-    }
-}
-
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let filter = v.parameters(&["state"]);
     let path = format!("/v1/admin/effects?limit=50&consistency=local{filter}{}", v.cursor());
-    let effects: List<Effect> = v.own(&path).await?;
+    let effects: List<EffectBody> = v.own(&path).await?;
     let rows = effects.data.iter().map(|it| {
         [
             html! { (word(v, &it.kind)) ": " (word(v, &it.subject)) },
@@ -75,11 +42,12 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 }
 
 pub(super) async fn webhooks(v: &Visit) -> Result<Page, PageError> {
-    let hooks: List<Webhook> = v.own(&format!("/v1/admin/webhooks?limit=50{}", v.cursor())).await?;
+    let hooks: List<WebhookBody> =
+        v.own(&format!("/v1/admin/webhooks?limit=50{}", v.cursor())).await?;
     let rows = hooks.data.iter().map(|hook| {
         [
             html! { a href={ "/console/webhooks/" (hook.id) } { (hook.url) } },
-            badge(v, hook.state()),
+            badge(v, state(hook)),
             cell(hook.failures),
             or_dash(hook.retry_at.as_deref().map(exact_time)),
         ]
@@ -93,10 +61,10 @@ pub(super) async fn webhooks(v: &Visit) -> Result<Page, PageError> {
 }
 
 pub(super) async fn webhook(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let hook: Webhook = v.own(&format!("/v1/admin/webhooks/{id}")).await?;
-    let latest: List<Delivery> = v.own(&format!("/v1/admin/webhooks/{id}/deliveries")).await?;
+    let hook: WebhookBody = v.own(&format!("/v1/admin/webhooks/{id}")).await?;
+    let latest: List<DeliveryBody> = v.own(&format!("/v1/admin/webhooks/{id}/deliveries")).await?;
     let body = html! {
-        p.facts { (badge(v, hook.state())) code { (hook.events.join(" ")) } }
+        p.facts { (badge(v, state(&hook))) code { (hook.events.join(" ")) } }
         div.steps {
             (edit::button(v))
             @for step in ["tests", "secret-rotations"] { (verb::button(v, &format!("webhooks/{id}/{step}"))) }
@@ -106,4 +74,12 @@ pub(super) async fn webhook(v: &Visit, id: &str) -> Result<Page, PageError> {
         (deliveries(v, latest.data))
     };
     Ok(titled(&hook.url, &body))
+}
+
+const fn state(webhook: &WebhookBody) -> &'static str {
+    match (webhook.enabled, webhook.failures) {
+        (false, _) => "disabled",
+        (true, 0) => "active",
+        (true, _) => "failing",
+    }
 }

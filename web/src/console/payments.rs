@@ -1,47 +1,30 @@
 //! Payments that need attention, and what became of the money of an order.
 
+use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::payment::{DisputeBody, PaymentDetailsBody};
 use maud::{Markup, html};
-use serde::Deserialize;
 
 use super::{cell, if_allowed, link, more, or_dash, table, titled, verb};
 use crate::Page;
 use crate::look::{exact_time, hidden, money};
-use crate::model::{List, Money, Order, Refund};
+use crate::model::List;
 use crate::visit::{PageError, Visit};
 use crate::words::{badge, word};
-
-/// A payment as staff see it.
-#[derive(Deserialize)]
-struct Payment {
-    id: String,
-    order_id: String,
-    order_status: String,
-    provider: Option<String>,
-    owed: Money,
-    review: Option<String>,
-    refunds: Vec<Refund>,
-    dispute: Option<Dispute>,
-}
-
-#[derive(Deserialize)]
-struct Dispute {
-    status: String,
-    amount: Money,
-}
 
 /// The payments that staff have to decide about, or those of which money is owed.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let is_owed = v.parameter("attention").is_some_and(|it| it == "owed");
     let attention = if is_owed { "owed" } else { "review" };
     let path = format!("/v1/admin/payments?limit=30&attention={attention}{}", v.cursor());
-    let payments: List<Payment> = v.own(&path).await?;
-    let rows = payments.data.iter().map(|payment| {
+    let payments: List<PaymentDetailsBody> = v.own(&path).await?;
+    let rows = payments.data.iter().map(|details| {
+        let payment = &details.payment;
         [
             link(&payment.order_id),
-            badge(v, &payment.order_status),
+            badge(v, &details.order_status),
             or_dash(payment.provider.as_ref()),
-            or_dash(payment.review.as_ref().map(|review| word(v, review))),
-            cell(money(v, &payment.owed)),
+            or_dash(details.review.as_ref().map(|review| word(v, review))),
+            cell(money(v, &details.owed)),
         ]
     });
     let body = html! {
@@ -55,14 +38,17 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// What is open about the money of an order, with the steps that settle it.
-pub(super) async fn of(v: &Visit, order: &Order) -> Result<Markup, PageError> {
+pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let path = format!("/v1/admin/payments/{}", order.payment.id);
-    let Some(payment) = if_allowed::<Payment>(v, &path).await? else { return Ok(html! {}) };
+    let Some(details) = if_allowed::<PaymentDetailsBody>(v, &path).await? else {
+        return Ok(html! {});
+    };
+    let payment = &details.payment;
     let here = format!("/console/orders/{}", order.id);
     let button = |step: &str, given: Markup| {
         verb::button_with(v, &format!("payments/{}/{step}", payment.id), &here, &given)
     };
-    let is_owed = payment.owed.amount > 0;
+    let is_owed = details.owed.amount > 0;
     let is_stuck = is_owed && payment.refunds.iter().all(|refund| refund.status != "pending");
     let refunds = payment.refunds.iter().map(|refund| {
         [
@@ -73,7 +59,7 @@ pub(super) async fn of(v: &Visit, order: &Order) -> Result<Markup, PageError> {
         ]
     });
     Ok(html! {
-        @if let Some(review) = &payment.review {
+        @if let Some(review) = &details.review {
             p.refused role="alert" {
                 strong { (word(v, review)) ". " }
                 @if order.status == "paid" {
@@ -81,15 +67,15 @@ pub(super) async fn of(v: &Visit, order: &Order) -> Result<Markup, PageError> {
                 }
             }
         }
-        @if let Some(Dispute { status, amount }) = &payment.dispute {
+        @if let Some(DisputeBody { status, amount }) = &payment.dispute {
             p { (word(v, &format!("dispute.{status}"))) ": " (money(v, amount)) }
         }
-        @if is_owed { p { (word(v, "owed")) ": " strong { (money(v, &payment.owed)) } } }
-        @if is_owed || payment.review.is_some() {
+        @if is_owed { p { (word(v, "owed")) ": " strong { (money(v, &details.owed)) } } }
+        @if is_owed || details.review.is_some() {
             div.steps {
                 @if is_stuck { (button("refund-retries", html! {})) }
                 @if is_owed { (button("resolutions", hidden("outcome", "refunded"))) }
-                @if payment.review.is_some() { (button("reviews", html! {})) }
+                @if details.review.is_some() { (button("reviews", html! {})) }
             }
         }
         @if !payment.refunds.is_empty() {

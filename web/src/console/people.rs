@@ -1,7 +1,9 @@
 //! Who has access: users with their roles and sessions, and API keys.
 
+use firstcome_api_types::api_key::ApiKeyBody;
+use firstcome_api_types::session::SessionBody;
+use firstcome_api_types::user::StaffUserBody;
 use maud::html;
-use serde::Deserialize;
 
 use super::field::ROLES;
 use super::{cell, edit, link, more, or_dash, search, table, titled, verb};
@@ -11,45 +13,13 @@ use crate::model::List;
 use crate::visit::{PageError, Visit};
 use crate::words::{badge, word};
 
-#[derive(Deserialize)]
-struct User {
-    id: String,
-    email: Option<String>,
-    external_subject: Option<String>,
-    role: String,
-    status: String,
-    created_at: Option<String>,
-}
-
-impl User {
-    fn name(&self) -> &str {
-        self.email.as_ref().or(self.external_subject.as_ref()).unwrap_or(&self.id)
-    }
-}
-
-#[derive(Deserialize)]
-struct Session {
-    id: String,
-    created_at: String,
-    last_used_at: String,
-}
-
-#[derive(Deserialize)]
-struct ApiKey {
-    id: String,
-    name: String,
-    owner_id: String,
-    scopes: Vec<String>,
-    expires_at: String,
-}
-
 pub(super) async fn users(v: &Visit) -> Result<Page, PageError> {
     let filter = v.parameters(&["email", "role"]);
-    let users: List<User> =
+    let users: List<StaffUserBody> =
         v.own(&format!("/v1/admin/users?limit=50{filter}{}", v.cursor())).await?;
     let rows = users.data.iter().map(|user| {
         [
-            html! { a href={ "/console/users/" (user.id) } { (user.name()) } },
+            html! { a href={ "/console/users/" (user.id) } { (name_of(user)) } },
             cell(word(v, &user.role)),
             badge(v, &user.status),
             or_dash(user.created_at.as_deref().map(time)),
@@ -64,8 +34,8 @@ pub(super) async fn users(v: &Visit) -> Result<Page, PageError> {
 }
 
 pub(super) async fn user(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let user: User = v.own(&format!("/v1/admin/users/{id}")).await?;
-    let sessions: List<Session> =
+    let user: StaffUserBody = v.own(&format!("/v1/admin/users/{id}")).await?;
+    let sessions: List<SessionBody> =
         v.own(&format!("/v1/admin/users/{id}/sessions?limit=50{}", v.cursor())).await?;
     let rows = sessions.data.iter().map(|session| {
         let end = verb::button(v, &format!("users/{id}/sessions/{}/removal", session.id));
@@ -81,11 +51,12 @@ pub(super) async fn user(v: &Visit, id: &str) -> Result<Page, PageError> {
         (table(v, ["created", "last_used", "action"], rows))
         (more(v, &sessions, ""))
     };
-    Ok(titled(user.name(), &body))
+    Ok(titled(name_of(&user), &body))
 }
 
 pub(super) async fn api_keys(v: &Visit) -> Result<Page, PageError> {
-    let keys: List<ApiKey> = v.own(&format!("/v1/admin/api-keys?limit=50{}", v.cursor())).await?;
+    let keys: List<ApiKeyBody> =
+        v.own(&format!("/v1/admin/api-keys?limit=50{}", v.cursor())).await?;
     let rows = keys.data.iter().map(|key| {
         [
             cell(&key.name),
@@ -101,4 +72,8 @@ pub(super) async fn api_keys(v: &Visit) -> Result<Page, PageError> {
         (more(v, &keys, ""))
     };
     Ok(titled(&word(v, "api-keys"), &body))
+}
+
+fn name_of(user: &StaffUserBody) -> &str {
+    user.email.as_ref().or(user.external_subject.as_ref()).unwrap_or(&user.id)
 }

@@ -3,31 +3,22 @@
 //! Events have no index by order. They are searched from the entry that placed the order to the
 //! one that last changed it, a bounded stretch at a time.
 
+use firstcome_api_types::event::EventBody;
+use firstcome_api_types::order::OrderBody;
 use maud::{Markup, html};
-use serde::Deserialize;
-use serde_json::Value;
 
 use super::link;
 use crate::look;
 use crate::look::exact_time;
-use crate::model::{List, Order};
+use crate::model::List;
 use crate::visit::{PageError, Visit};
 use crate::words::word;
 
 /// Well below the 20 requests a second that staff may make by default.
 const READS_MAX: usize = 10;
 
-#[derive(Deserialize)]
-struct Event {
-    r#type: String,
-    revision: u64,
-    at: String,
-    actor: String,
-    data: Value,
-}
-
 /// The story; nothing for roles that may not read events.
-pub(super) async fn of(v: &Visit, order: &Order) -> Result<Markup, PageError> {
+pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let story = match search(v, order).await {
         Err(PageError::Refused(problem)) if problem.status == 403 => return Ok(html! {}),
         Err(PageError::Refused(problem)) if problem.code == "cursor_expired" => {
@@ -38,7 +29,7 @@ pub(super) async fn of(v: &Visit, order: &Order) -> Result<Markup, PageError> {
     Ok(html! { h2 { (v.say("History", "진행 내역")) } (story) })
 }
 
-async fn search(v: &Visit, order: &Order) -> Result<Markup, PageError> {
+async fn search(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let from = |revision: u64| {
         format!(
             "/v1/admin/events?limit=100&order_id={}&after={}",
@@ -48,7 +39,7 @@ async fn search(v: &Visit, order: &Order) -> Result<Markup, PageError> {
     };
     let (mut events, mut cursor) = (Vec::new(), v.cursor());
     for _ in 0..READS_MAX {
-        let page: List<Event> = v.own(&(from(order.ticket) + &cursor)).await?;
+        let page: List<EventBody> = v.own(&(from(order.ticket) + &cursor)).await?;
         events.extend(page.data);
         let is_whole = events.last().is_some_and(|event| event.revision >= order.revision);
         match page.next_cursor.filter(|_| !is_whole) {
@@ -56,7 +47,7 @@ async fn search(v: &Visit, order: &Order) -> Result<Markup, PageError> {
             None => return Ok(html! { ol.story { (items(v, &events)) } }),
         }
     }
-    let latest: List<Event> = v.own(&from(order.revision)).await?;
+    let latest: List<EventBody> = v.own(&from(order.revision)).await?;
     Ok(html! {
         ol.story {
             (items(v, &events))
@@ -68,7 +59,7 @@ async fn search(v: &Visit, order: &Order) -> Result<Markup, PageError> {
     })
 }
 
-fn items(v: &Visit, events: &[Event]) -> Markup {
+fn items(v: &Visit, events: &[EventBody]) -> Markup {
     html! {
         @for event in events {
             li {

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use bytes::Bytes;
+use firstcome_api_types::cluster::ClusterBody;
 use firstcome_services::outbound;
 use firstcome_services::outbound::{Connection, WebUrl};
 use futures_util::future::join_all;
@@ -13,7 +14,6 @@ use http_body_util::{BodyExt as _, Limited};
 use serde::Serialize;
 use tokio_rustls::TlsConnector;
 
-use super::cluster::Cluster;
 use crate::visit::Visit;
 
 /// The view moves once a second, also while a node hangs.
@@ -34,7 +34,7 @@ pub(super) struct Counters {
 }
 
 /// The counters of the members that respond, by name.
-pub(super) async fn of<'c>(v: &Visit, cluster: &'c Cluster) -> BTreeMap<&'c str, Counters> {
+pub(super) async fn of<'c>(v: &Visit, cluster: &'c ClusterBody) -> BTreeMap<&'c str, Counters> {
     let has_tls = cluster.members.iter().any(|member| member.certificate_expires_at.is_some());
     let scheme = if has_tls { "https" } else { "http" };
     let asked = cluster.members.iter().map(|member| async move {
