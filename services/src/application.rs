@@ -1,4 +1,4 @@
-//! The shop, as agreement asks for it: what is refused early, and what the leader does by itself.
+//! The application hooks that Raft calls: what is refused early, and what the leader does by itself.
 
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{

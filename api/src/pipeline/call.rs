@@ -35,7 +35,7 @@ use crate::request::json::Json;
 use crate::request::query::Query;
 use crate::response::stream;
 
-/// A request that passed all checks of the edge.
+/// A request that passed all checks of the pipeline.
 pub(crate) struct Call {
     pub(crate) app: Arc<App>,
     pub(crate) route: &'static Spec,
@@ -83,7 +83,7 @@ impl Call {
     }
 
     fn fingerprint_key(&self) -> Result<Mac, Problem> {
-        // The edge has seen to it that the keyring is known before a write comes here.
+        // The pipeline has seen to it that the keyring is known before a write comes here.
         self.app.keys.fingerprint().ok_or_else(|| Problem::new(Code::NotReady))
     }
 

@@ -358,7 +358,7 @@ mod tests {
             let problem = of_refusal(&refusal, AT);
             let json = document(&problem);
             let wire = match refusal.code() {
-                // One code on the wire, whether the edge or the domain found it.
+                // One code on the wire, whether the pipeline or the domain found it.
                 "invalid_field" => "validation_failed",
                 "session_closed" => "token_revoked",
                 code => code,

@@ -1,4 +1,4 @@
-//! Replacing keys, while this node leads: the keys of the cluster enter their next state when it is
+//! Key rotation, while this node leads: the keys of the cluster enter their next state when it is
 //! time, and users move to the current keys, a few at a time.
 //!
 //! What is left to move is in two indexes of the users, so a new leader goes on where the last one

@@ -10,7 +10,7 @@
 //! - `reply`, `suspects`: whether a refusal concerns one mail or all
 //! - `throttle`: how many are sent at once; `alarms`: when an operator is needed
 //!
-//! Not here: which mail is sent when, and again when (the effects of the domain and their runner).
+//! Not here: which mail is sent when, and again when (the effects of the domain and their worker).
 
 pub mod alarms;
 mod error;

@@ -1,4 +1,4 @@
-//! The leader compares what payment providers have in their books with the orders, day by day.
+//! Reconciliation: the leader compares each provider's transaction list with the orders, day by day.
 //!
 //! Captures, refunds and disputes that an order does not know of are recorded like any others. Every
 //! difference is in the report, and in the log.

@@ -50,7 +50,7 @@ impl std::fmt::Debug for PaymentWorker {
 }
 
 impl PaymentWorker {
-    /// The runner of a node that can call these providers.
+    /// The worker of a node that can call these providers.
     pub fn new(node: Node, keys: &Keys, providers: Arc<Providers>) -> Self {
         let keyring = Keyring::new(node.clone(), keys);
         Self { node, keyring, providers }

@@ -1,4 +1,4 @@
-//! The leader tells webhooks of events.
+//! The webhook worker: the leader delivers events.
 //!
 //! Each webhook has a position in the events, which is a row. A round sends what is behind it, one
 //! event after the other, and then reports how far it came. Rounds of different webhooks run side by
@@ -84,7 +84,7 @@ struct Page {
 }
 
 impl WebhookWorker {
-    /// The runner of a node with these keys.
+    /// The worker of a node with these keys.
     pub fn new(node: Node, keys: &Keys, sender: Arc<WebhookSender>) -> Self {
         let keyring = Keyring::new(node.clone(), keys);
         Self { node, keys: keyring.keys(), keyring, sender }

@@ -183,7 +183,7 @@ async fn read_email(call: &Call, typed: &str) -> Result<(EmailAddress, EmailInde
     Ok((email, index))
 }
 
-/// The cluster's own keys. The edge has seen to it that they are known before a write comes here.
+/// The cluster's own keys. The pipeline has seen to it that they are known before a write comes here.
 fn ring(call: &Call) -> Result<Arc<Ring>, Problem> {
     call.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))
 }
