@@ -21,7 +21,7 @@ use crate::{Reached, shop};
 const CHUNKS_MAX: usize = 16;
 
 /// A snapshot coming in: refused and nothing has changed, or installed and given out again as
-/// the same bytes.
+/// the same bytes, apart from the name of the release.
 pub fn snapshot_bytes(data: &[u8]) -> Reached {
     let Some((&selector, rest)) = data.split_first() else { return Reached::Refused };
     let mut chunks = split(rest);
@@ -50,7 +50,12 @@ pub fn snapshot_bytes(data: &[u8]) -> Reached {
                 assert_eq!(further.applied(), state.applied());
                 assert_eq!(snapshot_of(&further), again, "a snapshot changes on its way");
             } else {
-                assert_eq!(again.concat(), chunks.concat(), "a snapshot changes on its way");
+                let (again, sent) = (again.concat(), chunks.concat());
+                assert_eq!(
+                    without_release(again),
+                    without_release(sent),
+                    "a snapshot changes on its way"
+                );
             }
             Reached::Accepted
         }
@@ -66,6 +71,13 @@ pub fn snapshot_bytes(data: &[u8]) -> Reached {
             Reached::Refused
         }
     }
+}
+
+/// A snapshot names the release that wrote it, which need not be the one that sent it here.
+fn without_release(chunk: Vec<u8>) -> Vec<u8> {
+    let Some(mut records) = Records::read(&chunk) else { return chunk };
+    records.meta.0.clear();
+    records.chunk()
 }
 
 fn split(mut rest: &[u8]) -> Vec<Vec<u8>> {
