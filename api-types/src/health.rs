@@ -14,6 +14,6 @@ pub struct HealthBody {
     #[schema(value_type = words::HealthStatus)]
     pub status: Cow<'static, str>,
     /// What an operator should see to, although the node is ready; left out if there is nothing.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

@@ -45,7 +45,7 @@ pub struct PaymentBody {
     pub refunds: Vec<RefundBody>,
     pub dispute: Option<DisputeBody>,
     /// Providers that have refused this payment for good. Do not offer them again.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<RefusalBody>,
     /// What the buyer's browser needs to pay at the provider; only on the payment itself, for its
     /// buyer, while it can be paid.

@@ -288,7 +288,7 @@ async fn sale_after_its_window_is_closed() {
 #[tokio::test]
 async fn unknown_route_is_a_problem_document() {
     let site = Site::start().await;
-    for path in ["/", "/v1", "/v1/nothing", "/v1/orders/", "/v1/products/%FF"] {
+    for path in ["/nothing", "/v1", "/v1/nothing", "/v1/orders/", "/v1/products/%FF"] {
         site.get(path).send().await.is_problem(404, "not_found");
     }
 }
