@@ -313,7 +313,7 @@ fn judge(name: &str, said: &str) -> TestResult {
     let words = last.lines().nth(1).unwrap_or_default();
     let words: String = words.chars().take(300).collect();
     // A unit test is in the file of its module, or in a file of its own beside it.
-    let module = name.split_once("::tests::").map_or("suite", |(module, _)| module);
+    let module = name.split_once("::tests::").map_or("store::suite", |(module, _)| module);
     let module = format!("src/{}", module.replace("::", "/"));
     let is_unit = [".rs", "/tests.rs"].iter().any(|end| place.contains(&format!("{module}{end}")));
     if place.contains("tests/") || is_unit {
