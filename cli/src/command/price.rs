@@ -3,44 +3,46 @@
 use std::str::FromStr;
 
 use firstcome_api_types::money::MoneyBody;
+use firstcome_domain::value::Currency;
+use firstcome_input::blank;
+use firstcome_input::number::{self, PercentError};
+use firstcome_input::price::{self, PriceError};
 
-use super::argument::parse_money;
 use crate::exit::{Exit, ExitError};
 
-/// A price whose currency may be left out, where the shop, a product or a sale has one.
+/// A price whose currency may be left out, where the shop, a product or an order has one.
 #[derive(Clone, PartialEq, Debug)]
-pub(super) enum Price {
-    /// Such as `12.50EUR`.
-    Money(MoneyBody),
-    /// Such as `12.50`.
-    Amount(String),
+pub(super) struct Price {
+    typed: String,
+    price: price::Price,
 }
 
 impl FromStr for Price {
-    type Err = String;
+    type Err = PriceError;
 
-    fn from_str(text: &str) -> Result<Self, String> {
-        let text = text.trim();
-        let (whole, decimals) = text.split_once('.').unwrap_or((text, "0"));
-        if is_digits(whole) && is_digits(decimals) {
-            return Ok(Self::Amount(text.to_owned()));
+    fn from_str(text: &str) -> Result<Self, PriceError> {
+        let price: price::Price = text.parse()?;
+        if price.names_its_currency() {
+            // What is wrong in every shop is refused before a node is asked.
+            price.settle(None)?;
         }
-        parse_money(text).map(Self::Money)
+        Ok(Self { typed: blank::trim(text).to_owned(), price })
     }
 }
 
 impl Price {
     /// The price in its own currency, or else in this one.
     pub(super) fn or_in(self, currency: Option<&str>) -> Result<MoneyBody, ExitError> {
-        let money = match (self, currency) {
-            (Self::Money(money), _) => Ok(money),
-            (Self::Amount(amount), Some(currency)) => parse_money(&format!("{amount}{currency}")),
-            (Self::Amount(amount), None) => Err(format!(
-                "the price {amount} needs a currency, such as 12.50EUR, because the shop has none; \
+        let Self { typed, price } = self;
+        let message = match price.settle(currency.and_then(Currency::new)) {
+            Ok(money) => return Ok(MoneyBody::of(money.amount, money.currency)),
+            Err(PriceError::NoCurrency) => format!(
+                "the price {typed} needs a currency, such as 12.50EUR, because the shop has none; \
                  set one with `firstcome shop set currency=EUR`"
-            )),
+            ),
+            Err(error) => format!("invalid price {typed:?}: {error}"),
         };
-        money.map_err(|message| ExitError::new(Exit::Usage, message))
+        Err(ExitError::new(Exit::Usage, message))
     }
 
     /// The same, with a currency that is looked up only if it is needed.
@@ -48,10 +50,19 @@ impl Price {
         self,
         currency: impl Future<Output = anyhow::Result<Option<String>>>,
     ) -> anyhow::Result<MoneyBody> {
-        match self {
-            Self::Money(money) => Ok(money),
-            Self::Amount(_) => Ok(self.or_in(currency.await?.as_deref())?),
+        let currency = if self.price.names_its_currency() { None } else { currency.await? };
+        Ok(self.or_in(currency.as_deref())?)
+    }
+
+    /// `--amount` as the API takes it: in minor units of the currency that was paid.
+    pub(super) fn minor_units(&self, paid: &MoneyBody) -> Result<i64, ExitError> {
+        let wanted = &paid.currency;
+        let MoneyBody { amount, currency } = self.clone().or_in(Some(wanted))?;
+        if currency == *wanted {
+            return Ok(amount);
         }
+        let message = format!("--amount is in {currency}, but the payment in {wanted}");
+        Err(ExitError::new(Exit::Usage, message))
     }
 }
 
@@ -60,24 +71,11 @@ impl Price {
 pub(super) struct TaxRate(pub(super) Option<u16>);
 
 impl FromStr for TaxRate {
-    type Err = &'static str;
+    type Err = PercentError;
 
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        if text.is_empty() {
-            return Ok(Self(None));
-        }
-        let percent = text.strip_suffix('%').unwrap_or(text);
-        let (whole, decimals) = percent.split_once('.').unwrap_or((percent, "0"));
-        let is_number = is_digits(whole) && is_digits(decimals) && decimals.len() <= 2;
-        let rate = format!("{whole}{decimals:0<2}").parse::<u16>().ok();
-        let rate = rate.filter(|rate| is_number && *rate <= 10_000);
-        let wrong = "use a percentage from 0 to 100 with at most two decimals, for example 19";
-        rate.map(|rate| Self(Some(rate))).ok_or(wrong)
+    fn from_str(text: &str) -> Result<Self, PercentError> {
+        blank::filled(text).map(number::percent).transpose().map(Self)
     }
-}
-
-fn is_digits(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 #[cfg(test)]
@@ -92,19 +90,22 @@ mod tests {
         assert_eq!(amount("12", Some("EUR")), Some(1200));
         assert_eq!(amount("12", Some("KRW")), Some(12));
         assert_eq!(amount("12KRW", Some("EUR")), Some(12));
-        for (text, currency) in [("12.5", Some("KRW")), ("12,50", Some("EUR")), ("12", None)] {
+        assert_eq!(amount("$12,50", Some("CAD")), Some(1250));
+        for (text, currency) in [("12.5", Some("KRW")), ("$12", Some("EUR")), ("12", None)] {
             assert_eq!(amount(text, currency), None, "{text}");
         }
     }
 
     #[test]
-    fn tax_rates_are_typed_in_percent() {
-        for (text, rate) in [("19", 1900), ("5.5%", 550), ("8.25", 825), ("0", 0), ("100", 10_000)]
-        {
-            assert_eq!(text.parse(), Ok(TaxRate(Some(rate))));
-        }
-        for text in ["1900", "100.01", "0.125", "-1", "+1", "19.", ".5", "%"] {
-            assert!(text.parse::<TaxRate>().is_err(), "{text}");
-        }
+    fn a_refund_is_in_the_currency_that_was_paid() {
+        let paid = MoneyBody { amount: 9000, currency: "EUR".into() };
+        let units = |text: &str| text.parse::<Price>().ok()?.minor_units(&paid).ok();
+        assert_eq!(["5", "5,00 €", "5USD"].map(units), [Some(500), Some(500), None]);
+    }
+
+    #[test]
+    fn an_empty_tax_rate_is_none() {
+        assert_eq!("5,5 %".parse(), Ok(TaxRate(Some(550))));
+        assert_eq!("".parse(), Ok(TaxRate(None)));
     }
 }

@@ -1,0 +1,92 @@
+//! Yes and no.
+
+use crate::{blank, number};
+
+/// Words and marks in lower case. Excel shows `TRUE` and `FALSE` in its own language, and saves them
+/// so.
+const YES: &str = "true t yes y on 예 네 참 있음 사용 가능 はい 是 ja oui si sí sì sim tak да wahr vrai \
+                   verdadero verdadeiro vero waar sant sand sann tosi prawda pravda igaz doğru \
+                   истина ✓ ✔ ☑ ✅";
+const NO: &str = "false f no n off 아니오 아니요 거짓 없음 미사용 불가 불가능 いいえ 否 nein non não nee nej \
+                  nei nie нет falsch faux falso onwaar falskt falsk usann epätosi fałsz nepravda \
+                  hamis yanlış yanliş ложь ☐ ❌";
+const CIRCLES: &str = "o ○ ◯ 〇 ⭕ ㅇ";
+const CROSSES: &str = "x × ✕ ✖ ✗ ✘";
+
+/// Why a text is neither yes nor no.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum FlagError {
+    /// An `X`, which means no beside an `O`, as in Korea, and yes where it ticks a box. A caller that
+    /// has seen a circle ([`is_circle`]) may take it for no.
+    #[error("X can be read in two ways, as a tick or as no; write true or false")]
+    Cross,
+    /// Anything else, also an empty text.
+    #[error("must be true or false; yes and no, Y and N, or 1 and 0 also work")]
+    Invalid,
+}
+
+/// Reads `true`, `Y`, `1`, `예`, `WAHR` and their like.
+pub fn read(text: &str) -> Result<bool, FlagError> {
+    let word = word_of(text);
+    if is_among(&word, YES) || is_among(&word, CIRCLES) {
+        return Ok(true);
+    }
+    if is_among(&word, NO) {
+        return Ok(false);
+    }
+    if is_among(&word, CROSSES) {
+        return Err(FlagError::Cross);
+    }
+    // A spreadsheet may have made `1.0` of `1`.
+    match number::count(&word) {
+        Ok(count @ (0 | 1)) if word.ends_with(['0', '1']) => Ok(count == 1),
+        _ => Err(FlagError::Invalid),
+    }
+}
+
+/// Whether a text is the `O` of `O` and `X`.
+pub fn is_circle(text: &str) -> bool {
+    is_among(&word_of(text), CIRCLES)
+}
+
+fn word_of(text: &str) -> String {
+    // The selector asks for a mark's emoji form.
+    blank::fold(text).trim_end_matches('\u{fe0f}').to_lowercase()
+}
+
+fn is_among(word: &str, words: &str) -> bool {
+    words.split(' ').any(|it| it == word)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn yes_and_no_are_read_in_many_spellings() {
+        for (yes, no) in [
+            ("true", "FALSE"),
+            (" Y\u{a0}", "n"),
+            ("Yes", "No"),
+            ("1", "0"),
+            ("1.0", "0,00"),
+            ("ON", "off"),
+            ("예", "아니오"),
+            ("WAHR", "FALSCH"),
+            ("DOĞRU", "YANLIŞ"),
+            ("Ｏ", "Ｎ"),
+            ("✔\u{fe0f}", "☐"),
+        ] {
+            assert_eq!((read(yes), read(no)), (Ok(true), Ok(false)), "{yes} {no}");
+        }
+    }
+
+    #[test]
+    fn what_could_mean_either_is_refused() {
+        assert_eq!(read("X"), Err(FlagError::Cross));
+        assert!(is_circle(" O") && !is_circle("0"));
+        for text in ["", "2", "-1", "-", "1개", "maybe", "yes no"] {
+            assert_eq!(read(text), Err(FlagError::Invalid), "{text}");
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! Counts and percentages.
+
+use firstcome_domain::value::TAX_BASIS_POINTS_MAX;
+
+use crate::{blank, numeral};
+
+pub use crate::numeral::NumberError;
+
+/// Words for single units. Those for boxes or dozens would change the number.
+const PIECES: [&str; 12] =
+    ["", "ea", "pc", "pcs", "piece", "pieces", "unit", "units", "stk", "개", "個", "个"];
+
+/// Why a text is not a count.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum CountError {
+    /// It is no number of any kind.
+    #[error("{0}; write a whole number with all its digits, for example 100")]
+    Number(NumberError),
+    /// Such as `1.5`.
+    #[error("the number has decimals; write a whole number, for example 100")]
+    Fraction,
+    /// Such as `1.000`: a thousand in Germany, and one in the export of many a stock system.
+    #[error("this can be read in two ways, as {grouped} or as {decimal}; write it without a point")]
+    Ambiguous {
+        /// The number if the point groups thousands.
+        grouped: String,
+        /// The number if it starts the decimals.
+        decimal: String,
+    },
+}
+
+impl From<NumberError> for CountError {
+    fn from(error: NumberError) -> Self {
+        Self::Number(error)
+    }
+}
+
+/// A text is not a percentage from 0 to 100.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("use a percentage from 0 to 100 with at most two decimals, for example 19")]
+pub struct PercentError;
+
+/// Reads a whole number from 0 up, such as `1,000`, `1 000`, `100.0` or `100개`.
+pub fn count(text: &str) -> Result<u64, CountError> {
+    let text = blank::fold(text);
+    let (before, numeral, after) = numeral::split(&text)?;
+    let unit = after.trim().to_lowercase();
+    let unit = unit.strip_suffix('.').unwrap_or(&unit);
+    if !matches!(before, "" | "+") || !PIECES.contains(&unit) {
+        return Err(NumberError::Invalid.into());
+    }
+    let numeral = match numeral.doubt() {
+        Some(',') => numeral.grouped(),
+        Some(_) => {
+            let (grouped, decimal) = numeral.readings();
+            return Err(CountError::Ambiguous { grouped, decimal });
+        }
+        // `100,0` is a hundred, but `1,0000` is not one.
+        None if numeral.may_be_mistyped_thousands() && text.contains(",000") => {
+            return Err(NumberError::Separators.into());
+        }
+        None => numeral,
+    };
+    numeral.scaled(0)?.ok_or(CountError::Fraction)
+}
+
+/// Reads a count that must fit a smaller type.
+pub fn count_as<T: TryFrom<u64>>(text: &str) -> Result<T, CountError> {
+    T::try_from(count(text)?).map_err(|_| NumberError::TooLarge.into())
+}
+
+/// Reads a count that may have a minus sign.
+pub fn signed(text: &str) -> Result<i64, CountError> {
+    let text = blank::fold(text);
+    match text.strip_prefix('-').filter(|it| it.starts_with(|c: char| c.is_ascii_digit())) {
+        Some(size) => 0_i64
+            .checked_sub_unsigned(count(size)?)
+            .ok_or(CountError::Number(NumberError::TooLarge)),
+        None => count_as(&text),
+    }
+}
+
+/// Reads a percentage such as `19`, `7,7 %` or `%18`, as basis points.
+pub fn percent(text: &str) -> Result<u16, PercentError> {
+    let text = blank::fold(text);
+    let (before, numeral, after) = numeral::split(&text).map_err(|_| PercentError)?;
+    // No percentage has thousands, so every separator starts the decimals.
+    let points = numeral.scaled(2).ok().flatten().and_then(|it| u16::try_from(it).ok());
+    let is_percent = matches!((before.trim(), after.trim()), ("", "" | "%") | ("%", ""));
+    points.filter(|it| is_percent && *it <= TAX_BASIS_POINTS_MAX).ok_or(PercentError)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_count_is_read_however_it_is_written() {
+        for text in [
+            "1000",
+            "+1000",
+            "01000",
+            " 1,000 ",
+            "1 000",
+            "1\u{202f}000",
+            "1’000",
+            "1000.0",
+            "1000,00",
+            "1,000.00",
+            "1.000,0",
+            "1000.000",
+            "1,000개",
+            "1000 EA",
+            "1000 pcs.",
+            "１０００",
+            "'1000",
+            "1천",
+        ] {
+            assert_eq!(count(text), Ok(1000), "{text}");
+        }
+        for (text, read) in [("0", 0), ("0.000", 0), ("7,00", 7), ("1.000.000", 1_000_000)] {
+            assert_eq!(count(text), Ok(read), "{text}");
+        }
+        assert_eq!((signed("\u{2212}1,000"), signed("+3")), (Ok(-1000), Ok(3)));
+    }
+
+    #[test]
+    fn what_is_no_count_is_refused_with_its_cause() {
+        for (text, cause) in [
+            ("1.000", "as 1000 or as 1;"),
+            ("1.250", "as 1250 or as 1.25;"),
+            ("1.5", "has decimals"),
+            ("1,5", "has decimals"),
+            ("1,0000", "separators"),
+            ("10 00", "separators"),
+            ("-1", "negative"),
+            ("1E+3", "exponent"),
+            ("5-10", "range"),
+            ("-", "dash"),
+            ("18446744073709551616", "too large"),
+            ("", "not a number"),
+            ("10 boxes", "not a number"),
+            ("100+", "not a number"),
+            ("10²", "not a number"),
+            ("1\n000", "not a number"),
+        ] {
+            let message = count(text).unwrap_err().to_string();
+            assert!(message.contains(cause), "{text}: {message}");
+        }
+        assert_eq!(count_as::<u8>("256"), Err(NumberError::TooLarge.into()));
+    }
+
+    #[test]
+    fn percentages_are_read_as_basis_points() {
+        for (text, points) in [
+            ("19", 1900),
+            ("5.5%", 550),
+            ("7,7\u{a0}%", 770),
+            ("%18", 1800),
+            ("10.000％", 1000),
+            ("0", 0),
+            ("100", 10_000),
+        ] {
+            assert_eq!(percent(text), Ok(points), "{text}");
+        }
+        for text in ["1900", "100.01", "0.125", "-1", "+1", "19.", "%", "19%%", "19 EUR"] {
+            assert_eq!(percent(text), Err(PercentError), "{text}");
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! Why a price is refused.
+
+use firstcome_domain::kernel::currency::{exponent, format_price};
+use firstcome_domain::value::Currency;
+
+use crate::numeral::NumberError;
+
+/// Why a text is not a price.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum PriceError {
+    /// Something other than a currency stands beside the amount.
+    #[error("this is not a price; write an amount and a currency, for example 12.50EUR")]
+    Invalid,
+    /// The amount is no number of any kind.
+    #[error("{0}; write an amount and a currency, for example 12.50EUR")]
+    Amount(NumberError),
+    /// The text names no currency, and none was given.
+    #[error("the currency is missing; write an amount and a currency, for example 12.50EUR")]
+    NoCurrency,
+    /// The word beside the amount.
+    #[error("{0} is not a currency; use a code of ISO 4217, for example 12.50EUR")]
+    UnknownCurrency(String),
+    /// Such as `$12` in a shop that sells in euros.
+    #[error(
+        "{symbol} is ambiguous: it stands for several currencies; write the currency's code, for \
+         example {example}"
+    )]
+    SharedSymbol {
+        /// The symbol, in lower case.
+        symbol: &'static str,
+        /// The code of one of its currencies.
+        example: &'static str,
+    },
+    /// Such as `€12 USD`.
+    #[error("the price names two different currencies; keep one")]
+    Conflict,
+    /// Such as `12.5KRW`.
+    #[error("{}", decimals_of(*.0))]
+    Decimals(Currency),
+    /// Such as `1,299KWD`.
+    #[error(
+        "the amount is ambiguous: it can be read in two ways, as {grouped} or as {decimal}; write \
+         it without a thousands separator; {}",
+        decimals_of(*.currency)
+    )]
+    Ambiguous {
+        /// The amount if the separator groups thousands.
+        grouped: String,
+        /// The amount if it starts the decimals.
+        decimal: String,
+        /// The currency of both.
+        currency: Currency,
+    },
+}
+
+impl PriceError {
+    /// Whether the price could be read in a shop with the right currency.
+    pub const fn needs_currency(&self) -> bool {
+        matches!(self, Self::NoCurrency | Self::SharedSymbol { .. })
+    }
+}
+
+impl From<NumberError> for PriceError {
+    fn from(error: NumberError) -> Self {
+        Self::Amount(error)
+    }
+}
+
+fn decimals_of(currency: Currency) -> String {
+    let code = currency.as_str();
+    match exponent(code).unwrap_or_default() {
+        0 => format!("{code} has no decimals, for example {}", format_price(15000, code)),
+        places => format!("{code} has {places} decimals, for example {}", format_price(1250, code)),
+    }
+}

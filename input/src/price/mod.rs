@@ -1,0 +1,149 @@
+//! Prices as each locale writes them: `12.50EUR`, `₩15,000`, `1.299,00 €`, `CHF 1'299.-`.
+//!
+//! The hard case is one separator before three digits, where a wrong guess is off by a factor of
+//! 1000. It groups thousands only if the currency rules decimals out, or if that is how the
+//! currency's own countries write thousands. Otherwise the price is refused with both readings.
+
+mod error;
+mod sign;
+#[cfg(test)]
+mod tests;
+
+use std::str::FromStr;
+
+use firstcome_domain::kernel::currency::exponent;
+use firstcome_domain::value::{Currency, Money};
+
+use self::sign::Sign;
+use crate::blank;
+use crate::numeral::{self, NumberError, Numeral};
+
+pub use self::error::PriceError;
+
+/// Currencies with two decimals in ISO 4217 and none in any shop.
+const WHOLE_IN_PRACTICE: &str = "COP HUF IDR IRR LAK LBP MMK UZS";
+/// Currencies whose countries write `1,299.00`.
+const COMMA_GROUPS: &str = "AED AUD BDT CNY EGP GBP HKD ILS INR KES LKR MXN MYR NGN NPR NZD PHP PKR QAR SAR SGD THB TWD USD";
+/// Currencies whose countries write `1.299,00` or `1 299,00`.
+const POINT_GROUPS: &str = "ARS BRL CZK DKK NOK PLN RON SEK TRY UYU";
+
+/// Reads a price. `currency` is that of a price which names none, and settles a symbol such as `$`.
+pub fn read(text: &str, currency: Option<Currency>) -> Result<Money, PriceError> {
+    text.parse::<Price>()?.settle(currency)
+}
+
+/// Reads a price that a program wrote, so that the point of `1.299` starts the decimals.
+pub fn read_plain(text: &str, currency: Option<Currency>) -> Result<Money, PriceError> {
+    Price { style: Style::Plain, ..text.parse::<Price>()? }.settle(currency)
+}
+
+/// Reads a currency alone, such as `krw` or `원`. An empty text is the given one.
+pub fn read_currency(text: &str, given: Option<Currency>) -> Result<Currency, PriceError> {
+    currency_of(Sign::read(&blank::fold(text))?.as_ref(), given).map(|(currency, _)| currency)
+}
+
+/// A price that is well formed, while the currency that settles it may not be known yet.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Price {
+    numeral: Numeral,
+    sign: Option<Sign>,
+    style: Style,
+}
+
+/// What the way of writing says about the writer's separators.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Style {
+    /// A program wrote it.
+    Plain,
+    /// `1,299` or `1,299EUR`.
+    NoSymbol,
+    /// `€1,299`, as in English.
+    Prefix,
+    /// `€ 1.299`.
+    SpacedPrefix,
+    /// `1.299 €`, as in most of Europe.
+    Suffix,
+}
+
+impl FromStr for Price {
+    type Err = PriceError;
+
+    fn from_str(text: &str) -> Result<Self, PriceError> {
+        let text = blank::fold(text);
+        let (before, numeral, after) = numeral::split(&text)?;
+        let (first, last) = (Sign::read(before)?, Sign::read(after)?);
+        let has_symbol = |sign: Option<&Sign>| sign.is_some_and(|it| it.symbol.is_some());
+        let style = match (has_symbol(first.as_ref()), has_symbol(last.as_ref())) {
+            (true, _) if before.ends_with(' ') => Style::SpacedPrefix,
+            (true, _) => Style::Prefix,
+            (false, true) => Style::Suffix,
+            (false, false) => Style::NoSymbol,
+        };
+        let sign = match (first, last) {
+            (Some(first), Some(last)) => Some(first.and(&last)?),
+            (first, last) => first.or(last),
+        };
+        Ok(Self { numeral, sign, style })
+    }
+}
+
+impl Price {
+    /// Whether [`Self::settle`] gives the same result with every currency, and with none.
+    pub fn names_its_currency(&self) -> bool {
+        self.sign.as_ref().is_some_and(Sign::is_certain)
+    }
+
+    /// The amount in the currency that the price names, or else in `given`.
+    pub fn settle(&self, given: Option<Currency>) -> Result<Money, PriceError> {
+        let (currency, places) = currency_of(self.sign.as_ref(), given)?;
+        let numeral = &self.numeral;
+        let amount = match numeral.doubt() {
+            // `1.250KWD` is how we write it ourselves.
+            Some('.') if places == 3 || self.style == Style::Plain => numeral.scaled(places),
+            Some(mark) if places == 0 || self.groups_with(mark, currency.as_str()) => {
+                numeral.grouped().scaled(places)
+            }
+            Some(_) => {
+                let (grouped, decimal) = numeral.readings();
+                return Err(PriceError::Ambiguous { grouped, decimal, currency });
+            }
+            // `15,00원` is hardly 15 won.
+            None if places == 0 && numeral.may_be_mistyped_thousands() => Ok(None),
+            None => numeral.scaled(places),
+        };
+        let amount = amount?.ok_or(PriceError::Decimals(currency))?;
+        Ok(Money { amount: i64::try_from(amount).map_err(|_| NumberError::TooLarge)?, currency })
+    }
+
+    /// Whether a separator groups thousands in a currency that has decimals.
+    fn groups_with(&self, mark: char, code: &str) -> bool {
+        let among = |codes: &str| codes.split(' ').any(|it| it == code);
+        // The countries of the euro and of the Canadian dollar have both customs, and the place of
+        // the symbol tells them apart.
+        among(WHOLE_IN_PRACTICE)
+            || match (mark, self.style) {
+                (',', Style::Prefix) => among(COMMA_GROUPS) || among("CAD EUR"),
+                // `1,299 $` is French or German.
+                (',', Style::Suffix) => among(COMMA_GROUPS) && !among("AUD GBP NZD USD"),
+                (',', _) => among(COMMA_GROUPS),
+                // Programs write a decimal point in every country, and no symbol.
+                (_, Style::NoSymbol | Style::Plain) => false,
+                (_, Style::Suffix) => among(POINT_GROUPS) || code == "EUR",
+                _ => among(POINT_GROUPS),
+            }
+    }
+}
+
+/// The currency that is meant, with its number of decimals.
+fn currency_of(
+    sign: Option<&Sign>,
+    given: Option<Currency>,
+) -> Result<(Currency, usize), PriceError> {
+    let given = given.as_ref().map(Currency::as_str);
+    let code = match sign {
+        Some(sign) => sign.code(given)?,
+        None => given.ok_or(PriceError::NoCurrency)?,
+    };
+    let known = Currency::new(code).zip(exponent(code).map(usize::from));
+    known.ok_or_else(|| PriceError::UnknownCurrency(code.to_owned()))
+}
