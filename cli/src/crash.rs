@@ -10,6 +10,9 @@ pub(crate) fn exit_on_panic() {
         if firstcome_storage::panic_is_caught() {
             return; // Storage turns it into an error: a corrupt file or a broken invariant.
         }
+        if firstcome_input::sheet::panic_is_caught() {
+            return; // The import is refused: its workbook is damaged.
+        }
         let place = panic.location().map(ToString::to_string).unwrap_or_default();
         let cause = panic
             .payload_as_str()

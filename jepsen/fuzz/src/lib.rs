@@ -20,10 +20,12 @@ mod issuer;
 mod log_entry;
 mod peer;
 mod refresh;
+mod sheet;
 pub mod shop;
 mod snapshot;
 mod storage;
 mod toml;
+mod value;
 
 pub use api_key::api_key;
 pub use command::command_bytes;
@@ -35,9 +37,11 @@ pub use issuer::{issuer_token, jwks};
 pub use log_entry::log_entry_bytes;
 pub use peer::peer_frame;
 pub use refresh::refresh_token;
+pub use sheet::sheet_file;
 pub use snapshot::{Records, checked_chunks, snapshot_bytes, snapshot_of};
 pub use storage::storage_ops;
 pub use toml::cluster_toml;
+pub use value::typed_value;
 
 /// Which side of a target an input reached.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -67,4 +71,6 @@ pub const TARGETS: &[(&str, Target)] = &[
     ("jwks", jwks),
     ("refresh_token", refresh_token),
     ("api_key", api_key),
+    ("sheet_file", sheet_file),
+    ("typed_value", typed_value),
 ];

@@ -1,0 +1,189 @@
+//! CSV (RFC 4180), with any of the usual separators and line ends.
+//!
+//! The `csv` crate only writes here. Its reader never fails: it drops the quotes of `"Moon" lamp`,
+//! and lets an unclosed quote swallow the lines that follow.
+
+use std::borrow::Cow;
+
+use super::fault::{Cause, Fault};
+use super::format;
+use super::header::{Fit, Search};
+use super::layout::Layout;
+use super::limits::{ROWS_MAX, WIDTH_MAX};
+use super::row::{Kind, Row};
+use super::table::{self, Table};
+
+const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+
+/// Reads a text with the separator that gives the best header.
+pub(super) fn read(text: &str, layouts: &[Layout]) -> Result<Table, Vec<Fault>> {
+    let declared = declared_separator(text).filter(|separator| !SEPARATORS.contains(separator));
+    let rows = |separator| Rows { text, separator, at: 0, number: 1 };
+    let mut search = Search::new(layouts);
+    let mut best: Option<(Fit, u8)> = None;
+    // Without any of the others, one pass tells that the file has a single column, or none.
+    let is_used = |separator: &u8| *separator == b',' || text.as_bytes().contains(separator);
+    for separator in SEPARATORS.into_iter().chain(declared).filter(is_used) {
+        if let Some(fit) = search.among(rows(separator))
+            && fit.is_better_than(best.as_ref().map(|(fit, _)| fit))
+        {
+            best = Some((fit, separator));
+        }
+    }
+    if !best.as_ref().is_some_and(|(fit, _)| fit.is_certain())
+        && let Some(cause) = format::unsupported_text(text)
+    {
+        return Err(Fault::of_file(cause).into());
+    }
+    let (fit, separator) = best.ok_or_else(|| search.failure())?;
+    table::read(fit, rows(separator), Some(char::from(separator)))
+}
+
+/// The separator that a first line such as `sep=;` names for Excel. Otherwise that line is a title.
+fn declared_separator(text: &str) -> Option<u8> {
+    let (word, rest) = text.trim_start_matches('"').split_at_checked(4)?;
+    let separator = rest.bytes().next().filter(|_| word.eq_ignore_ascii_case("sep="))?;
+    (separator != b'"' && (separator == b' ' || separator.is_ascii_punctuation()))
+        .then_some(separator)
+}
+
+/// The rows that are not empty. It ends after an error, which is a limit.
+struct Rows<'a> {
+    text: &'a str,
+    separator: u8,
+    /// The next byte, which follows an ASCII character or is one, and its line.
+    at: usize,
+    number: usize,
+}
+
+impl<'a> Iterator for Rows<'a> {
+    type Item = Result<Row<'a>, Fault>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        while self.at < self.text.len() {
+            let row = if self.number > ROWS_MAX {
+                Err(Fault::of_line(self.number, Cause::TooManyRows))
+            } else {
+                self.row()
+            };
+            match row {
+                Ok(row) if row.is_empty() => {}
+                Ok(row) => return Some(Ok(row)),
+                Err(fault) => {
+                    self.at = self.text.len();
+                    return Some(Err(fault));
+                }
+            }
+        }
+        None
+    }
+}
+
+impl<'a> Rows<'a> {
+    /// Reads a row and its line end.
+    fn row(&mut self) -> Result<Row<'a>, Fault> {
+        let mut row = Row::new(self.number);
+        loop {
+            if row.width == WIDTH_MAX {
+                return Err(Fault::of_line(row.number, Cause::TooManyColumns));
+            }
+            if self.ends_cell(self.at) {
+                row.width += 1;
+            } else {
+                match self.cell() {
+                    Ok((text, kind)) => row.push(text, kind)?,
+                    Err(cause) => {
+                        // The next line is read as if this one were not there.
+                        row.broken = Some(Fault::of_line(self.number, cause));
+                        while !matches!(self.byte(self.at), b'\r' | b'\n') {
+                            self.at += 1;
+                        }
+                    }
+                }
+            }
+            let end = self.byte(self.at);
+            self.at += 1;
+            if end != self.separator {
+                self.at += usize::from(end == b'\r' && self.byte(self.at) == b'\n');
+                self.number += 1;
+                return Ok(row);
+            }
+        }
+    }
+
+    /// Reads a cell, up to the separator or line end after it.
+    fn cell(&mut self) -> Result<(Cow<'a, str>, Kind), Cause> {
+        let open = self.after_spaces(self.at);
+        if self.byte(open) == b'"' {
+            let close = self.closing_quote(open + 1).ok_or(Cause::UnclosedQuote)?;
+            let (inner, end) = (&self.text[open + 1..close], self.after_spaces(close + 1));
+            if self.ends_cell(end) {
+                self.at = end;
+                self.number += line_ends(inner);
+                let is_plain = !inner.contains('"');
+                let text = if is_plain { inner.into() } else { inner.replace("\"\"", "\"").into() };
+                return Ok((text, Kind::Text));
+            } else if line_ends(inner) > 0 {
+                return Err(Cause::UnclosedQuote);
+            } else if inner.as_bytes().contains(&self.separator) {
+                return Err(Cause::StrayQuote);
+            }
+        }
+        let begin = self.at;
+        while !self.ends_cell(self.at) {
+            self.at += 1;
+        }
+        let text = &self.text[begin..self.at];
+        if text.contains('"') && !has_literal_quotes(text.trim()) {
+            return Err(Cause::StrayQuote);
+        }
+        Ok((text.into(), Kind::Bare))
+    }
+
+    /// The first quote from here on that is not doubled.
+    fn closing_quote(&self, mut from: usize) -> Option<usize> {
+        loop {
+            let quote = from + self.text[from..].find('"')?;
+            if self.byte(quote + 1) != b'"' {
+                return Some(quote);
+            }
+            from = quote + 2;
+        }
+    }
+
+    fn after_spaces(&self, mut at: usize) -> usize {
+        while self.byte(at) == b' ' && self.separator != b' ' {
+            at += 1;
+        }
+        at
+    }
+
+    fn ends_cell(&self, at: usize) -> bool {
+        let byte = self.byte(at);
+        byte == self.separator || byte == b'\n' || byte == b'\r'
+    }
+
+    /// The end of the text is the end of a line.
+    fn byte(&self, at: usize) -> u8 {
+        let bytes = self.text.as_bytes();
+        if at < bytes.len() { bytes[at] } else { b'\n' }
+    }
+}
+
+/// Whether the quotes of a cell can only be part of its text: `"Moon" lamp`, `27" screen`.
+fn has_literal_quotes(text: &str) -> bool {
+    let quotes = text.matches('"').count();
+    if text.starts_with('"') {
+        // `"the "Moon" lamp"` may or may not be in quotes as a whole.
+        return quotes.is_multiple_of(2) && !text.ends_with('"');
+    }
+    let is_inch = |pair: &&[u8]| matches!(pair, [b'0'..=b'9', b'"']);
+    let inches = text.as_bytes().windows(2).filter(is_inch).count();
+    quotes.is_multiple_of(2) || (quotes - inches).is_multiple_of(2)
+}
+
+/// Ends of lines: `\n`, `\r\n`, or `\r` alone.
+fn line_ends(text: &str) -> usize {
+    let alone = text.split('\r').skip(1).filter(|rest| !rest.starts_with('\n')).count();
+    text.matches('\n').count() + alone
+}

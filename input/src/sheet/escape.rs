@@ -1,0 +1,78 @@
+//! Files that go out, in which no cell is a formula, and the inverse for cells that come in.
+//!
+//! Customers choose some of the texts that staff open in a spreadsheet
+//! (<https://owasp.org/www-community/attacks/CSV_Injection>), so an apostrophe goes before whatever
+//! would begin a formula. Apostrophes that are already there get one more, so that [`plain`] always
+//! removes exactly one.
+
+use std::borrow::Cow;
+use std::io;
+
+use crate::blank;
+
+/// What a formula begins with; the last four are what a Korean or Japanese keyboard writes.
+const FORMULA_STARTS: [char; 8] =
+    ['=', '+', '-', '@', '\u{ff1d}', '\u{ff0b}', '\u{ff0d}', '\u{ff20}'];
+/// A spreadsheet that splits lines at semicolons or tabs begins a new cell after each of these.
+const CELL_ENDS: [char; 4] = [';', '\t', '\r', '\n'];
+
+/// Lines of a CSV file that goes out.
+pub struct Writer(csv::Writer<Vec<u8>>);
+
+impl Default for Writer {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl Writer {
+    /// No lines yet.
+    pub fn new() -> Self {
+        Self(csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new()))
+    }
+
+    /// Adds a line. All lines have the same number of cells.
+    pub fn line<'a>(&mut self, cells: impl IntoIterator<Item = Cow<'a, str>>) -> io::Result<()> {
+        Ok(self.0.write_record(cells.into_iter().map(|cell| harmless(&cell)))?)
+    }
+
+    /// The lines.
+    pub fn into_bytes(self) -> io::Result<Vec<u8>> {
+        self.0.into_inner().map_err(csv::IntoInnerError::into_error)
+    }
+}
+
+fn harmless(cell: &str) -> String {
+    if is_marked_number(cell) {
+        return format!("'{cell}");
+    }
+    let parts = cell.split_inclusive(CELL_ENDS);
+    parts.flat_map(|part| [if needs_mark(part) { "'" } else { "" }, part]).collect()
+}
+
+/// A cell without the apostrophes of [`harmless`], and without what people and programs put around
+/// a number to keep it as text: `'0123`, `="0123"`.
+pub(super) fn plain(cell: &str) -> Cow<'_, str> {
+    let inner = cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
+    if let Some(inner) = inner.filter(|inner| !inner.contains('"')) {
+        return blank::trim(inner).into();
+    }
+    if !cell.contains('\'') {
+        return cell.into();
+    }
+    if is_marked_number(cell) {
+        return cell[1..].into();
+    }
+    let parts = cell.split_inclusive(CELL_ENDS);
+    parts.map(|part| part.strip_prefix('\'').filter(|_| needs_mark(part)).unwrap_or(part)).collect()
+}
+
+fn needs_mark(part: &str) -> bool {
+    part.trim_start_matches('\'').starts_with(FORMULA_STARTS)
+}
+
+/// Two digits after an apostrophe are a year.
+fn is_marked_number(cell: &str) -> bool {
+    let digits = cell.trim_start_matches('\'');
+    cell.starts_with('\'') && digits.len() > 2 && digits.bytes().all(|byte| byte.is_ascii_digit())
+}

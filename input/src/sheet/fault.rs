@@ -1,0 +1,155 @@
+//! What can be wrong with a file, and where.
+
+use super::limits::{
+    CELL_BYTES_MAX, CELLS_MAX, COLUMNS_MAX, LINE_BYTES_MAX, LINES_MAX, PARTS_MAX, ROWS_MAX,
+    STYLED_CELLS_MAX, UNPACKED_BYTES_MAX,
+};
+use crate::text::TextError;
+
+/// Something wrong, and its place.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Fault {
+    /// The line, from 1 on; 1 also for the file as a whole.
+    pub line: usize,
+    /// The name of the column, if it is about one.
+    pub column: Option<&'static str>,
+    /// What is wrong.
+    pub cause: Cause,
+}
+
+impl Fault {
+    pub(super) fn of_file(cause: Cause) -> Self {
+        Self::of_line(1, cause)
+    }
+
+    pub(super) fn of_line(line: usize, cause: Cause) -> Self {
+        Self { line, column: None, cause }
+    }
+}
+
+impl From<Fault> for Vec<Fault> {
+    fn from(fault: Fault) -> Self {
+        vec![fault]
+    }
+}
+
+/// What is wrong with a file, a line or a cell.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum Cause {
+    /// A file of another kind, such as "a PDF document".
+    #[error("the file is {0}; open the table in a spreadsheet, and save it as .xlsx or CSV")]
+    Format(&'static str),
+    /// Both are the same container.
+    #[error(
+        "the file is an old .xls workbook, or has a password; save it as .xlsx or CSV, without a \
+         password"
+    )]
+    OldOrEncrypted,
+    /// An archive of other files.
+    #[error("the file is an archive, not a workbook; unpack it, and send the .xlsx or CSV file")]
+    Archive,
+    /// A workbook that cannot be parsed.
+    #[error("the workbook is damaged or incomplete; save it again, as .xlsx or CSV")]
+    Damaged,
+    /// Why the bytes are no text.
+    #[error("{0}")]
+    Encoding(TextError),
+
+    /// No line has a known title; these are expected.
+    #[error("must name the columns: {0}")]
+    NoHeader(String),
+    /// The header lacks a required column.
+    #[error("this column is missing in the line that names the columns")]
+    MissingColumn,
+    /// Two titles are the same.
+    #[error("is there twice")]
+    DuplicateColumn,
+    /// Titles that the layout does not have.
+    #[error("unknown columns: {unknown}; the known ones are {known}")]
+    UnknownColumns {
+        /// The titles.
+        unknown: String,
+        /// The names of the layout's columns.
+        known: String,
+    },
+    /// A line of values that would be skipped as a title.
+    #[error(
+        "has values, but is above line {0}, which names the columns; move it down or delete it"
+    )]
+    AboveHeader(usize),
+
+    /// A quote opens a cell, and none closes it, or only one that belongs to a later line.
+    #[error(
+        "a quote is missing: a cell of this line begins with a quote and does not end with one"
+    )]
+    UnclosedQuote,
+    /// A quote in a place where it has two meanings.
+    #[error(
+        "a quote is missing or one too many; put the whole cell in quotes and double those inside \
+         it: \"the \"\"Moon\"\" lamp\""
+    )]
+    StrayQuote,
+    /// Two cells that look like the halves of this number.
+    #[error(
+        "{0} seems to be one number, which its comma splits into two cells; put it in quotes, or \
+         each of the two cells if they are two"
+    )]
+    SplitNumber(String),
+    /// Content in a column of a CSV file that has no title.
+    #[error(
+        "column {column} has no name in the line that names the columns; put a cell that contains \
+         {separator:?} in quotes"
+    )]
+    ExtraCell {
+        /// From 1 on.
+        column: usize,
+        /// What separates cells.
+        separator: char,
+    },
+    /// Content in this column of a workbook, from 1 on, which has no title.
+    #[error("column {0} has no name in the line that names the columns; name it or empty it")]
+    UnnamedColumn(usize),
+    /// What a spreadsheet shows in place of a value.
+    #[error("has the spreadsheet error {0} in place of a value")]
+    ErrorValue(String),
+    /// A numeric cell with more digits than a spreadsheet keeps.
+    #[error(
+        "the spreadsheet has shortened this number, because it keeps only 15 digits; format the \
+         column as text, and enter the number again"
+    )]
+    LongNumber,
+
+    /// See [`LINES_MAX`].
+    #[error("a file has at most {LINES_MAX} lines; send the rest by itself")]
+    TooManyLines,
+    /// See [`ROWS_MAX`].
+    #[error("a file has at most {LINES_MAX} lines, and {ROWS_MAX} with the empty ones")]
+    TooManyRows,
+    /// See [`COLUMNS_MAX`].
+    #[error("a line has at most {COLUMNS_MAX} cells")]
+    TooManyColumns,
+    /// See [`CELLS_MAX`] and [`STYLED_CELLS_MAX`].
+    #[error(
+        "a file has at most {CELLS_MAX} cells, and a sheet {STYLED_CELLS_MAX} with the empty ones; \
+         delete the columns that are not needed"
+    )]
+    TooManyCells,
+    /// See [`CELL_BYTES_MAX`].
+    #[error("a cell has at most {} KiB", CELL_BYTES_MAX >> 10)]
+    CellTooLong,
+    /// See [`LINE_BYTES_MAX`].
+    #[error("a line has at most {} KiB", LINE_BYTES_MAX >> 10)]
+    LineTooLong,
+    /// See [`UNPACKED_BYTES_MAX`].
+    #[error(
+        "a workbook has at most {} MiB when it is unpacked; save the sheet as CSV, or split it",
+        UNPACKED_BYTES_MAX >> 20
+    )]
+    TooLargeUnpacked,
+    /// See [`PARTS_MAX`].
+    #[error("a workbook has at most {PARTS_MAX} sheets and other parts; save the sheet as CSV")]
+    TooManyParts,
+    /// The styles of a workbook would take more than this many MiB of memory.
+    #[error("the styles of a workbook may take at most {0} MiB; save the sheet as CSV")]
+    TooManyStyles(usize),
+}

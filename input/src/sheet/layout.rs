@@ -1,0 +1,78 @@
+//! The columns that a file may have, and how a title is matched with one.
+
+use unicode_normalization::UnicodeNormalization as _;
+
+/// What templates add to a title.
+const REMARKS: [&str; 4] = ["(required)", "(optional)", "(필수)", "(선택)"];
+/// Longer cells are no titles, and are not looked at.
+const TITLE_BYTES_MAX: usize = 200;
+
+/// The columns of one kind of file, in any order.
+#[derive(Clone, Copy, Debug)]
+pub struct Layout {
+    /// Columns that the file must have.
+    pub required: &'static [Column],
+    /// Columns that it may have.
+    pub optional: &'static [Column],
+    /// Titles that are known and not read.
+    pub ignored: &'static [&'static str],
+    /// Whether other columns are ignored too. Otherwise they are refused: one may be misspelled.
+    pub ignores_others: bool,
+}
+
+impl Layout {
+    pub(super) fn columns(&self) -> impl Iterator<Item = &'static Column> + use<> {
+        self.required.iter().chain(self.optional)
+    }
+}
+
+/// A column, and the titles that it may have.
+#[derive(Clone, Copy, Debug)]
+pub struct Column {
+    /// Our name for it, which is also its best title.
+    pub name: &'static str,
+    /// Other titles, the best first.
+    pub aliases: &'static [&'static str],
+    pub(super) holds: Holds,
+}
+
+/// What the cells of a column are like. It shows when they have moved.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Holds {
+    Numbers,
+    Words,
+    Anything,
+}
+
+impl Column {
+    /// A column of ids, codes, flags, dates or the like.
+    pub const fn new(name: &'static str, aliases: &'static [&'static str]) -> Self {
+        Self { name, aliases, holds: Holds::Anything }
+    }
+
+    /// A column of prices or counts, which a comma may split.
+    pub const fn number(name: &'static str, aliases: &'static [&'static str]) -> Self {
+        Self { name, aliases, holds: Holds::Numbers }
+    }
+
+    /// A column of names or descriptions, where bare digits are suspect.
+    pub const fn words(name: &'static str, aliases: &'static [&'static str]) -> Self {
+        Self { name, aliases, holds: Holds::Words }
+    }
+}
+
+/// What all spellings of a title have in common: its letters and digits, in lower case.
+///
+/// Other words in brackets stay: "Price (USD)" is not any price.
+pub(super) fn key(title: &str) -> String {
+    if title.len() > TITLE_BYTES_MAX {
+        return String::new();
+    }
+    let mut key = if title.is_ascii() { title.to_owned() } else { title.nfkc().collect() };
+    key = key.to_lowercase();
+    if key.contains('(') {
+        key = REMARKS.iter().fold(key, |key, remark| key.replace(remark, ""));
+    }
+    key.retain(char::is_alphanumeric);
+    key
+}

@@ -1,0 +1,28 @@
+//! The limits of a file that is read. The message of each refusal has the number.
+
+/// Size of a file. Whoever receives it checks this.
+pub const FILE_BYTES_MAX: usize = 10 << 20;
+/// Lines below the header that are not empty, right or wrong.
+pub const LINES_MAX: usize = 10_000;
+/// All lines. Excel has this many rows, and sometimes saves the empty ones too.
+pub const ROWS_MAX: usize = 1 << 20;
+/// The last column that may have content.
+pub const COLUMNS_MAX: usize = 1_000;
+/// Cells of a line, with the empty ones: Excel has this many columns.
+pub const WIDTH_MAX: usize = 1 << 14;
+/// Cells of a file that have content.
+pub const CELLS_MAX: usize = 1_000_000;
+/// Size of a cell: the 32,767 characters that Excel allows fit in any script.
+pub const CELL_BYTES_MAX: usize = 128 << 10;
+/// Size of the cells of a line.
+pub const LINE_BYTES_MAX: usize = 512 << 10;
+/// Size of an unpacked workbook, and of the text of all cells, which may share one long string.
+pub const UNPACKED_BYTES_MAX: usize = 32 << 20;
+/// Cells of a workbook's sheet, with those that only have a format.
+pub const STYLED_CELLS_MAX: usize = 2_000_000;
+/// Sheets of a workbook, and files in its archive.
+pub const PARTS_MAX: usize = 10_000;
+/// The header is among this many first lines with content.
+pub const HEADER_ROWS_MAX: usize = 50;
+/// The header is on one of this many first visible sheets.
+pub const HEADER_SHEETS_MAX: usize = 10;

@@ -1,0 +1,77 @@
+//! A line below the header, with its cells by column.
+
+use std::sync::Arc;
+
+use super::header::Header;
+
+/// One line of a file. Its cells are trimmed and unwrapped, and their line ends are `\n`.
+#[derive(Debug)]
+pub struct Line {
+    /// Where it begins: the line in an editor, or the row of a workbook, from 1 on.
+    pub number: usize,
+    header: Arc<Header>,
+    /// The cells, one after the other: a string for each would take several times the memory.
+    text: String,
+    spans: Vec<Span>,
+}
+
+#[derive(Debug)]
+struct Span {
+    place: usize,
+    begin: usize,
+    end: usize,
+    is_number: bool,
+}
+
+impl Line {
+    /// The cell in the column of this name; empty if there is none.
+    pub fn cell(&self, column: &str) -> &str {
+        self.filled(column).unwrap_or_default()
+    }
+
+    /// The same, unless it is empty.
+    pub fn filled(&self, column: &str) -> Option<&str> {
+        self.text_at(self.header.place_of(column)?)
+    }
+
+    /// The cell below this title, in any of its spellings, unless it is empty.
+    pub fn titled(&self, title: &str) -> Option<&str> {
+        self.text_at(self.header.place_of_title(title)?)
+    }
+
+    /// Whether the file has the column of this name.
+    pub fn has(&self, column: &str) -> bool {
+        self.header.has(column)
+    }
+
+    /// Whether the cell is a workbook's number: its point is the decimal point, in any locale.
+    pub fn is_number(&self, column: &str) -> bool {
+        let span = self.header.place_of(column).and_then(|place| self.span_at(place));
+        span.is_some_and(|span| span.is_number)
+    }
+
+    pub(super) fn new(number: usize, header: Arc<Header>, cells: usize, bytes: usize) -> Self {
+        Self {
+            number,
+            header,
+            text: String::with_capacity(bytes),
+            spans: Vec::with_capacity(cells),
+        }
+    }
+
+    /// Adds a cell to the right of the others.
+    pub(super) fn push(&mut self, place: usize, text: &str, is_number: bool) {
+        let begin = self.text.len();
+        self.text.push_str(text);
+        self.spans.push(Span { place, begin, end: self.text.len(), is_number });
+    }
+
+    fn text_at(&self, place: usize) -> Option<&str> {
+        let span = self.span_at(place)?;
+        self.text.get(span.begin..span.end).filter(|text| !text.is_empty())
+    }
+
+    fn span_at(&self, place: usize) -> Option<&Span> {
+        self.spans.get(self.spans.binary_search_by_key(&place, |span| span.place).ok()?)
+    }
+}

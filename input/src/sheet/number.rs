@@ -1,0 +1,103 @@
+//! The text of a workbook's number or date.
+//!
+//! A cell's format may hold part of its meaning: zeros in front, a percent sign, a currency. That
+//! part is kept. Rounding and grouping are not.
+
+use calamine::ExcelDateTime;
+use firstcome_domain::kernel::currency::currencies;
+
+use super::row::Kind;
+
+/// A spreadsheet keeps 15 digits, and turns further ones into zeros.
+const EXACT_BELOW: f64 = 1e15;
+/// The day after 9999-12-31, as a spreadsheet counts.
+const DAYS_END: f64 = 2_958_466.0;
+/// Excel allows no longer format.
+const FORMAT_BYTES_MAX: usize = 1024;
+
+/// A number in this format, such as `General` or `#,##0.00 "€"`.
+pub(super) fn number(value: f64, format: &str) -> (String, Kind) {
+    if value.is_nan() || value.abs() >= EXACT_BELOW {
+        return (format!("{value:e}"), Kind::LongNumber);
+    }
+    if format == "General" || format.len() > FORMAT_BYTES_MAX {
+        return (decimal(value), Kind::Number);
+    }
+    let (pattern, literal) = split(format);
+    let unit = literal.trim_matches([' ', '(', ')', '-']);
+    let (mut text, unit) = if pattern.contains('%') {
+        (decimal(value * 100.0), "%".to_owned())
+    } else if is_currency(unit) {
+        (decimal(value), format!(" {unit}"))
+    } else {
+        let text = decimal(value);
+        let is_padded = pattern.bytes().all(|byte| byte == b'0')
+            && text.bytes().all(|byte| byte.is_ascii_digit());
+        let width = if is_padded { pattern.len() } else { 0 };
+        return (format!("{text:0>width$}"), Kind::Number);
+    };
+    // As text, 1.299 could be taken for 1299.
+    if text.split_once('.').is_some_and(|(_, fraction)| fraction.len() == 3) {
+        text.push('0');
+    }
+    (text + &unit, Kind::Text)
+}
+
+/// A day, with its time unless that is midnight.
+pub(super) fn date(date: &ExcelDateTime) -> (String, Kind) {
+    if !(0.0..DAYS_END).contains(&date.as_f64()) {
+        // What a spreadsheet shows for it.
+        return ("########".to_owned(), Kind::Error);
+    }
+    let (year, month, day, hour, minute, second, _) = date.to_ymd_hms_milli();
+    let day = format!("{year:04}-{month:02}-{day:02}");
+    if (hour, minute, second) == (0, 0, 0) {
+        return (day, Kind::Text);
+    }
+    (format!("{day}T{hour:02}:{minute:02}:{second:02}"), Kind::Text)
+}
+
+/// Whether a text is the sign or the code of a currency, such as `€`, `US$` or `KRW`.
+pub(super) fn is_currency(text: &str) -> bool {
+    let is_sign = |c| {
+        matches!(c, '$' | '¢'..='¥' | '\u{20a0}'..='\u{20c0}' | '\u{ffe0}'..='\u{ffe6}')
+            || matches!(c, '원' | '円' | '元' | '฿')
+    };
+    let is_code = || currencies().any(|(code, _)| code.eq_ignore_ascii_case(text));
+    match text.strip_suffix(is_sign) {
+        Some(country) => country.len() <= 2 && country.chars().all(|c| c.is_ascii_alphabetic()),
+        None => text.len() == 3 && is_code(),
+    }
+}
+
+/// A number with at most 15 digits and no exponent: 0.1 + 0.2 is `0.3`.
+fn decimal(value: f64) -> String {
+    let rounded: f64 = format!("{value:.14e}").parse().unwrap_or(value);
+    // Adding zero makes -0 positive.
+    (rounded + 0.0).to_string()
+}
+
+/// The format for positive numbers: its placeholders, and the text that it shows beside them.
+fn split(format: &str) -> (String, String) {
+    let (mut pattern, mut literal) = (String::new(), String::new());
+    let mut chars = format.chars();
+    while let Some(c) = chars.next() {
+        match c {
+            ';' => break,
+            '"' => literal.extend(chars.by_ref().take_while(|c| *c != '"')),
+            '\\' => literal.extend(chars.next()),
+            // Padding with the next character.
+            '_' | '*' => {
+                chars.next();
+            }
+            // A colour, a condition, or a currency with its locale: [$€-407].
+            '[' => {
+                let inner: String = chars.by_ref().take_while(|c| *c != ']').collect();
+                literal.extend(inner.strip_prefix('$').and_then(|rest| rest.split('-').next()));
+            }
+            '0' | '#' | '?' | '.' | ',' | '%' => pattern.push(c),
+            _ => literal.push(c),
+        }
+    }
+    (pattern, literal)
+}

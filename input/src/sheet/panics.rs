@@ -1,0 +1,23 @@
+//! Turns a panic of the libraries that parse a workbook into an error: a file must not stop a node.
+//!
+//! A program whose panic hook ends the process asks [`is_caught`] first.
+
+use std::cell::Cell;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+thread_local! {
+    static CAUGHT: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Whether a panic on this thread, now, becomes the error that a workbook is damaged.
+pub fn is_caught() -> bool {
+    CAUGHT.get()
+}
+
+/// Runs `work`, which changes nothing outside itself; `None` if it panics.
+pub(super) fn caught<T>(work: impl FnOnce() -> T) -> Option<T> {
+    let before = CAUGHT.replace(true);
+    let result = catch_unwind(AssertUnwindSafe(work));
+    CAUGHT.set(before);
+    result.ok()
+}

@@ -1,0 +1,77 @@
+//! A row as the file has it, before its columns are known.
+
+use std::borrow::Cow;
+
+use super::fault::{Cause, Fault};
+use super::limits::{CELL_BYTES_MAX, COLUMNS_MAX, LINE_BYTES_MAX};
+use crate::blank;
+
+pub(super) struct Row<'a> {
+    /// The line where it begins, from 1 on.
+    pub(super) number: usize,
+    /// The cells that have content, from left to right.
+    pub(super) cells: Vec<Cell<'a>>,
+    /// How many cells it has, with the empty ones.
+    pub(super) width: usize,
+    /// The size of its cells.
+    pub(super) bytes: usize,
+    /// Why it could not be split into cells.
+    pub(super) broken: Option<Fault>,
+}
+
+pub(super) struct Cell<'a> {
+    /// Its column, from 0 on.
+    pub(super) place: usize,
+    /// With the blanks around it.
+    pub(super) text: Cow<'a, str>,
+    pub(super) kind: Kind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Kind {
+    /// Text of a CSV file without quotes around it: a separator may have cut it short.
+    Bare,
+    /// Text whose ends are certain.
+    Text,
+    /// A workbook's number.
+    Number,
+    /// The same, with more digits than a workbook keeps.
+    LongNumber,
+    /// A workbook's error value.
+    Error,
+}
+
+impl<'a> Row<'a> {
+    pub(super) fn new(number: usize) -> Self {
+        Self { number, cells: Vec::new(), width: 0, bytes: 0, broken: None }
+    }
+
+    /// Adds the next cell, unless it is blank or passes a limit.
+    pub(super) fn push(&mut self, text: Cow<'a, str>, kind: Kind) -> Result<(), Fault> {
+        let place = self.width;
+        self.width += 1;
+        self.bytes += text.len();
+        let cause = if text.len() > CELL_BYTES_MAX {
+            Cause::CellTooLong
+        } else if self.bytes > LINE_BYTES_MAX {
+            Cause::LineTooLong
+        } else if blank::trim(&text).is_empty() {
+            return Ok(());
+        } else if place >= COLUMNS_MAX {
+            Cause::TooManyColumns
+        } else {
+            self.cells.push(Cell { place, text, kind });
+            return Ok(());
+        };
+        Err(Fault::of_line(self.number, cause))
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.cells.is_empty() && self.broken.is_none()
+    }
+
+    /// The cell of a column, if it has content.
+    pub(super) fn at(&self, place: usize) -> Option<&Cell<'a>> {
+        self.cells.get(self.cells.binary_search_by_key(&place, |cell| cell.place).ok()?)
+    }
+}

@@ -1,0 +1,120 @@
+//! Lines that are well formed, and still not what their author meant.
+//!
+//! These are guesses from what the columns hold. They only refuse: nothing is repaired.
+
+use super::header::Header;
+use super::layout::Holds;
+use super::number::is_currency;
+use super::row::{Kind, Row};
+
+/// Longer cells are neither numbers nor ids.
+const VALUE_BYTES_MAX: usize = 64;
+/// Shorter ones may be the number of a house or a flat.
+const CODE_BYTES_MIN: usize = 5;
+
+/// The number that a comma seems to have split over two cells, such as `1,000`.
+///
+/// `150,100` may be a price and a stock, so something else must be odd: a cell too many
+/// (`has_extra`), zeros in front, or a number where words belong.
+pub(super) fn split_number(row: &Row<'_>, header: &Header, has_extra: bool) -> Option<String> {
+    let text = |place| row.at(place).map(|cell| &*cell.text);
+    let bare = |place| row.at(place).filter(|cell| cell.kind == Kind::Bare).map(|cell| &*cell.text);
+    let numbers = || header.places_of(Holds::Numbers);
+    // After a cell that is no number, the shift has another cause.
+    numbers().take_while(|place| text(*place).is_none_or(is_amount)).find_map(|place| {
+        let (left, right) = (bare(place)?.trim_start(), bare(place + 1)?.trim_end());
+        let lead = left.len() - left.trim_end_matches(is_digit).len();
+        let rest = right.trim_start_matches(is_digit);
+        let digits = right.len() - rest.len();
+        let unit = rest.trim_start_matches(|c| is_digit(c) || c == '.').trim_start();
+        let is_group = (1..=3).contains(&lead) && digits == 3;
+        let is_fraction = lead > 0 && digits == 2 && rest.trim_start() == unit;
+        if !(is_group || is_fraction) || !(unit.is_empty() || unit == "개" || is_currency(unit)) {
+            return None;
+        }
+        let has_digits_for_words = || {
+            let later = header.places_of(Holds::Words).filter(|words| *words > place);
+            later.filter_map(bare).any(is_plain_number)
+        };
+        let lacks_currency = || numbers().filter_map(text).all(is_plain_number);
+        let is_odd = match header.holds(place + 1) {
+            Holds::Numbers => (is_group && right.starts_with('0')) || has_digits_for_words(),
+            Holds::Words if is_group && (right.starts_with('0') || has_digits_for_words()) => true,
+            Holds::Words | Holds::Anything => {
+                (is_group && (right.starts_with("000") || row.width > header.width))
+                    || (is_currency(unit) && lacks_currency())
+            }
+        };
+        (has_extra || is_odd).then(|| format!("{left},{right}"))
+    })
+}
+
+/// Whether a stray quote opens a cell that another one closes, some lines later.
+///
+/// Without the two quotes, the first of these lines and a later one would have the same kinds of
+/// values in the same columns. The lines of a description do not.
+pub(super) fn has_merged_lines(row: &Row<'_>, header: &Header, separator: char) -> bool {
+    let is_long = |text: &str| text.contains('\n') || text.contains('\r');
+    let cell = row.cells.iter().find(|cell| cell.kind == Kind::Text && is_long(&cell.text));
+    let Some(cell) = cell else { return false };
+    let text = |place| row.at(place).map_or("", |cell| &*cell.text);
+    let mut pieces = cell.text.split(['\r', '\n']).peekable();
+    let first = (0..cell.place).map(text).chain(pieces.next().unwrap_or_default().split(separator));
+    let first: Vec<&str> = first.take(header.width).collect();
+    let has_numbers = header.places_of(Holds::Numbers).next().is_some();
+    let (holds, is_value): (_, fn(&str) -> bool) =
+        if has_numbers { (Holds::Numbers, is_amount) } else { (Holds::Anything, is_code) };
+    let shape = |text: &str| is_value(text).then(|| is_plain_number(text));
+    let values = header.places_of(holds).filter_map(|at| Some((at, shape(first.get(at)?)?)));
+    let values: Vec<(usize, bool)> = values.collect();
+    if values.is_empty() {
+        return false;
+    }
+    while let Some(piece) = pieces.next() {
+        // The last of the lines goes on after the quote.
+        let after = if pieces.peek().is_none() { cell.place + 1..row.width } else { 0..0 };
+        let later = piece.split(separator).chain(after.map(text));
+        let later: Vec<&str> = later.take(header.width).collect();
+        let is_alike = |(place, is_plain): &(usize, bool)| {
+            later.get(*place).and_then(|text| shape(text)) == Some(*is_plain)
+        };
+        if piece.contains(separator) && values.iter().all(is_alike) {
+            return true;
+        }
+    }
+    false
+}
+
+/// Whether a row above the header is a line of the table and no title, as after sorting them all.
+pub(super) fn has_values(row: &Row<'_>, header: &Header) -> bool {
+    let numbers = || header.places_of(Holds::Numbers);
+    numbers().count() > 1
+        && numbers().all(|place| row.at(place).is_some_and(|cell| is_amount(&cell.text)))
+        && header.places_of(Holds::Words).any(|place| row.at(place).is_some())
+}
+
+fn is_digit(c: char) -> bool {
+    c.is_ascii_digit()
+}
+
+fn is_plain_number(text: &str) -> bool {
+    let text = text.trim();
+    text.starts_with(is_digit) && text.chars().all(|c| is_digit(c) || c == '.' || c == ',')
+}
+
+/// Whether a text is a number, with or without a currency.
+fn is_amount(text: &str) -> bool {
+    let unit =
+        text.trim_matches(|c: char| is_digit(c) || c == '.' || c == ',' || c.is_whitespace());
+    text.len() <= VALUE_BYTES_MAX
+        && text.contains(is_digit)
+        && (unit.is_empty() || is_currency(unit))
+}
+
+/// Whether a text may be an id or a tracking number.
+fn is_code(text: &str) -> bool {
+    let text = text.trim();
+    (CODE_BYTES_MIN..=VALUE_BYTES_MAX).contains(&text.len())
+        && text.contains(is_digit)
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+}

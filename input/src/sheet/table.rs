@@ -1,0 +1,161 @@
+//! The lines below a header: those that can be read, and what is wrong with the others.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use super::escape::plain;
+use super::fault::{Cause, Fault};
+use super::header::{Fit, Header};
+use super::layout::{Holds, Layout};
+use super::limits::{CELLS_MAX, LINES_MAX, UNPACKED_BYTES_MAX};
+use super::line::Line;
+use super::row::{Cell, Kind, Row};
+use super::shift;
+use crate::blank;
+
+/// What a spreadsheet saves in a CSV file for a formula that failed. It takes a text that begins
+/// with `-` or `=` for a formula, too.
+const ERROR_VALUES: [&str; 8] =
+    ["#NAME?", "#N/A", "#REF!", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!", "#ERROR!"];
+
+/// A file that was read to its end.
+#[derive(Debug)]
+pub struct Table {
+    /// Which of the layouts it has: of those whose required columns are there, the one that knows
+    /// the most titles, and the first of these.
+    pub layout: usize,
+    /// The line that names the columns.
+    pub header: Arc<Header>,
+    /// Titles that the layout does not have, each once.
+    pub unknown: Vec<String>,
+    /// The lines below it that are neither empty nor wrong.
+    pub lines: Vec<Line>,
+    /// What is wrong with the others.
+    pub faults: Vec<Fault>,
+}
+
+/// Reads all rows of a file whose header was found. A workbook has no `separator`.
+pub(super) fn read<'a>(
+    fit: Fit,
+    rows: impl Iterator<Item = Result<Row<'a>, Fault>>,
+    separator: Option<char>,
+) -> Result<Table, Vec<Fault>> {
+    let mut faults = fit.faults();
+    if !faults.is_empty() {
+        return Err(faults);
+    }
+    let header = Arc::new(fit.header);
+    let (mut lines, mut size) = (Vec::new(), Size::default());
+    for row in rows {
+        let row = match row.and_then(|row| size.add(row, &header)) {
+            Ok(row) => row,
+            Err(fault) => {
+                faults.insert(0, fault);
+                return Err(faults);
+            }
+        };
+        if row.number < header.number {
+            if shift::has_values(&row, &header) {
+                faults.push(Fault::of_line(row.number, Cause::AboveHeader(header.number)));
+            }
+        } else if let Some(fault) = row.broken {
+            faults.push(fault);
+        } else if row.number > header.number {
+            let misplaced = misplaced(&row, &header, &fit.layout, separator);
+            match misplaced.or_else(|| destroyed(&row, &header)) {
+                Some(fault) => faults.push(fault),
+                None => lines.push(line(&row, &header)),
+            }
+        }
+    }
+    Ok(Table { layout: fit.index, header, unknown: fit.unknown, lines, faults })
+}
+
+/// How much of a file was read.
+#[derive(Default)]
+struct Size {
+    lines: usize,
+    cells: usize,
+    bytes: usize,
+}
+
+impl Size {
+    /// Counts a row, and returns it unless it passes a limit.
+    fn add<'a>(&mut self, row: Row<'a>, header: &Header) -> Result<Row<'a>, Fault> {
+        self.lines += usize::from(row.number > header.number);
+        self.cells += row.cells.len();
+        self.bytes += row.bytes;
+        let cause = if self.lines > LINES_MAX {
+            Cause::TooManyLines
+        } else if self.cells > CELLS_MAX {
+            Cause::TooManyCells
+        } else if self.bytes > UNPACKED_BYTES_MAX {
+            Cause::TooLargeUnpacked
+        } else {
+            return Ok(row);
+        };
+        Err(Fault::of_line(row.number, cause))
+    }
+}
+
+/// Why the cells of a row are not below their titles.
+fn misplaced(
+    row: &Row<'_>,
+    header: &Header,
+    layout: &Layout,
+    separator: Option<char>,
+) -> Option<Fault> {
+    // Nothing shifts the cells of a workbook, so a note beside its table is just another column.
+    let width = if separator.is_some() { header.width } else { usize::MAX };
+    let mut places = row.cells.iter().map(|cell| cell.place);
+    let extra =
+        places.find(|at| *at >= width || (!layout.ignores_others && !header.is_titled(*at)));
+    let Some(separator) = separator else {
+        return Some(Fault::of_line(row.number, Cause::UnnamedColumn(extra? + 1)));
+    };
+    if shift::has_merged_lines(row, header, separator) {
+        return Some(Fault::of_line(row.number, Cause::UnclosedQuote));
+    }
+    let split = (separator == ',').then(|| shift::split_number(row, header, extra.is_some()));
+    let cause = match split.flatten() {
+        Some(number) => Cause::SplitNumber(number),
+        None => Cause::ExtraCell { column: extra? + 1, separator },
+    };
+    Some(Fault::of_line(row.number, cause))
+}
+
+/// The first cell of a known column whose value a spreadsheet has lost.
+fn destroyed(row: &Row<'_>, header: &Header) -> Option<Fault> {
+    header.columns.iter().find_map(|(place, column)| {
+        let cell = row.at(*place)?;
+        let text = cell.text.trim_ascii();
+        let cause = match cell.kind {
+            Kind::LongNumber => Cause::LongNumber,
+            Kind::Error => Cause::ErrorValue(text.to_owned()),
+            _ if text.starts_with('#') && ERROR_VALUES.contains(&text) => {
+                Cause::ErrorValue(text.to_owned())
+            }
+            _ => return None,
+        };
+        Some(Fault { line: row.number, column: Some(column.name), cause })
+    })
+}
+
+fn line(row: &Row<'_>, header: &Arc<Header>) -> Line {
+    let mut line = Line::new(row.number, Arc::clone(header), row.cells.len(), row.bytes);
+    for cell in &row.cells {
+        line.push(cell.place, &cleaned(cell, header), cell.kind == Kind::Number);
+    }
+    line
+}
+
+fn cleaned<'c>(cell: &'c Cell<'_>, header: &Header) -> Cow<'c, str> {
+    let text = blank::trim(&cell.text);
+    if let Some(number) = text.strip_prefix('\'')
+        && header.holds(cell.place) == Holds::Numbers
+    {
+        return number.into();
+    }
+    let text = plain(text);
+    if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n").into() } else { text }
+}

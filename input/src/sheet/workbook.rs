@@ -1,0 +1,117 @@
+//! Workbooks (.xlsx): the first visible sheet that has a header.
+//!
+//! Cells are streamed. calamine's ranges are dense, so one far-away cell would fill the memory.
+
+use std::borrow::Cow;
+use std::io::Cursor;
+
+use calamine::{Cell, DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxCellReader};
+
+use super::archive;
+use super::fault::{Cause, Fault};
+use super::header::{Fit, Search};
+use super::layout::Layout;
+use super::limits::{HEADER_SHEETS_MAX, STYLED_CELLS_MAX};
+use super::number::{date, number};
+use super::row::{Kind, Row};
+use super::table::{self, Table};
+
+pub(super) fn read(file: &[u8], layouts: &[Layout]) -> Result<Table, Vec<Fault>> {
+    archive::check(file).map_err(Fault::of_file)?;
+    let mut workbook = Xlsx::new(Cursor::new(file)).map_err(|_| damaged())?;
+    let visible = workbook.sheets_metadata().iter().filter(|sheet| {
+        sheet.typ == SheetType::WorkSheet && sheet.visible == SheetVisible::Visible
+    });
+    let names: Vec<String> =
+        visible.take(HEADER_SHEETS_MAX).map(|sheet| sheet.name.clone()).collect();
+    let mut search = Search::new(layouts);
+    let mut best: Option<(Fit, &str)> = None;
+    for name in &names {
+        if let Some(fit) = search.among(Rows::of(&mut workbook, name)?)
+            && fit.is_better_than(best.as_ref().map(|(fit, _)| fit))
+        {
+            best = Some((fit, name));
+        }
+        if best.as_ref().is_some_and(|(fit, _)| fit.is_certain()) {
+            break;
+        }
+    }
+    let (fit, name) = best.ok_or_else(|| search.failure())?;
+    table::read(fit, Rows::of(&mut workbook, name)?, None)
+}
+
+fn damaged() -> Fault {
+    Fault::of_file(Cause::Damaged)
+}
+
+/// The rows of a sheet that are not empty. It ends after an error.
+struct Rows<'a, 'f> {
+    cells: XlsxCellReader<'a, Cursor<&'f [u8]>>,
+    /// The row that the last cell was in; `None` at the end.
+    open: Option<Row<'a>>,
+    count: usize,
+}
+
+impl<'a> Iterator for Rows<'a, '_> {
+    type Item = Result<Row<'a>, Fault>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let row = self.open.take()?;
+        self.complete(row).transpose()
+    }
+}
+
+impl<'a, 'f> Rows<'a, 'f> {
+    fn of(workbook: &'a mut Xlsx<Cursor<&'f [u8]>>, sheet: &str) -> Result<Self, Fault> {
+        let cells = workbook.worksheet_cells_reader(sheet).map_err(|_| damaged())?;
+        Ok(Self { cells, open: Some(Row::new(1)), count: 0 })
+    }
+
+    /// Reads cells until a row with content is complete.
+    fn complete(&mut self, mut row: Row<'a>) -> Result<Option<Row<'a>>, Fault> {
+        while let Some((cell, style)) =
+            self.cells.next_cell_with_style_id().map_err(|_| damaged())?
+        {
+            let (line, place) = cell.get_position();
+            let (line, place) = (line as usize + 1, place as usize);
+            self.count += 1;
+            if self.count > STYLED_CELLS_MAX {
+                return Err(Fault::of_line(line, Cause::TooManyCells));
+            }
+            let Some((text, kind)) = self.content(&cell, style) else { continue };
+            if (line, place) < (row.number, row.width) {
+                return Err(damaged());
+            }
+            let done = (line > row.number).then(|| std::mem::replace(&mut row, Row::new(line)));
+            row.width = place;
+            row.push(text, kind)?;
+            if let Some(done) = done.filter(|done| !done.is_empty()) {
+                self.open = Some(row);
+                return Ok(Some(done));
+            }
+        }
+        Ok(Some(row).filter(|row| !row.is_empty()))
+    }
+
+    fn content(&self, cell: &Cell<DataRef<'a>>, style: usize) -> Option<(Cow<'a, str>, Kind)> {
+        let format = self.cells.styles().get(style).and_then(|style| style.number_format.as_ref());
+        let format = format.map_or("General", |format| format.format_code.as_str());
+        let (text, kind) = match cell.get_value() {
+            DataRef::Empty => return None,
+            DataRef::SharedString(text) => return Some((Cow::Borrowed(*text), Kind::Text)),
+            DataRef::String(text) | DataRef::DurationIso(text) => (text.clone(), Kind::Text),
+            DataRef::DateTimeIso(text) => {
+                (text.strip_suffix("T00:00:00").unwrap_or(text).to_owned(), Kind::Text)
+            }
+            DataRef::Int(value) => (value.to_string(), Kind::Number),
+            DataRef::Float(value) => number(*value, format),
+            DataRef::DateTime(value) => date(value),
+            DataRef::Bool(value) => (value.to_string(), Kind::Text),
+            DataRef::Error(error) => {
+                let shown = error.to_string();
+                (shown.chars().filter(char::is_ascii_graphic).take(20).collect(), Kind::Error)
+            }
+        };
+        Some((text.into(), kind))
+    }
+}
