@@ -96,12 +96,12 @@ pub struct DeliveryAddress {
     /// The recipient, 1 to 50 characters.
     #[schema(min_length = 1, max_length = 50)]
     pub recipient: String,
-    /// 8 to 20 digits, `+` and `-`.
-    #[schema(min_length = 8, max_length = 20)]
+    /// As people write it. Stored as its digits, `+` and `-`, with `x` before an extension.
+    #[schema(min_length = 8)]
     pub phone: String,
-    /// Two capital letters of ISO 3166-1; the country of the deployment unless sent.
+    /// Two letters of ISO 3166-1, or AC, EA, IC, TA or XK; the country of the deployment unless sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(example = "KR", pattern = "^[A-Z]{2}$")]
+    #[schema(example = "KR", pattern = "^[A-Za-z]{2}$")]
     pub country: Option<String>,
     /// 1 to 20 characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -162,7 +162,7 @@ impl DeliveryAddress {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "is_default": true }))]
 pub struct AddressChange {
-    /// `null` removes it.
+    /// `null` or an empty text removes it.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, min_length = 1, max_length = 50)]
     pub label: Option<Option<String>>,
@@ -170,27 +170,27 @@ pub struct AddressChange {
     #[schema(value_type = String, required = false, min_length = 1, max_length = 50)]
     pub recipient: Option<Option<String>>,
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = String, required = false, min_length = 8, max_length = 20)]
+    #[schema(value_type = String, required = false, min_length = 8)]
     pub phone: Option<Option<String>>,
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = String, required = false, example = "KR", pattern = "^[A-Z]{2}$")]
+    #[schema(value_type = String, required = false, example = "KR", pattern = "^[A-Za-z]{2}$")]
     pub country: Option<Option<String>>,
-    /// `null` removes it.
+    /// `null` or an empty text removes it.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, min_length = 1, max_length = 20)]
     pub postcode: Option<Option<String>>,
-    /// `null` removes it.
+    /// `null` or an empty text removes it.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
     pub region: Option<Option<String>>,
-    /// `null` removes it.
+    /// `null` or an empty text removes it.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
     pub city: Option<Option<String>>,
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = String, required = false, min_length = 1, max_length = 200)]
     pub line1: Option<Option<String>>,
-    /// `null` removes it.
+    /// `null` or an empty text removes it.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, min_length = 1, max_length = 200)]
     pub line2: Option<Option<String>>,

@@ -36,7 +36,7 @@ pub struct SignUpRequest {
     #[schema(min_length = 1, max_length = 50)]
     pub name: String,
     /// 8 to 20 digits, `+` and `-`.
-    #[schema(min_length = 8, max_length = 20)]
+    #[schema(min_length = 8)]
     pub phone: String,
     /// From the confirmation of the address.
     pub verification_token: String,

@@ -1,4 +1,4 @@
-//! Countries, as ISO 3166-1 lists them, and how each writes an address.
+//! Countries, as ISO 3166-1 and carriers list them, and how each writes an address.
 //!
 //! Tables instead of a crate: the list last changed in 2011, and the names are in the message
 //! catalogue. Required fields and layouts are simplified from the address metadata of Google's
@@ -7,32 +7,34 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// Every officially assigned alpha-2 code, sorted. Reserved and user-assigned ones (`UK`, `EU`, `XK`)
-/// are not in it.
-const CODES: [&str; 249] = [
-    "AD", "AE", "AF", "AG", "AI", "AL", "AM", "AO", "AQ", "AR", "AS", "AT", "AU", "AW", "AX", "AZ",
-    "BA", "BB", "BD", "BE", "BF", "BG", "BH", "BI", "BJ", "BL", "BM", "BN", "BO", "BQ", "BR", "BS",
-    "BT", "BV", "BW", "BY", "BZ", "CA", "CC", "CD", "CF", "CG", "CH", "CI", "CK", "CL", "CM", "CN",
-    "CO", "CR", "CU", "CV", "CW", "CX", "CY", "CZ", "DE", "DJ", "DK", "DM", "DO", "DZ", "EC", "EE",
-    "EG", "EH", "ER", "ES", "ET", "FI", "FJ", "FK", "FM", "FO", "FR", "GA", "GB", "GD", "GE", "GF",
-    "GG", "GH", "GI", "GL", "GM", "GN", "GP", "GQ", "GR", "GS", "GT", "GU", "GW", "GY", "HK", "HM",
-    "HN", "HR", "HT", "HU", "ID", "IE", "IL", "IM", "IN", "IO", "IQ", "IR", "IS", "IT", "JE", "JM",
-    "JO", "JP", "KE", "KG", "KH", "KI", "KM", "KN", "KP", "KR", "KW", "KY", "KZ", "LA", "LB", "LC",
-    "LI", "LK", "LR", "LS", "LT", "LU", "LV", "LY", "MA", "MC", "MD", "ME", "MF", "MG", "MH", "MK",
-    "ML", "MM", "MN", "MO", "MP", "MQ", "MR", "MS", "MT", "MU", "MV", "MW", "MX", "MY", "MZ", "NA",
-    "NC", "NE", "NF", "NG", "NI", "NL", "NO", "NP", "NR", "NU", "NZ", "OM", "PA", "PE", "PF", "PG",
-    "PH", "PK", "PL", "PM", "PN", "PR", "PS", "PT", "PW", "PY", "QA", "RE", "RO", "RS", "RU", "RW",
-    "SA", "SB", "SC", "SD", "SE", "SG", "SH", "SI", "SJ", "SK", "SL", "SM", "SN", "SO", "SR", "SS",
-    "ST", "SV", "SX", "SY", "SZ", "TC", "TD", "TF", "TG", "TH", "TJ", "TK", "TL", "TM", "TN", "TO",
-    "TR", "TT", "TV", "TW", "TZ", "UA", "UG", "UM", "US", "UY", "UZ", "VA", "VC", "VE", "VG", "VI",
-    "VN", "VU", "WF", "WS", "YE", "YT", "ZA", "ZM", "ZW",
+use firstcome_input::code;
+
+/// Every officially assigned alpha-2 code, and those that carriers add: Ascension (`AC`), Ceuta and
+/// Melilla (`EA`), the Canary Islands (`IC`), Tristan da Cunha (`TA`) and Kosovo (`XK`). Sorted.
+const CODES: [&str; 254] = [
+    "AC", "AD", "AE", "AF", "AG", "AI", "AL", "AM", "AO", "AQ", "AR", "AS", "AT", "AU", "AW", "AX",
+    "AZ", "BA", "BB", "BD", "BE", "BF", "BG", "BH", "BI", "BJ", "BL", "BM", "BN", "BO", "BQ", "BR",
+    "BS", "BT", "BV", "BW", "BY", "BZ", "CA", "CC", "CD", "CF", "CG", "CH", "CI", "CK", "CL", "CM",
+    "CN", "CO", "CR", "CU", "CV", "CW", "CX", "CY", "CZ", "DE", "DJ", "DK", "DM", "DO", "DZ", "EA",
+    "EC", "EE", "EG", "EH", "ER", "ES", "ET", "FI", "FJ", "FK", "FM", "FO", "FR", "GA", "GB", "GD",
+    "GE", "GF", "GG", "GH", "GI", "GL", "GM", "GN", "GP", "GQ", "GR", "GS", "GT", "GU", "GW", "GY",
+    "HK", "HM", "HN", "HR", "HT", "HU", "IC", "ID", "IE", "IL", "IM", "IN", "IO", "IQ", "IR", "IS",
+    "IT", "JE", "JM", "JO", "JP", "KE", "KG", "KH", "KI", "KM", "KN", "KP", "KR", "KW", "KY", "KZ",
+    "LA", "LB", "LC", "LI", "LK", "LR", "LS", "LT", "LU", "LV", "LY", "MA", "MC", "MD", "ME", "MF",
+    "MG", "MH", "MK", "ML", "MM", "MN", "MO", "MP", "MQ", "MR", "MS", "MT", "MU", "MV", "MW", "MX",
+    "MY", "MZ", "NA", "NC", "NE", "NF", "NG", "NI", "NL", "NO", "NP", "NR", "NU", "NZ", "OM", "PA",
+    "PE", "PF", "PG", "PH", "PK", "PL", "PM", "PN", "PR", "PS", "PT", "PW", "PY", "QA", "RE", "RO",
+    "RS", "RU", "RW", "SA", "SB", "SC", "SD", "SE", "SG", "SH", "SI", "SJ", "SK", "SL", "SM", "SN",
+    "SO", "SR", "SS", "ST", "SV", "SX", "SY", "SZ", "TA", "TC", "TD", "TF", "TG", "TH", "TJ", "TK",
+    "TL", "TM", "TN", "TO", "TR", "TT", "TV", "TW", "TZ", "UA", "UG", "UM", "US", "UY", "UZ", "VA",
+    "VC", "VE", "VG", "VI", "VN", "VU", "WF", "WS", "XK", "YE", "YT", "ZA", "ZM", "ZW",
 ];
 
 /// Where a parcel needs a postcode.
 const WITH_POSTCODE: &str = "\
-    AS AT AU AX BE BL BR CA CH CN CZ DE DK EE ES FI FK FM FR GB GF GG GL GP GR GS GU HU IM IN IO \
-    IT JE JP KR LI LT LU LV MF MH MP MQ MX MY NC NL NO NZ PF PL PM PN PR PT PW RE RO RU SE SG SH \
-    SJ SK SM TC TR TW UA US VI WF YT ZA";
+    AS AT AU AX BE BL BR CA CH CN CZ DE DK EA EE ES FI FK FM FR GB GF GG GL GP GR GS GU HU IC IM \
+    IN IO IT JE JP KR LI LT LU LV MF MH MP MQ MX MY NC NL NO NZ PF PL PM PN PR PT PW RE RO RU SE \
+    SG SH SJ SK SM TC TR TW UA US VI WF YT ZA";
 /// Where it needs a state, province or the like. Not Korea, where the first line usually starts with
 /// province and city, nor Spain and Italy, where the postcode names the province.
 const WITH_REGION: &str = "\
@@ -49,9 +51,12 @@ const LAYOUTS: [(&str, &str); 14] = [
     ("N|1|2|C, R P|L", "BB BS CO HN IQ KN SO US"),
     ("N|1|2|C P|R|L", "BD BH BM BN BT GU IL IN JO KH LB LS LV MM MT MV NG NP NZ PE PK SA SG VC VE"),
     ("N|1|2|C|R P|L", "ID MN PH TH VN"),
-    ("N|1|2|C|R|P|L", "AF AI CR EG FK GB GG GI GS IE IM IO JE KE LK NA PN RU SD SH SZ TC UA VG ZA"),
+    (
+        "N|1|2|C|R|P|L",
+        "AC AF AI CR EG FK GB GG GI GS IE IM IO JE KE LK NA PN RU SD SH SZ TA TC UA VG ZA",
+    ),
     ("N|1|2|C-R|P|L", "BR"),
-    ("N|1|2|P C R|L", "EE ES IT LT MZ PF UY"),
+    ("N|1|2|P C R|L", "EA EE ES IC IT LT MZ PF UY"),
     ("N|1|2|P C, R|L", "MX"),
     ("N|1|2|P C/R|L", "TR"),
     ("N|1|2|P|C|R|L", "AL AM EC MU NI OM"),
@@ -69,7 +74,7 @@ pub struct Country(&'static str);
 
 /// Text that is not the code of a country.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("not a country: use two capital letters of ISO 3166-1, such as KR")]
+#[error("not a country: use two letters of ISO 3166-1, such as KR")]
 pub struct InvalidCountry;
 
 impl Country {
@@ -116,10 +121,17 @@ impl Default for Country {
     }
 }
 
+/// Reads a code in any case, and the `UK` and `EL` that the EU writes for `GB` and `GR`.
 impl FromStr for Country {
     type Err = InvalidCountry;
 
     fn from_str(text: &str) -> Result<Self, InvalidCountry> {
+        let typed = code::capitals(text);
+        let text = match typed.as_ref() {
+            "UK" => "GB",
+            "EL" => "GR",
+            other => other,
+        };
         let place = CODES.binary_search(&text).map_err(|_| InvalidCountry)?;
         CODES.get(place).map(|code| Self(code)).ok_or(InvalidCountry)
     }
@@ -172,10 +184,13 @@ mod tests {
     }
 
     #[test]
-    fn reserved_codes_and_other_text_are_no_countries() {
-        for text in
-            ["", "K", "kr", "Kr", "KOR", "410", "UK", "EU", "XK", "AN", "ZZ", " KR", "K\u{555}"]
+    fn codes_are_read_as_people_type_them() {
+        for (typed, code) in
+            [("kr", "KR"), (" De\n", "DE"), ("uk", "GB"), ("EL", "GR"), ("xk", "XK")]
         {
+            assert_eq!(typed.parse().map(Country::code), Ok(code));
+        }
+        for text in ["", "K", "KOR", "410", "EU", "AN", "ZZ", "K\u{555}"] {
             assert_eq!(text.parse::<Country>(), Err(InvalidCountry), "{text:?}");
         }
     }

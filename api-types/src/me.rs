@@ -23,7 +23,7 @@ pub struct ProfileChange {
     pub name: Option<String>,
     /// 8 to 20 digits, `+` and `-`.
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 8, max_length = 20, nullable = false)]
+    #[schema(min_length = 8, nullable = false)]
     pub phone: Option<String>,
 }
 

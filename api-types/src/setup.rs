@@ -28,6 +28,6 @@ pub struct SetupRequest {
     #[schema(min_length = 1, max_length = 50)]
     pub name: String,
     /// 8 to 20 digits, `+` and `-`.
-    #[schema(min_length = 8, max_length = 20)]
+    #[schema(min_length = 8)]
     pub phone: String,
 }

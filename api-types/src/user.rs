@@ -105,7 +105,7 @@ pub struct AdminRequest {
     #[schema(min_length = 1, max_length = 50)]
     pub name: String,
     /// 8 to 20 digits, `+` and `-`.
-    #[schema(min_length = 8, max_length = 20)]
+    #[schema(min_length = 8)]
     pub phone: String,
 }
 

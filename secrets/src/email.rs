@@ -6,6 +6,7 @@
 
 use std::fmt;
 
+use firstcome_input::blank;
 use idna::uts46::{AsciiDenyList, DnsLength, Hyphens, Uts46};
 use unicode_normalization::UnicodeNormalization as _;
 use zeroize::Zeroizing;
@@ -32,8 +33,24 @@ impl EmailAddress {
         Self(Zeroizing::new(text))
     }
 
-    /// Normalises and checks an address.
+    /// Normalises an address, and checks that mail can be sent to it.
     pub fn parse(typed: &str) -> Result<Self, Invalid> {
+        let address = Self::for_lookup(typed)?;
+        if address.local().split('.').any(str::is_empty) {
+            let detail = "must not start with a dot, or have one before the @ or two in a row";
+            return Err(Invalid::new("invalid", detail));
+        }
+        Ok(address)
+    }
+
+    /// Normalises an address to find its account. Accounts of release 0.1.0 may have dots where no
+    /// mail can have them.
+    pub fn for_lookup(typed: &str) -> Result<Self, Invalid> {
+        Self::bare(typed).or_else(|invalid| unwrapped(typed).map_or(Err(invalid), Self::bare))
+    }
+
+    /// An address with nothing around it but white space.
+    fn bare(typed: &str) -> Result<Self, Invalid> {
         const INVALID: Invalid =
             Invalid::new("invalid", "must be an e-mail address, like ann@example.com");
         const TOO_LONG: Invalid =
@@ -86,6 +103,27 @@ impl EmailAddress {
     }
 }
 
+/// The address in `Ann <ann@example.com>`, in `mailto:ann@example.com`, or between invisible marks.
+/// `None` if the text may name another address too.
+fn unwrapped(typed: &str) -> Option<&str> {
+    let mut text = blank::trim(blank::trim(typed).trim_end_matches([',', ';']));
+    if let Some((name, inside)) = text.strip_suffix('>').and_then(|it| it.split_once('<')) {
+        let name = blank::trim(name).trim_matches(['"', '\'']);
+        if name.contains(char::is_control) || (name.contains('@') && name != inside) {
+            return None;
+        }
+        text = blank::trim(inside);
+    }
+    match text.split_once(':') {
+        // A link may have escapes, and further recipients.
+        Some((scheme, rest)) if scheme.eq_ignore_ascii_case("mailto") => {
+            let (address, query) = rest.split_once('?').unwrap_or((rest, ""));
+            (!address.contains('%') && !query.contains('@')).then_some(address)
+        }
+        _ => Some(text),
+    }
+}
+
 /// NFKC and lower case. Once more NFKC, because lower case can compose where upper case cannot:
 /// there is a letter for j with a caron, and none for J.
 fn normalise(text: &str) -> Zeroizing<String> {
@@ -131,6 +169,10 @@ mod tests {
             ("ann@example\u{3002}com", "ann@example.com"),
             ("J\u{30c}@example.com", "\u{1f0}@example.com"),
             ("\u{1c4}@example.com", "d\u{17e}@example.com"),
+            ("\u{feff}\u{202a}ann@example.com\u{202c}", "ann@example.com"),
+            ("MAILTO:ann@example.com?subject=Hi", "ann@example.com"),
+            ("\"Lee, Ann\" <Ann@example.com>;", "ann@example.com"),
+            ("ann@example.com <ann@example.com>", "ann@example.com"),
             ("a@b", "a@b"),
             ("ann@r3---sn.example", "ann@r3---sn.example"),
         ] {
@@ -163,10 +205,12 @@ mod tests {
             "ann\u{7f}@example.com",
             "ann\u{85}x@example.com",
             "an\u{200b}n@example.com",
-            "\u{202e}ann@example.com",
+            "a\u{202e}nn@example.com",
             "ann\u{feff}@example.com",
             "ann,bob@example.com",
-            "<ann@example.com>",
+            "Ann <ann@example.com>, Bob <bob@example.com>",
+            "bob@example.com, Ann <ann@example.com>",
+            "mailto:ann%2Bsale@example.com",
             "\"ann\"@example.com",
             "ann@[10.0.0.1]",
             "ann@.example.com",
@@ -184,6 +228,14 @@ mod tests {
             "ann@\u{378}.kr",
         ] {
             assert_eq!(refused(typed), "invalid", "{typed:?}");
+        }
+    }
+
+    #[test]
+    fn an_address_with_misplaced_dots_only_finds_an_account() {
+        for typed in [".ann@example.com", "ann.@example.com", "a..nn@example.com"] {
+            assert_eq!(refused(typed), "invalid", "{typed}");
+            assert_eq!(EmailAddress::for_lookup(typed).unwrap().as_str(), typed);
         }
     }
 

@@ -114,7 +114,7 @@ fn normalize(typed: &str) -> String {
         'i' | 'l' => '1',
         other => other,
     };
-    typed.chars().filter(|c| !c.is_whitespace() && *c != '-').map(plain).collect()
+    firstcome_input::code::ungrouped(typed).chars().map(plain).collect()
 }
 
 fn random() -> Result<Zeroizing<[u8; 32]>, SealError> {
@@ -185,7 +185,7 @@ mod tests {
         let (step, start) = (41_152_263, 1_234_567_890);
         let right = CheckedCode::App { secret: Revision::default(), step };
         for seconds in [start - 30, start, start + 59] {
-            assert_eq!(at(" 005 924\n", seconds), right, "at {seconds}");
+            assert_eq!(at("\u{200e}005 \u{ff19}24\n", seconds), right, "at {seconds}");
         }
         for seconds in [start - 31, start + 60] {
             assert_eq!(at("005924", seconds), CheckedCode::Wrong, "at {seconds}");

@@ -25,6 +25,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use firstcome_domain::{Permission, Revision};
 use firstcome_i18n::Locale;
+use firstcome_input::code;
 use firstcome_raft::Executed;
 use firstcome_secrets::token::access::Bearer;
 use futures_util::FutureExt as _;
@@ -79,7 +80,8 @@ pub(crate) async fn serve(
 ) -> Response {
     let (parts, body) = request.into_parts();
     let sent = RequestHead::of(&parts);
-    let mut ids = path.iter().flat_map(RawPathParams::iter).map(|(_, id)| id.to_owned());
+    let mut ids =
+        path.iter().flat_map(RawPathParams::iter).map(|(_, id)| code::id(id).into_owned());
     let (path_id, inner_id) = (ids.next(), ids.next());
     let shared = Arc::clone(&app);
     let mut known = ResponseContext::default();

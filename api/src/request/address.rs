@@ -4,11 +4,11 @@ use std::fmt::Display;
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
-use firstcome_domain::value::Sealed;
+use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
 use firstcome_secrets::seal::{DataKey, SealError};
 
 use crate::problem::Problem;
-use crate::request::fields::{Fields, phone};
+use crate::request::fields::Fields;
 
 /// Trims and checks every field, fills in the country, and records invalid fields in `fields`.
 pub(crate) fn clean_address(
@@ -17,8 +17,18 @@ pub(crate) fn clean_address(
     default: Country,
     fields: &mut Fields,
 ) -> DeliveryAddress {
+    let phone = fields.phone(format!("{at}/phone"), &sent.phone);
+    clean_except_phone(DeliveryAddress { phone, ..sent }, at, default, fields)
+}
+
+/// The same for an address whose phone number is stored already, and stays.
+pub(crate) fn clean_except_phone(
+    sent: DeliveryAddress,
+    at: &str,
+    default: Country,
+    fields: &mut Fields,
+) -> DeliveryAddress {
     let pointer = |name| format!("{at}/{name}");
-    let phone = phone(pointer("phone"), &sent.phone, fields);
     let country = sent.country.map_or(Ok(default), |code| code.parse::<Country>());
     if let Err(wrong) = country {
         fields.wrong(pointer("country"), "invalid", &wrong.to_string());
@@ -26,7 +36,7 @@ pub(crate) fn clean_address(
     DeliveryAddress {
         label: fields.optional_text(pointer("label"), sent.label, 50, false),
         recipient: fields.text(pointer("recipient"), &sent.recipient, 50, false),
-        phone,
+        phone: sent.phone,
         country: country.ok().map(|country| country.code().to_owned()),
         postcode: fields.optional_text(pointer("postcode"), sent.postcode, 20, false),
         region: fields.optional_text(pointer("region"), sent.region, 100, false),
@@ -43,7 +53,10 @@ pub(crate) fn seal_address(
     at: &str,
 ) -> Result<Sealed, Problem> {
     owner.seal_address(address).map_err(|error| match error {
-        SealError::TooLong => Problem::field(at, "too_long", "the address as a whole is too long"),
+        SealError::TooLong => {
+            let detail = format!("must have at most {SEALED_BYTES_MAX} bytes when it is encrypted");
+            Problem::field(at, "too_long", detail)
+        }
         other => other.into(),
     })
 }
@@ -110,12 +123,10 @@ mod tests {
         let letters = |count| "\u{d55c}".repeat(count);
         let at = |name: &str, code: &str| vec![(format!("/address/{name}"), code.to_owned())];
         for (name, most, place) in optional {
-            for right in [None, Some("a".to_owned()), Some(letters(most))] {
+            for right in [None, Some(" \t".to_owned()), Some("a".to_owned()), Some(letters(most))] {
                 assert_eq!(wrong(with(place, right)), [], "{name}");
             }
             for (text, code) in [
-                (String::new(), "required"),
-                (" \t".to_owned(), "required"),
                 (letters(most + 1), "too_long"),
                 ("a\nb".to_owned(), "invalid"),
                 ("a\u{0}".to_owned(), "invalid"),
@@ -137,11 +148,11 @@ mod tests {
             assert_eq!(wrong(DeliveryAddress { phone: phone.to_owned(), ..address() }), []);
         }
         let digits = "1".repeat(21);
-        for phone in ["", "1234567", "12 345 678", &digits, "010\u{ff11}2345678", "phone-number"] {
+        for phone in ["", "1234567", "--------", &digits, "phone-number"] {
             let bad = DeliveryAddress { phone: phone.to_owned(), ..address() };
             assert_eq!(wrong(bad), at("phone", "invalid"), "{phone}");
         }
-        for country in ["", "kr", "KOR", "UK", "ZZ", "K\u{555}"] {
+        for country in ["KOR", "ZZ", "K\u{555}"] {
             let bad = DeliveryAddress { country: Some(country.to_owned()), ..address() };
             assert_eq!(wrong(bad), at("country", "invalid"), "{country}");
         }

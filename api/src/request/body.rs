@@ -17,6 +17,7 @@ use utoipa::ToSchema;
 use crate::openapi::spec::JSON_BYTES_MAX;
 use crate::problem::{Code, Problem};
 use crate::request::json::Json;
+use crate::request::tidy;
 
 /// The whole body must arrive within this time, and one that may be larger than JSON within a minute.
 const BODY_TIME: Duration = Duration::from_secs(10);
@@ -126,7 +127,7 @@ async fn collect(mut body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
 
 fn too_large(bytes_max: usize) -> Problem {
     let detail = format!("This route takes at most {} KiB.", bytes_max / 1024);
-    Problem::new(Code::BodyTooLarge).detail(detail)
+    Problem::new(Code::BodyTooLarge).detail(detail).member("limit_bytes", bytes_max)
 }
 
 /// Types a body, and shows it to `show` if that succeeds. An empty one counts as `{}` where
@@ -145,11 +146,14 @@ pub(crate) fn parse<T: DeserializeOwned>(
     require_media(headers, "application/json")?;
     // Some editors begin a file with a byte order mark. It says nothing about UTF-8.
     let body = body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body);
-    let tree = serde_json::from_slice(body).map_err(|error| {
+    let mut tree = serde_json::from_slice(body).map_err(|error| {
         let detail = format!("The body is not a single JSON value (line {}).", error.line());
         Problem::new(Code::MalformedJson).detail(detail)
     })?;
+    tidy::codes(&mut tree);
+    // First with its blank texts, so that one in place of a number or an object is refused.
     let value = typed(&tree)?;
+    let value = if tidy::blanks(&mut tree) { typed(&tree)? } else { value };
     show(&tree);
     Ok(value)
 }
@@ -223,7 +227,7 @@ fn explain(message: &str) -> (&'static str, String) {
     let expected = match expected.split(' ').next() {
         Some("struct" | "map") => "an object",
         _ if expected.starts_with("a sequence") => "a list",
-        Some("enum") => "one of the words in /openapi.json",
+        Some("enum") => "a word in quotes",
         Some("unit") => "null",
         Some("u8") => "a whole number from 0 to 255",
         Some("u16") => "a whole number from 0 to 65535",

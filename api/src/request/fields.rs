@@ -9,24 +9,33 @@ use firstcome_domain::value::{
     Currency, Money, STOCK_QUANTITY_MAX, TAX_BASIS_POINTS_MAX, clean_text, is_visible,
 };
 use firstcome_domain::{ImageId, Millis};
+use firstcome_input::{blank, code, phone, tracking};
 use firstcome_secrets::invalid::Invalid;
 
 use crate::problem::{FieldError, Problem};
+
+/// Invalid fields that a response lists. It only counts the rest: a file may have thousands.
+const LISTED_MAX: usize = 100;
 
 /// Collects the invalid fields of a request.
 #[derive(Default)]
 pub(crate) struct Fields {
     errors: Vec<FieldError>,
+    unlisted: usize,
 }
 
 impl Fields {
     /// How many fields were invalid so far.
     pub(crate) fn count(&self) -> usize {
-        self.errors.len()
+        self.errors.len() + self.unlisted
     }
 
     /// Records an invalid field.
     pub(crate) fn wrong(&mut self, pointer: impl Into<String>, code: &'static str, detail: &str) {
+        if self.errors.len() == LISTED_MAX {
+            self.unlisted += 1;
+            return;
+        }
         let error =
             FieldError { pointer: pointer.into(), code: code.into(), detail: detail.to_owned() };
         self.errors.push(error);
@@ -58,14 +67,17 @@ impl Fields {
         chars_max: usize,
         multiline: bool,
     ) -> String {
-        if let Some(clean) = clean_text(text, chars_max, multiline) {
+        let trimmed = blank::trim(text);
+        let lines = (multiline && trimmed.contains('\r')).then(|| trimmed.replace("\r\n", "\n"));
+        let trimmed = lines.as_deref().unwrap_or(trimmed);
+        if let Some(clean) = clean_text(trimmed, chars_max, multiline) {
             return clean;
         }
         let (code, detail) = if text.trim().is_empty() {
             ("required", "must not be empty".to_owned())
         } else if !text.chars().any(is_visible) {
             ("invalid", "has invisible characters only".to_owned())
-        } else if text.trim().chars().count() > chars_max {
+        } else if trimmed.chars().count() > chars_max {
             ("too_long", format!("must have at most {chars_max} characters"))
         } else {
             let detail =
@@ -76,7 +88,7 @@ impl Fields {
         String::new()
     }
 
-    /// An optional text.
+    /// An optional text. A blank one is none.
     pub(crate) fn optional_text(
         &mut self,
         pointer: impl Into<String>,
@@ -84,7 +96,23 @@ impl Fields {
         chars_max: usize,
         multiline: bool,
     ) -> Option<String> {
+        let text = text.filter(|text| blank::filled(text).is_some());
         text.map(|text| self.text(pointer, &text, chars_max, multiline))
+    }
+
+    /// A phone number, as it is stored.
+    pub(crate) fn phone(&mut self, pointer: impl Into<String>, text: &str) -> String {
+        let number = phone::read(text);
+        number
+            .inspect_err(|why| self.wrong(pointer, "invalid", &why.to_string()))
+            .unwrap_or_default()
+    }
+
+    /// A tracking number.
+    pub(crate) fn tracking_no(&mut self, pointer: &str, text: &str) -> Option<String> {
+        tracking::read(text)
+            .inspect_err(|why| self.wrong(pointer, why.code(), &why.to_string()))
+            .ok()
     }
 
     /// An optional address on the web, for browsers.
@@ -106,7 +134,7 @@ impl Fields {
 
     /// A time.
     pub(crate) fn instant(&mut self, pointer: &str, text: &str) -> Millis {
-        rfc3339::parse(text).unwrap_or_else(|| {
+        rfc3339::parse(blank::trim(text)).unwrap_or_else(|| {
             self.wrong(pointer, "invalid", "must be an RFC 3339 time such as 2026-11-22T01:00:00Z");
             Millis::default()
         })
@@ -114,7 +142,7 @@ impl Fields {
 
     /// A day.
     pub(crate) fn date(&mut self, pointer: &str, text: &str) -> Option<Date> {
-        let date = rfc3339::parse_date(text);
+        let date = rfc3339::parse_date(blank::trim(text));
         self.check(date.is_some(), pointer, "invalid", "must be a date such as 2027-03-01");
         date
     }
@@ -143,7 +171,7 @@ impl Fields {
 
     /// The id of a picture.
     pub(crate) fn image(&mut self, pointer: &str, id: &str) -> Option<ImageId> {
-        let id = id.parse().ok();
+        let id = code::id(id).parse().ok();
         self.check(id.is_some(), pointer, "invalid", "must be an id from POST /v1/admin/images");
         id
     }
@@ -169,7 +197,23 @@ impl Fields {
 
     /// Nothing if all fields are valid, else one problem that lists the invalid ones.
     pub(crate) fn finish(self) -> Result<(), Problem> {
-        if self.errors.is_empty() { Ok(()) } else { Err(Problem::validation(self.errors)) }
+        if self.errors.is_empty() { Ok(()) } else { Err(self.into_problem()) }
+    }
+
+    /// The problem that lists the first invalid fields, and counts the rest.
+    pub(crate) fn into_problem(mut self) -> Problem {
+        if self.unlisted > 0 {
+            let detail = format!(
+                "and {} more; only the first {LISTED_MAX} errors are listed",
+                self.unlisted
+            );
+            self.errors.push(FieldError {
+                pointer: String::new(),
+                code: "more_errors".into(),
+                detail,
+            });
+        }
+        Problem::validation(self.errors)
     }
 }
 
@@ -179,17 +223,6 @@ fn is_web_url(text: &str) -> bool {
     // Browsers do not load pictures from addresses with a user.
     let host = uri.authority().filter(|authority| !authority.as_str().contains('@'));
     is_web && host.is_some_and(|authority| !authority.host().is_empty())
-}
-
-/// A phone number: 8 to 20 digits, `+` and `-`.
-pub(crate) fn phone(pointer: impl Into<String>, phone: &str, fields: &mut Fields) -> String {
-    let phone = phone.trim();
-    let dialled = |c: char| c.is_ascii_digit() || c == '+' || c == '-';
-    if !(8..=20).contains(&phone.len()) || !phone.chars().all(dialled) {
-        let detail = "must be 8 to 20 characters: digits, `+` or `-`";
-        fields.wrong(pointer, "invalid", detail);
-    }
-    phone.to_owned()
 }
 
 #[cfg(test)]

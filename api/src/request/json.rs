@@ -27,6 +27,8 @@ pub(crate) enum Json<'de> {
     /// Has a decimal point or an exponent, or does not fit into 64 bits.
     Fraction(f64),
     Text(Cow<'de, str>),
+    /// A text that an optional field reads as `null`.
+    Blank(Cow<'de, str>),
     List(Vec<Self>),
     /// In the order of the text.
     Object(Vec<(Cow<'de, str>, Self)>),
@@ -52,7 +54,7 @@ impl Json<'_> {
                 mac.update(b"d");
                 mac.update(&number.to_bits().to_be_bytes());
             }
-            Self::Text(text) => {
+            Self::Text(text) | Self::Blank(text) => {
                 mac.update(b"\"");
                 feed(mac, text.as_bytes());
             }
@@ -173,7 +175,7 @@ impl<'de> Deserializer<'de> for &'de Json<'de> {
             Json::Whole(value) => visitor.visit_u64(*value),
             Json::Negative(value) => visitor.visit_i64(*value),
             Json::Fraction(value) => visitor.visit_f64(*value),
-            Json::Text(text) => visitor.visit_borrowed_str(text),
+            Json::Text(text) | Json::Blank(text) => visitor.visit_borrowed_str(text),
             Json::List(items) => SeqDeserializer::new(items.iter()).deserialize_any(visitor),
             Json::Object(object) => members(object).deserialize_any(visitor),
         }
@@ -181,7 +183,7 @@ impl<'de> Deserializer<'de> for &'de Json<'de> {
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self {
-            Json::Null => visitor.visit_none(),
+            Json::Null | Json::Blank(_) => visitor.visit_none(),
             _ => visitor.visit_some(self),
         }
     }

@@ -10,3 +10,4 @@ pub(crate) mod picture;
 pub(crate) mod profile;
 pub(crate) mod query;
 pub(crate) mod sheet;
+pub(crate) mod tidy;

@@ -9,6 +9,7 @@ use firstcome_domain::shop::row::{
 };
 use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule};
 use firstcome_domain::value::CountryCode;
+use firstcome_input::blank;
 use firstcome_secrets::email::EmailAddress;
 
 use super::fields::Fields;
@@ -57,8 +58,7 @@ fn seller(change: SellerChange, seller: &mut Seller, fields: &mut Fields) {
         ("registration", &mut seller.registration, change.registration, true),
     ] {
         merge(kept, sent, |text| {
-            let text = text.replace("\r\n", "\n");
-            Some(fields.text(format!("/seller/{name}"), &text, SELLER_CHARS_MAX, multiline))
+            fields.optional_text(format!("/seller/{name}"), Some(text), SELLER_CHARS_MAX, multiline)
         });
     }
     merge(&mut seller.email, change.email, |text| {
@@ -73,7 +73,6 @@ fn pages(change: PagesChange, pages: &mut Pages, fields: &mut Fields) {
         ("returns", &mut pages.returns, change.returns),
     ] {
         merge(kept, sent, |text| {
-            let text = text.replace("\r\n", "\n");
             Some(fields.text(format!("/pages/{name}"), &text, PAGE_CHARS_MAX, true))
         });
     }
@@ -103,7 +102,7 @@ fn country(pointer: &str, code: &str, fields: &mut Fields) -> Option<CountryCode
 
 /// The zone's name as the IANA database writes it.
 fn time_zone(name: &str, fields: &mut Fields) -> Option<String> {
-    let zone = jiff::tz::TimeZone::get(name.trim()).ok();
+    let zone = jiff::tz::TimeZone::get(blank::trim(name)).ok();
     let name = zone.and_then(|zone| zone.iana_name().map(str::to_owned));
     let detail = "must be a zone of the IANA database, such as Europe/Berlin";
     fields.check(name.is_some(), "/time_zone", "invalid", detail);
@@ -111,7 +110,8 @@ fn time_zone(name: &str, fields: &mut Fields) -> Option<String> {
 }
 
 fn color(text: &str, fields: &mut Fields) -> Option<[u8; 3]> {
-    let rgb = text.trim().strip_prefix('#').and_then(|it| hex::decode(it).ok()?.try_into().ok());
+    let rgb =
+        blank::trim(text).strip_prefix('#').and_then(|it| hex::decode(it).ok()?.try_into().ok());
     fields.check(rgb.is_some(), "/accent_color", "invalid", "must be a colour such as #d9412b");
     rgb
 }

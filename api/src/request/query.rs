@@ -1,13 +1,16 @@
-//! Query parameters: only those that the route declares, and each at most once.
+//! Query parameters: only those that the route declares, and each at most once. A blank one counts
+//! as absent.
 
 use std::str::FromStr;
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
+use firstcome_input::blank;
 use firstcome_storage::query::Direction;
 
 use crate::openapi::spec::Spec;
 use crate::problem::{Code, Problem};
+use crate::request::tidy;
 
 /// How fresh a read must be when the request does not say.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -41,14 +44,18 @@ impl Query {
             if pairs.iter().any(|(seen, _)| *seen == name) {
                 return Err(wrong(&name, "duplicate_field", "this parameter is sent twice"));
             }
-            pairs.push((name.into_owned(), value.into_owned()));
+            // An issuer may tell its customers apart by any character.
+            let value = if name == "external_subject" { &*value } else { blank::trim(&value) };
+            let value = tidy::value(&name, value).into_owned();
+            pairs.push((name.into_owned(), value));
         }
         Ok(Self { pairs })
     }
 
     /// The text of a parameter.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
-        self.pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+        let (_, value) = self.pairs.iter().find(|(known, _)| known == name)?;
+        blank::filled(value).map(|_| value.as_str())
     }
 
     /// A parameter, parsed; `wanted` completes the sentence "must be ...".
@@ -118,9 +125,10 @@ mod tests {
         let sortable = Spec { sortable: true, ..Spec::GET };
         let read = |text| Query::parse(Some(text), &sortable).and_then(|query| query.direction());
         assert_eq!(read("").unwrap(), Direction::Descending);
+        assert_eq!(read("order=+").unwrap(), Direction::Descending);
         assert_eq!(read("order=desc").unwrap(), Direction::Descending);
         assert_eq!(read("order=asc").unwrap(), Direction::Ascending);
-        for bad in ["order=", "order=up", "order=ASC", "order=asc&order=asc"] {
+        for bad in ["order=&order=asc", "order=up", "order=ASC", "order=asc&order=asc"] {
             assert_eq!(read(bad).unwrap_err().code(), Code::ValidationFailed, "{bad}");
         }
         let refused = Query::parse(Some("order=asc"), &Spec::GET).err().unwrap();

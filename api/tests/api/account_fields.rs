@@ -185,25 +185,24 @@ async fn values_are_taken_up_to_their_limits() {
         for (bad, code) in [
             (long("x", most + 1), "too_long"),
             (long(hangul, most + 1), "too_long"),
-            (String::new(), "required"),
-            (" \t ".to_owned(), "required"),
             ("a\u{0}b".to_owned(), "invalid"),
             ("a\nb".to_owned(), "invalid"),
         ] {
             cases.push((path, name, bad, Some(code)));
+        }
+        if ["name", "recipient", "line1"].contains(&name) {
+            cases.extend(["", " \t "].map(|it| (path, name, it.to_owned(), Some("required"))));
         }
     }
     for path in ["/v1/me", &home] {
         for good in ["12345678", "+82-10-1234-5678-123"] {
             cases.push((path, "phone", good.to_owned(), None));
         }
-        for bad in ["", "1234567", "+82-10-1234-5678-1234", "0101234567x", "\u{661}\u{662}345678"] {
+        for bad in ["", "1234567", "+82-10-1234-5678-1234", "0101234567x", "--------"] {
             cases.push((path, "phone", bad.to_owned(), Some("invalid")));
         }
     }
-    for (country, refused) in
-        [("KR", None), ("DE", None), ("kr", Some("invalid")), ("XX", Some("invalid"))]
-    {
+    for (country, refused) in [("KR", None), ("DE", None), ("XK", None), ("XX", Some("invalid"))] {
         cases.push((&home, "country", country.to_owned(), refused));
     }
     for (path, name, value, refused) in cases {
@@ -220,7 +219,7 @@ async fn values_are_taken_up_to_their_limits() {
 }
 
 #[tokio::test]
-async fn one_address_has_many_spellings_and_a_code_only_one() {
+async fn an_address_has_many_spellings_and_wrong_codes_are_refused() {
     let site = Site::start().await;
     let token = user(&site, "Root@B\u{fc}cher.Example").await;
     let shown = site.get("/v1/me").token(&token).send().await.is(200);

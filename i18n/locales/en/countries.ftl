@@ -1,6 +1,7 @@
 ### The names of countries, by ISO 3166-1 code, from Unicode CLDR 48 (https://cldr.unicode.org).
 ### Copyright Unicode, Inc., under the Unicode License v3 (https://www.unicode.org/license.txt).
 
+country-name-AC = Ascension Island
 country-name-AD = Andorra
 country-name-AE = United Arab Emirates
 country-name-AF = Afghanistan
@@ -63,6 +64,7 @@ country-name-DK = Denmark
 country-name-DM = Dominica
 country-name-DO = Dominican Republic
 country-name-DZ = Algeria
+country-name-EA = Ceuta & Melilla
 country-name-EC = Ecuador
 country-name-EE = Estonia
 country-name-EG = Egypt
@@ -101,6 +103,7 @@ country-name-HN = Honduras
 country-name-HR = Croatia
 country-name-HT = Haiti
 country-name-HU = Hungary
+country-name-IC = Canary Islands
 country-name-ID = Indonesia
 country-name-IE = Ireland
 country-name-IL = Israel
@@ -214,6 +217,7 @@ country-name-SV = El Salvador
 country-name-SX = Sint Maarten
 country-name-SY = Syria
 country-name-SZ = Eswatini
+country-name-TA = Tristan da Cunha
 country-name-TC = Turks & Caicos Islands
 country-name-TD = Chad
 country-name-TF = French Southern Territories
@@ -245,6 +249,7 @@ country-name-VN = Vietnam
 country-name-VU = Vanuatu
 country-name-WF = Wallis & Futuna
 country-name-WS = Samoa
+country-name-XK = Kosovo
 country-name-YE = Yemen
 country-name-YT = Mayotte
 country-name-ZA = South Africa

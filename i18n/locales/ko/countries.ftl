@@ -1,6 +1,7 @@
 ### The names of countries, by ISO 3166-1 code, from Unicode CLDR 48 (https://cldr.unicode.org).
 ### Copyright Unicode, Inc., under the Unicode License v3 (https://www.unicode.org/license.txt).
 
+country-name-AC = 어센션섬
 country-name-AD = 안도라
 country-name-AE = 아랍에미리트
 country-name-AF = 아프가니스탄
@@ -63,6 +64,7 @@ country-name-DK = 덴마크
 country-name-DM = 도미니카
 country-name-DO = 도미니카 공화국
 country-name-DZ = 알제리
+country-name-EA = 세우타 및 멜리야
 country-name-EC = 에콰도르
 country-name-EE = 에스토니아
 country-name-EG = 이집트
@@ -101,6 +103,7 @@ country-name-HN = 온두라스
 country-name-HR = 크로아티아
 country-name-HT = 아이티
 country-name-HU = 헝가리
+country-name-IC = 카나리아 제도
 country-name-ID = 인도네시아
 country-name-IE = 아일랜드
 country-name-IL = 이스라엘
@@ -214,6 +217,7 @@ country-name-SV = 엘살바도르
 country-name-SX = 신트마르턴
 country-name-SY = 시리아
 country-name-SZ = 에스와티니
+country-name-TA = 트리스탄다쿠나
 country-name-TC = 터크스 케이커스 제도
 country-name-TD = 차드
 country-name-TF = 프랑스령 남방 지역
@@ -245,6 +249,7 @@ country-name-VN = 베트남
 country-name-VU = 바누아투
 country-name-WF = 왈리스-푸투나 제도
 country-name-WS = 사모아
+country-name-XK = 코소보
 country-name-YE = 예멘
 country-name-YT = 마요트
 country-name-ZA = 남아프리카

@@ -37,11 +37,11 @@ impl OneTimeCode {
         }
     }
 
-    /// A code as it was typed: six digits, with white space around them at most.
+    /// A code as it was typed: six digits, with any blanks and hyphens.
     pub fn parse(typed: &str) -> Option<Self> {
-        let typed = typed.trim();
+        let typed = Zeroizing::new(firstcome_input::code::ungrouped(typed));
         let is_code = typed.len() == CODE_CHARS && typed.bytes().all(|byte| byte.is_ascii_digit());
-        is_code.then(|| Self(Zeroizing::new(typed.to_owned())))
+        is_code.then_some(Self(typed))
     }
 
     /// The digits, for the mail.
@@ -115,12 +115,12 @@ mod tests {
 
     #[test]
     fn six_digits_are_a_code_and_nothing_else_is() {
-        for (typed, code) in [("000000", "000000"), (" 123456\n", "123456")] {
+        for (typed, code) in
+            [("000000", "000000"), (" 123 456\n", "123456"), ("\u{ff11}23-456", "123456")]
+        {
             assert_eq!(OneTimeCode::parse(typed).unwrap().as_str(), code);
         }
-        for typed in
-            ["", "12345", "1234567", "12 3456", "-12345", "12345a", "\u{ff11}23456", "123\u{663}4"]
-        {
+        for typed in ["", "12345", "1234567", "-12345", "12345a", "123\u{663}4"] {
             assert!(OneTimeCode::parse(typed).is_none(), "{typed:?}");
         }
         assert_eq!(format!("{:?}", OneTimeCode::draw().unwrap()), "[redacted]");

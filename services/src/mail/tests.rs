@@ -1,5 +1,6 @@
 //! Mail into files, and to real SMTP servers on loopback, most of which misbehave.
 
+mod addresses;
 mod profile;
 mod server;
 

@@ -16,7 +16,7 @@ use uuid::Uuid;
 use crate::openapi::spec::{IfMatch, Spec, Success, schema_of};
 use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
-use crate::request::address::{clean_address, open_address, seal_address};
+use crate::request::address::{clean_address, clean_except_phone, open_address, seal_address};
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
@@ -90,10 +90,12 @@ fn changed_address(
     old: DeliveryAddress,
     fields: &mut Fields,
 ) -> DeliveryAddress {
+    // A stored number is not checked again: it must not stand in the way of another change.
+    let phone = kept("/phone", body.phone, fields).filter(|sent| *sent != old.phone);
     DeliveryAddress {
         label: body.label.unwrap_or(old.label),
         recipient: kept("/recipient", body.recipient, fields).unwrap_or(old.recipient),
-        phone: kept("/phone", body.phone, fields).unwrap_or(old.phone),
+        phone: phone.map_or(old.phone, |sent| fields.phone("/phone", &sent)),
         country: kept("/country", body.country, fields).or(old.country),
         postcode: body.postcode.unwrap_or(old.postcode),
         region: body.region.unwrap_or(old.region),
@@ -106,7 +108,7 @@ fn changed_address(
 /// The new value of a field that every address has, if one was sent.
 #[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 fn kept<T>(pointer: &str, sent: Option<Option<T>>, fields: &mut Fields) -> Option<T> {
-    fields.check(!matches!(sent, Some(None)), pointer, "required", "must not be null");
+    fields.check(!matches!(sent, Some(None)), pointer, "required", "must not be empty or null");
     sent.flatten()
 }
 
@@ -193,7 +195,7 @@ async fn changed(
     let owner = call.data_key(owner)?;
     let old = open_address(owner.as_ref(), &address.body, id)?;
     let owner = owner.ok_or_else(|| Problem::new(Code::Internal))?;
-    let new = clean_address(
+    let new = clean_except_phone(
         changed_address(change, old, &mut fields),
         "",
         call.default_country(),

@@ -11,6 +11,7 @@ use firstcome_domain::value::{EmailIndex, Sealed};
 use firstcome_domain::{Action, Actor, View as _};
 use firstcome_secrets::account::{Profile, UnlockedAccount, email_indexes};
 use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::invalid::Invalid;
 use firstcome_secrets::keys::LoadedKeyring;
 use firstcome_secrets::password;
 use firstcome_secrets::seal::{AccountField, DataKey};
@@ -18,7 +19,7 @@ use firstcome_secrets::seal::{AccountField, DataKey};
 use crate::limit::rate::is_refunded;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::request::fields::{Fields, phone};
+use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 
 /// Does the work of a request that names an e-mail address, within the limit of that address. It
@@ -44,10 +45,22 @@ pub(crate) async fn read_email(
     call: &Call,
     typed: &str,
 ) -> Result<(EmailAddress, EmailIndex), Problem> {
-    let mut fields = Fields::default();
-    let email = fields.accept("/email", EmailAddress::parse(typed));
-    fields.finish()?;
-    let email = email.ok_or_else(|| Problem::new(Code::Internal))?;
+    indexed(call, EmailAddress::parse(typed)).await
+}
+
+/// The same, to find an account: no mail is sent to it.
+pub(crate) async fn lookup_email(
+    call: &Call,
+    typed: &str,
+) -> Result<(EmailAddress, EmailIndex), Problem> {
+    indexed(call, EmailAddress::for_lookup(typed)).await
+}
+
+async fn indexed(
+    call: &Call,
+    read: Result<EmailAddress, Invalid>,
+) -> Result<(EmailAddress, EmailIndex), Problem> {
+    let email = read.map_err(|it| Problem::field("/email", it.code, it.detail))?;
     let index = email_index(call, &email).await?;
     Ok((email, index))
 }
@@ -105,7 +118,7 @@ impl NewAccount<'_> {
         let shop_name = shop_name(call);
         fields.accept("/password", password::check(self.password.as_ref(), &[local, &shop_name]));
         let name = fields.text("/name", self.name, 50, false);
-        (email, Profile { name, phone: phone("/phone", self.phone, fields) })
+        (email, Profile { name, phone: fields.phone("/phone", self.phone) })
     }
 }
 

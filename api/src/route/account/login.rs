@@ -11,7 +11,7 @@ use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::token::device;
 use uuid::Uuid;
 
-use super::credentials::{read_email, refund, ring, verify_password};
+use super::credentials::{lookup_email, refund, ring, verify_password};
 use super::second_factor::{checked, require_level};
 use super::tokens::{decided_session, tokens_of};
 use crate::openapi::spec::KeyRule;
@@ -25,7 +25,7 @@ const REPEAT_MS: i64 = 5 * 60 * 1000;
 
 pub(super) async fn log_in(mut call: Call) -> Result<ApiResponse, Problem> {
     let body: LoginRequest = call.json()?;
-    let (address, email) = read_email(&call, &body.email).await?;
+    let (address, email) = lookup_email(&call, &body.email).await?;
     if body.code.is_some() {
         require_level(&call).await?;
     }

@@ -16,7 +16,7 @@ use crate::limit::budget::Budget;
 use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
 use crate::pipeline::call::{Call, PageRequest, Read};
 use crate::problem::{Code, Problem};
-use crate::request::fields::{Fields, phone};
+use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
@@ -147,7 +147,8 @@ async fn changed(
     let old = opened.profile()?;
     let mut fields = Fields::default();
     let name = fields.text("/name", &change.name.unwrap_or(old.name), 50, false);
-    let phone = phone("/phone", &change.phone.unwrap_or(old.phone), &mut fields);
+    let phone = change.phone.filter(|sent| *sent != old.phone);
+    let phone = phone.map_or(old.phone, |sent| fields.phone("/phone", &sent));
     fields.finish()?;
     let profile = seal_profile(&opened.key, &Profile { name, phone })?;
     Ok(Action::UserUpdate(UserUpdate { if_version: current, profile }))

@@ -10,7 +10,7 @@ use firstcome_domain::command::{
 use firstcome_domain::id::OrderId;
 use firstcome_domain::order::Order;
 use firstcome_domain::user::User;
-use firstcome_domain::value::{CARRIER_CHARS_MAX, NOTE_CHARS_MAX, TRACKING_CHARS_MAX};
+use firstcome_domain::value::{CARRIER_CHARS_MAX, NOTE_CHARS_MAX};
 use firstcome_domain::{Action, Permission, View as _};
 use firstcome_secrets::account::external_name;
 
@@ -233,8 +233,7 @@ async fn ship(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.order_id().await?;
     let body: Shipment = call.json()?;
     let mut fields = Fields::default();
-    let tracking_no =
-        fields.optional_text("/tracking_no", body.tracking_no, TRACKING_CHARS_MAX, false);
+    let tracking_no = body.tracking_no.and_then(|it| fields.tracking_no("/tracking_no", &it));
     let carrier = fields.optional_text("/carrier", body.carrier, CARRIER_CHARS_MAX, false);
     fields.finish()?;
     act(&call, Action::OrderShip(OrderShip { id, tracking_no, carrier })).await

@@ -118,7 +118,7 @@ async fn account_of(call: &Call, typed: &str) -> Result<Option<UserId>, Problem>
         let detail = "Searching by e-mail address needs the permission pii:reveal.";
         return Err(Problem::new(Code::PermissionDenied).detail(detail));
     }
-    let email = EmailAddress::parse(typed).map_err(|it| wrong("email", it.code, it.detail))?;
+    let email = EmailAddress::for_lookup(typed).map_err(|it| wrong("email", it.code, it.detail))?;
     let find = |rows: &ReadView| {
         let ring = call.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))?;
         Ok(account::find(rows, &ring.own, &email).map(|user| user.id))

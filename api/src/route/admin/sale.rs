@@ -214,7 +214,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let if_version = call.if_match()?;
     let body: SaleChange = call.json()?;
     let mut fields = Fields::default();
-    let title = fields.optional_text("/title", body.title, TITLE_CHARS_MAX, false);
+    let title = body.title.map(|it| fields.text("/title", &it, TITLE_CHARS_MAX, false));
     let price = body.price.and_then(|price| fields.unit_price("/price", &price));
     let opens_at = body.opens_at.map(|at| fields.instant("/opens_at", &at));
     let closes_at = body.closes_at.map(|at| at.map(|at| fields.instant("/closes_at", &at)));

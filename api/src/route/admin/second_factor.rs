@@ -13,7 +13,7 @@ use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::response::user::staff_user_body;
-use crate::route::account::credentials::read_email;
+use crate::route::account::credentials::lookup_email;
 use crate::route::account::second_factor::require_level;
 use crate::route::routes::Routes;
 
@@ -68,7 +68,7 @@ async fn named(call: &Call, body: SecondFactorResetRequest) -> Result<Option<Use
             id.parse().map(Some).map_err(invalid)
         }
         (None, Some(email)) => {
-            let (_, email) = read_email(call, &email).await?;
+            let (_, email) = lookup_email(call, &email).await?;
             Ok(call.read_current(|rows| by_email(rows, email)).await?.value)
         }
         _ => Err(Problem::field("/user_id", "invalid", "send either user_id or email")),

@@ -152,7 +152,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let role = role.transpose()?;
     let mut fields = Fields::default();
     let typed = call.query.get("email");
-    let email = typed.and_then(|typed| fields.accept("/query/email", EmailAddress::parse(typed)));
+    let email =
+        typed.and_then(|typed| fields.accept("/query/email", EmailAddress::for_lookup(typed)));
     fields.finish()?;
     let ring = call.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))?;
     let list = ListName::new("users");

@@ -78,7 +78,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn require_usable(call: &Call, token: &str) -> Result<(), Problem> {
-    if !setup_token::is_valid(&call.app.keys, call.app.node.cluster_uuid(), token, call.now()) {
+    let token = firstcome_input::code::tidy(token);
+    if !setup_token::is_valid(&call.app.keys, call.app.node.cluster_uuid(), &token, call.now()) {
         return Err(Problem::new(Code::SetupLinkInvalid));
     }
     let has_admin = call.read_current(setup_token::has_admin).await?.value;

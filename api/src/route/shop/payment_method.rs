@@ -66,8 +66,9 @@ fn total(call: &Call) -> Result<Option<Money>, Problem> {
         (Some(_), None) => Err(wrong("currency", "required", "is required with amount")),
         (Some(amount), Some(code)) => {
             let amount = i64::try_from(amount).ok().filter(|_| amount <= AMOUNT_MAX);
-            let amount = amount.ok_or_else(|| wrong("amount", "out_of_range", "is too large"))?;
-            let invalid = || wrong("currency", "invalid", "must be three capitals, such as EUR");
+            let detail = format!("must be at most {AMOUNT_MAX}");
+            let amount = amount.ok_or_else(|| wrong("amount", "out_of_range", &detail))?;
+            let invalid = || wrong("currency", "invalid", "must be three letters, such as EUR");
             Ok(Some(Money { amount, currency: Currency::new(code).ok_or_else(invalid)? }))
         }
     }

@@ -1,0 +1,108 @@
+//! Codes, ids and tokens as people paste them: with blanks, line ends, invisible marks, or in another
+//! case. Text that needs no change is borrowed.
+
+use std::borrow::Cow;
+
+use crate::blank;
+
+/// The length of an id after its prefix.
+const ID_CHARS: usize = 26;
+
+/// A token or a code without blanks and invisible marks, and with ASCII for full-width forms and
+/// dashes. Its case stays.
+pub fn tidy(text: &str) -> Cow<'_, str> {
+    if text.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return Cow::Borrowed(text);
+    }
+    let mut code = blank::fold(text);
+    code.retain(|c| !blank::is_blank(c));
+    Cow::Owned(code)
+}
+
+/// A code in capitals, such as that of a country or a currency.
+pub fn capitals(text: &str) -> Cow<'_, str> {
+    let code = tidy(text);
+    if has_lower_case(&code) { Cow::Owned(code.to_ascii_uppercase()) } else { code }
+}
+
+/// A code that people write in groups, such as `123 456` or `abcd-efgh`, without what parts them.
+pub fn ungrouped(text: &str) -> String {
+    tidy(text).replace('-', "")
+}
+
+/// An id as the shop writes it: `ord_` and 26 capitals or digits. Other text, such as the number of
+/// an order, is only tidied.
+pub fn id(text: &str) -> Cow<'_, str> {
+    let text = tidy(text);
+    let bare = text.trim_matches(['"', '\'', '`', '#']);
+    let Some((kind, rest)) = bare.split_once('_') else { return text };
+    let is_id = kind.len() == 3 && rest.len() == ID_CHARS;
+    let is_clean = bare.len() == text.len()
+        && kind.bytes().all(|byte| byte.is_ascii_lowercase())
+        && !has_lower_case(rest);
+    if !is_id || is_clean {
+        return text;
+    }
+    Cow::Owned(format!("{}_{}", kind.to_ascii_lowercase(), rest.to_ascii_uppercase()))
+}
+
+fn has_lower_case(text: &str) -> bool {
+    text.bytes().any(|byte| byte.is_ascii_lowercase())
+}
+
+/// What is inside `="0123"`, `"0123"` or `'0123`, which make a spreadsheet keep digits as text.
+pub(crate) fn unwrapped(text: &str) -> Option<&str> {
+    let quoted = text.strip_prefix('=').unwrap_or(text).strip_prefix('"');
+    let quoted = quoted.and_then(|rest| rest.strip_suffix('"'));
+    let marked = || text.strip_prefix('\'').map(|rest| rest.trim_end_matches('\''));
+    quoted.or_else(marked).map(str::trim)
+}
+
+/// Whether a text is one or more ASCII digits.
+pub(crate) fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Whether a text is a number as a spreadsheet shortens it: `6.821E+11`, `6,82E+11` or `7E11`. A code
+/// such as `12345E678` is not.
+pub(crate) fn is_shortened(text: &str) -> bool {
+    let Some((mantissa, exponent)) = text.split_once(['E', 'e']) else { return false };
+    let mantissa = mantissa.trim_start_matches(['+', '-']).trim_end();
+    let (whole, fraction) = mantissa.split_once(['.', ',']).unwrap_or((mantissa, ""));
+    let power = exponent.trim_start_matches(['+', '-']);
+    let is_number = is_digits(whole) && (fraction.is_empty() || is_digits(fraction));
+    let is_marked = exponent.starts_with('+') || whole.len() < mantissa.len();
+    is_number && is_digits(power) && (is_marked || (whole.len() == 1 && power.len() <= 2))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ID: &str = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA";
+
+    #[test]
+    fn every_spelling_of_an_id_becomes_one() {
+        assert!(matches!(id(ID), Cow::Borrowed(ID)));
+        for pasted in [
+            ID.to_lowercase(),
+            ID.to_uppercase(),
+            format!(" {ID}\r\n"),
+            format!("\u{feff}\u{202a}{ID}\u{202c}\u{a0}"),
+            format!("\"{ID}\""),
+            ID.replace("VQ", "V\n\u{ff31}"),
+        ] {
+            assert_eq!(id(&pasted), ID, "{pasted:?}");
+        }
+        for other in ["", "stripe", "#k0f3qz", "ord_short", "swagger-ui.css", "a\0b"] {
+            assert_eq!(id(other), other);
+        }
+    }
+
+    #[test]
+    fn codes_lose_their_blanks_and_tokens_keep_their_case() {
+        assert_eq!(tidy(" aB-c_\r\n d\u{200b}"), "aB-c_d");
+        assert_eq!(capitals("\u{ff4b}r "), "KR");
+        assert_eq!(ungrouped("\u{ff11}23\u{2011}456\n"), "123456");
+    }
+}

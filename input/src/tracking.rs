@@ -1,0 +1,171 @@
+//! Tracking numbers: unwrapped if a spreadsheet has wrapped them, and refused if it has destroyed them.
+//!
+//! Carriers have no common format, so any line with a digit is taken, with its case and its spaces.
+
+use firstcome_domain::value::{TRACKING_CHARS_MAX, clean_text};
+
+use crate::blank;
+use crate::code::{is_digits, is_shortened, unwrapped};
+
+/// A spreadsheet keeps this many digits of a number, and writes zeros for the rest.
+const EXACT_DIGITS: usize = 15;
+/// One real number in 10,000 ends in this many zeros.
+const SUSPECT_ZEROS: usize = 4;
+/// What locales write between thousands, except spaces, which people also write.
+const SEPARATORS: [char; 3] = [',', '.', '\''];
+
+/// Why a text is not a tracking number.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum TrackingError {
+    /// Nothing but blanks.
+    #[error("must not be empty")]
+    Empty,
+    /// `6.821E+11`.
+    #[error(
+        "the spreadsheet has shortened the number: format the column as text, and enter the \
+         number again"
+    )]
+    Shortened,
+    /// A long number in a file whose last digits are all zeros.
+    #[error(
+        "the spreadsheet has shortened the number to 15 digits and zeros: format the column as \
+         text, and enter the number again; if the zeros are right, put a hyphen before them"
+    )]
+    Rounded,
+    /// A word, zero, or an error of a spreadsheet such as `#N/A`.
+    #[error("\"{0}\" is not a tracking number")]
+    NotANumber(String),
+    /// Longer than an order stores.
+    #[error("must have at most {TRACKING_CHARS_MAX} characters")]
+    TooLong,
+    /// Has a line break or another control character.
+    #[error("must be one line without control characters")]
+    Invalid,
+}
+
+impl TrackingError {
+    /// The code of the field error.
+    pub const fn code(&self) -> &'static str {
+        match self {
+            Self::Empty => "required",
+            Self::Shortened | Self::Rounded => "shortened",
+            Self::NotANumber(_) => "not_a_tracking_number",
+            Self::TooLong => "too_long",
+            Self::Invalid => "invalid",
+        }
+    }
+}
+
+/// Reads a tracking number that was typed or sent in a request.
+pub fn read(text: &str) -> Result<String, TrackingError> {
+    let plain = blank::fold(text);
+    let text = unwrapped(&plain).unwrap_or(&plain);
+    if text.is_empty() {
+        return Err(TrackingError::Empty);
+    }
+    if is_shortened(text) {
+        return Err(TrackingError::Shortened);
+    }
+    let number = match formatted_number(text) {
+        Some(digits) if digits.len() > EXACT_DIGITS => return Err(TrackingError::Shortened),
+        Some(digits) => digits,
+        None => text.to_owned(),
+    };
+    if number.chars().count() > TRACKING_CHARS_MAX {
+        return Err(TrackingError::TooLong);
+    }
+    let number = clean_text(&number, TRACKING_CHARS_MAX, false).ok_or(TrackingError::Invalid)?;
+    let is_error = number.starts_with('#') && number.ends_with(['!', '?']);
+    // A lookup of an empty cell gives 0.
+    if is_error || number == "0" || !number.contains(|c: char| c.is_ascii_digit()) {
+        return Err(TrackingError::NotANumber(number));
+    }
+    Ok(number)
+}
+
+/// Reads the tracking number in a cell of a file, which a spreadsheet has probably held as a number.
+pub fn read_cell(text: &str) -> Result<String, TrackingError> {
+    let plain = blank::fold(text);
+    let text = plain.as_str();
+    let lost = text.get(EXACT_DIGITS..).filter(|_| is_digits(text) && !text.starts_with('0'));
+    if lost.is_some_and(|it| it.len() >= SUSPECT_ZEROS && it.bytes().all(|byte| byte == b'0')) {
+        return Err(TrackingError::Rounded);
+    }
+    let digits = without_separators(text, ' ').filter(|it| it.len() <= EXACT_DIGITS);
+    read(digits.as_deref().unwrap_or(text))
+}
+
+/// The digits of a whole number that has zeros as decimals, separators between thousands, or both.
+fn formatted_number(text: &str) -> Option<String> {
+    let grouped = |text| SEPARATORS.iter().find_map(|mark| without_separators(text, *mark));
+    grouped(text).or_else(|| {
+        let (whole, zeros) = text.rsplit_once(['.', ','])?;
+        if zeros.is_empty() || zeros.bytes().any(|byte| byte != b'0') {
+            return None;
+        }
+        if is_digits(whole) { Some(whole.to_owned()) } else { grouped(whole) }
+    })
+}
+
+/// The digits of `682,100,042,841`, if `separator` parts its thousands.
+fn without_separators(text: &str, separator: char) -> Option<String> {
+    let (first, rest) = text.split_once(separator)?;
+    let is_grouped = is_digits(first)
+        && first.len() <= 3
+        && !first.starts_with('0')
+        && rest.split(separator).all(|group| group.len() == 3 && is_digits(group));
+    is_grouped.then(|| text.replace(separator, ""))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wrappers_are_removed_and_real_numbers_stay() {
+        for (cell, number) in [
+            ("=\"0045001234\"", "0045001234"),
+            ("'0045001234", "0045001234"),
+            ("\t\u{202a}4500123400\u{202c}\r\n", "4500123400"),
+            ("4500123400.0", "4500123400"),
+            ("4500123400,00", "4500123400"),
+            ("4,500,123,400.00", "4500123400"),
+            ("4.500.123.000", "4500123000"),
+            ("4\u{202f}500\u{202f}123\u{202f}400", "4500123400"),
+            ("4 500 123 400", "4500123400"),
+            ("\u{ff14}500\u{2013}1234", "4500-1234"),
+            ("'9400111899223100000000", "9400111899223100000000"),
+        ] {
+            assert_eq!(read_cell(cell).as_deref(), Ok(number), "{cell:?}");
+        }
+        for same in [
+            "EE123456789KR",
+            "1Z 999 AA1 01 2345 6784",
+            "12345E678",
+            "1E234567890",
+            "99.00.123456.12345678",
+            "9400111899223197428490",
+            "A1",
+        ] {
+            assert_eq!(read_cell(same).as_deref(), Ok(same));
+        }
+        assert!(read("9400111899223100000000").is_ok(), "a program's number is exact");
+    }
+
+    #[test]
+    fn what_a_spreadsheet_destroyed_is_refused() {
+        let long = "1".repeat(65);
+        for (code, cells) in [
+            ("shortened", &["4.5E+09", "4,50012e+9", "4.5E9", "5E+09", "'4.5E+09", "45E+08"][..]),
+            ("shortened", &["9400111899223100000000", "9,400,111,899,223,100"]),
+            ("not_a_tracking_number", &["Kim", "#N/A", "#DIV/0!", "#####", "-", "0", "0.00"]),
+            ("required", &["", " \u{200b}", "=\"\""]),
+            ("too_long", &[long.as_str()]),
+            ("invalid", &["12\n34"]),
+        ] {
+            for cell in cells {
+                assert_eq!(read_cell(cell).map_err(|it| it.code()), Err(code), "{cell:?}");
+            }
+        }
+    }
+}
