@@ -20,10 +20,66 @@ pub struct ImportBody {
     #[serde(default)]
     #[schema(required = true)]
     pub corrected: usize,
-    /// Lines that had been imported before.
+    /// Lines that change nothing.
     pub unchanged: usize,
+    /// Lines that have nothing to import; `notes` say why.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub skipped: usize,
     /// Lines that were right when the file was checked, and no longer when their turn came.
     pub refused: Vec<RefusedLine>,
+    /// The lines that `imported` counts, and what each does.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub lines: Vec<ImportedLine>,
+    /// What was skipped, or not taken as it is written.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub notes: Vec<ImportNote>,
+    /// The titles of the columns that were not read.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub ignored_columns: Vec<String>,
+}
+
+/// A line that changes something.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct ImportedLine {
+    pub line: usize,
+    /// For a product `create` or `update`, for an order `ship` or `correct`.
+    #[schema(example = "update")]
+    pub action: Cow<'static, str>,
+    /// The product or the order.
+    pub id: String,
+    /// The product's name with its options, or the tracking number.
+    pub name: String,
+    /// The fields that an update or a correction changes.
+    pub changed: Vec<Cow<'static, str>>,
+}
+
+/// A remark on some lines.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub struct ImportNote {
+    /// See `docs/csv.md`.
+    #[schema(example = "stock_ignored")]
+    pub code: Cow<'static, str>,
+    /// The remark, for people.
+    pub detail: String,
+    pub lines: Vec<usize>,
+}
+
+impl ImportNote {
+    /// Its lines as ranges, such as `2-5, 9`. Past 20 ranges, `…` stands for the rest.
+    pub fn line_ranges(&self) -> String {
+        let mut runs = self.lines.chunk_by(|line, next| line + 1 == *next);
+        let ranges = runs.by_ref().take(20).map(|run| match run {
+            [first, .., last] => format!("{first}-{last}"),
+            _ => run.iter().map(usize::to_string).collect(),
+        });
+        let mut ranges: Vec<String> = ranges.collect();
+        ranges.extend(runs.next().map(|_| "…".to_owned()));
+        ranges.join(", ")
+    }
 }
 
 /// A line that was refused by itself.

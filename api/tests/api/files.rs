@@ -53,11 +53,11 @@ async fn nothing_is_imported_while_a_line_is_wrong() {
     let file = "\
 name,price,stock,no_shipping,image_url
 Lamp,12.50EUR,100,,
-,12.505EUR,1,yes,
+,12.505EUR,1,perhaps,
 Cup,12,-1,,
 Cup,5XYZ,1.5,,
 Lamp,12.5 EUR,100,false,
-Mug,\"12,50EUR\",1,,
+Mug,\"1,2,5EUR\",1,,
 Bowl,10000000001EUR,1,,
 ";
     let wrong = errors(&import(&site, "products", file).await);
@@ -70,7 +70,7 @@ Bowl,10000000001EUR,1,,
         ("/lines/5/price", "XYZ is not a currency"),
         ("/lines/5/stock", "must be a whole number of units"),
         ("/lines/6", "is the same product as in line 2"),
-        ("/lines/7/price", "write an amount and a currency"),
+        ("/lines/7/price", "cannot read \"1,2,5EUR\""),
         ("/lines/8/price/amount", "must be 0 to"),
     ] {
         let found = wrong.iter().find(|(at, text)| at == pointer && text.contains(detail));
@@ -153,8 +153,6 @@ async fn parcels_are_marked_as_shipped_line_by_line() {
             ("/lines/3/order_id", "cannot be shipped: its status is payment_pending"),
             ("/lines/4/order_id", "must be the ID or the number of an order"),
             ("/lines/5/order_id", "there is no such order"),
-            ("/lines/6/tracking_no", "must not be empty"),
-            ("/lines/6/order_id", "cannot be shipped: its status is payment_pending"),
             ("/lines/7/order_id", "has another tracking number in line 2"),
         ]
     );
@@ -188,7 +186,8 @@ async fn parcels_are_marked_as_shipped_line_by_line() {
 async fn products_keep_their_terms_through_import_and_export() {
     let site = Site::start().await;
     let head = "name,price,stock,returnable,ships_from\n";
-    let wrong = errors(&import(&site, "products", &format!("{head}Lamp,1EUR,1,no,1.3.2027")).await);
+    let wrong =
+        errors(&import(&site, "products", &format!("{head}Lamp,1EUR,1,never,1/3/2027")).await);
     let pointers: Vec<_> = wrong.iter().map(|(pointer, _)| pointer).collect();
     assert_eq!(pointers, ["/lines/2/returnable", "/lines/2/ships_from"]);
 

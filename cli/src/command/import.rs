@@ -1,12 +1,12 @@
-//! `firstcome import ...`: products and shipments from CSV files.
+//! `firstcome import ...`: products and shipments from CSV files and workbooks.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::Context as _;
-use clap::Subcommand;
-use firstcome_api_types::import::ImportBody;
+use clap::{Subcommand, ValueEnum};
+use firstcome_api_types::import::{ImportBody, ImportedLine};
 use firstcome_domain::Role;
+use firstcome_input::sheet::limits::FILE_BYTES_MAX;
 
 use crate::client::{Remote, Request, print};
 use crate::exit::Exit;
@@ -18,12 +18,14 @@ const LIMIT: Duration = Duration::from_mins(5);
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
-  firstcome import products lamps.csv --dry-run     checks every line
-  firstcome import products lamps.csv
+  firstcome import products lamps.xlsx --dry-run     says what each line would do
+  firstcome import products lamps.xlsx
+  firstcome import products corrected.csv --same-name update
   firstcome import shipments parcels.csv
 
-The first line names the columns. Products have name, price (12.50EUR) and stock, and if you like
-description, image_url, no_shipping and waitlist; shipments have order_id and tracking_no.
+One line names the columns, in English or Korean. Products have name, price (12.50EUR) and stock,
+and if you like sku, description, image_url, options and more; product exports of this shop, Shopify
+and WooCommerce work as they are. Shipments have order_id, tracking_no and, if you like, carrier.
 Nothing is imported while a line is wrong. If an import is interrupted, run it again: it goes on
 where it stopped, and no line has an effect twice.")]
 pub(crate) struct Args {
@@ -35,30 +37,52 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Create a product for each line.
-    Products(Source),
+    /// Create products, and update those whose ID or SKU exists. An update never changes stock.
+    Products {
+        #[command(flatten)]
+        source: Source,
+        /// What to do with a changed line that has the name of a product, but not its ID or SKU
+        /// [default: refuse].
+        #[arg(long, value_name = "ACTION")]
+        same_name: Option<SameName>,
+    },
     /// Mark the order of each line as shipped, or correct its tracking number and carrier.
     Shipments(Source),
 }
 
+#[derive(Clone, Copy, ValueEnum)]
+enum SameName {
+    /// Import nothing, and name the product.
+    Refuse,
+    /// Update that product.
+    Update,
+    /// Create another product.
+    Create,
+}
+
 #[derive(clap::Args)]
 struct Source {
-    /// CSV file in UTF-8.
+    /// CSV file or Excel workbook (.xlsx).
     file: PathBuf,
-    /// Only check the lines.
+    /// Check the lines and say what each would do, but import nothing.
     #[arg(long)]
     dry_run: bool,
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let (what, source) = match args.verb {
-        Verb::Products(source) => ("products", source),
-        Verb::Shipments(source) => ("shipments", source),
+    let (what, source, same_name) = match args.verb {
+        Verb::Products { source, same_name } => ("products", source, same_name),
+        Verb::Shipments(source) => ("shipments", source, None),
     };
-    let file = std::fs::read(&source.file)
-        .with_context(|| format!("cannot read {}", source.file.display()))?;
+    let file = crate::file::read(&source.file, FILE_BYTES_MAX)?;
     let client = args.remote.client(Role::Admin)?.with_min_timeout(LIMIT);
-    let path = format!("/v1/admin/imports/{what}?dry_run={}", source.dry_run);
+    // A node of the release before does not know the parameter.
+    let same_name = match same_name {
+        None | Some(SameName::Refuse) => "",
+        Some(SameName::Update) => "&same_name=update",
+        Some(SameName::Create) => "&same_name=create",
+    };
+    let path = format!("/v1/admin/imports/{what}?dry_run={}{same_name}", source.dry_run);
     let response = client.send(Request::file(&path, file.into())).await?;
     let exit = print(&response, format, done)?;
     let is_partial =
@@ -66,14 +90,32 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(if is_partial { Exit::Refused } else { exit })
 }
 
+/// The counts come last, where a long list does not push them off the screen.
 fn done(import: &ImportBody) -> String {
+    let mut lines: Vec<_> = import.lines.iter().map(described).collect();
+    lines.extend(import.notes.iter().map(|note| {
+        let noun = if note.lines.len() == 1 { "line" } else { "lines" };
+        format!("{noun} {}: {}", note.line_ranges(), note.detail)
+    }));
+    if !import.ignored_columns.is_empty() {
+        lines.push(format!("columns that are not read: {}", import.ignored_columns.join(", ")));
+    }
+    lines.extend(
+        import.refused.iter().map(|it| format!("line {} was refused: {}", it.line, it.code)),
+    );
     let imported = if import.dry_run { "lines to import" } else { "lines imported" };
-    let mut text = format!("{} {imported}, {} unchanged\n", import.imported, import.unchanged);
+    let skipped =
+        if import.skipped > 0 { format!(", {} skipped", import.skipped) } else { String::new() };
+    lines.push(format!("{} {imported}, {} unchanged{skipped}", import.imported, import.unchanged));
     if import.corrected > 0 {
-        text.push_str(&format!("{} of them correct an earlier shipment\n", import.corrected));
+        lines.push(format!("{} of them correct an earlier shipment", import.corrected));
     }
-    for refused in &import.refused {
-        text.push_str(&format!("line {} was refused: {}\n", refused.line, refused.code));
-    }
-    text
+    lines.join("\n") + "\n"
+}
+
+fn described(line: &ImportedLine) -> String {
+    let ImportedLine { line, action, id, name, changed } = line;
+    let changed =
+        if changed.is_empty() { String::new() } else { format!(": {}", changed.join(", ")) };
+    format!("line {line}: {action} {id} \"{name}\"{changed}")
 }

@@ -54,7 +54,6 @@ console-action-test-event = Test event
 
 console-address-change = Change the address
 console-address-note = Replaces the whole address. To start from the current one, show the personal data first.
-console-address-required = An address in { $country } needs this.
 
 console-all = All
 
@@ -128,26 +127,11 @@ console-export-orders-note = One row for each line of an order. To add up money,
 console-export-sale = Only this sale (ID)
 console-export-title = Export
 
-console-field-invalid-number = Enter a whole number from { $min } to { $max }.
 console-field-invalid-options = Write each option once, as a name and a value, such as “Size: 42”.
-console-field-invalid-text = Use at most { $max } characters, and no control characters.
-console-field-required = Fill this in.
 
 console-history-expired = Events this old are no longer kept.
 console-history-history = History
 console-history-keep-searching = There may be more in between: keep searching
-
-console-import-check = Check the file
-console-import-checked = The file has no errors. Nothing has been imported yet.
-console-import-corrected = Lines that replace a tracking number or a carrier: { $count }
-console-import-file = CSV file (UTF-8)
-console-import-fix = Correct these lines, and choose the file again.
-console-import-nothing = Nothing was imported
-console-import-products-note = Columns: name, price (such as 12.50EUR), stock. Optional: description, image_url, no_shipping, waitlist, returnable, ships_from.
-console-import-refused = These lines were refused when their turn came.
-console-import-shipments-note = Columns: order_id (the ID or the number), tracking_no. Optional: carrier. Other columns are ignored.
-console-import-title = Import
-console-import-unreadable = The file did not arrive whole. It may have at most 10 MiB.
 
 console-member-no-spare-voter = After this, one more failure stops all sales.
 console-member-voters-unchanged = The voters stay the same. May still fail: { $count }
@@ -194,9 +178,8 @@ console-product-variants = { $count ->
 
 console-refund-default = Default ({ $choice })
 console-refund-fee-note = Refunding everything, or the last unit, includes the shipping fee of { $fee }.
-console-refund-invalid = Check the refund
 console-refund-invalid-amount = Write an amount above zero in the order's currency, such as { $example }.
-console-refund-invalid-units = Enter a whole number of units, from 1 to what is left.
+console-refund-invalid-units = Enter a whole number of units, from 1 to what is left ({ $left }).
 console-refund-note = { $left } is left. Enter an amount, units, or both; leave both empty to refund everything. Units without an amount are refunded at their price. The buyer sees the reason.
 console-refund-restock = Refunded units
 console-refund-review = Review the refund

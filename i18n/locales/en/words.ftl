@@ -153,7 +153,7 @@ word-column = Column
 word-problem = Problem
 word-to_import = To import
 word-imported = Imported
-word-unchanged = Imported before
+word-unchanged = Unchanged
 word-user = User
 
 ## Stock

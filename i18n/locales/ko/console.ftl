@@ -54,7 +54,6 @@ console-action-test-event = 테스트 이벤트
 
 console-address-change = 배송지 변경
 console-address-note = 배송지 전체를 바꿉니다. 현재 배송지를 고치려면 먼저 개인 정보 보기를 누르세요.
-console-address-required = { $country } 주소에는 꼭 필요합니다.
 
 console-all = 전체
 
@@ -128,26 +127,11 @@ console-export-orders-note = 주문 상품마다 한 행입니다. order_total�
 console-export-sale = 특정 판매만 (ID)
 console-export-title = 내보내기
 
-console-field-invalid-number = { $min }부터 { $max }까지의 정수를 입력하세요.
 console-field-invalid-options = “사이즈: 270”처럼 옵션마다 이름과 값을 한 번씩 입력하세요.
-console-field-invalid-text = 제어 문자 없이 { $max }자 이내로 입력하세요.
-console-field-required = 필수 항목입니다.
 
 console-history-expired = 보관 기간이 지난 이벤트입니다.
 console-history-history = 진행 내역
 console-history-keep-searching = 사이에 내역이 더 있을 수 있습니다: 계속 찾기
-
-console-import-check = 파일 검사
-console-import-checked = 파일에 오류가 없습니다. 아직 가져오지는 않았습니다.
-console-import-corrected = 기존 운송장 번호나 택배사를 바꾸는 행: { $count }개
-console-import-file = CSV 파일 (UTF-8)
-console-import-fix = 아래 행을 고친 뒤 파일을 다시 선택하세요.
-console-import-nothing = 아무것도 가져오지 않았습니다
-console-import-products-note = 필수 열: name, price (예: 15000KRW), stock. 선택 열: description, image_url, no_shipping, waitlist, returnable, ships_from.
-console-import-refused = 다음 행은 처리하는 중에 거절되었습니다.
-console-import-shipments-note = 필수 열: order_id (주문 ID 또는 주문 번호), tracking_no. 선택 열: carrier. 그 밖의 열은 무시합니다.
-console-import-title = 가져오기
-console-import-unreadable = 파일이 온전히 전송되지 않았습니다. 최대 크기는 10 MiB입니다.
 
 console-member-no-spare-voter = 변경 후에는 노드가 하나만 더 멈춰도 판매가 중단됩니다.
 console-member-voters-unchanged = 투표 노드는 그대로입니다. 잃어도 되는 노드: { $count }
@@ -191,9 +175,8 @@ console-product-variants = 옵션 { $count }개
 
 console-refund-default = 기본값 ({ $choice })
 console-refund-fee-note = 전액 또는 마지막 수량을 환불하면 배송비 { $fee }도 함께 환불됩니다.
-console-refund-invalid = 환불 내용을 확인하세요
 console-refund-invalid-amount = 0보다 큰 금액을 주문의 통화로 입력하세요 (예: { $example }).
-console-refund-invalid-units = 1부터 남은 수량까지의 정수를 입력하세요.
+console-refund-invalid-units = 1부터 남은 수량({ $left }개)까지의 정수를 입력하세요.
 console-refund-note = 환불 가능 금액은 { $left }입니다. 금액이나 수량을 입력하고, 전액 환불하려면 둘 다 비워 두세요. 수량만 입력하면 그 가격만큼 환불합니다. 사유는 구매자에게 표시됩니다.
 console-refund-restock = 환불한 상품 처리
 console-refund-review = 환불 내용 확인

@@ -151,7 +151,7 @@ word-column = 열
 word-problem = 문제
 word-to_import = 가져올 행
 word-imported = 가져온 행
-word-unchanged = 이미 가져온 행
+word-unchanged = 변경 없는 행
 word-user = 사용자
 
 ## Stock

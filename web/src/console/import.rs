@@ -1,43 +1,63 @@
-//! CSV imports, in two steps: an upload is a dry run, and its report has the button that imports.
+//! Imports, in two steps: an upload is a dry run, and its report has the button that imports.
 //!
 //! The report carries the file in a hidden field, so nobody has to choose it twice and no node has to
 //! keep it.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
 use firstcome_api::read_body;
 use firstcome_api_types::import::ImportBody;
 use firstcome_i18n::text;
+use firstcome_input::sheet::limits::FILE_BYTES_MAX;
 use maud::{Markup, html};
 use tokio::sync::Semaphore;
 
-use super::{cell, or_dash, refused, require_staff, table, titled, unfolding};
+use super::{cell, link, or_dash, refused, require_staff, table, titled, unfolding};
 use crate::error::PageError;
 use crate::page::Page;
 use crate::problem::Problem;
 use crate::visit::Visit;
-use crate::words::word;
+use crate::words::{lookup, word};
 use crate::{form, multipart};
 
-/// The API's limit for a file, and room for the rest of the form.
-const UPLOAD_BYTES_MAX: usize = 10 * 1024 * 1024 + 64 * 1024;
+/// The API's limit for a file, in Base64, and room for the rest of the form.
+const UPLOAD_BYTES_MAX: usize = FILE_BYTES_MAX / 3 * 4 + 64 * 1024;
+/// The choices of the API's `same_name`. The first is its default.
+const SAME_NAME: [&str; 3] = ["refuse", "update", "create"];
+/// Lines that a report lists.
+const LINES_SHOWN_MAX: usize = 500;
 /// Each upload is in memory until it is answered.
 static UPLOADS: Semaphore = Semaphore::const_new(4);
 
 pub(super) fn forms(v: &Visit) -> Markup {
     html! {
         h2 { (text!(v, "console-import-title")) }
-        div.steps { @for what in ["products", "shipments"] { (unfolding(&word(v, what), &upload_form(v, what))) } }
+        div.steps { @for what in ["products", "shipments"] { (unfolding(&word(v, what), &upload_form(v, what, SAME_NAME[0]))) } }
     }
 }
 
-fn upload_form(v: &Visit, what: &str) -> Markup {
+fn upload_form(v: &Visit, what: &str, same_name: &str) -> Markup {
     let columns = match what {
         "products" => text!(v, "console-import-products-note"),
         _ => text!(v, "console-import-shipments-note"),
     };
+    let choices = [
+        text!(v, "console-import-same-name-refuse"),
+        text!(v, "console-import-same-name-update"),
+        text!(v, "console-import-same-name-create"),
+    ];
     html! {
         form method="post" action={ "/console/imports/" (what) } enctype="multipart/form-data" {
             p.hint { (columns) }
-            label { (text!(v, "console-import-file")) input type="file" name="file" accept=".csv,.tsv,.txt,text/csv" required; }
+            label { (text!(v, "console-import-file")) input type="file" name="file" accept=".csv,.tsv,.txt,.xlsx,text/csv" required; }
+            @if what == "products" {
+                label { (text!(v, "console-import-same-name"))
+                    select name="same_name" { @for (value, label) in SAME_NAME.into_iter().zip(choices) {
+                        option value=(value) selected[value == same_name] { (label) }
+                    } }
+                }
+            }
             button { (text!(v, "console-import-check")) }
         }
     }
@@ -54,22 +74,34 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
     let unreadable = || {
         let (failed, why) =
             (text!(v, "console-import-nothing"), text!(v, "console-import-unreadable"));
-        Ok(refused(v, &title, &Problem::field(&failed, "", why), &upload_form(v, what)))
+        Ok(refused(
+            v,
+            &title,
+            &Problem::field(&failed, "", why),
+            &upload_form(v, what, SAME_NAME[0]),
+        ))
     };
     let Some((body, media)) = v.take_upload() else { return unreadable() };
     let Ok(body) = read_body(body, UPLOAD_BYTES_MAX).await else { return unreadable() };
-    let Some(file) = multipart::field(media, &body, "file") else { return unreadable() };
-    let dry_run = multipart::field(media, &body, "confirmed").is_none();
-    let path = format!("/v1/admin/imports/{what}?dry_run={dry_run}");
-    match v.send_file(&path, body.slice_ref(file)).await {
-        Ok(done) => Ok(titled(&title, &report(v, &done, file))),
+    let field = |name| multipart::field(media, &body, name);
+    let decoded = || STANDARD.decode(field("file_base64")?).ok().map(Bytes::from);
+    let file = field("file").map(|file| body.slice_ref(file)).or_else(decoded);
+    let Some(file) = file else { return unreadable() };
+    let dry_run = field("confirmed").is_none();
+    let sent = field("same_name").filter(|_| what == "products");
+    let chosen = SAME_NAME.into_iter().find(|choice| Some(choice.as_bytes()) == sent);
+    let query = chosen.map(|choice| format!("&same_name={choice}")).unwrap_or_default();
+    let same_name = chosen.unwrap_or(SAME_NAME[0]);
+    let path = format!("/v1/admin/imports/{what}?dry_run={dry_run}{query}");
+    match v.send_file(&path, file.clone()).await {
+        Ok(done) => Ok(titled(&title, &report(v, &done, &file, same_name))),
         Err(PageError::Refused(mut problem)) if matches!(problem.status, 409 | 413 | 422) => {
             let wrong = wrong_lines(v, &problem);
             if !std::mem::take(&mut problem.body.errors).is_empty() {
                 problem.body.title = text!(v, "console-import-nothing");
                 problem.body.detail = Some(text!(v, "console-import-fix"));
             }
-            Ok(refused(v, &title, &problem, &html! { (wrong) (upload_form(v, what)) }))
+            Ok(refused(v, &title, &problem, &html! { (wrong) (upload_form(v, what, same_name)) }))
         }
         Err(error) => Err(error),
     }
@@ -85,7 +117,7 @@ fn wrong_lines(v: &Visit, problem: &Problem) -> Markup {
     html! { @if !problem.errors.is_empty() { (table(v, ["line", "column", "problem"], rows)) } }
 }
 
-fn report(v: &Visit, done: &ImportBody, file: &[u8]) -> Markup {
+fn report(v: &Visit, done: &ImportBody, file: &[u8], same_name: &str) -> Markup {
     let imported = if done.dry_run { "to_import" } else { "imported" };
     let refused = done.refused.iter().map(|it| {
         let title = v.locale.lookup(&format!("problem-{}-title", it.code), None);
@@ -93,7 +125,7 @@ fn report(v: &Visit, done: &ImportBody, file: &[u8]) -> Markup {
     });
     html! {
         @if done.dry_run { p.waiting { (text!(v, "console-import-checked")) } }
-        dl.figures { @for (name, count) in [(imported, done.imported), ("unchanged", done.unchanged)] {
+        dl.figures { @for (name, count) in [(imported, done.imported), ("unchanged", done.unchanged), ("skipped", done.skipped)] {
             div { dt { (word(v, name)) } dd { (count) } }
         } }
         @if done.corrected > 0 { p { strong { (text!(v, "console-import-corrected", count = done.corrected)) } } }
@@ -101,16 +133,68 @@ fn report(v: &Visit, done: &ImportBody, file: &[u8]) -> Markup {
             p.refused role="alert" { (text!(v, "console-import-refused")) }
             (table(v, ["line", "problem"], refused))
         }
+        (notes(v, done))
         @if done.dry_run && done.imported > 0 {
             form.steps method="post" action=(v.path()) enctype="multipart/form-data" {
                 (form::hidden("confirmed", "true"))
-                // The check has shown that it is UTF-8.
-                (form::hidden("file", &String::from_utf8_lossy(file)))
+                (form::hidden("same_name", same_name))
+                (carried(file))
                 button { (text!(v, "console-import-title")) }
                 a.button.quiet href="/console/files" { (text!(v, "console-edit-discard")) }
             }
         } @else {
             p { a.button href="/console/files" { (text!(v, "console-action-done")) } }
         }
+        (lines(v, done))
+    }
+}
+
+/// The file as a hidden field. Only text that a browser sends back with the same meaning goes as it is.
+fn carried(file: &[u8]) -> Markup {
+    let is_kept = |text: &&str| {
+        let is_plain = !text.contains(|c: char| c.is_control() && !matches!(c, '\t' | '\r' | '\n'));
+        // A browser ends each line with CR LF.
+        is_plain && text.len() <= FILE_BYTES_MAX / 2
+    };
+    match str::from_utf8(file).ok().filter(is_kept) {
+        Some(text) => form::hidden("file", text),
+        None => form::hidden("file_base64", &STANDARD.encode(file)),
+    }
+}
+
+/// What was skipped or ignored.
+fn notes(v: &Visit, done: &ImportBody) -> Markup {
+    let rows = done.notes.iter().map(|note| {
+        let text = lookup(v, &format!("import-note-{}", note.code));
+        [cell(note.line_ranges()), cell(text.as_ref().unwrap_or(&note.detail))]
+    });
+    html! {
+        @if !done.notes.is_empty() { (table(v, ["import_lines", "import_note"], rows)) }
+        @if !done.ignored_columns.is_empty() {
+            p.hint { (text!(v, "console-import-ignored")) " " (done.ignored_columns.join(", ")) }
+        }
+    }
+}
+
+/// What the lines do. Those that overwrite something come first, so that a long list still shows them.
+fn lines(v: &Visit, done: &ImportBody) -> Markup {
+    let mut lines: Vec<_> = done.lines.iter().collect();
+    lines.sort_by_key(|line| line.changed.is_empty());
+    let rows = lines.iter().take(LINES_SHOWN_MAX).map(|line| {
+        let changed: Vec<_> = line.changed.iter().map(|column| word(v, column)).collect();
+        let exists = !done.dry_run || line.action != "create";
+        [
+            cell(line.line),
+            cell(word(v, &format!("import_{}", line.action))),
+            html! { (line.name) @if exists { " " (link(&line.id)) } },
+            or_dash((!changed.is_empty()).then(|| changed.join(", "))),
+        ]
+    });
+    let is_of_orders = lines.iter().any(|line| line.id.starts_with("ord_"));
+    let what = if is_of_orders { "tracking_no" } else { "product_id" };
+    let more = lines.len().saturating_sub(LINES_SHOWN_MAX);
+    html! {
+        @if !lines.is_empty() { (table(v, ["line", "action", what, "import_changed"], rows)) }
+        @if more > 0 { p.hint { (text!(v, "console-import-more", count = more)) } }
     }
 }

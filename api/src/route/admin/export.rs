@@ -10,7 +10,6 @@ use axum::body::Body;
 use bytes::Bytes;
 use firstcome_api_types::product::status_of;
 use firstcome_api_types::rfc3339;
-use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{actor_text, bucket_word, pool_text};
 use firstcome_domain::command::AddressExport;
 use firstcome_domain::kernel::currency::format_price;
@@ -24,6 +23,7 @@ use firstcome_storage::query::{Direction, OrderCursor};
 use futures_util::stream;
 
 use super::audit::{REASON_CHARS_MAX, address_of};
+use super::import::options;
 use super::ledger;
 use super::order_columns::OrderColumns;
 use super::order_search::{FILTERS, OrderSearch};
@@ -279,7 +279,7 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
                 optional(product.extra.ships_from.map(rfc3339::format_date)),
                 optional(product.extra.sku.as_ref()),
                 optional(product.extra.parent),
-                text(&options_text(&product.extra.options)),
+                text(&options::write(&product.extra.options)),
                 text(&product.extra.is_draft),
                 text(&product.extra.is_sale_only),
                 optional(product.extra.tax_basis_points),

@@ -68,27 +68,22 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&CREATE, create).with(&UPDATE, update).with(&DISCONTINUE, discontinue)
 }
 
-/// The command, with a new id, unless a field is wrong. `at` is where the product is in the request.
-pub(crate) fn product_command(
-    body: NewProduct,
-    at: &str,
-    fields: &mut Fields,
-) -> Option<ProductCreate> {
-    let pointer = |name| format!("{at}/{name}");
-    let name = fields.required(&pointer("name"), body.name);
-    let name = fields.optional_text(pointer("name"), name, NAME_CHARS_MAX, false);
+/// The command, with a new id, unless a field is wrong.
+fn product_command(body: NewProduct, fields: &mut Fields) -> Option<ProductCreate> {
+    let name = fields.required("/name", body.name);
+    let name = name.map(|name| fields.text("/name", &name, NAME_CHARS_MAX, false));
     let (text, chars_max) = (body.description, DESCRIPTION_CHARS_MAX);
-    let description = fields.optional_text(pointer("description"), text, chars_max, true);
-    let image_url = fields.optional_url(pointer("image_url"), body.image_url, IMAGE_URL_CHARS_MAX);
-    let price = fields.required(&pointer("price"), body.price);
-    let price = price.and_then(|price| fields.unit_price(&pointer("price"), &price));
-    fields.units(&pointer("stock"), body.stock, 0);
-    let ships_from = body.ships_from.and_then(|text| fields.date(&pointer("ships_from"), &text));
+    let description = fields.optional_text("/description", text, chars_max, true);
+    let image_url = fields.optional_url("/image_url", body.image_url, IMAGE_URL_CHARS_MAX);
+    let price = fields.required("/price", body.price);
+    let price = price.and_then(|price| fields.unit_price("/price", &price));
+    fields.units("/stock", body.stock, 0);
+    let ships_from = body.ships_from.and_then(|text| fields.date("/ships_from", &text));
     fields.check(body.options.is_none(), "/options", "needs_parent", "needs a parent_id");
     let extra = ProductExtra {
         is_final_sale: body.returnable == Some(false),
         ships_from,
-        sku: fields.optional_text(pointer("sku"), body.sku, SKU_CHARS_MAX, false),
+        sku: fields.optional_text("/sku", body.sku, SKU_CHARS_MAX, false),
         is_draft: body.draft,
         is_sale_only: body.sale_only,
         images: images(body.images, fields),
@@ -167,7 +162,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let mut fields = Fields::default();
     let action = match body.parent_id.take() {
         Some(parent) => variant_command(body, &parent, &mut fields).map(Action::VariantCreate),
-        None => product_command(body, "", &mut fields).map(Action::ProductCreate),
+        None => product_command(body, &mut fields).map(Action::ProductCreate),
     };
     fields.finish()?;
     let action = action.ok_or_else(|| Problem::new(Code::Internal))?;
@@ -205,7 +200,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         .map(|text| fields.optional_text("/description", text, DESCRIPTION_CHARS_MAX, true));
     let image_url =
         body.image_url.map(|url| fields.optional_url("/image_url", url, IMAGE_URL_CHARS_MAX));
-    let name = fields.optional_text("/name", body.name, NAME_CHARS_MAX, false);
+    let name = body.name.map(|name| fields.text("/name", &name, NAME_CHARS_MAX, false));
     let price = body.price.and_then(|price| fields.unit_price("/price", &price));
     let ships_from = body.ships_from.map(|text| fields.date("/ships_from", &text?));
     let extra = ProductChanges {

@@ -1,5 +1,7 @@
 //! CSV files in the console, without script.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use firstcome_domain::Role;
 use serde_json::json;
 
@@ -53,6 +55,21 @@ async fn an_upload_is_checked_first_and_imported_when_confirmed() {
     let (_, page) = upload(Role::Operator, &confirmed).await;
     assert!(page.contains("<dt>Imported</dt><dd>2</dd>"), "{page}");
     assert_eq!(count().await, 2);
+
+    // A file that is not UTF-8 survives the confirmation, as does the choice for known names.
+    let mended = "name,price,stock,<i>\r\nLamp,13EUR,9,\r\n";
+    let wide: String = mended.chars().flat_map(|c| [c, '\0']).collect();
+    assert_eq!(upload(Role::Operator, &multipart(&[("file", &wide)])).await.0, 422);
+    let update = ("same_name", "update");
+    let (_, page) = upload(Role::Operator, &multipart(&[("file", &wide), update])).await;
+    let carried = STANDARD.encode(&wide);
+    let hidden = format!("name=\"file_base64\" value=\"{carried}\"");
+    for text in [&hidden, "value=\"update\"", "The stock was ignored", "not read: &lt;i&gt;"] {
+        assert!(page.contains(text), "{text}: {page}");
+    }
+    let confirmed = multipart(&[("confirmed", "true"), update, ("file_base64", &carried)]);
+    let (_, page) = upload(Role::Operator, &confirmed).await;
+    assert!(page.contains("<dd>1</dd>") && page.contains("<span>Price</span>"), "{page}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,0 +1,84 @@
+//! The options of a variant in one cell: `Colour: Red, Size: 42`. A backslash makes the punctuation
+//! mark after it part of a name or a value.
+
+use firstcome_domain::product::Options;
+
+/// What separates options, and what separates a name from its value.
+const BETWEEN: [char; 2] = [',', ';'];
+const WITHIN: [char; 2] = [':', '='];
+
+fn is_special(c: char) -> bool {
+    c == '\\' || BETWEEN.contains(&c) || WITHIN.contains(&c)
+}
+
+/// The cell that [`read`] reads back.
+pub(crate) fn write(options: &Options) -> String {
+    let escaped = |text: &str| -> String {
+        text.chars().flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])).collect()
+    };
+    let options = options.iter().map(|(name, value)| [escaped(name), escaped(value)].join(": "));
+    options.collect::<Vec<_>>().join(", ")
+}
+
+/// Names and values, not trimmed; `None` if it is not clear which is which.
+pub(super) fn read(cell: &str) -> Option<Vec<(String, String)>> {
+    let mut options: Vec<(String, String)> = Vec::new();
+    let (mut name, mut text, mut separator) = (None, String::new(), ',');
+    let mut chars = cell.trim_end_matches(' ').chars().map(Some).chain([None]).peekable();
+    while let Some(next) = chars.next() {
+        match next {
+            Some('\\') => {
+                text.push(chars.next_if(|c| c.is_some_and(is_special)).flatten().unwrap_or('\\'));
+            }
+            Some(c) if WITHIN.contains(&c) && name.is_none() => {
+                name = Some(std::mem::take(&mut text));
+            }
+            // `Size: 42 / Colour: Red` has two options, and `Time: 10:30` has one.
+            Some(c) if c == '=' || (c == ':' && !text.ends_with(|c: char| c.is_ascii_digit())) => {
+                return None;
+            }
+            Some(c) if !BETWEEN.contains(&c) => text.push(c),
+            _ => {
+                let part = std::mem::take(&mut text);
+                if let Some(name) = name.take() {
+                    options.push((name, part));
+                } else if part.starts_with(|c: char| c.is_ascii_digit()) && separator == ',' {
+                    // A decimal comma: `Volume: 1,5 l`.
+                    let (_, value) = options.last_mut()?;
+                    value.ends_with(|c: char| c.is_ascii_digit()).then_some(())?;
+                    value.push(',');
+                    value.push_str(&part);
+                } else if !part.trim().is_empty() {
+                    return None;
+                }
+                separator = next.unwrap_or(',');
+            }
+        }
+    }
+    Some(options)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn options(cell: &str) -> Option<String> {
+        let pair = |(name, value): &(String, String)| format!("{}>{}", name.trim(), value.trim());
+        Some(read(cell)?.iter().map(pair).collect::<Vec<_>>().join("|"))
+    }
+
+    #[test]
+    fn options_are_read_as_people_write_them() {
+        for (cell, expected) in [
+            ("Colour: Red, Size: 42", "Colour>Red|Size>42"),
+            ("Colour=Red;Size=42;", "Colour>Red|Size>42"),
+            ("Volume: 1,5 l, Time: 10:30", "Volume>1,5 l|Time>10:30"),
+            (r"A\: b: c\, d\\, E: f\g", r"A: b>c, d\|E>f\g"),
+        ] {
+            assert_eq!(options(cell).as_deref(), Some(expected), "{cell}");
+        }
+        for unclear in ["42", "Red, 42", "Size: S, M, L", "Size: 42 / Colour: Red", "A=b c=d"] {
+            assert_eq!(options(unclear), None, "{unclear}");
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! Reads the cells of a product, and reports those that are wrong.
+
+use std::fmt::{Display, Write as _};
+
+use firstcome_api_types::money::MoneyBody;
+use firstcome_domain::product::Options;
+use firstcome_domain::value::{
+    Currency, IMAGE_URL_CHARS_MAX, Money, OPTION_CHARS_MAX, OPTIONS_MAX, SKU_CHARS_MAX,
+};
+use firstcome_input::flag::{self, FlagError};
+use firstcome_input::{number, price};
+
+use super::super::report::Report;
+use super::entry::Entry;
+use crate::request::fields::Fields;
+use crate::request::sheet::{self, Line, Table};
+
+/// The columns that hold yes or no.
+const FLAGS: [&str; 6] =
+    ["no_shipping", "requires_shipping", "waitlist", "returnable", "draft", "sale_only"];
+/// Characters of a cell that an error repeats.
+const SHOWN_CHARS_MAX: usize = 40;
+
+/// Reads the cells of one file. Each function gives `None` for a cell that is empty or wrong.
+pub(super) struct Reader<'a> {
+    pub(super) fields: &'a mut Fields,
+    pub(super) report: &'a mut Report,
+    /// Of a price without one: that in the title of its column, or else the shop's.
+    currency: Option<Currency>,
+    /// The file has O for yes, so X is no.
+    has_circles: bool,
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn new(
+        table: &Table,
+        shop: Option<Currency>,
+        fields: &'a mut Fields,
+        report: &'a mut Report,
+    ) -> Self {
+        let words = table.header.title("price").unwrap_or_default();
+        let words = words.split([' ', '_', '(', ')', '[', ']']).filter(|it| !it.is_empty());
+        let titled = words.skip(1).last().map(|word| price::read_currency(word, shop));
+        let currency = match titled {
+            Some(Ok(currency)) => Some(currency),
+            // `Price ($)` is not in won.
+            Some(Err(error)) if error.needs_currency() => None,
+            _ => shop,
+        };
+        let is_circled = |line: &Line| FLAGS.iter().any(|name| flag::is_circle(line.cell(name)));
+        Self { fields, report, currency, has_circles: table.lines.iter().any(is_circled) }
+    }
+
+    /// The entry that `read` makes of a line.
+    pub(super) fn entry(&mut self, line: &Line, read: impl FnOnce(&mut Self) -> Entry) -> Entry {
+        let wrong_before = self.fields.count();
+        let entry = read(self);
+        Entry { line: line.number, is_wrong: self.fields.count() > wrong_before, ..entry }
+    }
+
+    pub(super) fn wrong(&mut self, line: &Line, column: &str, code: &'static str, detail: &str) {
+        self.fields.wrong(pointer(line, column), code, detail);
+    }
+
+    /// The value that `read` finds in a cell.
+    pub(super) fn value<T, E: Display>(
+        &mut self,
+        line: &Line,
+        column: &str,
+        code: &'static str,
+        read: impl FnOnce(&str) -> Result<T, E>,
+    ) -> Option<T> {
+        let cell = line.filled(column)?;
+        let wrong = |error: &E| {
+            let shown: String = cell.chars().take(SHOWN_CHARS_MAX).collect();
+            self.wrong(line, column, code, &format!("cannot read {shown:?}: {error}"));
+        };
+        read(cell).inspect_err(wrong).ok()
+    }
+
+    pub(super) fn text(&mut self, line: &Line, column: &str, chars_max: usize) -> Option<String> {
+        let is_multiline = column == "description";
+        Some(self.fields.text(pointer(line, column), line.filled(column)?, chars_max, is_multiline))
+    }
+
+    pub(super) fn flag(&mut self, line: &Line, column: &str) -> Option<bool> {
+        let has_circles = self.has_circles;
+        self.value(line, column, "invalid_type", |cell| match flag::read(cell) {
+            Err(FlagError::Cross) if has_circles => Ok(false),
+            read => read,
+        })
+    }
+
+    pub(super) fn stock(&mut self, line: &Line) -> Option<u64> {
+        let units = self.value(line, "stock", "invalid_type", |cell| {
+            number::count(cell).map_err(|error| format!("must be a whole number of units: {error}"))
+        })?;
+        self.fields.units(&pointer(line, "stock"), units, 0);
+        Some(units)
+    }
+
+    /// A price. `is_plain` says that a program wrote it, so a point is a decimal point.
+    pub(super) fn price(&mut self, line: &Line, column: &str, is_plain: bool) -> Option<Money> {
+        let default = self.currency;
+        let named =
+            self.value(line, "currency", "invalid", |cell| price::read_currency(cell, default));
+        if named.is_none() && line.filled("currency").is_some() {
+            return None;
+        }
+        let read = if is_plain || line.is_number(column) { price::read_plain } else { price::read };
+        let price = self.value(line, column, "invalid", |cell| {
+            let price = read(cell, named.or(default)).map_err(|error| {
+                let hint = "; or add a currency column, or set the shop's currency";
+                format!("{error}{}", if error.needs_currency() { hint } else { "" })
+            })?;
+            match named.filter(|named| *named != price.currency) {
+                Some(named) => Err(format!("the currency column says {}", named.as_str())),
+                None => Ok(price),
+            }
+        })?;
+        self.fields.unit_price(&pointer(line, column), &MoneyBody::of(price.amount, price.currency))
+    }
+
+    pub(super) fn sku(&mut self, line: &Line) -> Option<String> {
+        let is_digits = |text: &str| {
+            !text.is_empty() && text.chars().all(|c| c.is_ascii_digit() || c == '.' || c == ',')
+        };
+        let halves =
+            line.cell("sku").split_once("E+").or_else(|| line.cell("sku").split_once("e+"));
+        if halves.is_some_and(|(digits, exponent)| is_digits(digits) && is_digits(exponent)) {
+            let detail = "the spreadsheet has shortened this number; format the column as text, \
+                          and enter it again";
+            self.wrong(line, "sku", "invalid", detail);
+        }
+        self.text(line, "sku", SKU_CHARS_MAX)
+    }
+
+    /// The options with these names and values.
+    pub(super) fn options(&mut self, line: &Line, pairs: &[(String, String)]) -> Options {
+        let at = pointer(line, "options");
+        if pairs.len() > OPTIONS_MAX {
+            let detail = format!("a variant has at most {OPTIONS_MAX} options");
+            self.fields.wrong(at, "out_of_range", &detail);
+            return Options::new();
+        }
+        let mut clean = |text: &str| self.fields.text(&at, text, OPTION_CHARS_MAX, false);
+        let options: Options = pairs.iter().map(|(name, it)| (clean(name), clean(it))).collect();
+        self.fields.check(options.len() == pairs.len(), &at, "duplicate", "names an option twice");
+        options
+    }
+
+    /// The address of a picture, with what a browser would percent-encode.
+    pub(super) fn image_url(&mut self, line: &Line) -> Option<String> {
+        let url = encoded(line.filled("image_url")?);
+        self.fields.optional_url(pointer(line, "image_url"), Some(url), IMAGE_URL_CHARS_MAX)
+    }
+}
+
+pub(super) fn pointer(line: &Line, column: &str) -> String {
+    format!("{}/{column}", sheet::pointer(line.number))
+}
+
+pub(super) fn is_url(text: &str) -> bool {
+    let mut fields = Fields::default();
+    fields.optional_url("", Some(text.to_owned()), IMAGE_URL_CHARS_MAX);
+    fields.count() == 0
+}
+
+/// An address with its spaces and its letters outside ASCII percent-encoded, if it needs that.
+pub(super) fn encoded(url: &str) -> String {
+    // A list of addresses must not pass for one.
+    if is_url(url) || url.matches("://").count() > 1 {
+        return url.to_owned();
+    }
+    url.bytes().fold(String::new(), |mut encoded, byte| {
+        if byte.is_ascii() && byte != b' ' {
+            encoded.push(char::from(byte));
+        } else {
+            write!(encoded, "%{byte:02X}").unwrap_or_default();
+        }
+        encoded
+    })
+}

@@ -1,0 +1,157 @@
+//! How an entry differs from the product that it names, and what that will be afterwards.
+
+use firstcome_domain::command::{ProductChanges, ProductUpdate};
+use firstcome_domain::id::ProductId;
+use firstcome_domain::product::{Product, ProductExtra};
+use firstcome_domain::value::{Money, RowStamp};
+use firstcome_input::blank;
+
+use super::entry::Entry;
+
+/// The fields that a variant has of its own.
+const OWN_FIELDS: [&str; 3] = ["price", "sku", "options"];
+
+/// The update that makes a product what an entry says, its stock and its status aside.
+pub(super) struct Changes {
+    pub(super) update: ProductUpdate,
+    /// The columns that it changes.
+    pub(super) columns: Vec<&'static str>,
+    /// The entry of a variant differs in what that inherits. The update leaves this out.
+    pub(super) differs_from_parent: bool,
+}
+
+struct Diff {
+    is_variant: bool,
+    columns: Vec<&'static str>,
+    differs_from_parent: bool,
+}
+
+impl Diff {
+    fn value<T: PartialEq>(&mut self, column: &'static str, new: Option<T>, old: &T) -> Option<T> {
+        let new = new.filter(|new| new != old)?;
+        if self.is_variant && !OWN_FIELDS.contains(&column) {
+            self.differs_from_parent = true;
+            return None;
+        }
+        self.columns.push(column);
+        Some(new)
+    }
+
+    /// A cell has lost the invisible characters at its ends, which is no change.
+    fn text(
+        &mut self,
+        column: &'static str,
+        new: Option<&str>,
+        old: Option<&str>,
+    ) -> Option<String> {
+        self.value(column, new, &blank::trim(old.unwrap_or_default())).map(str::to_owned)
+    }
+}
+
+pub(super) fn of(entry: &Entry, product: &Product) -> Changes {
+    let extra = &product.extra;
+    let is_variant = extra.parent.is_some();
+    let mut diff = Diff { is_variant, columns: Vec::new(), differs_from_parent: false };
+    let (description, image_url) = (entry.description.as_deref(), entry.image_url.as_deref());
+    let options = Some(&entry.options).filter(|options| !options.is_empty());
+    let returnable = !extra.is_final_sale;
+    let tax = entry.tax_basis_points.map(Some);
+    let update = ProductUpdate {
+        id: product.id,
+        if_version: product.row.version,
+        name: diff.text("name", entry.name.as_deref(), Some(&product.name)),
+        price: diff.value("price", entry.price, &product.price),
+        description: diff
+            .text("description", description, product.description.as_deref())
+            .map(Some),
+        image_url: diff.text("image_url", image_url, product.image_url.as_deref()).map(Some),
+        no_shipping: diff.value("no_shipping", entry.no_shipping, &product.no_shipping),
+        waitlist: diff.value("waitlist", entry.waitlist, &product.waitlist),
+        extra: ProductChanges {
+            is_final_sale: diff.value("returnable", entry.returnable, &returnable).map(|it| !it),
+            ships_from: diff.value("ships_from", entry.ships_from.map(Some), &extra.ships_from),
+            sku: diff.text("sku", entry.sku.as_deref(), extra.sku.as_deref()).map(Some),
+            is_draft: diff.value("draft", entry.draft, &extra.is_draft),
+            is_sale_only: diff.value("sale_only", entry.sale_only, &extra.is_sale_only),
+            images: None,
+            tax_basis_points: diff.value("tax_basis_points", tax, &extra.tax_basis_points),
+            options: diff.value("options", options, &&extra.options).cloned(),
+        },
+    };
+    Changes { update, columns: diff.columns, differs_from_parent: diff.differs_from_parent }
+}
+
+/// Whether the entry has an empty cell where the product has a value of its own.
+pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
+    let extra = &product.extra;
+    entry.empty.iter().any(|column| match *column {
+        "sku" => extra.sku.is_some(),
+        _ if extra.parent.is_some() => false,
+        "description" => product.description.is_some(),
+        "image_url" => product.image_url.is_some(),
+        "ships_from" => extra.ships_from.is_some(),
+        _ => extra.tax_basis_points.is_some(),
+    })
+}
+
+/// A product with all that an entry says, its status aside.
+pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
+    let (entry, old) = (entry.clone(), product.clone());
+    let options = Some(entry.options).filter(|options| !options.is_empty());
+    let is_named = old.extra.parent.is_none();
+    Product {
+        name: entry.name.filter(|_| is_named).unwrap_or(old.name),
+        description: entry.description.or(old.description),
+        image_url: entry.image_url.or(old.image_url),
+        no_shipping: entry.no_shipping.unwrap_or(old.no_shipping),
+        price: entry.price.unwrap_or(old.price),
+        waitlist: entry.waitlist.unwrap_or(old.waitlist),
+        extra: ProductExtra {
+            is_final_sale: entry.returnable.map_or(old.extra.is_final_sale, |it| !it),
+            ships_from: entry.ships_from.or(old.extra.ships_from),
+            sku: entry.sku.or(old.extra.sku),
+            is_draft: entry.draft.unwrap_or(old.extra.is_draft),
+            is_sale_only: entry.sale_only.unwrap_or(old.extra.is_sale_only),
+            tax_basis_points: entry.tax_basis_points.or(old.extra.tax_basis_points),
+            options: options.unwrap_or(old.extra.options),
+            ..old.extra
+        },
+        ..old
+    }
+}
+
+/// A product that has nothing but defaults.
+pub(super) fn plain(id: ProductId, price: Money) -> Product {
+    Product {
+        id,
+        name: String::new(),
+        description: None,
+        image_url: None,
+        no_shipping: false,
+        price,
+        discontinued: false,
+        waitlist: false,
+        due_at: None,
+        row: RowStamp::default(),
+        extra: ProductExtra::default(),
+    }
+}
+
+/// A variant once it has followed a change of its parent, as the rules have it.
+pub(super) fn following(variant: &Product, parent: &Product) -> Product {
+    let own = &variant.extra;
+    Product {
+        id: variant.id,
+        price: if own.has_own_price { variant.price } else { parent.price },
+        discontinued: parent.discontinued || own.is_discontinued_alone,
+        row: variant.row,
+        extra: ProductExtra {
+            sku: own.sku.clone(),
+            variants: Vec::new(),
+            parent: Some(parent.id),
+            options: own.options.clone(),
+            ..parent.extra.clone()
+        },
+        ..parent.clone()
+    }
+}

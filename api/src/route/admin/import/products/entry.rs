@@ -1,0 +1,139 @@
+//! What a file says about a product, whatever its format.
+
+use firstcome_api_types::rfc3339;
+use firstcome_domain::id::ProductId;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::product::Options;
+use firstcome_domain::value::Money;
+use uuid::Builder;
+
+use super::super::step::key_of;
+use crate::request::sheet;
+
+/// A product or a variant. `None` is a default for a new one, and no change for one that exists.
+#[derive(Clone, Default)]
+pub(super) struct Entry {
+    pub(super) line: usize,
+    /// An error was reported for one of its cells.
+    pub(super) is_wrong: bool,
+    pub(super) id: Option<ProductId>,
+    pub(super) sku: Option<String>,
+    pub(super) name: Option<String>,
+    pub(super) description: Option<String>,
+    pub(super) image_url: Option<String>,
+    pub(super) price: Option<Money>,
+    pub(super) stock: Option<u64>,
+    /// Another shop's export has no number for it, so a new product gets no units.
+    pub(super) is_stock_unknown: bool,
+    pub(super) no_shipping: Option<bool>,
+    pub(super) waitlist: Option<bool>,
+    pub(super) returnable: Option<bool>,
+    pub(super) ships_from: Option<Date>,
+    pub(super) draft: Option<bool>,
+    pub(super) sale_only: Option<bool>,
+    pub(super) tax_basis_points: Option<u16>,
+    pub(super) discontinued: Option<bool>,
+    pub(super) options: Options,
+    /// The optional columns that the file has, but this line leaves empty.
+    pub(super) empty: Vec<&'static str>,
+}
+
+impl Entry {
+    /// Where an error of one of its cells points to.
+    pub(super) fn pointer(&self, column: &str) -> String {
+        format!("{}/{column}", sheet::pointer(self.line))
+    }
+
+    /// Moves what variants inherit into an entry for their parent.
+    pub(super) fn split_off_parent(&mut self) -> Self {
+        Self {
+            line: self.line,
+            name: self.name.take(),
+            description: self.description.take(),
+            image_url: self.image_url.take(),
+            no_shipping: self.no_shipping.take(),
+            waitlist: self.waitlist.take(),
+            returnable: self.returnable.take(),
+            ships_from: self.ships_from.take(),
+            draft: self.draft.take(),
+            sale_only: self.sale_only.take(),
+            tax_basis_points: self.tax_basis_points.take(),
+            ..Self::default()
+        }
+    }
+
+    /// What the entry says. Release 0.1.0 hashed the first nine texts, so the others are there only
+    /// where they are set: a file that it imported still names the same products.
+    fn content(&self) -> Vec<String> {
+        let mut parts = vec![
+            "product".to_owned(),
+            self.name.clone().unwrap_or_default(),
+            self.description.clone().unwrap_or_default(),
+            self.image_url.clone().unwrap_or_default(),
+            self.no_shipping.unwrap_or_default().to_string(),
+            self.price.map(|price| price.amount.to_string()).unwrap_or_default(),
+            self.price.map(|price| price.currency.as_str().to_owned()).unwrap_or_default(),
+            self.stock.unwrap_or_default().to_string(),
+            self.waitlist.unwrap_or_default().to_string(),
+        ];
+        parts.extend((self.returnable == Some(false)).then(|| "not returnable".to_owned()));
+        parts.extend(self.ships_from.map(rfc3339::format_date));
+        parts.extend((self.draft == Some(true)).then(|| "draft".to_owned()));
+        parts.extend((self.sale_only == Some(true)).then(|| "sale only".to_owned()));
+        parts.extend((self.discontinued == Some(true)).then(|| "discontinued".to_owned()));
+        parts.extend(self.sku.as_ref().map(|sku| format!("sku {sku}")));
+        parts.extend(self.tax_basis_points.map(|rate| format!("tax {rate}")));
+        parts.extend(self.option_texts());
+        parts
+    }
+
+    fn option_texts(&self) -> impl Iterator<Item = String> {
+        self.options.iter().map(|(name, value)| format!("option {name}\n{value}"))
+    }
+
+    /// The id that it gets as a new variant of this parent.
+    pub(super) fn variant_id(&self, parent: ProductId) -> ProductId {
+        let parts = ["variant".to_owned(), parent.to_string()].into_iter();
+        self.id.unwrap_or_else(|| id_of(&parts.chain(self.option_texts()).collect::<Vec<_>>()))
+    }
+}
+
+/// A product with its variants, if it has any.
+#[derive(Default)]
+pub(super) struct Family {
+    pub(super) head: Entry,
+    pub(super) variants: Vec<Entry>,
+    /// What another shop calls it; tells apart products that are alike.
+    pub(super) handle: Option<String>,
+    /// The head has no line: it is the id or the SKU that variants name as their parent.
+    pub(super) is_reference: bool,
+}
+
+impl Family {
+    pub(super) fn of(head: Entry) -> Self {
+        Self { head, ..Self::default() }
+    }
+
+    pub(super) fn entries(&self) -> impl Iterator<Item = &Entry> {
+        std::iter::once(&self.head).chain(&self.variants)
+    }
+
+    /// The lowest price of a variant: that of a parent which has none.
+    pub(super) fn lowest_price(&self) -> Option<Money> {
+        self.variants.iter().filter_map(|variant| variant.price).min_by_key(|price| price.amount)
+    }
+
+    /// The id that it gets as a new product. Unless the file has one, it follows from what the lines
+    /// say, so the same lines make one product, even if two people send them.
+    pub(super) fn new_id(&self) -> ProductId {
+        self.head.id.unwrap_or_else(|| {
+            let handle = self.handle.iter().map(|handle| format!("handle {handle}"));
+            id_of(&self.entries().flat_map(Entry::content).chain(handle).collect::<Vec<_>>())
+        })
+    }
+}
+
+fn id_of(parts: &[String]) -> ProductId {
+    let bytes = key_of(parts).first_chunk().copied().unwrap_or_default();
+    ProductId::new(Builder::from_custom_bytes(bytes).into_uuid().as_u128())
+}

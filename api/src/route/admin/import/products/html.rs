@@ -1,0 +1,157 @@
+//! The text of a description that another shop has as HTML. Paragraphs, lines and list items stay;
+//! other markup goes. The result is plain text, and is escaped wherever it is shown.
+
+use pulldown_cmark::{Event, Parser};
+
+/// The longest name of a character, with `&` and `;`.
+const REFERENCE_BYTES_MAX: usize = 33;
+
+/// `keeps_lines` says that the end of a line in the source is one in the text, as in `WordPress`.
+pub(super) fn text(html: &str, keeps_lines: bool) -> String {
+    // For finding the end of a script in any case, at the same offsets.
+    let lower = html.to_ascii_lowercase();
+    let mut text = Text { keeps_lines, ..Text::default() };
+    let mut at = 0;
+    while let Some(start) = next_tag(&lower[at..]).map(|offset| at + offset) {
+        let tag = &lower[start..];
+        let Some(length) = tag_length(tag) else { break };
+        text.words(&html[at..start]);
+        at = start + length;
+        let is_end = tag.starts_with("</");
+        let name = tag[1..length].trim_start_matches('/');
+        match name.split(|c: char| !c.is_ascii_alphanumeric()).next().unwrap_or_default() {
+            name @ ("script" | "style") if !is_end => {
+                at = lower[at..].find(&format!("</{name}")).map_or(html.len(), |end| at + end);
+            }
+            "br" => text.breaks = 2.min(text.breaks + 1),
+            "li" => {
+                text.breaks = text.breaks.max(1);
+                text.is_item = !is_end;
+            }
+            "div" | "tr" | "dt" | "dd" => text.breaks = text.breaks.max(1),
+            "p" | "ul" | "ol" | "table" | "blockquote" | "hr" | "h1" | "h2" | "h3" | "h4"
+            | "h5" | "h6" => text.breaks = 2,
+            "td" | "th" => text.has_space = true,
+            _ => {}
+        }
+        text.is_after_tag = true;
+    }
+    text.words(&html[at..]);
+    text.done
+}
+
+/// Where the next tag begins. The `<` of `a < b` begins none.
+fn next_tag(html: &str) -> Option<usize> {
+    let begins = |c: char| c.is_ascii_alphabetic() || matches!(c, '/' | '!' | '?');
+    html.match_indices('<').map(|(at, _)| at).find(|at| html[at + 1..].starts_with(begins))
+}
+
+/// The length of the tag or comment at the start; `None` if it never ends.
+fn tag_length(html: &str) -> Option<usize> {
+    if html.starts_with("<!--") {
+        return html.find("-->").map(|end| end + 3);
+    }
+    let (mut quote, mut last) = (None, '<');
+    for (at, c) in html.char_indices() {
+        match (quote, c) {
+            (None, '>') => return Some(at + 1),
+            (None, '"' | '\'') if last == '=' => quote = Some(c),
+            (Some(open), _) if open == c => quote = None,
+            _ => {}
+        }
+        last = c;
+    }
+    None
+}
+
+/// Text with the white space that is owed before its next character.
+#[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
+struct Text {
+    done: String,
+    keeps_lines: bool,
+    breaks: usize,
+    has_space: bool,
+    is_item: bool,
+    is_after_tag: bool,
+}
+
+impl Text {
+    fn words(&mut self, source: &str) {
+        for c in unescape(source).chars() {
+            if c == '\n' && self.keeps_lines {
+                // After `<br>` or `</li>`, the line has ended already.
+                if !std::mem::take(&mut self.is_after_tag) || self.breaks == 0 {
+                    self.breaks = 2.min(self.breaks + 1);
+                }
+            } else if c.is_whitespace() || c.is_control() {
+                self.has_space = true;
+            } else {
+                self.push(c);
+            }
+        }
+    }
+
+    fn push(&mut self, c: char) {
+        if !self.done.is_empty() {
+            let space = if self.has_space { " " } else { "" };
+            self.done.push_str([space, "\n", "\n\n"][self.breaks]);
+        }
+        if self.is_item {
+            self.done.push_str("- ");
+        }
+        self.done.push(c);
+        (self.breaks, self.has_space, self.is_item, self.is_after_tag) = (0, false, false, false);
+    }
+}
+
+/// Replaces references such as `&amp;` and `&#8217;` with their characters.
+pub(super) fn unescape(source: &str) -> String {
+    let mut parts = source.split('&');
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let is_name = |name: &str| {
+            name.len() < REFERENCE_BYTES_MAX
+                && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'#')
+        };
+        if let Some((name, rest)) = part.split_once(';').filter(|(name, _)| is_name(name)) {
+            // Markdown has the references of HTML, and its parser has their table.
+            for event in Parser::new(&format!("&{name};")) {
+                if let Event::Text(decoded) = event {
+                    text.push_str(&decoded);
+                }
+            }
+            text.push_str(rest);
+        } else {
+            text.push('&');
+            text.push_str(part);
+        }
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn markup_goes_and_the_shape_of_the_text_stays() {
+        for (html, expected) in [
+            (
+                "<p>A <b>big</b>\n mug.</p>\n<P>Caf&eacute; &amp; tea</P>",
+                "A big mug.\n\nCafé & tea",
+            ),
+            (
+                "Has:<ul>\n<li>a lid</li>\n<li><i>no</i> handle</li></ul>",
+                "Has:\n\n- a lid\n- no handle",
+            ),
+            ("a<br>b<br/><br />c&nbsp;&#8217;", "a\nb\n\nc ’"),
+            ("<style>p { x: '<b>' }</STYLE><!-- <p> --><a title=\"a>b\">link</a>", "link"),
+            ("1 < 2, R&D; &bogus; &lt;b&gt; <open", "1 < 2, R&D; &bogus; <b> <open"),
+            ("<script>never closed", ""),
+        ] {
+            assert_eq!(text(html, false), expected, "{html}");
+        }
+        assert_eq!(text("a\nb<br>\nc\n\n\n<b>d</b>\ne", true), "a\nb\nc\n\nd\ne");
+    }
+}

@@ -1,0 +1,73 @@
+//! A file of products.
+//!
+//! One reader for each format turns lines into families (`own`, `shopify`, `woocommerce`).
+//! `matching` finds the product that each family means, `plan` decides what has to be done about
+//! it, and `work` does it.
+
+mod cells;
+mod changes;
+mod columns;
+mod entry;
+mod foreign;
+mod html;
+mod matching;
+mod own;
+mod plan;
+mod planner;
+mod shopify;
+mod variants;
+mod woocommerce;
+mod work;
+
+use firstcome_domain::View as _;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::kernel::version::Level;
+
+use self::cells::Reader;
+use self::matching::SameName;
+use super::report::Report;
+use super::step;
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::request::sheet::{self, Layout};
+use crate::response::success::ApiResponse;
+
+const LAYOUTS: &[Layout] =
+    &[columns::BY_NAME, columns::BY_ID, columns::BY_SKU, shopify::LAYOUT, woocommerce::LAYOUT];
+/// Places in [`LAYOUTS`].
+const SHOPIFY: usize = 3;
+const WOOCOMMERCE: usize = 4;
+
+pub(super) async fn import(call: Call) -> Result<ApiResponse, Problem> {
+    let words =
+        [("refuse", SameName::Refuse), ("update", SameName::Update), ("create", SameName::Create)];
+    let same_name = call.query.word("same_name", &words)?.unwrap_or(SameName::Refuse);
+    let mut fields = Fields::default();
+    let table = sheet::read(&call.headers, &call.body, LAYOUTS, &mut fields).await?;
+    let today = Date::of(call.now());
+    let checked = step::check(&call, move |rows| {
+        let mut report = Report::new(&table, LAYOUTS);
+        let currency = rows.shop().profile.currency;
+        let mut reader = Reader::new(&table, currency, &mut fields, &mut report);
+        let mut families = match table.layout {
+            SHOPIFY => shopify::read(&table, &mut reader),
+            WOOCOMMERCE => woocommerce::read(&table, today, &mut reader),
+            _ => {
+                columns::check(&table, same_name != SameName::Update)?;
+                own::read(&table, &mut reader)
+            }
+        };
+        drop(table);
+        families.retain(|family| family.entries().all(|entry| !entry.is_wrong));
+        let targets = matching::targets(rows, &families, same_name, &mut fields, &mut report);
+        let rounds = plan::rounds(rows, families, targets, &mut fields, &mut report);
+        fields.finish()?;
+        if rounds.iter().flatten().flatten().any(|work| work.since > rows.level()) {
+            return Err(Problem::new(Code::FeatureUnavailable).member("level", Level::SECOND.0));
+        }
+        Ok((rounds, report))
+    });
+    let (rounds, report) = checked.await?;
+    step::carry_out(&call, &rounds, report).await
+}

@@ -1,0 +1,163 @@
+//! Reads a file that was written by hand, or by our export.
+//!
+//! A line with options is a variant: of the product that `parent_id` names by its id or SKU, or else of
+//! the one with its name, which needs no line of its own.
+
+use std::collections::BTreeMap;
+
+use firstcome_domain::id::ProductId;
+use firstcome_domain::product::Options;
+use firstcome_domain::value::{DESCRIPTION_CHARS_MAX, NAME_CHARS_MAX, TAX_BASIS_POINTS_MAX};
+use firstcome_input::{code, date, number};
+
+use super::super::options;
+use super::cells::Reader;
+use super::columns::OPTION_COLUMNS;
+use super::entry::{Entry, Family};
+use crate::request::sheet::{Line, Table};
+
+/// The columns whose value a product can be without.
+const REMOVABLE: [&str; 5] = ["description", "image_url", "ships_from", "sku", "tax_basis_points"];
+
+/// How a variant names its parent.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Parent {
+    Id(ProductId),
+    Sku(String),
+    Name(String),
+}
+
+pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
+    let (mut families, mut variants) = (Vec::new(), Vec::new());
+    let mut places = BTreeMap::new();
+    for line in &table.lines {
+        let entry = reader.entry(line, |reader| entry(line, reader));
+        if let Some(parent) = parent_of(line, &entry) {
+            variants.push((parent, entry));
+            continue;
+        }
+        let (sku, name) =
+            (entry.sku.clone().map(Parent::Sku), entry.name.clone().map(Parent::Name));
+        for key in [entry.id.map(Parent::Id), sku, name].into_iter().flatten() {
+            places.entry(key).or_insert(families.len());
+        }
+        families.push(Family::of(entry));
+    }
+    for (parent, mut variant) in variants {
+        let place = *places.entry(parent).or_insert_with_key(|parent| {
+            families.push(family_without_line(parent, &mut variant));
+            families.len() - 1
+        });
+        families[place].variants.push(variant);
+    }
+    families.sort_by_key(|family| family.head.line);
+    families
+}
+
+fn parent_of(line: &Line, entry: &Entry) -> Option<Parent> {
+    match line.filled("parent_id") {
+        Some(cell) => Some(id_in(cell).map_or_else(|| Parent::Sku(cell.to_owned()), Parent::Id)),
+        None if entry.options.is_empty() => None,
+        None => entry.name.clone().map(Parent::Name),
+    }
+}
+
+fn family_without_line(parent: &Parent, first: &mut Entry) -> Family {
+    let head = Entry { line: first.line, ..Entry::default() };
+    let head = match parent {
+        Parent::Id(id) => Entry { id: Some(*id), ..head },
+        Parent::Sku(sku) => Entry { sku: Some(sku.clone()), ..head },
+        Parent::Name(_) => return Family::of(first.split_off_parent()),
+    };
+    Family { is_reference: true, ..Family::of(head) }
+}
+
+/// No product has the id 0, which stands for none.
+fn id_in(cell: &str) -> Option<ProductId> {
+    code::id(cell).parse().ok().filter(|id: &ProductId| id.get() != 0)
+}
+
+fn entry(line: &Line, reader: &mut Reader<'_>) -> Entry {
+    let id = reader.value(line, "product_id", "invalid", |cell| {
+        id_in(cell).ok_or("must be an ID such as prd_...; put your own code in the column sku")
+    });
+    let needs_shipping = reader.flag(line, "requires_shipping");
+    let is_empty = |column: &&str| line.has(column) && line.filled(column).is_none();
+    let entry = Entry {
+        id,
+        sku: reader.sku(line),
+        name: reader.text(line, "name", NAME_CHARS_MAX),
+        description: reader.text(line, "description", DESCRIPTION_CHARS_MAX),
+        image_url: reader.image_url(line),
+        price: reader.price(line, "price", false),
+        stock: reader.stock(line),
+        no_shipping: reader.flag(line, "no_shipping").or(needs_shipping.map(|needs| !needs)),
+        waitlist: reader.flag(line, "waitlist"),
+        returnable: reader.flag(line, "returnable"),
+        ships_from: reader.value(line, "ships_from", "invalid", date::read),
+        draft: reader.flag(line, "draft"),
+        sale_only: reader.flag(line, "sale_only"),
+        tax_basis_points: tax(line, reader),
+        options: options_of(line, reader),
+        empty: REMOVABLE.into_iter().filter(is_empty).collect(),
+        ..Entry::default()
+    };
+    if ["name", "product_id", "sku", "parent_id"].iter().all(|it| line.filled(it).is_none()) {
+        let column = ["name", "sku"].into_iter().find(|it| line.has(it)).unwrap_or("product_id");
+        reader.wrong(line, column, "required", "must not be empty");
+    }
+    match reader.value(line, "status", "invalid", status) {
+        Some(Status::Offered) => Entry { discontinued: Some(false), ..entry },
+        Some(Status::Discontinued) => Entry { discontinued: Some(true), ..entry },
+        Some(Status::Draft) => Entry { draft: Some(true), ..entry },
+        None => entry,
+    }
+}
+
+enum Status {
+    Offered,
+    Draft,
+    Discontinued,
+}
+
+fn status(cell: &str) -> Result<Status, &'static str> {
+    match cell.to_lowercase().replace([' ', '_', '-'], "").as_str() {
+        "available" | "outofstock" | "instock" | "soldout" | "active" | "판매중" | "품절" => {
+            Ok(Status::Offered)
+        }
+        "draft" | "초안" | "판매대기" => Ok(Status::Draft),
+        "discontinued" | "archived" | "inactive" | "판매중지" | "판매종료" | "단종" => {
+            Ok(Status::Discontinued)
+        }
+        _ => Err("must be available, draft or discontinued"),
+    }
+}
+
+fn tax(line: &Line, reader: &mut Reader<'_>) -> Option<u16> {
+    let points = reader.value(line, "tax_basis_points", "out_of_range", |cell| {
+        let points = number::count_as::<u16>(cell).ok().filter(|it| *it <= TAX_BASIS_POINTS_MAX);
+        points.ok_or("must be 0 to 10000; 1900 is 19 %")
+    });
+    let rate = reader.value(line, "tax_rate", "invalid", |cell| match number::percent(cell) {
+        // A spreadsheet keeps 19 % as 0.19.
+        Ok(1..=100) if !cell.contains('%') => Err("add a percent sign, for example 19%".to_owned()),
+        read => read.map_err(|error| error.to_string()),
+    });
+    points.or(rate)
+}
+
+fn options_of(line: &Line, reader: &mut Reader<'_>) -> Options {
+    let pairs = reader.value(line, "options", "invalid", |cell| {
+        options::read(cell)
+            .ok_or("write a name and a value for each, such as Colour: Red, Size: 42")
+    });
+    let mut pairs = pairs.unwrap_or_default();
+    for (name, value) in OPTION_COLUMNS {
+        match (line.filled(name), line.filled(value)) {
+            (Some(name), Some(value)) => pairs.push((name.to_owned(), value.to_owned())),
+            (None, Some(_)) => reader.wrong(line, name, "required", "must name the option: Size"),
+            (_, None) => {}
+        }
+    }
+    reader.options(line, &pairs)
+}

@@ -1,0 +1,124 @@
+//! Reads a product export of Shopify, with its current or its older titles.
+//!
+//! The lines of a product share a handle. The first has the product's own cells and the names of its
+//! options; each has a variant, a picture, or both.
+
+use std::collections::BTreeMap;
+
+use super::super::report::Note;
+use super::cells::Reader;
+use super::columns::{CURRENCY, OPTION_COLUMNS};
+use super::entry::{Entry, Family};
+use super::html;
+use crate::request::sheet::{Column, Layout, Line, Table};
+
+pub(super) const LAYOUT: Layout = Layout {
+    required: &[
+        Column::new("handle", &["URL handle"]),
+        Column::words("name", &["Title"]),
+        Column::number("price", &["Variant Price"]),
+    ],
+    optional: &[
+        Column::words("description", &["Body (HTML)"]),
+        Column::new("published", &["Published on online store"]),
+        Column::new("status", &[]),
+        Column::new("sku", &["Variant SKU"]),
+        Column::number("stock", &["Variant Inventory Qty", "Inventory quantity"]),
+        Column::new("requires_shipping", &["Variant Requires Shipping"]),
+        Column::new("image_url", &["Image Src", "Product image URL"]),
+        Column::new("variant_image", &["Variant image URL"]),
+        Column::new("option1_name", &[]),
+        Column::new("option1_value", &[]),
+        Column::new("option2_name", &[]),
+        Column::new("option2_value", &[]),
+        Column::new("option3_name", &[]),
+        Column::new("option3_value", &[]),
+        CURRENCY,
+    ],
+    ignored: &["Vendor", "Type", "Tags", "Product category", "Gift card", "Image position"],
+    ignores_others: true,
+};
+
+pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
+    let mut products: Vec<Vec<&Line>> = Vec::new();
+    let mut places = BTreeMap::new();
+    for line in &table.lines {
+        // Shopify makes a missing handle from the title.
+        let handle = line.filled("handle").unwrap_or_else(|| line.cell("name"));
+        let place = *places.entry(handle).or_insert(products.len());
+        products.resize_with(places.len(), Vec::new);
+        products[place].push(line);
+    }
+    let mut families: Vec<_> = products.iter().filter_map(|lines| family(lines, reader)).collect();
+    reader.drop_shared_skus(&mut families);
+    families
+}
+
+fn family(lines: &[&Line], reader: &mut Reader<'_>) -> Option<Family> {
+    let Some(first) = lines.iter().copied().find(|line| line.filled("name").is_some()) else {
+        reader.wrong(lines.first()?, "name", "required", "no line of this handle has a title");
+        return None;
+    };
+    let mut head = reader.entry(first, |reader| product(first, reader));
+    for column in ["image_url", "variant_image"] {
+        for line in lines {
+            reader.foreign_picture(line, line.cell(column), &mut head);
+        }
+    }
+    let mut variants = Vec::new();
+    for line in lines {
+        let is_variant =
+            ["option1_value", "price", "sku"].iter().any(|it| line.filled(it).is_some());
+        if is_variant || line.number == first.number {
+            variants.push(reader.entry(line, |reader| variant(line, first, reader)));
+        } else {
+            reader.report.skip(line.number, Note::PictureOnly);
+        }
+    }
+    let handle = first.filled("handle").map(str::to_owned);
+    let mut family = Family { head, variants, handle, is_reference: false };
+    reader.foreign_shipping(&mut family);
+    if matches!(&*family.variants, [only] if only.options.is_empty()) {
+        let Entry { sku, price, stock, is_stock_unknown, is_wrong, .. } = family.variants.pop()?;
+        let is_wrong = is_wrong || family.head.is_wrong;
+        family.head = Entry { is_wrong, sku, price, stock, is_stock_unknown, ..family.head };
+    }
+    Some(family)
+}
+
+fn product(line: &Line, reader: &mut Reader<'_>) -> Entry {
+    let is_active =
+        reader.value(line, "status", "invalid", |cell| match cell.to_lowercase().as_str() {
+            "active" => Ok(true),
+            "draft" | "archived" | "unlisted" => Ok(false),
+            _ => Err("must be active, draft, unlisted or archived"),
+        });
+    let is_shown = [is_active, reader.flag(line, "published")].into_iter().flatten().min();
+    let body = line.cell("description");
+    Entry {
+        name: reader.foreign_name(line, line.cell("name")),
+        description: reader.foreign_description(line, &html::text(body, !body.contains('<'))),
+        draft: is_shown.map(|is_shown| !is_shown),
+        ..Entry::default()
+    }
+}
+
+fn variant(line: &Line, first: &Line, reader: &mut Reader<'_>) -> Entry {
+    let mut pairs = Vec::new();
+    for (name, value) in OPTION_COLUMNS {
+        // What a product without options has.
+        let value = line.filled(value).filter(|it| !it.eq_ignore_ascii_case("Default Title"));
+        let name = line.filled(name).or_else(|| first.filled(name)).unwrap_or("Title");
+        pairs.extend(value.map(|value| (name.to_owned(), value.to_owned())));
+    }
+    if line.filled("price").is_none() {
+        reader.wrong(line, "price", "required", "must not be empty");
+    }
+    Entry {
+        sku: reader.sku(line),
+        price: reader.price(line, "price", true),
+        options: reader.options(line, &pairs),
+        no_shipping: reader.flag(line, "requires_shipping").map(|requires| !requires),
+        ..reader.foreign_stock(line)
+    }
+}

@@ -1,0 +1,121 @@
+//! The commands of a product import.
+//!
+//! A new product has a fixed id, and a change is made against the product as it is at that moment. So
+//! neither has an effect twice, whoever sends the file and however often.
+
+use firstcome_domain::command::{ProductCreate, ProductSetStatus, VariantCreate};
+use firstcome_domain::id::ProductId;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::product::Product;
+use firstcome_domain::{Action, Revision, View as _};
+
+use super::super::report::Summary;
+use super::super::step::{self, Effect, Step, key_of};
+use super::changes;
+use super::entry::Entry;
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+
+/// How often a change is made anew because somebody else's came first.
+const ATTEMPTS_MAX: usize = 5;
+
+/// One command for a product.
+pub(super) struct Work {
+    pub(super) summary: Summary,
+    /// The feature level that it needs.
+    pub(super) since: Level,
+    pub(super) task: Task,
+}
+
+pub(super) enum Task {
+    /// With the revision at which the file was checked.
+    Create(Box<Action>, Revision),
+    Update(ProductId, Box<Entry>),
+    SetStatus {
+        id: ProductId,
+        discontinued: bool,
+    },
+}
+
+impl Step for Work {
+    fn summary(&self) -> &Summary {
+        &self.summary
+    }
+
+    async fn take(&self, call: &Call) -> Result<Effect, Problem> {
+        match &self.task {
+            Task::Create(action, revision) => decide(call, action, *revision).await,
+            Task::Update(id, entry) => {
+                let update = |product: &Product| {
+                    let changes = changes::of(entry, product);
+                    (!changes.columns.is_empty()).then_some(Action::ProductUpdate(changes.update))
+                };
+                change(call, *id, update).await
+            }
+            &Task::SetStatus { id, discontinued } => {
+                let set = |product: &Product| {
+                    let command =
+                        ProductSetStatus { id, if_version: product.row.version, discontinued };
+                    (product.discontinued != discontinued)
+                        .then_some(Action::ProductSetStatus(command))
+                };
+                change(call, id, set).await
+            }
+        }
+    }
+}
+
+/// Has the change decided that `make` finds necessary.
+async fn change(
+    call: &Call,
+    id: ProductId,
+    make: impl Fn(&Product) -> Option<Action>,
+) -> Result<Effect, Problem> {
+    let outdated = Effect::Refused(Code::VersionMismatch);
+    for _ in 0..ATTEMPTS_MAX {
+        let read =
+            step::patiently(|| call.read_current(move |rows| rows.get::<Product>(id))).await?;
+        let Some(product) = read.value else { return Ok(Effect::Refused(Code::NotFound)) };
+        let Some(action) = make(&product) else { return Ok(Effect::Needless) };
+        let effect = decide(call, &action, read.revision).await?;
+        if effect != outdated {
+            return Ok(effect);
+        }
+    }
+    Ok(outdated)
+}
+
+/// A refusal is remembered under its key. With the revision in it, the next import gets a new answer.
+async fn decide(call: &Call, action: &Action, revision: Revision) -> Result<Effect, Problem> {
+    let key = key_of(&[revision.to_string(), format!("{action:?}")]);
+    step::decide(call, key, action).await
+}
+
+/// The command that creates a product.
+pub(super) fn create(product: Product, stock: u64) -> Action {
+    let Product { id, name, description, image_url, no_shipping, price, waitlist, extra, .. } =
+        product;
+    Action::ProductCreate(ProductCreate {
+        id,
+        name,
+        description,
+        image_url,
+        no_shipping,
+        price,
+        stock,
+        waitlist,
+        extra,
+    })
+}
+
+/// The command that creates the variant of an entry. At its parent's price, it follows that.
+pub(super) fn create_variant(id: ProductId, entry: &Entry, parent: &Product) -> Action {
+    Action::VariantCreate(VariantCreate {
+        id,
+        parent: parent.id,
+        options: entry.options.clone(),
+        sku: entry.sku.clone(),
+        price: entry.price.filter(|price| *price != parent.price),
+        stock: entry.stock.unwrap_or_default(),
+    })
+}

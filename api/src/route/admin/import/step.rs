@@ -1,0 +1,147 @@
+//! Carries out the lines of a file that has passed its check.
+
+use std::time::{Duration, Instant};
+
+use firstcome_domain::Action;
+use firstcome_raft::Executed;
+use firstcome_storage::query::ReadView;
+use futures_util::future::join_all;
+use sha2::{Digest as _, Sha256};
+
+use super::report::{Report, Summary};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::response::success::ApiResponse;
+
+/// Commands of one import that are decided at the same time.
+const AT_ONCE: usize = 32;
+/// How long one line waits for a new leader.
+const PATIENCE: Duration = Duration::from_secs(20);
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// One command of an import.
+pub(super) trait Step: Sync {
+    fn summary(&self) -> &Summary;
+
+    /// Has the command decided. An error stops the import.
+    fn take(&self, call: &Call) -> impl Future<Output = Result<Effect, Problem>> + Send;
+}
+
+/// What became of a step.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Effect {
+    Done,
+    /// Somebody who sends the same file was first.
+    Needless,
+    Refused(Code),
+}
+
+/// Steps that are taken one after the other, such as a product and its variants.
+pub(super) type Sequence<S> = Vec<S>;
+
+/// Checks a file against the current rows. That takes too long for a thread that serves buyers.
+pub(super) async fn check<T: Send + 'static>(
+    call: &Call,
+    check: impl FnOnce(&ReadView) -> Result<T, Problem> + Send + 'static,
+) -> Result<T, Problem> {
+    call.read_current(|_| ()).await?;
+    let app = call.app.clone();
+    let checked = tokio::task::spawn_blocking(move || app.node.read(check)).await;
+    checked.map_err(|_| Problem::new(Code::Internal))??
+}
+
+/// Takes the steps, unless this is a dry run. Each round ends before the next one begins.
+pub(super) async fn carry_out<S: Step>(
+    call: &Call,
+    rounds: &[Vec<Sequence<S>>],
+    mut report: Report,
+) -> Result<ApiResponse, Problem> {
+    let dry_run = call.query.word("dry_run", &[("true", true), ("false", false)])?;
+    if dry_run == Some(true) {
+        for step in rounds.iter().flatten().flatten() {
+            report.imported(step.summary());
+        }
+        return ApiResponse::json(call.route, &report.into_body(true));
+    }
+    for round in rounds {
+        for sequences in round.chunks(AT_ONCE) {
+            let taken = join_all(sequences.iter().map(|steps| take_all(call, steps))).await;
+            let mut stopped = None;
+            for (step, effect) in taken.into_iter().flatten() {
+                match effect {
+                    Ok(Effect::Done) => report.imported(step),
+                    Ok(Effect::Needless) => {}
+                    Ok(Effect::Refused(code)) => report.refused(step.line, code),
+                    Err(problem) => stopped = Some(problem),
+                }
+            }
+            if let Some(problem) = stopped {
+                let detail = format!(
+                    "Stopped after {} lines. Send the file again: it goes on from there.",
+                    report.imported_count()
+                );
+                return Err(problem.executed(Executed::Maybe).detail(detail));
+            }
+        }
+    }
+    ApiResponse::json(call.route, &report.into_body(false))
+}
+
+/// Takes steps in their order, up to the first error.
+async fn take_all<'s, S: Step>(
+    call: &Call,
+    steps: &'s [S],
+) -> Vec<(&'s Summary, Result<Effect, Problem>)> {
+    let mut taken = Vec::new();
+    for step in steps {
+        let effect = step.take(call).await;
+        let is_stopped = effect.is_err();
+        taken.push((step.summary(), effect));
+        if is_stopped {
+            break;
+        }
+    }
+    taken
+}
+
+/// Has a command decided once under its key, by the next leader if one is lost meanwhile.
+pub(super) async fn decide(call: &Call, key: [u8; 32], action: &Action) -> Result<Effect, Problem> {
+    let reply = patiently(|| call.propose_part(key, action.clone())).await;
+    match reply {
+        Ok(reply) if reply.replayed => Ok(Effect::Needless),
+        Ok(_) => Ok(Effect::Done),
+        Err(problem) if problem.code() == Code::IdInUse => Ok(Effect::Needless),
+        Err(problem) if matches!(problem.status().as_u16(), 404 | 409 | 412 | 422) => {
+            Ok(Effect::Refused(problem.code()))
+        }
+        Err(problem) => Err(problem),
+    }
+}
+
+/// Tries again while the cluster has no leader or no room.
+pub(super) async fn patiently<T, F>(attempt: impl Fn() -> F) -> Result<T, Problem>
+where
+    F: Future<Output = Result<T, Problem>>,
+{
+    let deadline = Instant::now() + PATIENCE;
+    let can_wait = |problem: &Problem| {
+        matches!(problem.code(), Code::NoQuorum | Code::Overloaded | Code::OutcomeUnknown)
+    };
+    loop {
+        match attempt().await {
+            Err(problem) if can_wait(&problem) && Instant::now() < deadline => {}
+            result => return result,
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+/// A hash of texts. The ids of imported products depend on it, so it must not change.
+pub(super) fn key_of(parts: &[String]) -> [u8; 32] {
+    let mut hash = Sha256::new();
+    for part in parts {
+        hash.update(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
+        hash.update(part);
+    }
+    hash.finalize().into()
+}

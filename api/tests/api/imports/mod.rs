@@ -1,0 +1,63 @@
+//! What the lines of an import mean.
+
+mod matching;
+mod other_shops;
+mod round_trip;
+mod shipments;
+
+use serde_json::{Value, json};
+
+use crate::files::{export, import};
+use crate::site::Site;
+
+/// The report of a file that was imported, which its dry run must have foretold.
+async fn imported(site: &Site, route: &str, file: &str) -> Value {
+    let joint = if route.contains('?') { '&' } else { '?' };
+    let mut foretold = import(site, &format!("{route}{joint}dry_run=true"), file).await.is(200);
+    let done = import(site, route, file).await.is(200);
+    foretold["dry_run"] = json!(false);
+    assert_eq!(done, foretold, "{file}");
+    done
+}
+
+/// Imported, unchanged and skipped lines.
+fn counts(report: &Value) -> [u64; 3] {
+    ["imported", "unchanged", "skipped"].map(|name| report[name].as_u64().unwrap())
+}
+
+/// The code and the lines of each note.
+fn notes(report: &Value) -> Vec<String> {
+    let note = |note: &Value| {
+        assert!(note["detail"].as_str().is_some_and(|text| !text.is_empty()), "{note}");
+        format!("{} {}", note["code"].as_str().unwrap(), note["lines"])
+    };
+    report["notes"].as_array().unwrap().iter().map(note).collect()
+}
+
+/// These columns of each exported product, sorted.
+async fn catalogue(site: &Site, columns: &str) -> Vec<String> {
+    let file = export(site, "products", &site.operator()).await.join("\n");
+    let mut reader = csv::Reader::from_reader(file.as_bytes());
+    let header = reader.headers().unwrap().clone();
+    let place = |name| header.iter().position(|title| title == name).unwrap();
+    let places: Vec<_> = columns.split(',').map(place).collect();
+    let cells = |record: csv::StringRecord| {
+        places.iter().map(|place| &record[*place]).collect::<Vec<_>>().join("|")
+    };
+    let mut products: Vec<_> = reader.records().map(|record| cells(record.unwrap())).collect();
+    products.sort();
+    products
+}
+
+/// Changes the object at `path`, which is read at `/v1/` and written at `/v1/admin/`.
+async fn patch(site: &Site, path: &str, change: Value) {
+    let read = site.get(&format!("/v1/{path}")).token(&site.admin()).send().await;
+    let ask = site.ask("PATCH", &format!("/v1/admin/{path}")).token(&site.admin());
+    ask.header("if-match", read.header("etag").unwrap()).json(&change).send().await.is(200);
+}
+
+async fn shop_in(currency: &str) -> Site {
+    let site = Site::start().await;
+    patch(&site, "shop", json!({ "currency": currency })).await;
+    site
+}

@@ -1,0 +1,43 @@
+//! Couriers' sheets.
+
+use serde_json::json;
+
+use super::{counts, imported, notes};
+use crate::back_office::{place, sale_at, step, text};
+use crate::files::{errors, export, import};
+use crate::site::Site;
+
+#[tokio::test]
+async fn a_couriers_sheet_ships_the_lines_that_have_a_number() {
+    let site = Site::start().await;
+    let sale = sale_at(&site, "Lamp", 1000).await;
+    let mut orders = Vec::new();
+    for user in 1..=3 {
+        let order = place(&site, &site.customer(user), &[(&sale, 1)]).await;
+        step(&site, &order, "settlements", json!({})).await;
+        orders.push(order);
+    }
+    let (first, third) = (text(&orders[0], "number"), text(&orders[2], "number"));
+    let second = text(&orders[1], "id").to_lowercase();
+    let sheet = |number: &str| {
+        format!(
+            "오늘 발송분\n주문번호,받는 분,택배사,운송장 번호\n{first},김,한진택배,{number}\n\
+             {second},이,우체국,\"=\"\"0550123\"\"\"\n{third},박,한진택배,\n합계,3,,-\n"
+        )
+    };
+    for (number, cause) in [("5.3901E+11", "as text"), ("미정", "not a tracking number")] {
+        let wrong = errors(&import(&site, "shipments", &sheet(number)).await);
+        assert!(wrong[0].0 == "/lines/3/tracking_no" && wrong[0].1.contains(cause), "{wrong:?}");
+    }
+    let done = imported(&site, "shipments", &sheet("539012345678.0")).await;
+    assert_eq!((counts(&done), notes(&done)), ([2, 0, 2], vec!["no_tracking_no [5,6]".to_owned()]));
+    assert_eq!(done["ignored_columns"], json!(["받는 분"]));
+    let exported = export(&site, "orders", &site.operator()).await;
+    assert!(exported[1].contains(",539012345678,") && exported[1].contains(",한진택배,"));
+    assert!(exported[2].contains(",0550123,") && exported[3].contains(",paid,"), "{exported:?}");
+    assert_eq!(counts(&imported(&site, "shipments", &exported.join("\r\n")).await), [0, 2, 1]);
+
+    let done = imported(&site, "shipments", &sheet("539012345679")).await;
+    let line = &done["lines"][0];
+    assert_eq!((&line["action"], &line["changed"]), (&json!("correct"), &json!(["tracking_no"])));
+}
