@@ -33,6 +33,9 @@ async fn a_changed_line_with_a_known_name_must_say_what_it_wants() {
         let again = imported(&site, "products", file).await;
         assert_eq!((counts(&again), notes(&again)), ([0, 2, 0], vec![note.to_owned()]));
     }
+    let pasted = "name,price,stock\nTea\u{a0}pot,1EUR,1\n";
+    imported(&site, "products", &pasted.replace('\u{a0}', " ")).await;
+    assert_eq!(counts(&imported(&site, "products", pasted).await), [0, 1, 0]);
     let other = first.replace("5EUR", "7EUR");
     for expected in [[1, 1, 0], [0, 2, 0]] {
         assert_eq!(counts(&imported(&site, "products?same_name=create", &other).await), expected);

@@ -37,14 +37,16 @@ impl Diff {
         Some(new)
     }
 
-    /// A cell has lost the invisible characters at its ends, which is no change.
+    /// Invisible characters at the ends of a text are no change, nor is a no-break space.
     fn text(
         &mut self,
         column: &'static str,
         new: Option<&str>,
         old: Option<&str>,
     ) -> Option<String> {
-        self.value(column, new, &blank::trim(old.unwrap_or_default())).map(str::to_owned)
+        let spaced = |text: &str| blank::trim(text).replace('\u{a0}', " ");
+        self.value(column, new.map(spaced), &spaced(old.unwrap_or_default()))?;
+        new.map(str::to_owned)
     }
 }
 

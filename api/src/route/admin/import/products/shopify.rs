@@ -116,7 +116,7 @@ fn variant(line: &Line, first: &Line, reader: &mut Reader<'_>) -> Entry {
     }
     Entry {
         sku: reader.sku(line),
-        price: reader.price(line, "price", true),
+        price: reader.price(line, "price", !line.cell("price").contains(',')),
         options: reader.options(line, &pairs),
         no_shipping: reader.flag(line, "requires_shipping").map(|requires| !requires),
         ..reader.foreign_stock(line)
