@@ -6,6 +6,7 @@ use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use firstcome_input::secret;
 use firstcome_raft::NodeCertificate;
 use firstcome_services::certificate::certificate_validity;
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
@@ -99,8 +100,10 @@ fn remembered(file: &Path, hosts: &[String]) -> anyhow::Result<Vec<String>> {
         let written = std::fs::write(file, hosts.join("\n") + "\n");
         written.with_context(|| format!("cannot write {}", file.display()))?;
     }
-    match std::fs::read_to_string(file) {
-        Ok(text) => Ok(text.lines().map(str::to_owned).collect()),
+    match secret::read_file(file) {
+        Ok(text) => {
+            Ok(secret::lines(&text).filter(|host| !host.is_empty()).map(str::to_owned).collect())
+        }
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
         Err(error) => Err(error).with_context(|| format!("cannot read {}", file.display())),
     }
@@ -108,10 +111,11 @@ fn remembered(file: &Path, hosts: &[String]) -> anyhow::Result<Vec<String>> {
 
 /// The authority in a directory, and when it ends. `ca.pem` may hold others as well.
 fn open(dir: &Path) -> anyhow::Result<(Issuer<'static, KeyPair>, OffsetDateTime)> {
-    let key = std::fs::read_to_string(dir.join("ca.key")).context("cannot read ca.key")?;
+    let key = secret::read_pem(&dir.join("ca.key")).context("cannot read ca.key")?;
     let key = KeyPair::from_pem(&key).context("cannot read ca.key")?;
     let name = name_of(&key);
-    let all = CertificateDer::pem_file_iter(dir.join("ca.pem")).context("cannot read ca.pem")?;
+    let text = secret::read_pem(&dir.join("ca.pem")).context("cannot read ca.pem")?;
+    let all = CertificateDer::pem_slice_iter(text.as_bytes());
     let own = all.flatten().find(|der| der.windows(name.len()).any(|part| part == name.as_bytes()));
     let validity = own.and_then(|der| certificate_validity(&der));
     let end =
@@ -127,8 +131,11 @@ fn name_of(key: &KeyPair) -> String {
     format!("firstcome CA {}", hex::encode(tail))
 }
 
-fn params(name: &str, names: Vec<String>, days: u16) -> Result<CertificateParams, rcgen::Error> {
-    let (mut params, now) = (CertificateParams::new(names)?, OffsetDateTime::now_utc());
+fn params(name: &str, names: Vec<String>, days: u16) -> Result<CertificateParams, ExitError> {
+    let unusable =
+        |why| ExitError::config(format!("a host of {name} is no name or address: {why}"));
+    let mut params = CertificateParams::new(names).map_err(unusable)?;
+    let now = OffsetDateTime::now_utc();
     params.distinguished_name.push(DnType::CommonName, name);
     (params.not_before, params.not_after) = (now - BACKDATED, now + Duration::DAY * days);
     Ok(params)

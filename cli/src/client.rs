@@ -7,7 +7,8 @@
 //! - `http`: requests and responses; `problem`: problem documents as error messages
 //! - `http::renew`: refreshes an expired access token
 //! - `http::proof`: the nodes that a session holds for; `http::outage`: nodes without a leader
-//! - `tls`: certificates for https
+//! - `http::failure`: why a node cannot be reached
+//! - `url`: pasted URLs and tokens; `tls`: certificates for https
 //! - `save`: downloads to files
 //! - `show`: prints a response; `list`: pagination
 
@@ -18,6 +19,7 @@ mod remote;
 mod save;
 mod show;
 mod tls;
+mod url;
 
 pub(crate) use self::http::{Client, Request, Response};
 pub(crate) use self::list::{escape, next_page, page, page_table, query};

@@ -39,12 +39,14 @@ mod price;
 mod product;
 mod recover;
 mod rehearse;
+pub(crate) mod remarks;
 mod sale;
 mod second_factor;
 mod serve;
 mod session;
 mod settings;
 mod shop;
+mod time;
 mod token;
 pub(crate) mod unused;
 mod upgrade;
@@ -194,14 +196,18 @@ enum Command {
 }
 
 impl Cli {
-    /// Runs the command.
-    pub(crate) fn run(self) -> anyhow::Result<Exit> {
-        let json = self.json;
-        let format = match (json, self.quiet) {
+    /// How results are printed.
+    pub(crate) const fn format(&self) -> Format {
+        match (self.json, self.quiet) {
             (true, _) => Format::Json,
             (false, true) => Format::Ids,
             (false, false) => Format::Text,
-        };
+        }
+    }
+
+    /// Runs the command.
+    pub(crate) fn run(self) -> anyhow::Result<Exit> {
+        let (json, format) = (self.json, self.format());
         match self.command {
             Command::Init(args) => init::run(args, format),
             Command::Serve(args) => serve::run(&args, json),
@@ -231,7 +237,7 @@ impl Cli {
             Command::Webhook(args) => wait(webhook::run(args, format)),
             Command::Mail(args) => wait(mail::run(args, format)),
             Command::Import(args) => wait(import::run(args, format)),
-            Command::Export(args) => wait(export::run(args)),
+            Command::Export(args) => wait(export::run(args, format)),
             Command::Settings(args) => wait(settings::run(args, format)),
             Command::Shop(args) => wait(shop::run(args, format)),
             Command::Clock(args) => wait(clock::run(args, format)),

@@ -7,6 +7,7 @@
 //! - [`config`]: defaults, file, environment and `--set`; each value remembers its origin
 //! - `authority`: issues certificates
 //! - `client`: JSON over HTTP for the commands that talk to a node
+//! - `parse`, `file`: arguments as people type them, and the files that they name
 //! - `node`: the process behind `serve`, with its two runtimes
 //! - `load`: `demo`, `rehearse` and `bench`, which start real nodes on loopback and send them traffic
 
@@ -27,10 +28,12 @@ mod client;
 mod command;
 mod crash;
 mod credentials;
+mod file;
 mod load;
 mod logging;
 mod node;
 mod output;
+mod parse;
 mod password;
 mod rfc3339;
 mod session;
@@ -45,19 +48,30 @@ pub use crate::version::VERSION;
 use crate::command::Cli;
 use crate::exit::{Exit, ExitError};
 
+/// All commands with their arguments.
+pub fn command_line() -> clap::Command {
+    Cli::command()
+}
+
 /// Runs the command that the command line names.
 pub fn main() -> ExitCode {
     crash::exit_on_panic();
-    let parsed = Cli::command().try_get_matches().and_then(|matches| {
+    let mut commands = command_line();
+    let parsed = commands.try_get_matches_from_mut(std::env::args_os()).and_then(|matches| {
         for warning in command::unused::warnings(&matches) {
             output::note(&warning);
         }
-        Cli::from_arg_matches(&matches)
+        let cli = Cli::from_arg_matches(&matches)?;
+        for remark in command::remarks::units(&commands, &matches) {
+            output::remark(cli.format(), &remark);
+        }
+        Ok(cli)
     });
     let cli = match parsed {
         Ok(cli) => cli,
         Err(error) => return usage(&error).into(),
     };
+    drop(commands);
     let json = cli.json;
     let ended = firstcome_fault::start()
         .map_err(|wrong| ExitError::new(Exit::Usage, wrong).into())

@@ -59,7 +59,7 @@ where
         if *event.metadata().level() <= tracing::Level::INFO {
             firstcome_api::keep_log_line(line.trim_end());
         }
-        writer.write_str(&line)
+        writer.write_str(&crate::output::escape(&line))
     }
 }
 

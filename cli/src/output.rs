@@ -1,17 +1,21 @@
 //! Output: text and aligned tables for people, JSON for scripts. The only file that writes to the
-//! terminal.
+//! terminal. Control characters are escaped on the way out, whoever wrote them.
 
 mod cell;
+mod escape;
 
 use std::io::{self, IsTerminal as _, Write as _};
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 use firstcome_domain::kernel::currency::format_price;
+use rustix::fs::FileType;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 pub(crate) use self::cell::{Cell, cells};
+pub(crate) use self::escape::escape;
+use self::escape::{LineBuffer, escape_line};
 use crate::exit::Exit;
 
 /// How results are printed.
@@ -33,11 +37,47 @@ impl Format {
 
 /// Writes to stdout. Exits without a message if the reader is gone (`| head`).
 pub(crate) fn write(text: &str) {
-    bytes(text.as_bytes());
+    bytes(escape(text).as_bytes());
 }
 
-/// Writes bytes to stdout in the same way.
-pub(crate) fn bytes(bytes: &[u8]) {
+/// Writes a text that is edited and sent back: into a file as it is, anywhere else as [`line`] does.
+pub(crate) fn document(text: &str) {
+    let kind = rustix::fs::fstat(io::stdout()).map(|it| FileType::from_raw_mode(it.st_mode));
+    if kind == Ok(FileType::RegularFile) {
+        bytes(format!("{text}\n").as_bytes());
+    } else {
+        line(text);
+    }
+}
+
+/// Clears the terminal, or else writes an empty line.
+pub(crate) fn clear_screen() {
+    bytes(if io::stdout().is_terminal() { "\x1b[H\x1b[J" } else { "\n" }.as_bytes());
+}
+
+/// A download on its way to stdout: escaped for a terminal, byte for byte for a file or a program.
+pub(crate) struct Download(Option<LineBuffer>);
+
+impl Download {
+    pub(crate) fn begin() -> Self {
+        Self(io::stdout().is_terminal().then(LineBuffer::default))
+    }
+
+    pub(crate) fn write(&mut self, part: &[u8]) {
+        match &mut self.0 {
+            Some(lines) => bytes(lines.push(part).as_bytes()),
+            None => bytes(part),
+        }
+    }
+
+    pub(crate) fn finish(self) {
+        if let Some(mut lines) = self.0 {
+            bytes(lines.finish().as_bytes());
+        }
+    }
+}
+
+fn bytes(bytes: &[u8]) {
     let mut out = io::stdout().lock();
     if out.write_all(bytes).and_then(|()| out.flush()).is_err() {
         crate::exit::leave(Exit::Io);
@@ -57,13 +97,20 @@ pub(crate) fn json(value: &Value) {
 
 /// Writes a line to stderr; ignores errors.
 pub(crate) fn note(text: &str) {
-    drop(writeln!(io::stderr().lock(), "{text}"));
+    drop(writeln!(io::stderr().lock(), "{}", escape(text)));
+}
+
+/// Says on stderr how an argument was read. With `--json`, scripts expect only an error there.
+pub(crate) fn remark(format: Format, text: &str) {
+    if !format.is_json() {
+        note(&format!("note: {text}"));
+    }
 }
 
 /// Asks for a line on the terminal.
 pub(crate) fn ask(question: &str) -> io::Result<String> {
     let mut err = io::stderr().lock();
-    err.write_all(question.as_bytes())?;
+    err.write_all(escape(question).as_bytes())?;
     err.flush()?;
     let mut line = String::new();
     io::stdin().read_line(&mut line)?;
@@ -87,7 +134,8 @@ pub(crate) fn error(json: bool, exit: Exit, error: &anyhow::Error) {
 /// Aligns rows under their headers; numeric columns are right-aligned.
 pub(crate) fn table(headers: &[&str], rows: &[Vec<String>]) -> String {
     let mut table = Table::new();
-    table.load_style(NOTHING).set_header(headers.to_vec()).add_rows(rows.to_vec());
+    let escaped = rows.iter().map(|row| row.iter().map(|it| escape_line(it)).collect::<Vec<_>>());
+    table.load_style(NOTHING).set_header(headers.to_vec()).add_rows(escaped);
     for (place, column) in table.column_iter_mut().enumerate() {
         let is_number =
             |cell: &String| cell == "-" || cell.starts_with(|l: char| l.is_ascii_digit());

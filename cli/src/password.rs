@@ -1,60 +1,124 @@
 //! Passwords, from a file, from standard input, or from a terminal without an echo. Never from an
 //! argument: other users of the machine can see those.
 
-use std::io::{IsTerminal as _, Read};
+use std::fs::File;
+use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
 use anyhow::Context as _;
+use firstcome_api_types::password::Password;
+use firstcome_input::secret::{self, SecretError};
 
+use crate::client::Response;
 use crate::exit::{Exit, ExitError};
+use crate::output;
 
 /// Longer than any password that a node takes.
-const BYTES_MAX: u64 = 4096;
+const BYTES_MAX: usize = 4096;
 
-/// Reads a password: from `file` (`-` is standard input) or, without one, from the terminal if there
-/// is one, and from standard input otherwise. `is_new` asks for it twice on a terminal.
-pub(crate) fn read(file: Option<&Path>, is_new: bool) -> anyhow::Result<String> {
-    let password = match file {
-        Some(path) if path != Path::new("-") => {
-            let open = std::fs::File::open(path);
-            let open =
-                open.and_then(from).with_context(|| format!("cannot read {}", path.display()));
-            open?
-        }
-        None if std::io::stdin().is_terminal() => ask(is_new)?,
-        _ => from(std::io::stdin()).context("cannot read the password from standard input")?,
-    };
-    if password.is_empty() {
-        return Err(usage("the password is empty: type it, or use --password-file FILE"));
+/// The password that an account has.
+pub(crate) struct Current {
+    password: Password,
+    /// All of its file but the last line end, if that is more than the password. Release 0.1.0 set
+    /// passwords so, with a byte order mark or an empty line in them.
+    verbatim: Option<Password>,
+}
+
+/// Reads a password to set: from `file` (`-` is standard input) or, without one, twice from the
+/// terminal if there is one, and from standard input otherwise.
+pub(crate) fn read_new(file: Option<&Path>) -> anyhow::Result<Password> {
+    if !is_typed(file) {
+        return in_file(&read(file)?);
+    }
+    let password = ask("Password: ")?;
+    if ask("The same again: ")?.as_ref() != password.as_ref() {
+        return Err(usage("the two passwords differ"));
     }
     Ok(password)
+}
+
+/// Reads the password of an account, from the same places as [`read_new`].
+pub(crate) fn read_current(file: Option<&Path>) -> anyhow::Result<Current> {
+    if is_typed(file) {
+        return Ok(Current { password: ask("Password: ")?, verbatim: None });
+    }
+    Current::of(&read(file)?)
+}
+
+impl Current {
+    /// Sends a request with the password and, if that is wrong, once more with its file as it is.
+    pub(crate) async fn send(
+        self,
+        send: impl AsyncFn(Password) -> anyhow::Result<Response>,
+    ) -> anyhow::Result<Response> {
+        let response = send(self.password).await?;
+        let Some(verbatim) = self.verbatim.filter(|_| response.has_code("login_refused")) else {
+            return Ok(response);
+        };
+        let response = send(verbatim).await?;
+        if response.status.is_success() && io::stderr().is_terminal() {
+            output::note(
+                "the account's password includes this file's byte order mark or extra line ends, \
+                 so it cannot be typed in a browser: reset it",
+            );
+        }
+        Ok(response)
+    }
+
+    fn of(bytes: &[u8]) -> anyhow::Result<Self> {
+        let verbatim = str::from_utf8(bytes).ok().map(|text| {
+            text.strip_suffix('\n').map_or(text, |line| line.strip_suffix('\r').unwrap_or(line))
+        });
+        let owned = |text: &str| Password::from(text.to_owned());
+        match (in_file(bytes), verbatim) {
+            (Ok(password), _) => {
+                let verbatim = verbatim.filter(|text| *text != password.as_ref()).map(owned);
+                Ok(Self { password, verbatim })
+            }
+            (Err(_), Some(text)) if secret::password(text) != Err(SecretError::Empty) => {
+                Ok(Self { password: owned(text), verbatim: None })
+            }
+            (Err(error), _) => Err(error),
+        }
+    }
+}
+
+fn is_typed(file: Option<&Path>) -> bool {
+    file.is_none() && io::stdin().is_terminal()
+}
+
+fn ask(prompt: &str) -> anyhow::Result<Password> {
+    let typed = rpassword::prompt_password(prompt);
+    let typed = typed.context("cannot read the password from the terminal")?;
+    if typed.is_empty() { Err(empty()) } else { Ok(typed.into()) }
+}
+
+fn read(file: Option<&Path>) -> anyhow::Result<secret::Bytes> {
+    match file {
+        Some(path) if path != Path::new("-") => File::open(path)
+            .and_then(|file| secret::read(file, BYTES_MAX))
+            .with_context(|| format!("cannot read {}", path.display())),
+        _ => secret::read(io::stdin(), BYTES_MAX)
+            .context("cannot read the password from standard input"),
+    }
+}
+
+fn in_file(bytes: &[u8]) -> anyhow::Result<Password> {
+    let text = secret::text(bytes)
+        .map_err(|why| ExitError::new(Exit::Io, format!("cannot read the password: {why}")))?;
+    match secret::password(&text) {
+        Ok(password) => Ok(password.to_owned().into()),
+        Err(SecretError::Empty) => Err(empty()),
+        Err(why) => Err(usage(&format!("cannot use the password: {why}"))),
+    }
+}
+
+fn empty() -> anyhow::Error {
+    usage("the password is empty: type it, or use --password-file FILE")
 }
 
 fn usage(message: &str) -> anyhow::Error {
     ExitError::new(Exit::Usage, message).into()
-}
-
-fn ask(is_new: bool) -> anyhow::Result<String> {
-    let cannot_ask = "cannot read the password from the terminal";
-    let password = rpassword::prompt_password("Password: ").context(cannot_ask)?;
-    if is_new {
-        let again = rpassword::prompt_password("The same again: ").context(cannot_ask)?;
-        if again != password {
-            return Err(usage("the two passwords differ"));
-        }
-    }
-    Ok(password)
-}
-
-/// All of it, but for the end of the last line.
-fn from(source: impl Read) -> std::io::Result<String> {
-    let mut text = String::new();
-    source.take(BYTES_MAX + 1).read_to_string(&mut text)?;
-    if text.len() as u64 > BYTES_MAX {
-        return Err(std::io::Error::other("longer than any password"));
-    }
-    let line = text.strip_suffix('\n').map(|line| line.strip_suffix('\r').unwrap_or(line));
-    Ok(line.map_or_else(|| text.clone(), ToOwned::to_owned))
 }
 
 #[cfg(test)]
@@ -62,17 +126,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_end_of_the_last_line_is_no_part_of_a_password() {
-        for (text, password) in [
-            ("a b", "a b"),
-            (" ab \n", " ab "),
-            ("ab\r\n", "ab"),
-            ("ab\r", "ab\r"),
-            ("a\nb\n\n", "a\nb\n"),
+    fn a_file_gives_its_one_line_and_what_the_first_release_made_of_it() {
+        for (file, password, verbatim) in [
+            (&b" a b \r\n"[..], " a b ", None),
+            (b"ab\r", "ab", Some("ab\r")),
+            (b"\xef\xbb\xbfab\r\n\r\n", "ab", Some("\u{feff}ab\r\n")),
+            (b"\xff\xfea\0b\0\r\0\n\0", "ab", None),
+            (b"a\nb\n", "a\nb", None),
         ] {
-            assert_eq!(from(text.as_bytes()).unwrap(), password, "{text:?}");
+            let current = Current::of(file).unwrap();
+            assert_eq!(current.password.as_ref(), password);
+            assert_eq!(current.verbatim.as_ref().map(AsRef::as_ref), verbatim);
         }
-        assert!(from(&[b'x'; 5000][..]).is_err());
-        assert!(from(&[0xff][..]).is_err());
+        assert!(in_file(b"a\nb\n").unwrap_err().to_string().contains("several lines"));
+        assert!(Current::of(b"\r\n\r\n").is_err());
+        assert!(Current::of(&[0xff]).is_err());
     }
 }

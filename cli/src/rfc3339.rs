@@ -17,11 +17,6 @@ pub(crate) fn format(ms: i64) -> String {
     rfc3339::format(Millis::new(ms))
 }
 
-/// Like [`format()`], but `None` for a time outside the years 0 to 9999.
-pub(crate) fn try_format(ms: i64) -> Option<String> {
-    rfc3339::try_format(Millis::new(ms))
-}
-
 /// Parses RFC 3339, from 1970 to 9999; a fraction below a millisecond is cut off.
 pub(crate) fn parse(text: &str) -> Option<i64> {
     rfc3339::parse(text).map(Millis::get)

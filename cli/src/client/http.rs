@@ -1,5 +1,6 @@
 //! JSON over HTTP/1.1 to one node.
 
+mod failure;
 mod outage;
 pub(super) mod proof;
 mod renew;
@@ -8,14 +9,13 @@ use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
 use bytes::Bytes;
 use firstcome_api_types::problem::ProblemBody;
 use firstcome_domain::Role;
 use firstcome_secrets::keys::Keys;
 use http::header::RETRY_AFTER;
 use http::{HeaderMap, Method, StatusCode};
-use http_body_util::{BodyExt as _, Full, Limited};
+use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::Incoming;
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client as Pool;
@@ -25,10 +25,13 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize as _, Serialize};
 use serde_json::{Value, json};
 use tokio::sync::Mutex;
-use tokio_rustls::rustls::{self, AlertDescription, ClientConfig};
+use tokio_rustls::rustls::ClientConfig;
 
+use self::failure::{is_certificate_rejected, unreachable};
 use super::problem::refusal;
 use super::tls::ClientTls;
+use super::url::node_url;
+use crate::config::value::format_duration;
 use crate::credentials::fresh_user;
 use crate::exit::{Exit, ExitError};
 use crate::session::StoredSession;
@@ -103,7 +106,7 @@ impl<'a> Request<'a> {
     }
     /// A write with the user's idempotency key, or else a new one.
     pub(crate) fn post_keyed(path: &'a str, body: &impl Serialize, key: Option<String>) -> Self {
-        key.map_or_else(|| Self::post(path, body), |key| Self::post_once(path, body, &key))
+        key.map_or_else(|| Self::post(path, body), |key| Self::post_once(path, body, key.trim()))
     }
     /// A CSV file.
     pub(crate) fn file(path: &'a str, file: Bytes) -> Self {
@@ -143,9 +146,9 @@ impl Response {
     }
 
     /// The version of what was read.
-    pub(crate) fn etag(&self) -> anyhow::Result<String> {
+    pub(crate) fn etag(&self) -> Result<String, ExitError> {
         let etag = self.headers.get("etag").and_then(|etag| etag.to_str().ok());
-        etag.map(ToOwned::to_owned).context("the response has no ETag")
+        etag.map(ToOwned::to_owned).ok_or_else(|| lost(self.is_write, "the response has no ETag"))
     }
 
     /// Whether the response is a problem document with this code.
@@ -184,12 +187,7 @@ impl Client {
         token: Option<String>,
         limit: Duration,
     ) -> anyhow::Result<Self> {
-        let is_url = |url: &&String| url.starts_with("http://") || url.starts_with("https://");
-        if let Some(wrong) = urls.iter().find(|url| !is_url(url)) {
-            let message = format!("--url {wrong}: use http://HOST:PORT or https://HOST:PORT");
-            return Err(ExitError::new(Exit::Usage, message).into());
-        }
-        let nodes: Vec<_> = urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();
+        let nodes = urls.iter().map(|url| node_url(url)).collect::<Result<Vec<_>, _>>()?;
         let is_encrypted = nodes.iter().any(|node| node.starts_with("https://"));
         let connector = connector(tls.config(is_encrypted)?);
         let pool = Pool::builder(TokioExecutor::new()).build(connector);
@@ -300,8 +298,7 @@ impl Client {
         let is_write = request.method != Method::GET;
         let work = async {
             let (head, body) = self.send_with_failover(request, token, of).await?.into_parts();
-            let body = Limited::new(body, BODY_BYTES_MAX).collect().await;
-            let body = body.map_err(|error| lost(is_write, &error.to_string()))?.to_bytes();
+            let body = collect(body, is_write).await?;
             let text = || Value::String(String::from_utf8_lossy(&body).into_owned());
             let body = if body.is_empty() {
                 Value::Null
@@ -317,7 +314,13 @@ impl Client {
             })
         };
         let timed = tokio::time::timeout(self.limit, work).await;
-        timed.unwrap_or_else(|_| Err(lost(is_write, "no response in time").into()))
+        timed.unwrap_or_else(|_| Err(self.late(is_write).into()))
+    }
+
+    /// The error for a response that took longer than the limit.
+    fn late(&self, is_write: bool) -> ExitError {
+        let limit = format_duration(self.limit);
+        lost(is_write, &format!("no response in time (the limit is {limit}; --timeout raises it)"))
     }
 
     /// Sends a request to the first node, from the one on that answered last, that can be reached.
@@ -347,6 +350,10 @@ impl Client {
                     failures.push(unreachable(node, &error));
                 }
                 Err(error) => {
+                    if let Some(why) = self.wants_tls(node).await {
+                        failures.push(why);
+                        continue;
+                    }
                     let cause = anyhow::Error::new(error);
                     let why = format!("no response from {node} ({})", cause.root_cause());
                     return Err(lost(request.method != Method::GET, &why).into());
@@ -389,15 +396,14 @@ impl Client {
                 }
             }
         };
-        let late = |_| lost(false, "no response in time");
+        let late = |_| self.late(false);
         let response =
             tokio::time::timeout(self.limit, self.send_with_failover(&request, token, of));
         let response = response.await.map_err(late)??;
         let status = response.status();
         let mut body = response.into_body();
         if !status.is_success() {
-            let body = Limited::new(body, BODY_BYTES_MAX).collect().await;
-            let body = body.map_err(|error| lost(false, &error.to_string()))?.to_bytes();
+            let body = collect(body, false).await?;
             return Err(refusal(status, &serde_json::from_slice(&body).unwrap_or_default()).into());
         }
         while let Some(part) = tokio::time::timeout(self.limit, body.frame()).await.map_err(late)? {
@@ -431,7 +437,18 @@ impl Client {
 
     /// The current version of the resource at `path`.
     pub(crate) async fn etag(&self, path: &str) -> anyhow::Result<String> {
-        self.send_ok(Request::get(path)).await?.etag()
+        Ok(self.send_ok(Request::get(path)).await?.etag()?)
+    }
+}
+
+/// A whole body.
+async fn collect(body: Incoming, is_write: bool) -> Result<Bytes, ExitError> {
+    match Limited::new(body, BODY_BYTES_MAX).collect().await {
+        Ok(body) => Ok(body.to_bytes()),
+        Err(error) if error.is::<LengthLimitError>() => {
+            Err(lost(is_write, &format!("the response has more than {} MiB", BODY_BYTES_MAX >> 20)))
+        }
+        Err(error) => Err(lost(is_write, &error.to_string())),
     }
 }
 
@@ -446,6 +463,10 @@ fn encode(
         encoded = encoded.header("authorization", format!("Bearer {token}"));
     }
     for (name, value) in &request.headers {
+        if value.contains(char::is_control) {
+            let message = format!("the {name} {value:?} has a line end or a control character");
+            return Err(ExitError::new(Exit::Usage, message).into());
+        }
         encoded = encoded.header(*name, value);
     }
     let (media, body) = match &request.body {
@@ -457,56 +478,8 @@ fn encode(
         encoded = encoded.header("content-type", media);
     }
     encoded.body(Full::new(body)).map_err(|error| {
-        ExitError::new(Exit::Usage, format!("invalid request to {uri}: {error}")).into()
+        ExitError::new(Exit::Usage, format!("invalid request to {uri:.200}: {error}")).into()
     })
-}
-
-/// Why a node cannot be reached, and what to do about it.
-fn unreachable(node: &str, error: &(dyn std::error::Error + 'static)) -> String {
-    if let Some(wrong) = tls_error(error) {
-        if is_certificate_rejected(error) {
-            return format!(
-                "{node} wants a valid client certificate ({wrong}): pass --cert FILE and --cert-key FILE"
-            );
-        }
-        return format!(
-            "no encrypted connection to {node}: {wrong}; if the node has a certificate of your own \
-             authority, name that with --ca FILE"
-        );
-    }
-    let causes = std::iter::successors(Some(error), |error| error.source());
-    let is_refused = causes.clone().any(|cause| {
-        let cause = cause.downcast_ref::<io::Error>();
-        cause.is_some_and(|cause| cause.kind() == io::ErrorKind::ConnectionRefused)
-    });
-    if is_refused {
-        return format!(
-            "cannot connect to {node}: no node is running there; start one with `firstcome serve`, \
-             or choose another with --url"
-        );
-    }
-    let cause = causes.last().map(ToString::to_string).unwrap_or_default();
-    format!("cannot connect to {node}: {cause}; check the address")
-}
-
-/// The error of TLS that is behind an error, if there is one.
-fn tls_error<'e>(error: &'e (dyn std::error::Error + 'static)) -> Option<&'e rustls::Error> {
-    if let Some(found) = error.downcast_ref() {
-        return Some(found);
-    }
-    // The source of an I/O error is not what it wraps, but the source of that.
-    match error.downcast_ref().and_then(io::Error::get_ref) {
-        Some(wrapped) => tls_error(wrapped),
-        None => tls_error(error.source()?),
-    }
-}
-
-/// Whether the other end refused the client's certificate. TLS 1.3 tells that only after the request
-/// was sent, but nobody has read it.
-fn is_certificate_rejected(error: &(dyn std::error::Error + 'static)) -> bool {
-    use AlertDescription::{BadCertificate, CertificateExpired, CertificateRequired, UnknownCA};
-    let Some(rustls::Error::AlertReceived(alert)) = tls_error(error) else { return false };
-    matches!(alert, BadCertificate | CertificateExpired | CertificateRequired | UnknownCA)
 }
 
 /// What opens connections.

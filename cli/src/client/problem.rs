@@ -11,7 +11,9 @@ use crate::output;
 /// The error for a response with this status and body, as readable text.
 pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
     let (Ok(problem), Some(fields)) = (ProblemBody::deserialize(body), body.as_object()) else {
-        return ExitError::new(Exit::Refused, format!("the node answered {status} {body}"));
+        // It may be a whole page of a proxy.
+        let body = body.to_string();
+        return ExitError::new(Exit::Refused, format!("the node answered {status} {body:.500}"));
     };
     let maybe = problem.may_have_executed();
     let exit = if maybe { Exit::Unknown } else { Exit::Refused };
@@ -33,7 +35,8 @@ pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
         text.push_str(&format!("\n  {detail}"));
     }
     for error in &problem.errors {
-        text.push_str(&format!("\n  {}: {}", error.pointer, error.detail));
+        let colon = if error.pointer.is_empty() { "" } else { ": " };
+        text.push_str(&format!("\n  {}{colon}{}", error.pointer, error.detail));
     }
     for name in fields.keys().filter(|name| !standard.contains(&name.as_str())) {
         text.push_str(&format!("\n  {name}: {}", output::field(body, name)));

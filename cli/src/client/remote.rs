@@ -11,9 +11,10 @@ use firstcome_secrets::keys::Keys;
 use super::http::Client;
 use super::http::proof::named_by_login;
 use super::tls::ClientTls;
-use crate::config::value::parse_duration;
+use super::url::access_token;
 use crate::credentials::{self, fresh_user, parse_role};
 use crate::exit::{Exit, ExitError};
+use crate::parse;
 use crate::session::{SessionFile, StoredSession};
 
 /// Where a development node serves.
@@ -43,7 +44,8 @@ pub(crate) struct Endpoint {
     tls: ClientTls,
     /// Longest time to wait for a response.
     #[arg(
-        long, default_value = "10s", value_name = "TIME", global = true, value_parser = parse_timeout
+        long, default_value = "10s", value_name = parse::DURATION, global = true,
+        value_parser = parse::span
     )]
     timeout: Duration,
 }
@@ -63,7 +65,7 @@ pub(crate) struct Remote {
     #[arg(long, value_name = "FILE", global = true)]
     key_file: Option<PathBuf>,
     /// User for whom a token is generated, in spite of a session; a new one by default.
-    #[arg(long, value_name = "usr_...", global = true)]
+    #[arg(long, value_name = "usr_...", global = true, value_parser = parse::user)]
     subject: Option<UserId>,
     /// Role of the token that is generated, in spite of a session: customer, support, operator or
     /// admin. By default the one that the command needs.
@@ -107,13 +109,9 @@ impl Endpoint {
     }
 
     fn client_with(&self, token: Option<String>) -> anyhow::Result<Client> {
+        let token = token.map(|typed| access_token(&typed)).transpose()?;
         Client::trusting(&self.tls, &self.url, token, self.timeout)
     }
-}
-
-/// Parses a time such as `500ms`, or a number of seconds.
-fn parse_timeout(text: &str) -> Result<Duration, String> {
-    text.parse().map(Duration::from_secs).or_else(|_| parse_duration(text))
 }
 
 impl Remote {

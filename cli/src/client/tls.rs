@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use firstcome_input::secret::read_pem;
 use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -45,7 +46,8 @@ impl ClientTls {
         let Some(cert) = &self.cert else { return Ok(config.with_no_client_auth()) };
         let (chain, file) = (certificates("--cert", cert)?, self.cert_key.as_ref().unwrap_or(cert));
         let wrong = |why: String| unusable("--cert-key", file, &why);
-        let key = PrivateKeyDer::from_pem_file(file)
+        let text = read_pem(file).map_err(|why| wrong(format!("no private key: {why}")))?;
+        let key = PrivateKeyDer::from_pem_slice(text.as_bytes())
             .map_err(|why| wrong(format!("no private key ({why}); name the key file of --cert")))?;
         let config = config.with_client_auth_cert(chain, key);
         Ok(config.map_err(|why| wrong(format!("not the key of --cert: {why}")))?)
@@ -53,7 +55,9 @@ impl ClientTls {
 }
 
 fn certificates(flag: &str, file: &Path) -> Result<Vec<CertificateDer<'static>>, ExitError> {
-    match CertificateDer::pem_file_iter(file).and_then(Iterator::collect::<Result<Vec<_>, _>>) {
+    let text =
+        read_pem(file).map_err(|why| unusable(flag, file, &format!("no certificates: {why}")))?;
+    match CertificateDer::pem_slice_iter(text.as_bytes()).collect::<Result<Vec<_>, _>>() {
         Ok(found) if found.is_empty() => Err(unusable(flag, file, "no certificates in PEM")),
         found => found.map_err(|why| unusable(flag, file, &format!("no certificates: {why}"))),
     }

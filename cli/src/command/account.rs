@@ -7,7 +7,7 @@ use firstcome_api_types::auth::CodeRequest;
 use firstcome_api_types::me::EmailChangeRequest;
 use serde_json::Value;
 
-use crate::client::{Remote, Request, show};
+use crate::client::{Remote, Request, print, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
 use crate::password;
@@ -59,10 +59,12 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 "check the mail to {email}, then run: firstcome account confirm-email --email \
                  {email} --code CODE\n"
             );
-            let password = password::read(password_file.as_deref(), false)?;
-            let body = EmailChangeRequest { email, current_password: password.into() };
-            let request = Request::post("/v1/me/email-changes", &body);
-            show(&client, request, format, |_: &Value| next).await
+            let send = async |current_password| {
+                let body = EmailChangeRequest { email: email.clone(), current_password };
+                client.send(Request::post("/v1/me/email-changes", &body)).await
+            };
+            let response = password::read_current(password_file.as_deref())?.send(send).await?;
+            print(&response, format, |_: &Value| next)
         }
         Verb::Export => {
             show(&client, Request::get("/v1/me/export"), format, |data: &Value| {

@@ -10,6 +10,7 @@ use super::argument::or_null;
 use crate::client::{Remote, Request, page, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object};
+use crate::parse;
 
 const LIST: &str = "/v1/me/addresses";
 
@@ -52,7 +53,7 @@ enum Verb {
     /// List the addresses, newest first.
     List {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -61,11 +62,13 @@ enum Verb {
     /// Show an address.
     Show {
         /// Address id (adr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Change the given fields of an address. An empty value removes an optional field.
     Set {
         /// Address id (adr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Who receives the parcels.
         #[arg(long)]
@@ -82,11 +85,13 @@ enum Verb {
     /// Remove an address. If it was the default, the oldest one left becomes it.
     Remove {
         /// Address id (adr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Make an address the default.
     Default {
         /// Address id (adr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
 }

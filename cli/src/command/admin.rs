@@ -54,8 +54,8 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let Verb::Create { email, name, phone, password_file } = args.verb;
     let client = args.remote.client_of_key(Role::Admin)?;
-    let password = password::read(password_file.as_deref(), true)?;
-    let body = AdminRequest { email, password: password.into(), name, phone };
+    let password = password::read_new(password_file.as_deref())?;
+    let body = AdminRequest { email, password, name, phone };
     let response = client.send(Request::post("/v1/admin/bootstrap", &body)).await?;
     if !format.is_json() && response.has_code("admin_exists") {
         return Err(ExitError::new(Exit::Refused, ADMIN_EXISTS).into());

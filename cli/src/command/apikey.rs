@@ -9,9 +9,10 @@ use firstcome_domain::Role;
 use serde_json::{Value, json};
 
 use super::argument::signed;
-use crate::client::{Remote, Request, page, page_table, show};
+use crate::client::{Remote, Request, page, page_table, print, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object};
+use crate::parse;
 use crate::password;
 
 const LIST: &str = "/v1/admin/api-keys";
@@ -48,10 +49,10 @@ enum Verb {
         #[arg(long = "network", value_name = "NETWORK")]
         networks: Vec<String>,
         /// Days until it expires, 1 to 365.
-        #[arg(long, default_value_t = 90, value_parser = clap::value_parser!(u64).range(1..=365))]
+        #[arg(long, default_value_t = 90, value_parser = parse::between::<u64>(1, 365))]
         days: u64,
         /// The user whose permissions it uses [default: you].
-        #[arg(long, value_name = "usr_...")]
+        #[arg(long, value_name = "usr_...", value_parser = parse::id)]
         owner: Option<String>,
         /// File with your password; - is standard input. Without it, it is asked for.
         #[arg(long, value_name = "FILE")]
@@ -60,7 +61,7 @@ enum Verb {
     /// List the keys.
     List {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -69,11 +70,13 @@ enum Verb {
     /// Show a key, without its secret.
     Show {
         /// Key id (key_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Revoke a key: it is refused on every node.
     Revoke {
         /// Key id (key_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
 }
@@ -82,20 +85,24 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
         Verb::Create { name, scopes, networks, days, owner, password_file } => {
-            let password = if client.has_session() || password_file.is_some() {
-                Some(password::read(password_file.as_deref(), false)?)
+            let send = async |current_password| {
+                let body = ApiKeyRequest {
+                    name: name.clone(),
+                    scopes: scopes.clone(),
+                    networks: networks.clone(),
+                    owner_id: owner.clone(),
+                    ttl_seconds: Some(signed(days * SECONDS_A_DAY)),
+                    current_password,
+                };
+                client.send(Request::post(LIST, &body)).await
+            };
+            let response = if client.has_session() || password_file.is_some() {
+                let password = password::read_current(password_file.as_deref())?;
+                password.send(async |password| send(Some(password)).await).await?
             } else {
-                None
+                send(None).await?
             };
-            let body = ApiKeyRequest {
-                name,
-                scopes,
-                networks,
-                owner_id: owner,
-                ttl_seconds: Some(signed(days * SECONDS_A_DAY)),
-                current_password: password.map(Into::into),
-            };
-            show(&client, Request::post(LIST, &body), format, created).await
+            print(&response, format, created)
         }
         Verb::List { limit, cursor } => {
             let path = page(LIST, limit, cursor.as_deref(), &[]);

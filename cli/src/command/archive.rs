@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use crate::client::{Client, Remote, Request, next_page, page, page_table, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{self, Format, cells, object, table_of};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -33,7 +34,7 @@ enum Verb {
     /// List the files, newest first.
     List {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -56,6 +57,7 @@ enum Target {
 }
 
 fn parse_target(text: &str) -> Result<Target, &'static str> {
+    let text = parse::id(text.trim().trim_start_matches('#')).unwrap_or_default();
     let id = text.parse().map(|id: OrderId| id.to_string());
     let order = id.or_else(|_| text.parse().map(|number: OrderNumber| number.to_string()));
     let target = order.map(Target::Order).or_else(|_| text.parse().map(Target::File));

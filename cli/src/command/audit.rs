@@ -12,6 +12,7 @@ use crate::client::{Remote, Request, page, page_table, show};
 use crate::exit::Exit;
 use crate::output;
 use crate::output::{Format, cells};
+use crate::parse;
 
 const LIST: &str = "/v1/admin/audit-log";
 
@@ -36,7 +37,7 @@ enum Verb {
     /// List what staff did, newest first.
     List {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 
-use crate::config::value::parse_seconds;
 use crate::exit::Exit;
 use crate::load::bench::{self, Abuse, Beside, Plan, Through};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -40,7 +40,7 @@ pub(crate) struct Args {
     #[arg(long, value_delimiter = ',', conflicts_with = "nodes")]
     url: Vec<String>,
     /// Number of nodes to start.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=7))]
+    #[arg(long, default_value_t = 3, value_parser = parse::between::<u64>(1, 7))]
     nodes: u64,
     /// Give the nodes certificates, and buy over https.
     #[arg(long, conflicts_with_all = ["url", "products", "readers"])]
@@ -50,17 +50,17 @@ pub(crate) struct Args {
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
     /// Number of keep-alive connections.
-    #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+    #[arg(long, default_value_t = 64, value_parser = parse::between::<u64>(1, 10_000))]
     connections: u64,
     /// Seconds to measure.
-    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3600))]
+    #[arg(long, default_value_t = 10, value_parser = parse::between::<u64>(1, 3600))]
     seconds: u64,
     /// Seconds of warm-up before measuring.
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(0..=600))]
+    #[arg(long, default_value_t = 2, value_parser = parse::between::<u64>(0, 600))]
     warmup: u64,
     /// Open loop: send this many requests per second; without it, each connection waits for its
     /// response before sending the next request.
-    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    #[arg(long, value_parser = parse::between::<u64>(1, 1_000_000))]
     rate: Option<u64>,
     /// First measure a no-op route of the same nodes, and print the ratio.
     #[arg(long)]
@@ -72,10 +72,10 @@ pub(crate) struct Args {
     #[arg(long, value_name = "KEY=VALUE", conflicts_with = "url")]
     set: Vec<String>,
     /// Number of sales at once; each connection buys from one of them.
-    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1000))]
+    #[arg(long, default_value_t = 1, value_parser = parse::between::<u64>(1, 1000))]
     sales: u64,
     /// Make each sale one over this many variants; each connection buys one of them.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=100))]
+    #[arg(long, value_name = "N", value_parser = parse::between::<u64>(1, 100))]
     variants: Option<u64>,
     /// Give buyers random ids, like customers who signed up over years; without it, ids ascend.
     #[arg(long)]
@@ -85,14 +85,14 @@ pub(crate) struct Args {
     sold_out: bool,
     /// Time that a buyer has to pay, 1m to 14d. Nobody does, so the units of earlier orders come back
     /// after that.
-    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = parse_seconds)]
+    #[arg(long, value_name = parse::DURATION, default_value = "1d", value_parser = parse::seconds)]
     pay_within: u64,
     /// Create this many products with long descriptions first.
-    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u64).range(0..=100_000))]
+    #[arg(long, default_value_t = 0, value_parser = parse::between::<u64>(0, 100_000))]
     products: u64,
     /// Number of anonymous keep-alive connections to each node that read without pause while
     /// purchases are measured.
-    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u64).range(0..=10_000))]
+    #[arg(long, default_value_t = 0, value_parser = parse::between::<u64>(0, 10_000))]
     readers: u64,
     /// What the readers read. If given more than once, purchases are measured beside each path in
     /// turn, and compared with those beside the first.

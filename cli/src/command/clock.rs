@@ -6,9 +6,9 @@ use firstcome_domain::Role;
 
 use super::argument::signed;
 use crate::client::{Remote, Request, show};
-use crate::config::value::parse_seconds;
 use crate::exit::Exit;
 use crate::output::{Format, object};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -30,7 +30,7 @@ enum Verb {
     /// Move log time forward, on nodes that were started with --test-clock.
     Advance {
         /// How far, such as 90s, 15m or 36h. It never goes back.
-        #[arg(value_parser = parse_seconds)]
+        #[arg(value_name = parse::DURATION, value_parser = parse::seconds)]
         by: u64,
     },
 }

@@ -14,6 +14,7 @@ use super::{serve, verify, wait};
 use crate::client::{Remote, Request, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -112,7 +113,7 @@ enum RemoteVerb {
     /// Show the state hash of every node at one revision.
     Hash {
         /// Revision to compare at [default: the latest].
-        #[arg(long)]
+        #[arg(long, value_parser = parse::count::<u64>)]
         revision: Option<u64>,
     },
 }

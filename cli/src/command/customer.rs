@@ -11,6 +11,7 @@ use super::session;
 use crate::client::{Client, Remote, Request, page, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object};
+use crate::parse;
 
 const LIST: &str = "/v1/admin/users";
 
@@ -45,7 +46,7 @@ enum Verb {
         #[arg(long)]
         email: Option<String>,
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -54,21 +55,25 @@ enum Verb {
     /// Show a user.
     Show {
         /// User id (usr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Block a user: their sessions end, and they cannot log in.
     Block {
         /// User id (usr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Let a blocked user log in again.
     Unblock {
         /// User id (usr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Show e-mail address, name and phone number; who asks and why goes into the audit log.
     Reveal {
         /// User id (usr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Why you need it, 1 to 200 characters.
         #[arg(long)]
@@ -77,14 +82,16 @@ enum Verb {
     /// Erase a user for good: account, addresses, wishlist and sessions.
     Erase {
         /// User id (usr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// List a user's open sessions: logins, and the tokens that a shop's server issued.
     Sessions {
         /// User id (usr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -93,13 +100,16 @@ enum Verb {
     /// End one of a user's sessions, on every node.
     EndSession {
         /// User id (usr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Session id (ses_...).
+        #[arg(value_parser = parse::id)]
         session: String,
     },
     /// Change the role of a user.
     Role {
         /// User id (usr_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// The new role: customer, support, operator or admin.
         role: String,

@@ -3,6 +3,7 @@
 
 use crate::exit::Exit;
 use crate::load::demo::{self, Plan};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -22,22 +23,22 @@ With --failures or --abandon, buyers who find the sale sold out get in line, and
 test clock, in seconds.")]
 pub(crate) struct Args {
     /// Number of buyers; each wants one unit [default: 2000, with a line 10000].
-    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    #[arg(long, value_parser = parse::between::<u64>(1, 1_000_000))]
     buyers: Option<u64>,
     /// Units on sale [default: 500, with a line 1000].
-    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    #[arg(long, value_parser = parse::between::<u64>(1, 1_000_000))]
     units: Option<u64>,
     /// Percentage of buyers whose card is declined.
-    #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u64).range(0..=45))]
+    #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = parse::between::<u64>(0, 45))]
     failures: u64,
     /// Percentage of buyers who never pay.
-    #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u64).range(0..=45))]
+    #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = parse::between::<u64>(0, 45))]
     abandon: u64,
     /// Number of nodes to start.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=7))]
+    #[arg(long, default_value_t = 3, value_parser = parse::between::<u64>(1, 7))]
     nodes: u64,
     /// Buyers served at the same time.
-    #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=1000))]
+    #[arg(long, default_value_t = 64, value_parser = parse::between::<u64>(1, 1000))]
     connections: u64,
     /// Do not kill the leader.
     #[arg(long)]

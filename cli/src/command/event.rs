@@ -12,6 +12,7 @@ use serde_json::Value;
 use crate::client::{Client, Remote, Request, page, page_table, show};
 use crate::exit::Exit;
 use crate::output::{self, Format, cells};
+use crate::parse;
 
 const EVENTS: &str = "/v1/admin/events";
 /// How often new events are asked for.
@@ -41,7 +42,7 @@ enum Verb {
         #[arg(long)]
         order: Option<String>,
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]

@@ -5,9 +5,11 @@ use std::path::PathBuf;
 use clap::Subcommand;
 use firstcome_domain::Role;
 
+use super::time;
 use crate::client::{Remote, query, save};
 use crate::exit::Exit;
-use crate::output;
+use crate::output::{Download, Format};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -35,10 +37,11 @@ enum Verb {
         #[arg(long)]
         status: Option<String>,
         /// Only orders of this sale (sal_...).
-        #[arg(long)]
+        #[arg(long, value_parser = parse::id)]
         sale: Option<String>,
-        /// Only orders placed later than this instant, in RFC 3339.
-        #[arg(long)]
+        /// Only orders placed later than this: 2026-12-04 or 2026-12-04T10:00 in the shop's time
+        /// zone, the same with an offset, or a duration before now such as -24h.
+        #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
         placed_after: Option<String>,
         /// Add the delivery addresses; who takes them and why goes into the audit log.
         #[arg(long, requires = "reason")]
@@ -53,10 +56,12 @@ enum Verb {
     Ledger,
 }
 
-pub(crate) async fn run(args: Args) -> anyhow::Result<Exit> {
+pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     let path = match &args.verb {
         Verb::Orders { status, sale, placed_after, addresses, reason } => {
+            let placed_after =
+                time::resolve(&client, "--placed-after", placed_after.clone(), format).await?;
             let wanted = [
                 ("status", status.as_deref()),
                 ("sale_id", sale.as_deref()),
@@ -74,11 +79,13 @@ pub(crate) async fn run(args: Args) -> anyhow::Result<Exit> {
     if let Some(file) = &args.output {
         save(&client, &path, BYTE_ORDER_MARK.as_bytes(), file).await?;
     } else {
+        let mut out = Download::begin();
         let take = |part: &[u8]| {
-            output::bytes(part);
+            out.write(part);
             Ok(())
         };
         client.download(&path, take).await?;
+        out.finish();
     }
     Ok(Exit::Done)
 }

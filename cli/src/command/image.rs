@@ -1,7 +1,5 @@
 //! `firstcome image ...`: pictures of products, and the shop's logo.
 
-use std::fs::File;
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -13,9 +11,10 @@ use firstcome_domain::Role;
 use firstcome_domain::image::IMAGE_BYTES_MAX;
 use serde_json::Value;
 
-use crate::client::{Client, Remote, Request, Response, escape, page, page_table, print, show};
+use crate::client::{Client, Remote, Request, Response, page, page_table, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells};
+use crate::parse;
 
 const LIST: &str = "/v1/admin/images";
 /// As long as a node may take.
@@ -48,7 +47,7 @@ enum Verb {
     /// List the pictures, newest first.
     List {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -57,6 +56,7 @@ enum Verb {
     /// Remove a picture that nothing shows.
     Remove {
         /// Picture id (img_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
 }
@@ -81,8 +81,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, Request::get(&path), format, list).await
         }
         Verb::Remove { id } => {
-            let (path, done) =
-                (format!("{LIST}/{}", escape(&id)), |_: &Value| format!("{id} is removed\n"));
+            let (path, done) = (format!("{LIST}/{id}"), |_: &Value| format!("{id} is removed\n"));
             show(&client, Request::delete(&path, None), format, done).await
         }
     }
@@ -95,14 +94,14 @@ pub(super) async fn upload(client: &Client, file: &Path) -> anyhow::Result<Image
 }
 
 async fn send(client: &Client, file: &Path) -> anyhow::Result<Response> {
-    let mut bytes = Vec::new();
-    File::open(file)
-        .and_then(|open| open.take(IMAGE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
-        .with_context(|| format!("cannot read {}", file.display()))?;
-    if bytes.len() > IMAGE_BYTES_MAX {
-        let why = "a picture may have at most 2 MiB; scale it down, or upload it in the console";
-        return Err(ExitError::new(Exit::Refused, why.to_owned())).with_context(|| failed(file));
-    }
+    let bytes = crate::file::read(file, IMAGE_BYTES_MAX).map_err(|mut error| {
+        if let Some(too_large) = error.downcast_mut::<ExitError>() {
+            too_large.message.push_str(
+                "\n  a picture may have at most 2 MiB; scale it down, or upload it in the console",
+            );
+        }
+        error
+    })?;
     client.send(Request::bytes(LIST, bytes.into())).await.with_context(|| failed(file))
 }
 

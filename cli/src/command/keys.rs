@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 
 use super::argument::signed;
 use crate::client::{Remote, Request, show};
-use crate::config::value::parse_seconds;
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells, table_of};
+use crate::parse;
 use crate::{credentials, output};
 
 #[derive(clap::Args)]
@@ -71,7 +71,7 @@ enum Verb {
         /// access_token, refresh_token, email_code or email_index
         name: String,
         /// How long the nodes have to learn the new key before it is used.
-        #[arg(long, value_name = "TIME", default_value = "10m", value_parser = parse_seconds)]
+        #[arg(long, value_name = parse::DURATION, default_value = "10m", value_parser = parse::seconds)]
         after: u64,
     },
 }
@@ -144,7 +144,9 @@ fn init(file: &Path, if_missing: bool, format: Format) -> anyhow::Result<Exit> {
     }
     credentials::create_key_file(file, &credentials::generate()?)?;
     if format.is_json() {
-        output::json(&json!({"object": "master_key_file", "path": file, "mode": "0600"}));
+        output::json(
+            &json!({"object": "master_key_file", "path": file.to_string_lossy(), "mode": "0600"}),
+        );
     } else {
         output::line(&format!(
             "wrote {} (mode 0600); start every node with FIRSTCOME_MASTER_KEY_FILE={}",
@@ -158,7 +160,9 @@ fn init(file: &Path, if_missing: bool, format: Format) -> anyhow::Result<Exit> {
 fn add(file: &Path, format: Format) -> anyhow::Result<Exit> {
     let version = credentials::add_version(file)?;
     if format.is_json() {
-        output::json(&json!({"object": "master_key_file", "path": file, "version": version}));
+        output::json(
+            &json!({"object": "master_key_file", "path": file.to_string_lossy(), "version": version}),
+        );
     } else {
         output::line(&format!(
             "added version {version} to {}: copy the file to every node, restart them one by one, \

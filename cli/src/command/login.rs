@@ -10,8 +10,8 @@ use serde_json::json;
 
 use super::second_factor::ask_code;
 use crate::client::{Client, Endpoint, Request, Response};
-use crate::config::value::parse_seconds;
 use crate::exit::{Exit, ExitError};
+use crate::parse;
 use crate::session::{Session, SessionFile};
 use crate::{output, password};
 
@@ -42,7 +42,7 @@ pub(crate) struct Args {
     #[arg(long)]
     code: Option<String>,
     /// How long to keep trying while the node is too busy to check the password.
-    #[arg(long, default_value = "5m", value_name = "TIME", value_parser = parse_seconds)]
+    #[arg(long, default_value = "5m", value_name = parse::DURATION, value_parser = parse::seconds)]
     wait: u64,
 }
 
@@ -55,15 +55,18 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         None if std::io::stdin().is_terminal() => output::ask("E-mail: ")?,
         None => return Err(ExitError::new(Exit::Usage, "no e-mail address: pass --email").into()),
     };
-    let password = password::read(args.password_file.as_deref(), false)?;
-    let (password, code) = (password.into(), args.code);
-    let mut body = LoginRequest { email: email.clone(), password, device_token: None, code };
     let wait = Duration::from_secs(args.wait);
-    let mut response = log_in(&client, &body, wait, json).await?;
-    if response.has_code("second_factor_required") && std::io::stdin().is_terminal() {
-        body.code = Some(ask_code()?);
-        response = log_in(&client, &body, wait, json).await?;
-    }
+    let send = async |password| {
+        let (email, code) = (email.clone(), args.code.clone());
+        let mut body = LoginRequest { email, password, device_token: None, code };
+        let response = log_in(&client, &body, wait, json).await?;
+        if response.has_code("second_factor_required") && std::io::stdin().is_terminal() {
+            body.code = Some(ask_code()?);
+            return log_in(&client, &body, wait, json).await;
+        }
+        Ok(response)
+    };
+    let response = password::read_current(args.password_file.as_deref())?.send(send).await?;
     if !response.status.is_success() {
         let mut refusal = response.refusal();
         if response.has_code("second_factor_required") {
@@ -78,7 +81,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         output::json(&json!({
             "object": "session", "id": session.id, "user_id": session.user_id,
             "email": email, "url": client.base(), "expires_at": session.refresh_expires_at,
-            "file": file.path(),
+            "file": file.path().to_string_lossy(),
         }));
     } else {
         output::line(&format!("logged in as {email} at {}", client.base()));

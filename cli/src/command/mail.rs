@@ -11,6 +11,7 @@ use firstcome_domain::Role;
 use crate::client::{Remote, Request, page, page_table, print, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells};
+use crate::parse;
 
 const EFFECTS: &str = "/v1/admin/effects";
 /// A node waits 12 s for the relay.
@@ -39,7 +40,7 @@ enum Verb {
         #[arg(long, value_parser = ["waiting", "failed"])]
         state: Option<String>,
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -48,6 +49,7 @@ enum Verb {
     /// Put a failed mail back into the queue. A code can be resent until it expires.
     Resend {
         /// Mail id (eff_...), as printed by `firstcome mail list`.
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Send a test mail now, and show what the relay said; exits with 1 if it was not accepted.

@@ -16,11 +16,12 @@ use firstcome_domain::Role;
 use serde_json::{Value, json};
 
 pub(super) use self::name::OrderName;
-use super::argument::{parse_json, signed, with_raw};
-use crate::client::{Remote, Request, show};
-use crate::config::value::parse_seconds;
+use super::argument::{signed, with_raw};
+use super::time;
+use crate::client::{Client, Remote, Request, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
+use crate::parse;
 
 /// The help for an [`OrderName`].
 const ORDER: &str = "Order id (ord_...) or number (K0F3QZ)";
@@ -64,10 +65,10 @@ enum Verb {
         #[command(flatten)]
         order: Target,
         /// Shipping address as JSON: {"recipient":...,"phone":...,"line1":...}.
-        #[arg(long, value_parser = parse_json, group = "to")]
+        #[arg(long, value_parser = parse::json, group = "to")]
         address: Option<Value>,
         /// Saved address of the order's customer (adr_...), instead of --address.
-        #[arg(long, group = "to")]
+        #[arg(long, group = "to", value_parser = parse::id)]
         address_id: Option<String>,
     },
     /// Pay for an order, in full.
@@ -117,14 +118,14 @@ enum Verb {
     Extend {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// Time to add, such as 10m; up to 14d.
+        /// Time to add, such as 10m or 1h30m; up to 14d.
         #[arg(
-            long, value_name = "TIME", value_parser = parse_seconds,
+            long, value_name = parse::DURATION, value_parser = parse::seconds,
             required_unless_present = "pay_by", conflicts_with = "pay_by"
         )]
         add: Option<u64>,
-        /// New end of the hold, in RFC 3339.
-        #[arg(long)]
+        /// New end of the hold: 2026-12-04T10:00 in the shop's time zone, with an offset, or +2h.
+        #[arg(long, value_name = "TIME")]
         pay_by: Option<String>,
     },
     /// Staff: place an expired order again, as a new and unpaid one, if its units are free.
@@ -262,7 +263,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::WithdrawReturn { id } => (id, "return-withdrawals", json!({})),
         Verb::Settle { id, reference } => (id, "settlements", json!(PaidOutside { reference })),
         Verb::Reveal { id, reason } => (id, "reveals", json!(RevealRequest { reason })),
-        Verb::Extend { id, add, pay_by } => (id, "extensions", json!(extension(add, pay_by))),
+        Verb::Extend { id, add, pay_by } => {
+            (id, "extensions", json!(extension(&client, add, pay_by, format).await?))
+        }
         Verb::Ship { id, tracking_no, carrier } => {
             (id, "shipments", json!(Shipment { tracking_no, carrier }))
         }
@@ -279,8 +282,14 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 }
 
 /// The body of an extension.
-pub(super) fn extension(add: Option<u64>, pay_by: Option<String>) -> NewExtension {
-    NewExtension { pay_by, add_seconds: add.map(signed) }
+pub(super) async fn extension(
+    client: &Client,
+    add: Option<u64>,
+    pay_by: Option<String>,
+    format: Format,
+) -> anyhow::Result<NewExtension> {
+    let pay_by = time::resolve(client, "--pay-by", pay_by, format).await?;
+    Ok(NewExtension { pay_by, add_seconds: add.map(signed) })
 }
 
 const fn base(staff: bool) -> &'static str {

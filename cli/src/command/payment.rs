@@ -5,7 +5,6 @@ use std::time::Duration;
 use clap::{Subcommand, ValueEnum};
 use firstcome_api_types::effect::EffectsBody;
 use firstcome_api_types::list::List;
-use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::payment::{
     AuditReason, NewResolution, PaymentBody, PaymentDetailsBody, ResolutionKind,
 };
@@ -15,11 +14,13 @@ use firstcome_domain::Role;
 use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
-use super::argument::{minor_units, parse_money};
+use super::argument::minor_units;
 use super::order::OrderName;
+use super::price::Price;
 use crate::client::{Client, Remote, Request, next_page, page, page_table, query, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{self, Cell, Format, cells, object, table_of};
+use crate::parse;
 
 const PAYMENT: &str = "Payment id (pay_...), or the id or number of its order";
 const EFFECTS: &str = "/v1/admin/effects";
@@ -86,7 +87,7 @@ enum Verb {
         #[arg(long, default_value = "owed")]
         attention: Attention,
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -116,7 +117,7 @@ enum Verb {
     /// Staff: list mails and calls to payment providers that are not done, and circuit breakers.
     Calls {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -144,9 +145,9 @@ enum Verb {
         /// PaymentIntent of Stripe (pi_...).
         #[arg(long)]
         provider_ref: Option<String>,
-        /// For `captured`: what was taken, such as 12.50EUR.
-        #[arg(long, value_parser = parse_money)]
-        amount: Option<MoneyBody>,
+        /// For `captured`: what was taken, such as 12.50 or 12.50EUR.
+        #[arg(long)]
+        amount: Option<Price>,
     },
     /// Admins: compare the books of a payment provider with the orders, and wait for the report.
     ///
@@ -162,7 +163,7 @@ enum Verb {
     /// Staff: list what the books of payment providers said about each day.
     Reconciliations {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -206,9 +207,11 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             };
             let path = id.payment_path(&client).await?;
             let amount = match &amount {
-                Some(amount) => {
-                    Some(minor_units(amount, &client.get::<PaymentBody>(&path).await?.amount)?)
-                }
+                Some(amount) => Some(minor_units(
+                    amount,
+                    &client.get::<PaymentBody>(&path).await?.amount,
+                    format,
+                )?),
                 None => None,
             };
             let body = NewResolution { reason, outcome, provider_ref, amount };
@@ -220,6 +223,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 Provider::Toss => "toss",
                 Provider::Stripe => "stripe",
             };
+            let day = parse::day(day);
             let found = timeout(REPORT_TIME, reconcile(&client, &day, provider)).await;
             let late = "there is no report yet: ask `firstcome payment reconciliations` later, or \
                         read the log of the leader";

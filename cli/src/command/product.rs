@@ -15,6 +15,7 @@ use serde_json::Value;
 use crate::client::{Remote, Request, page, page_table, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells, object, object_with_table};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -43,7 +44,7 @@ enum Verb {
     /// List the products on offer.
     List {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -52,6 +53,7 @@ enum Verb {
     /// Show a product, its stock and its variants.
     Show {
         /// Product id (prd_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Change the given fields of a product.
@@ -59,19 +61,22 @@ enum Verb {
     /// Withdraw a product and its sales.
     Discontinue {
         /// Product id (prd_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Put a withdrawn product on offer again.
     Offer {
         /// Product id (prd_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Add units to the general stock, or remove some.
     Restock {
         /// Product id (prd_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Units to add; a negative number removes available units.
-        #[arg(long, allow_negative_numbers = true)]
+        #[arg(long, allow_hyphen_values = true, value_parser = parse::delta)]
         delta: i64,
         /// Reason, recorded in the ledger.
         #[arg(long)]

@@ -20,6 +20,8 @@ use crate::{output, rfc3339};
 
 /// A member that takes longer to accept a connection counts as gone.
 const CONNECT_TIME: Duration = Duration::from_secs(2);
+/// Far more than `recover plan --save` writes.
+const PLAN_BYTES_MAX: usize = 1 << 20;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -202,8 +204,8 @@ fn examine(dir: &Path) -> anyhow::Result<Survivor> {
 fn load(files: &[PathBuf]) -> anyhow::Result<Vec<Survivor>> {
     let one = |file: &PathBuf| {
         let name = file.display();
-        let bytes = std::fs::read(file).with_context(|| format!("cannot read {name}"))?;
-        serde_json::from_slice(&bytes)
+        let text = crate::file::read_text(file, PLAN_BYTES_MAX)?;
+        serde_json::from_str(&text)
             .map_err(|_| refused(format!("{name} is not a file from `recover plan --save`")))
     };
     files.iter().map(one).collect()

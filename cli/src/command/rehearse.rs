@@ -4,11 +4,10 @@ use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::builder::RangedU64ValueParser;
-
 use crate::config::value::{format_duration, parse_duration};
 use crate::exit::{Exit, ExitError};
 use crate::load::rehearse::{self, Plan, Preset, Speed};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -27,16 +26,16 @@ Prints the rate and waiting time of each stage, the bottleneck, and what to chan
 buyer did not get through, or units, money or mails do not add up.")]
 pub(crate) struct Args {
     /// Number of buyers; each wants one unit.
-    #[arg(long, default_value_t = 200, value_parser = count(100_000))]
+    #[arg(long, default_value_t = 200, value_parser = parse::between::<usize>(1, 100_000))]
     buyers: usize,
     /// Units on sale.
-    #[arg(long, default_value_t = 100, value_parser = count(100_000))]
+    #[arg(long, default_value_t = 100, value_parser = parse::between::<usize>(1, 100_000))]
     units: usize,
     /// How long an unpaid order holds its unit: 1m to 1d.
-    #[arg(long, value_name = "TIME", default_value = "15m", value_parser = hold)]
+    #[arg(long, value_name = parse::DURATION, default_value = "15m", value_parser = hold)]
     hold: Duration,
     /// Number of nodes to start.
-    #[arg(long, default_value_t = 3, value_parser = count(7))]
+    #[arg(long, default_value_t = 3, value_parser = parse::between::<usize>(1, 7))]
     nodes: usize,
     /// Override one setting of the nodes; may be repeated.
     #[arg(long, value_name = "SECTION.KEY=VALUE")]
@@ -48,7 +47,7 @@ pub(crate) struct Args {
     #[arg(long)]
     together: bool,
     /// How long a buyer waits at one stage before giving up.
-    #[arg(long, value_name = "TIME", default_value = "10m", value_parser = patience)]
+    #[arg(long, value_name = parse::DURATION, default_value = "10m", value_parser = patience)]
     patience: Duration,
     /// Write the report with charts to this HTML file.
     #[arg(long, value_name = "FILE", help_heading = "Output")]
@@ -57,7 +56,7 @@ pub(crate) struct Args {
     #[arg(long, value_enum, default_value_t = Preset::Stripe, help_heading = STAND_INS)]
     provider: Preset,
     /// Time that the provider takes for a call [default: stripe 300ms, toss 1s].
-    #[arg(long, value_name = "TIME", value_parser = delay, help_heading = STAND_INS)]
+    #[arg(long, value_name = parse::DURATION, value_parser = delay, help_heading = STAND_INS)]
     provider_delay: Option<Duration>,
     /// Calls a second that the provider accepts at each endpoint; 0 is no limit [default: stripe 25, toss 0].
     #[arg(long, value_name = "PER_SECOND", value_parser = rate, help_heading = STAND_INS)]
@@ -66,7 +65,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "PER_SECOND", value_parser = rate, help_heading = STAND_INS)]
     provider_total_rate: Option<u32>,
     /// Time that the mail server takes for a message [default: 300ms].
-    #[arg(long, value_name = "TIME", value_parser = delay, help_heading = STAND_INS, conflicts_with = "skip_accounts")]
+    #[arg(long, value_name = parse::DURATION, value_parser = delay, help_heading = STAND_INS, conflicts_with = "skip_accounts")]
     mail_delay: Option<Duration>,
     /// Messages a second that the mail server accepts; 0 is no limit [default: 0].
     #[arg(long, value_name = "PER_SECOND", value_parser = rate, help_heading = STAND_INS, conflicts_with = "skip_accounts")]
@@ -107,12 +106,8 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     rehearse::run(plan, args.chart.as_deref(), json).await
 }
 
-fn count(max: u64) -> RangedU64ValueParser<usize> {
-    RangedU64ValueParser::new().range(1..=max)
-}
-
 fn rate(text: &str) -> Result<u32, &'static str> {
-    let rate = text.parse().ok().filter(|rate| *rate <= 1_000_000);
+    let rate = parse::count(text).ok().filter(|rate| *rate <= 1_000_000);
     rate.ok_or("use a whole number up to 1000000, or 0 for no limit")
 }
 
@@ -126,9 +121,6 @@ fn patience(text: &str) -> Result<Duration, String> {
 }
 
 fn delay(text: &str) -> Result<Duration, String> {
-    if text == "0" {
-        return Ok(Duration::ZERO);
-    }
     between(text, Duration::ZERO, Duration::from_mins(10))
 }
 

@@ -1,7 +1,6 @@
 //! `firstcome sale ...`: sales of a limited number of units.
 
 mod create;
-mod time;
 
 use std::time::Duration;
 
@@ -19,10 +18,11 @@ use serde_json::{Value, json};
 use super::argument::{signed, with_raw};
 use super::order::extension;
 use super::price::Price;
+use super::time;
 use crate::client::{Client, Remote, Request, page, page_table, show};
-use crate::config::value::parse_seconds;
 use crate::exit::Exit;
 use crate::output::{Format, cells, object, object_with_table};
+use crate::parse;
 
 /// As long as a node may take to add up a large sale.
 const TOTALS_TIME: Duration = Duration::from_mins(1);
@@ -59,7 +59,7 @@ enum Verb {
         #[arg(long)]
         state: Option<String>,
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -68,77 +68,85 @@ enum Verb {
     /// Show a sale, its stock and its variants.
     Show {
         /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Show how much was paid for a sale, how much was refunded, and how much is still owed.
     Totals {
         /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Change the given fields of a sale.
     Update {
         /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// New title.
         #[arg(long)]
         title: Option<String>,
         /// New opening time; only before the sale has opened.
-        #[arg(long)]
+        #[arg(long, value_name = "TIME")]
         opens_at: Option<String>,
         /// New closing time; must be in the future.
-        #[arg(long)]
+        #[arg(long, value_name = "TIME")]
         closes_at: Option<String>,
         /// New price; only before the sale has opened.
         #[arg(long)]
         price: Option<Price>,
         /// New limit; customers keep the units they already have.
-        #[arg(long)]
+        #[arg(long, value_parser = parse::count::<u32>)]
         limit_per_customer: Option<u32>,
         /// New payment time; only before the sale has opened.
-        #[arg(long, value_name = "TIME", value_parser = parse_seconds)]
+        #[arg(long, value_name = parse::DURATION, value_parser = parse::seconds)]
         pay_within: Option<u64>,
         /// How the public sees the stock: exact, bucketed or hidden.
         #[arg(long)]
         disclosure: Option<String>,
         /// Whether customers may wait in line when it is sold out.
-        #[arg(long)]
+        #[arg(long, value_name = "true|false", value_parser = parse::flag)]
         waitlist: Option<bool>,
     },
     /// Pause a sale.
     Pause {
         /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Resume a paused sale.
     Resume {
         /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Give all unpaid orders of a sale more time to pay.
     Extend {
         /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Time to add, such as 10m; up to 14d.
         #[arg(
-            long, value_name = "TIME", value_parser = parse_seconds,
+            long, value_name = parse::DURATION, value_parser = parse::seconds,
             required_unless_present = "pay_by", conflicts_with = "pay_by"
         )]
         add: Option<u64>,
-        /// New end of the holds, in RFC 3339; those that last longer stay as they are.
-        #[arg(long)]
+        /// New end of the holds, such as 2026-12-04T10:00; those that last longer stay as they are.
+        #[arg(long, value_name = "TIME")]
         pay_by: Option<String>,
     },
     /// Close a sale for good; unsold units return to the product.
     Close {
         /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Add new units to a sale, or write off available ones.
     Restock {
         /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Units to add; a negative number removes available units.
-        #[arg(long, allow_negative_numbers = true)]
+        #[arg(long, allow_hyphen_values = true, value_parser = parse::delta)]
         delta: i64,
         /// Reason, recorded in the ledger.
         #[arg(long)]
@@ -147,9 +155,10 @@ enum Verb {
     /// Move units between a sale and its product's general stock.
     Allot {
         /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Units to move to the sale; a negative number moves them back to the product.
-        #[arg(long, allow_negative_numbers = true)]
+        #[arg(long, allow_hyphen_values = true, value_parser = parse::delta)]
         delta: i64,
         /// Reason, recorded in the ledger.
         #[arg(long)]
@@ -185,8 +194,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             disclosure,
             waitlist,
         } => {
-            let opens_at = time::resolve(&client, opens_at).await?;
-            let closes_at = time::resolve(&client, closes_at).await?;
+            let opens_at = time::resolve(&client, "--opens-at", opens_at, format).await?;
+            let closes_at = time::resolve(&client, "--closes-at", closes_at, format).await?;
             let read = client.send_ok(Request::get(&format!("/v1/sales/{id}"))).await?;
             let currency = read.parse::<SaleBody>()?.price.currency;
             let change = SaleChange {
@@ -206,7 +215,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Pause { id } => act(&client, &id, "pauses", &json!({}), format).await,
         Verb::Resume { id } => act(&client, &id, "resumptions", &json!({}), format).await,
         Verb::Extend { id, add, pay_by } => {
-            act(&client, &id, "extensions", &extension(add, pay_by), format).await
+            let body = extension(&client, add, pay_by, format).await?;
+            act(&client, &id, "extensions", &body, format).await
         }
         Verb::Close { id } => act(&client, &id, "closures", &json!({}), format).await,
         Verb::Restock { id, delta, reason } => {

@@ -1,7 +1,7 @@
 //! `firstcome second-factor ...`: the authenticator app and the recovery codes of a member of staff.
 
 use std::io::IsTerminal as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
 use firstcome_api_types::second_factor::{
@@ -12,9 +12,10 @@ use firstcome_api_types::user::StaffUserBody;
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use crate::client::{Client, Remote, Request, print, show};
+use crate::client::{Client, Remote, Request, Response, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{self, Format, object};
+use crate::parse;
 use crate::password;
 
 const PATH: &str = "/v1/me/second-factor";
@@ -60,6 +61,7 @@ enum Verb {
     Reset {
         /// User id (usr_...).
         #[arg(required_unless_present = "email", conflicts_with = "email")]
+        #[arg(value_parser = parse::id)]
         id: Option<String>,
         /// The address that they log in with, instead of the id.
         #[arg(long)]
@@ -84,19 +86,16 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     };
     match args.verb {
         Verb::Show => show(&client, Request::get(PATH), format, object).await,
-        Verb::Add { password_file } => {
-            let current_password = password::read(password_file.as_deref(), false)?.into();
-            add(&client, &SecondFactorSetupRequest { current_password }, format).await
-        }
+        Verb::Add { password_file } => add(&client, password_file.as_deref(), format).await,
         Verb::Confirm { code } => confirm(&client, code, format).await,
         Verb::RenewCodes(both) => {
             let path = format!("{PATH}/recovery-codes");
-            show(&client, Request::post(&path, &both.read()?), format, recovery_codes).await
+            print(&both.send(&client, &path).await?, format, recovery_codes)
         }
         Verb::Remove(both) => {
             let path = format!("{PATH}/removals");
             let done = |_: &Value| "your second factor is removed\n".to_owned();
-            show(&client, Request::post(&path, &both.read()?), format, done).await
+            print(&both.send(&client, &path).await?, format, done)
         }
         Verb::Reset { id, email } => {
             let body = SecondFactorResetRequest { user_id: id, email };
@@ -118,21 +117,26 @@ pub(super) fn ask_code() -> anyhow::Result<String> {
 }
 
 impl BothFactors {
-    fn read(self) -> anyhow::Result<SecondFactorChangeRequest> {
-        let current_password = password::read(self.password_file.as_deref(), false)?.into();
-        Ok(SecondFactorChangeRequest {
-            current_password,
-            code: self.code.map_or_else(ask_code, Ok)?,
-        })
+    async fn send(self, client: &Client, path: &str) -> anyhow::Result<Response> {
+        let password = password::read_current(self.password_file.as_deref())?;
+        let code = self.code.map_or_else(ask_code, Ok)?;
+        let send = async |current_password| {
+            let body = SecondFactorChangeRequest { current_password, code: code.clone() };
+            client.send(Request::post(path, &body)).await
+        };
+        password.send(send).await
     }
 }
 
 async fn add(
     client: &Client,
-    body: &SecondFactorSetupRequest,
+    password_file: Option<&Path>,
     format: Format,
 ) -> anyhow::Result<Exit> {
-    let response = client.send(Request::post(PATH, body)).await?;
+    let send = async |current_password| {
+        client.send(Request::post(PATH, &SecondFactorSetupRequest { current_password })).await
+    };
+    let response = password::read_current(password_file)?.send(send).await?;
     let goes_on = format == Format::Text && std::io::stdin().is_terminal();
     let next = if goes_on {
         "Then enter the code that it shows."

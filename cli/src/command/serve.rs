@@ -13,6 +13,7 @@ use crate::{logging, output};
 
 /// REST address of a development node.
 const DEVELOPMENT_LISTEN: &str = "127.0.0.1:7400";
+const CENTURY_MS: i64 = 36_525 * 86_400_000;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -58,6 +59,7 @@ pub(crate) struct Args {
     bench_routes: bool,
     /// Shift this node's clock by this many milliseconds.
     #[arg(long, hide = true, allow_negative_numbers = true, default_value_t = 0)]
+    #[arg(value_parser = clap::value_parser!(i64).range(-CENTURY_MS..=CENTURY_MS))]
     clock_offset_ms: i64,
     /// Exit when stdin is closed, because the parent process is gone.
     #[arg(long, hide = true)]
@@ -82,7 +84,7 @@ impl NodeArgs {
     /// Its data directory and its addresses, for commands that work while it is stopped.
     pub(super) fn locate(&self) -> anyhow::Result<(PathBuf, Peer)> {
         let mut config = self.begin()?;
-        config.read_variables(std::env::vars())?;
+        config.read_variables(variables()?.into_iter())?;
         self.finish(&mut config)?;
         self.check(&config)?;
         let settings = &config.settings;
@@ -193,10 +195,26 @@ fn start(
     node::run(config, launch, join)
 }
 
+/// The environment. A variable that is not UTF-8 is an error only if it is a setting.
+fn variables() -> Result<Vec<(String, String)>, ExitError> {
+    let mut all = Vec::new();
+    for (name, value) in std::env::vars_os() {
+        let name = name.to_string_lossy().into_owned();
+        match value.into_string() {
+            Ok(value) => all.push((name, value)),
+            Err(_) if name.starts_with("FIRSTCOME_") && name.contains("__") => {
+                return Err(ExitError::config(format!("environment variable {name} is not UTF-8")));
+            }
+            Err(_) => {}
+        }
+    }
+    Ok(all)
+}
+
 /// Applies the four layers of settings.
 fn configure(args: &Args) -> anyhow::Result<Config> {
     let mut config = args.node.begin()?;
-    config.read_variables(std::env::vars())?;
+    config.read_variables(variables()?.into_iter())?;
     for assignment in &args.set {
         config.set(assignment)?;
     }

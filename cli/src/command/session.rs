@@ -8,6 +8,7 @@ use serde_json::Value;
 use crate::client::{Remote, Request, page, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells};
+use crate::parse;
 
 const LIST: &str = "/v1/me/sessions";
 
@@ -28,7 +29,7 @@ enum Verb {
     /// List your open sessions.
     List {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -37,6 +38,7 @@ enum Verb {
     /// End one of your sessions.
     End {
         /// Session id (ses_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
 }

@@ -8,6 +8,7 @@ use super::argument::each_once;
 use crate::client::{Remote, Request, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
+use crate::parse;
 
 const PATH: &str = "/v1/admin/settings";
 
@@ -15,7 +16,7 @@ const PATH: &str = "/v1/admin/settings";
 #[command(after_help = "\
 Examples:
   firstcome settings show
-  firstcome settings set pay_within_seconds=600 max_pending_orders=3
+  firstcome settings set pay_within_seconds=10m max_pending_orders=3
   firstcome settings set ship_after_seconds=null         only staff ship orders
   firstcome settings set return_after_seconds=null       only staff receive returns
   firstcome settings set require_second_factor=true      staff need an authenticator app
@@ -62,7 +63,15 @@ fn parse_change(text: &str) -> Result<(String, Value), String> {
         )
     };
     let (name, value) = text.split_once('=').ok_or_else(wrong)?;
-    let value: Value = serde_json::from_str(value).map_err(|_| wrong())?;
+    let name = name.trim();
+    let value: Value = match serde_json::from_str(value) {
+        Ok(value) => value,
+        Err(_) if name.ends_with("_seconds") => parse::seconds(value)?.into(),
+        Err(_) => {
+            let flag = |_| parse::flag(value).map(Value::from).map_err(|_| wrong());
+            parse::delta(value).map(Value::from).or_else(flag)?
+        }
+    };
     let is_setting = value.is_i64() || value.is_boolean() || value.is_null();
     if name.is_empty() || !is_setting { Err(wrong()) } else { Ok((name.to_owned(), value)) }
 }
@@ -75,6 +84,9 @@ mod tests {
     fn changes_are_a_name_and_a_number_a_flag_or_null() {
         let change = |name: &str, value: Value| Ok((name.to_owned(), value));
         assert_eq!(parse_change("pay_attempts=3"), change("pay_attempts", 3.into()));
+        assert_eq!(parse_change("a_seconds=1h30m"), change("a_seconds", 5400.into()));
+        assert_eq!(parse_change("a=1,000"), change("a", 1000.into()));
+        assert_eq!(parse_change("a=yes"), change("a", true.into()));
         assert_eq!(parse_change("a=true"), change("a", true.into()));
         assert_eq!(
             parse_change("ship_after_seconds=null"),

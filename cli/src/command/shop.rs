@@ -92,7 +92,7 @@ fn print_field(shop: &Value, name: &str, format: Format) -> anyhow::Result<Exit>
     match value {
         _ if format.is_json() => output::json(value),
         Value::Null => {}
-        Value::String(text) => output::line(text.trim_end()),
+        Value::String(text) => output::document(text.trim_end()),
         Value::Object(_) => output::write(&object(value)),
         _ => output::json(value),
     }

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use firstcome_domain::{Role, UserId};
 use serde_json::json;
 
-use crate::config::value::parse_seconds;
 use crate::credentials::{self, fresh_user, parse_role};
 use crate::exit::{Exit, ExitError};
 use crate::output;
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -24,17 +24,17 @@ pub(crate) struct Args {
     #[arg(long, value_parser = parse_role)]
     role: Role,
     /// User of the token [default: a new user].
-    #[arg(long, value_name = "usr_...", conflicts_with = "count")]
+    #[arg(long, value_name = "usr_...", conflicts_with = "count", value_parser = parse::user)]
     subject: Option<UserId>,
     /// Time until the token expires.
-    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = parse_seconds)]
+    #[arg(long, value_name = parse::DURATION, default_value = "1d", value_parser = parse::seconds)]
     ttl: u64,
     /// Version of the master key that signs [default: the oldest one in the file, because every
     /// node has that, while a newer one may still be on its way to some].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     key_version: Option<u32>,
     /// Print this many tokens, one per line, each for a new user.
-    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
+    #[arg(long, value_parser = parse::between::<u64>(1, 10_000_000))]
     count: Option<u64>,
     /// Master key file; without it FIRSTCOME_MASTER_KEY_FILE, FIRSTCOME_MASTER_KEY or
     /// ./data/master.key.

@@ -43,7 +43,8 @@ pub(crate) fn warnings(matches: &ArgMatches) -> Vec<String> {
             if source("token").is_some() {
                 unused(&[KEY_FILE, SUBJECT, AS_ROLE], "with --token or FIRSTCOME_TOKEN");
             }
-            if !urls.into_iter().flatten().any(|url| url.starts_with("https://")) {
+            if !urls.into_iter().flatten().any(|url| url.to_ascii_lowercase().contains("https://"))
+            {
                 unused(&CERTIFICATES, "without an https URL");
             }
         }

@@ -10,6 +10,7 @@ use super::inspect;
 use crate::client::{Remote, Request, print};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells, table_of};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -30,7 +31,7 @@ enum Verb {
     /// Compare the state hashes of all members at one revision.
     Hash {
         /// Revision to compare at [default: the latest].
-        #[arg(long)]
+        #[arg(long, value_parser = parse::count::<u64>)]
         revision: Option<u64>,
     },
     /// Check the files, the hash and all invariants of a stopped node.

@@ -11,6 +11,7 @@ use super::order::place::Delivery;
 use crate::client::{Remote, Request, page, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Cell, Format, cells, object};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -33,12 +34,13 @@ enum Verb {
     Join {
         /// Sold-out sale (sal_...); in a sale over variants, that of the variant.
         #[arg(long, required_unless_present = "product", conflicts_with = "product")]
+        #[arg(value_parser = parse::id)]
         sale: Option<String>,
         /// Product with sold-out general stock (prd_...).
-        #[arg(long)]
+        #[arg(long, value_parser = parse::id)]
         product: Option<String>,
         /// Number of units.
-        #[arg(long, default_value_t = 1)]
+        #[arg(long, default_value_t = 1, value_parser = parse::count::<u32>)]
         quantity: u32,
         /// Idempotency key; a retry with the same key takes no second place.
         #[arg(long)]
@@ -52,7 +54,7 @@ enum Verb {
         #[arg(long)]
         status: Option<String>,
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -61,11 +63,13 @@ enum Verb {
     /// Show a place and how many are ahead.
     Show {
         /// Place (wle_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Give up a place.
     Leave {
         /// Place (wle_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
 }

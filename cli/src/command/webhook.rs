@@ -12,9 +12,9 @@ use serde_json::Value;
 
 use super::argument::signed;
 use crate::client::{Remote, Request, page, page_table, show};
-use crate::config::value::parse_seconds;
 use crate::exit::Exit;
 use crate::output::{self, Cell, Format, cells, object, table_of};
+use crate::parse;
 
 const LIST: &str = "/v1/admin/webhooks";
 
@@ -50,7 +50,7 @@ enum Verb {
     /// List the webhooks.
     List {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -59,12 +59,14 @@ enum Verb {
     /// Show a webhook, and how far its deliveries are.
     Show {
         /// Webhook id (whk_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Change a webhook. What failed is tried again at once.
     #[command(group(clap::ArgGroup::new("change").required(true).multiple(true)))]
     Update {
         /// Webhook id (whk_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Send events to another URL.
         #[arg(long, value_name = "URL", group = "change")]
@@ -85,29 +87,35 @@ enum Verb {
     /// Remove a webhook.
     Delete {
         /// Webhook id (whk_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Replace the secret, and print the new one.
     RotateSecret {
         /// Webhook id (whk_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// How long the old secret signs as well, up to 168h; 0s if others know it.
         #[arg(long, default_value = "24h")]
-        overlap: String,
+        #[arg(value_name = parse::DURATION, value_parser = parse::seconds)]
+        overlap: u64,
     },
     /// Send a test event now. Exits with 1 if it was not accepted.
     Test {
         /// Webhook id (whk_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// List the last attempts to deliver events.
     Deliveries {
         /// Webhook id (whk_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Send again what came after an event, with the same ids; a later event skips what is between.
     Replay {
         /// Webhook id (whk_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// The event: REVISION:OFFSET, as `deliveries` and `firstcome event list` print it.
         #[arg(long)]
@@ -142,7 +150,6 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, Request::delete(&one(&id), None), format, done).await
         }
         Verb::RotateSecret { id, overlap } => {
-            let overlap = parse_seconds(&overlap).map_err(anyhow::Error::msg)?;
             let body = Rotation { overlap_seconds: Some(signed(overlap)) };
             let path = format!("{}/secret-rotations", one(&id));
             show(&client, Request::post(&path, &body), format, with_secret).await

@@ -2,17 +2,18 @@
 
 use clap::Subcommand;
 use firstcome_api_types::list::List;
-use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use super::argument::{parse_money, with_raw};
+use super::argument::with_raw;
 use super::order::place::{Delivery, placed};
-use crate::client::{Remote, Request, page, page_table, show};
-use crate::exit::Exit;
+use super::price::Price;
+use crate::client::{Client, Remote, Request, page, page_table, show};
+use crate::exit::{Exit, ExitError};
 use crate::output::{Cell, Format, cells};
+use crate::parse;
 
 const LIST: &str = "/v1/me/wishlist";
 
@@ -36,7 +37,7 @@ enum Verb {
     /// List the items with their current prices, newest first.
     List {
         /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20)]
+        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
         limit: u32,
         /// Cursor of the next page, as printed with the previous one.
         #[arg(long)]
@@ -45,14 +46,16 @@ enum Verb {
     /// Put a sale or product on the wishlist, or change its quantity.
     Set {
         /// Sale or product (sal_..., prd_...).
+        #[arg(value_parser = parse::id)]
         id: String,
         /// Number of units.
-        #[arg(long, default_value_t = 1)]
+        #[arg(long, default_value_t = 1, value_parser = parse::count::<u32>)]
         quantity: u32,
     },
     /// Remove a sale or product from the wishlist.
     Remove {
         /// Sale or product (sal_..., prd_...).
+        #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Remove everything from the wishlist.
@@ -64,9 +67,9 @@ enum Verb {
         key: Option<String>,
         #[command(flatten)]
         delivery: Delivery,
-        /// Buy only at this total with shipping, such as 12.50EUR.
-        #[arg(long, value_name = "PRICE", value_parser = parse_money)]
-        expected_total: Option<MoneyBody>,
+        /// Buy only at this total with shipping, such as 12.50 or 12.50EUR.
+        #[arg(long, value_name = "PRICE")]
+        expected_total: Option<Price>,
     },
 }
 
@@ -99,6 +102,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, Request::delete(LIST, None), format, done).await
         }
         Verb::Order { key, delivery, expected_total } => {
+            let expected_total = match expected_total {
+                Some(total) => Some(total.resolve(currency(&client)).await?),
+                None => None,
+            };
             let Delivery { address, address_id, address_later } = delivery;
             let order =
                 NewWishlistOrder { address_id, address: None, expected_total, address_later };
@@ -107,6 +114,14 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, request, format, placed).await
         }
     }
+}
+
+/// The currency of the items; an order has only one.
+async fn currency(client: &Client) -> anyhow::Result<Option<String>> {
+    let items: List<WishBody> = client.get(&page(LIST, 1, None, &[])).await?;
+    let item = items.data.into_iter().next();
+    let item = item.ok_or_else(|| ExitError::new(Exit::Refused, "the wishlist is empty"))?;
+    Ok(Some(item.unit_price.currency))
 }
 
 fn list(page: &List<WishBody>) -> String {

@@ -287,7 +287,8 @@ impl LocalCluster {
         let log: File = OpenOptions::new().create(true).append(true).open(&node.log)?;
         let mut command = Command::new(program);
         // Settings for this command are not meant for its nodes.
-        for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("FIRSTCOME_")) {
+        let names = std::env::vars_os().map(|(name, _)| name);
+        for name in names.filter(|name| name.as_encoded_bytes().starts_with(b"FIRSTCOME_")) {
             command.env_remove(name);
         }
         command

@@ -11,6 +11,7 @@ use serde_json::json;
 
 use crate::exit::{Exit, ExitError};
 use crate::output;
+use crate::parse;
 
 const BLOCK_BYTES: usize = 4096;
 const FILE_BYTES: usize = 16 << 20;
@@ -21,7 +22,7 @@ pub(super) struct Args {
     #[arg(long, value_name = "DIR", default_value = ".")]
     data_dir: PathBuf,
     /// Seconds to measure.
-    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3600))]
+    #[arg(long, default_value_t = 10, value_parser = parse::between::<u64>(1, 3600))]
     seconds: u64,
 }
 

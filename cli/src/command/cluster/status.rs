@@ -1,6 +1,5 @@
 //! The status of a cluster as text.
 
-use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
 use firstcome_api_types::cluster::ClusterBody;
@@ -13,8 +12,6 @@ use crate::command::member::tolerates;
 use crate::exit::Exit;
 use crate::output::{self, Cell, Format, cells, labeled, table_of};
 
-const CLEAR_SCREEN: &str = "\x1b[H\x1b[J";
-
 /// Shows the status every second. An error is shown in its place: outages are why people watch.
 pub(super) async fn watch(
     remote: &Remote,
@@ -26,7 +23,7 @@ pub(super) async fn watch(
         // A new client each time, because a generated token expires.
         let response = remote.client(Role::Admin)?.send(Request::get(path)).await;
         if !format.is_json() {
-            output::write(if io::stdout().is_terminal() { CLEAR_SCREEN } else { "\n" });
+            output::clear_screen();
         }
         if let Err(error) = response.and_then(|it| print(&it, format, |it| summary(it, is_local))) {
             output::error(format.is_json(), Exit::of(&error), &error);

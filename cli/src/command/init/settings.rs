@@ -1,7 +1,5 @@
 //! The text of `cluster.toml`, and the secrets that it names.
 
-use std::fs::File;
-use std::io::Read as _;
 use std::path::Path;
 
 use firstcome_services::mail::Sender;
@@ -10,9 +8,6 @@ use super::plan::{Plan, are_addresses};
 use super::{Answers, DATA_DIR, KEY_FILE, Provider, usage};
 use crate::config::{Config, EffectiveSetting};
 use crate::exit::ExitError;
-
-/// More than any key or password has.
-const SECRET_BYTES_MAX: u64 = 16 * 1024;
 
 const HEAD: &str = "\
 # The settings of a shop in production, the same for all its nodes. After a change, restart them one
@@ -181,16 +176,9 @@ fn payments(builder: &mut Builder, provider: &Provider) -> Result<(), ExitError>
 
 /// Reads a file without checking its permissions, because the copy is private.
 fn read_secret(path: &Path) -> Result<String, ExitError> {
-    let mut text = String::new();
-    let read =
-        File::open(path).and_then(|file| file.take(SECRET_BYTES_MAX).read_to_string(&mut text));
-    match read {
-        Ok(bytes) if (bytes as u64) < SECRET_BYTES_MAX => {
-            Ok(text.trim_start_matches('\u{feff}').to_owned())
-        }
-        Ok(_) => Err(usage(format!("{} is too long for a secret", path.display()))),
-        Err(error) => Err(usage(format!("cannot read {}: {error}", path.display()))),
-    }
+    let text = firstcome_input::secret::read_file(path)
+        .map_err(|error| usage(format!("cannot read {}: {error}", path.display())))?;
+    Ok(text.as_str().to_owned())
 }
 
 fn text(plan: &Plan, config: &Config) -> String {

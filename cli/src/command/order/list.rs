@@ -8,6 +8,7 @@ use super::base;
 use crate::client::{Client, Request, next_page, page, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, table_of};
+use crate::parse;
 
 #[derive(clap::Args)]
 pub(super) struct Args {
@@ -18,7 +19,7 @@ pub(super) struct Args {
     #[arg(long, value_parser = Status::ALL.map(Status::as_str))]
     status: Option<String>,
     /// With --staff: only orders of this sale.
-    #[arg(long, requires = "staff")]
+    #[arg(long, requires = "staff", value_parser = parse::id)]
     sale: Option<String>,
     /// With --staff: only the order with this number.
     #[arg(long, requires = "staff")]
@@ -27,7 +28,7 @@ pub(super) struct Args {
     #[arg(long, requires = "staff", conflicts_with_all = ["customer", "external_subject"])]
     email: Option<String>,
     /// With --staff: only orders of this customer.
-    #[arg(long, requires = "staff")]
+    #[arg(long, requires = "staff", value_parser = parse::id)]
     customer: Option<String>,
     /// With --staff: only orders of the customer whom the shop calls so.
     #[arg(long, requires = "staff", conflicts_with = "customer", value_name = "SUBJECT")]
@@ -36,7 +37,7 @@ pub(super) struct Args {
     #[arg(long, requires = "external_subject")]
     issuer: Option<String>,
     /// Rows per page, 1 to 100.
-    #[arg(long, default_value_t = 20)]
+    #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
     limit: u32,
     /// Cursor of the next page, as printed with the previous one.
     #[arg(long)]

@@ -8,6 +8,7 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::order::OrderNumber;
+use firstcome_input::code;
 
 use crate::client::{Client, escape, page};
 use crate::exit::{Exit, ExitError};
@@ -20,7 +21,8 @@ impl FromStr for OrderName {
     type Err = Infallible;
 
     fn from_str(text: &str) -> Result<Self, Infallible> {
-        Ok(Self(text.strip_prefix('#').unwrap_or(text).to_owned()))
+        let name = code::id(text);
+        Ok(Self(name.strip_prefix('#').unwrap_or(&name).to_owned()))
     }
 }
 

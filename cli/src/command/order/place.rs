@@ -1,36 +1,40 @@
 //! `firstcome order create`, and the arguments that it shares with the wishlist and the waitlist.
 
-use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::{NewLine, NewOrderFor, OrderBody};
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
 use serde_json::Value;
 
 use super::base;
 use crate::client::{Client, Request, show};
-use crate::command::argument::{parse_json, parse_money, with_raw};
+use crate::command::argument::with_raw;
+use crate::command::price::Price;
 use crate::exit::Exit;
 use crate::output::{Cell, Format};
+use crate::parse;
 
 #[derive(clap::Args)]
 pub(super) struct Args {
     /// Sale to buy from (sal_...); in a sale over variants, that of the variant.
     #[arg(long, required_unless_present = "product", conflicts_with = "product")]
+    #[arg(value_parser = parse::id)]
     sale: Option<String>,
     /// Product to buy outside of a sale (prd_...), from its general stock.
-    #[arg(long)]
+    #[arg(long, value_parser = parse::id)]
     product: Option<String>,
     /// Number of units.
-    #[arg(long, default_value_t = 1)]
+    #[arg(long, default_value_t = 1, value_parser = parse::count::<u32>)]
     quantity: u32,
     /// Idempotency key; a retry with the same key never buys twice.
     #[arg(long)]
     pub(super) key: Option<String>,
     #[command(flatten)]
     delivery: Delivery,
-    /// Buy only at this total with shipping, such as 12.50EUR.
-    #[arg(long, value_name = "PRICE", value_parser = parse_money)]
-    expected_total: Option<MoneyBody>,
+    /// Buy only at this total with shipping, such as 12.50 or 12.50EUR.
+    #[arg(long, value_name = "PRICE")]
+    expected_total: Option<Price>,
     /// Staff: the customer whose order it is.
-    #[arg(long = "for", value_name = "usr_...")]
+    #[arg(long = "for", value_name = "usr_...", value_parser = parse::id)]
     customer: Option<String>,
     /// Staff: the customer whose order it is, as the shop calls its own user.
     #[arg(long, value_name = "SUBJECT", conflicts_with = "customer")]
@@ -45,10 +49,10 @@ pub(super) struct Args {
 #[group(multiple = false)]
 pub(crate) struct Delivery {
     /// Shipping address as JSON: {"recipient":...,"phone":...,"line1":...}.
-    #[arg(long, value_parser = parse_json)]
+    #[arg(long, value_parser = parse::json)]
     pub(crate) address: Option<Value>,
     /// Saved address to ship to (adr_...), instead of --address.
-    #[arg(long)]
+    #[arg(long, value_parser = parse::id)]
     pub(crate) address_id: Option<String>,
     /// Hold the units without an address; give it with `firstcome order address` before paying.
     #[arg(long)]
@@ -61,8 +65,22 @@ impl Args {
         self.customer.is_some() || self.for_subject.is_some()
     }
 
+    /// The currency of what is ordered.
+    async fn currency(&self, client: &Client) -> anyhow::Result<Option<String>> {
+        let price = match (&self.sale, &self.product) {
+            (Some(id), _) => client.get::<SaleBody>(&format!("/v1/sales/{id}")).await?.price,
+            (_, Some(id)) => client.get::<ProductBody>(&format!("/v1/products/{id}")).await?.price,
+            (None, None) => return Ok(None),
+        };
+        Ok(Some(price.currency))
+    }
+
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
         let path = base(self.is_for_another());
+        let expected_total = match self.expected_total.clone() {
+            Some(total) => Some(total.resolve(self.currency(client)).await?),
+            None => None,
+        };
         let Delivery { address, address_id, address_later } = self.delivery;
         let line =
             NewLine { sale_id: self.sale, product_id: self.product, quantity: self.quantity };
@@ -73,7 +91,7 @@ impl Args {
             lines: vec![line],
             address_id,
             address: None,
-            expected_total: self.expected_total,
+            expected_total,
             address_later,
         };
         // Without the fields for staff, this is also the body that a customer sends.

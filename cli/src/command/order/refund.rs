@@ -1,6 +1,5 @@
 //! `firstcome order refund`: money and units go back, whole or in part.
 
-use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::{NewLine, OrderBody};
 use firstcome_api_types::refund::NewRefund;
 use firstcome_api_types::words::pool_of;
@@ -8,9 +7,11 @@ use firstcome_domain::stock::PoolId;
 
 use super::{ORDER, OrderName};
 use crate::client::{Client, Request, show};
-use crate::command::argument::{minor_units, parse_money};
+use crate::command::argument::minor_units;
+use crate::command::price::Price;
 use crate::exit::Exit;
 use crate::output::{Format, object};
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -23,9 +24,9 @@ Without --restock or --scrap, units go on sale again, unless the order is shippi
 pub(super) struct Args {
     #[arg(help = ORDER)]
     id: OrderName,
-    /// Give back this much, such as 5.00EUR [default: the price of the lines, or all that is left].
-    #[arg(long, value_parser = parse_money)]
-    amount: Option<MoneyBody>,
+    /// Give back this much, such as 5 or 5.00EUR [default: the price of the lines, or all that is left].
+    #[arg(long)]
+    amount: Option<Price>,
     /// Take back these units of a sale or product, such as sal_...=2; repeat it for more.
     #[arg(long = "line", value_name = "ID=QUANTITY", value_parser = parse_line)]
     lines: Vec<(PoolId, u32)>,
@@ -48,7 +49,7 @@ impl Args {
         let order = self.id.staff_path();
         let amount = match &self.amount {
             Some(amount) => {
-                Some(minor_units(amount, &client.get::<OrderBody>(&order).await?.total)?)
+                Some(minor_units(amount, &client.get::<OrderBody>(&order).await?.total, format)?)
             }
             None => None,
         };
@@ -74,6 +75,8 @@ fn line((target, quantity): (PoolId, u32)) -> NewLine {
 }
 
 fn parse_line(text: &str) -> Result<(PoolId, u32), &'static str> {
-    let line = text.split_once('=').and_then(|(id, units)| pool_of(id).zip(units.parse().ok()));
+    let line = text.split_once('=');
+    let line =
+        line.and_then(|(id, units)| pool_of(&parse::id(id).ok()?).zip(parse::count(units).ok()));
     line.ok_or("use the id of a sale or a product and a number of units, for example sal_...=1")
 }

@@ -4,11 +4,12 @@ use firstcome_api_types::product::{NewProduct, ProductBody};
 
 use super::pictures::Pictures;
 use super::{options, parse_option, shown};
-use crate::client::{Client, Request, escape, show};
+use crate::client::{Client, Request, show};
 use crate::command::price::{Price, TaxRate};
 use crate::command::shop;
 use crate::exit::Exit;
 use crate::output::Format;
+use crate::parse;
 
 /// What a variant takes from its parent.
 const INHERITED: [&str; 12] = [
@@ -36,7 +37,7 @@ pub(super) struct Args {
     #[arg(long, required_unless_present = "parent")]
     price: Option<Price>,
     /// Initial stock; leave it out for a product that will have variants.
-    #[arg(long, default_value_t = 0)]
+    #[arg(long, default_value_t = 0, value_parser = parse::count::<u64>)]
     stock: u64,
     /// Your own name for it; no two products have the same.
     #[arg(long)]
@@ -65,13 +66,14 @@ pub(super) struct Args {
     #[arg(long)]
     waitlist: bool,
     /// Whether buyers may return it [default: true].
-    #[arg(long)]
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     returnable: Option<bool>,
     /// For a pre-order: the first day of shipping, such as 2027-03-01.
     #[arg(long, value_name = "DATE")]
     ships_from: Option<String>,
     /// Make it a variant of this product, from which it takes all but stock, SKU and, if given, price.
     #[arg(long, value_name = "prd_...", requires = "options", conflicts_with_all = INHERITED)]
+    #[arg(value_parser = parse::id)]
     parent: Option<String>,
     /// What sets the variant apart, such as Size=42; up to 3 times.
     #[arg(
@@ -94,7 +96,7 @@ impl Args {
             image_url: self.image_url,
             no_shipping: self.no_shipping,
             returnable: self.returnable,
-            ships_from: self.ships_from,
+            ships_from: self.ships_from.map(parse::day),
             price,
             stock: self.stock,
             waitlist: self.waitlist,
@@ -115,6 +117,6 @@ async fn currency(client: &Client, parent: Option<&str>) -> anyhow::Result<Optio
     let Some(parent) = parent else {
         return Ok(shop::profile(client).await?.and_then(|shop| shop.currency));
     };
-    let parent: ProductBody = client.get(&format!("/v1/products/{}", escape(parent))).await?;
+    let parent: ProductBody = client.get(&format!("/v1/products/{parent}")).await?;
     Ok(Some(parent.price.currency))
 }

@@ -8,6 +8,7 @@ use crate::client::Client;
 use crate::command::argument::or_null;
 use crate::command::image::upload;
 use crate::exit::{Exit, ExitError};
+use crate::parse;
 
 #[derive(clap::Args)]
 pub(super) struct Pictures {
@@ -32,9 +33,10 @@ impl Pictures {
         }
         let (mut alts, mut pictures) = (self.alts.into_iter(), Vec::new());
         for file in &self.images {
-            let named = file.to_str().filter(|it| it.parse::<firstcome_domain::ImageId>().is_ok());
+            let named = file.to_str().and_then(|it| parse::id(it).ok());
+            let named = named.filter(|it| it.parse::<firstcome_domain::ImageId>().is_ok());
             let id = match named {
-                Some(id) => id.to_owned(),
+                Some(id) => id,
                 None => upload(client, file).await?.id,
             };
             let kept = || current.iter().find(|it| it.id == id)?.alt.clone();

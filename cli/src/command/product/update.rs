@@ -9,6 +9,7 @@ use crate::command::argument::or_null;
 use crate::command::price::{Price, TaxRate};
 use crate::exit::Exit;
 use crate::output::Format;
+use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -18,6 +19,7 @@ use crate::output::Format;
 A variant has only --sku, --option and --price of its own.")]
 pub(super) struct Args {
     /// Product id (prd_...).
+    #[arg(value_parser = parse::id)]
     id: String,
     /// New name.
     #[arg(long)]
@@ -40,22 +42,22 @@ pub(super) struct Args {
     #[arg(long)]
     image_url: Option<String>,
     /// Whether only staff see it and its sales; false publishes it.
-    #[arg(long)]
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     draft: Option<bool>,
     /// Whether it can be ordered only in a sale.
-    #[arg(long)]
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     sale_only: Option<bool>,
     /// New tax rate, such as 7; with an empty value it has the shop's.
     #[arg(long, value_name = "PERCENT")]
     tax: Option<TaxRate>,
     /// Whether orders need no shipping address.
-    #[arg(long)]
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     no_shipping: Option<bool>,
     /// Whether customers may wait in line when the general stock is sold out.
-    #[arg(long)]
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     waitlist: Option<bool>,
     /// Whether buyers may return it; existing orders keep their terms.
-    #[arg(long)]
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     returnable: Option<bool>,
     /// New first day of shipping, such as 2027-03-01; an empty value removes it.
     #[arg(long, value_name = "DATE")]
@@ -78,7 +80,7 @@ impl Args {
             image_url: self.image_url.map(or_null),
             no_shipping: self.no_shipping,
             returnable: self.returnable,
-            ships_from: self.ships_from.map(or_null),
+            ships_from: self.ships_from.map(parse::day).map(or_null),
             price,
             waitlist: self.waitlist,
             sku: self.sku.map(or_null),

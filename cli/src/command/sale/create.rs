@@ -5,43 +5,45 @@ use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
 use firstcome_api_types::variant::ProductVariantBody;
 use serde_json::Value;
 
-use super::{shown, time};
-use crate::client::{Client, Request, escape, show};
+use super::shown;
+use crate::client::{Client, Request, show};
 use crate::command::argument::{signed, with_raw};
 use crate::command::price::Price;
-use crate::config::value::parse_seconds;
+use crate::command::time;
 use crate::exit::{Exit, ExitError};
 use crate::output::Format;
+use crate::parse;
 
 #[derive(clap::Args)]
 pub(super) struct Args {
     /// Product id (prd_...).
-    #[arg(long)]
+    #[arg(long, value_parser = parse::id)]
     product: String,
     /// Title, at most 100 characters.
     #[arg(long)]
     title: String,
     /// Units to sell.
     #[arg(long, required_unless_present = "variants", conflicts_with = "variants")]
+    #[arg(value_parser = parse::count::<u64>)]
     units: Option<u64>,
     /// Units to sell of one variant, such as RUN-42=10; repeat it for each variant.
     #[arg(long = "variant", value_name = "ID_OR_SKU=UNITS", value_parser = parse_variant)]
     variants: Vec<(String, u64)>,
-    /// Opening time: 2026-12-04T10:00 in the shop's time zone, RFC 3339, `now`, or a duration from
-    /// now such as +10s.
-    #[arg(long, default_value = "now")]
+    /// Opening time: 2026-12-04T10:00 in the shop's time zone, the same with an offset such as +09:00,
+    /// `now`, or a duration from now such as +1h30m.
+    #[arg(long, default_value = "now", value_name = "TIME")]
     opens_at: String,
     /// Closing time, in the same form; without it the sale stays open until closed by staff.
-    #[arg(long)]
+    #[arg(long, value_name = "TIME")]
     closes_at: Option<String>,
     /// Price per unit, such as 12.50 [default: that of the product, or of each variant].
     #[arg(long)]
     price: Option<Price>,
     /// Maximum number of units per customer, over all variants [default: 1].
-    #[arg(long)]
+    #[arg(long, value_parser = parse::count::<u32>)]
     limit_per_customer: Option<u32>,
     /// Time until an unpaid order expires, such as 10m; up to 14d.
-    #[arg(long, value_name = "TIME", value_parser = parse_seconds)]
+    #[arg(long, value_name = parse::DURATION, value_parser = parse::seconds)]
     pay_within: Option<u64>,
     /// How the public sees the stock: exact, bucketed or hidden.
     #[arg(long)]
@@ -56,7 +58,7 @@ pub(super) struct Args {
 
 impl Args {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
-        let path = format!("/v1/products/{}", escape(&self.product));
+        let path = format!("/v1/products/{}", self.product);
         let currency = async { Ok(Some(client.get::<ProductBody>(&path).await?.price.currency)) };
         let price = match self.price {
             Some(price) => Some(price.resolve(currency).await?),
@@ -67,14 +69,15 @@ impl Args {
         } else {
             Some(variants(&client.get(&path).await?, &self.variants)?)
         };
+        let opens_at = time::resolve(client, "--opens-at", Some(self.opens_at), format).await?;
         let sale = NewSale {
             product_id: self.product,
             title: self.title,
             units: self.units,
             variants,
             price,
-            opens_at: time::resolve(client, Some(self.opens_at)).await?.unwrap_or_default(),
-            closes_at: time::resolve(client, self.closes_at).await?,
+            opens_at: opens_at.unwrap_or_default(),
+            closes_at: time::resolve(client, "--closes-at", self.closes_at, format).await?,
             per_customer_limit: self.limit_per_customer.unwrap_or(1),
             pay_within_seconds: self.pay_within.map(signed),
             disclosure: DisclosureBody::default(),
@@ -88,7 +91,8 @@ impl Args {
 
 fn parse_variant(text: &str) -> Result<(String, u64), &'static str> {
     let variant = text.rsplit_once('=').filter(|(name, _)| !name.is_empty());
-    let variant = variant.and_then(|(name, units)| Some((name.to_owned(), units.parse().ok()?)));
+    let variant =
+        variant.and_then(|(name, units)| Some((name.trim().to_owned(), parse::count(units).ok()?)));
     variant.ok_or("use the id or the SKU of a variant and a number of units, for example RUN-42=10")
 }
 
@@ -98,7 +102,8 @@ fn variants(
     wanted: &[(String, u64)],
 ) -> Result<Vec<NewSaleVariant>, ExitError> {
     let find = |(name, units): &(String, u64)| {
-        let is_named = |it: &&ProductVariantBody| it.id == *name || it.sku.as_ref() == Some(name);
+        let id = parse::id(name).unwrap_or_default();
+        let is_named = |it: &&ProductVariantBody| it.id == id || it.sku.as_ref() == Some(name);
         let found = product.variants.iter().find(is_named).ok_or_else(|| {
             let id = &product.id;
             let message =

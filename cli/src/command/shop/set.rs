@@ -1,9 +1,9 @@
 //! `firstcome shop set`: changes of the profile, some of them from files.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::Context as _;
 use firstcome_api_types::shop::{ShippingRuleBody, ShopBody};
+use firstcome_input::code;
 use serde_json::{Map, Value, json};
 
 use crate::client::Client;
@@ -11,6 +11,10 @@ use crate::command::argument::each_once;
 use crate::command::image::upload;
 use crate::command::price::{Price, TaxRate};
 use crate::exit::{Exit, ExitError};
+use crate::parse;
+
+/// More than the 50,000 characters that a page may have take in any encoding.
+const PAGE_BYTES_MAX: usize = 256 << 10;
 
 #[derive(clap::Args)]
 #[group(required = true, multiple = true)]
@@ -54,14 +58,18 @@ impl Changes {
         if !self.shipping.is_empty() {
             let new_currency = all.iter().find(|(name, _)| name == "currency");
             let currency = new_currency.map_or(shop.currency.as_deref(), |(_, it)| it.as_str());
-            let rules = self.shipping.into_iter().map(|rule| rule.or_in(currency));
+            let currency = currency.map(code::capitals);
+            let rules = self.shipping.into_iter().map(|rule| rule.or_in(currency.as_deref()));
             let rules = rules.collect::<Result<Vec<_>, _>>()?;
             all.push(("shipping".to_owned(), json!(rules)));
         }
         let pages = [("terms", self.terms), ("privacy", self.privacy), ("returns", self.returns)];
         for (name, file) in pages {
             if let Some(file) = file {
-                all.push((format!("pages.{name}"), page(&file)?.into()));
+                all.push((
+                    format!("pages.{name}"),
+                    crate::file::read_text(&file, PAGE_BYTES_MAX)?.into(),
+                ));
             }
         }
         all.extend(self.tax.map(|rate| ("tax_basis_points".to_owned(), json!(rate.0))));
@@ -78,13 +86,6 @@ impl Rule {
         let free_from = self.free_from.map(|it| it.or_in(Some(&fee.currency))).transpose()?;
         Ok(ShippingRuleBody { countries: self.countries, fee, free_from })
     }
-}
-
-/// The text of a file, without the byte order mark that some editors put in front.
-fn page(file: &Path) -> anyhow::Result<String> {
-    let text =
-        std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
-    Ok(text.trim_start_matches('\u{feff}').to_owned())
 }
 
 /// Moves a field such as `seller.email` into its object.
@@ -108,9 +109,9 @@ fn parse_change(text: &str) -> Result<(String, Value), &'static str> {
         change.ok_or("use a name and a text or null, for example url=https://shop.example")?;
     let value: Value = match (name, value) {
         (_, "null") => Value::Null,
-        ("tax_basis_points", rate) => {
-            rate.parse::<u16>().map_err(|_| "use a whole number, or --tax with percent")?.into()
-        }
+        ("tax_basis_points", rate) => parse::count::<u16>(rate)
+            .map_err(|_| "use a whole number, or --tax with percent")?
+            .into(),
         ("shipping", _) => return Err("use --shipping, for example --shipping DE=4.90"),
         (_, text) => text.into(),
     };
@@ -121,9 +122,10 @@ fn parse_rule(text: &str) -> Result<Rule, String> {
     let rule = text.split_once('=').filter(|(countries, _)| !countries.is_empty());
     let (countries, prices) = rule.ok_or("use countries and a fee, for example AT,FR=9.90")?;
     let (fee, free_from) = prices.split_once(':').map_or((prices, None), |it| (it.0, Some(it.1)));
+    let price = |text: &str| text.parse::<Price>().map_err(|why| why.to_string());
     Ok(Rule {
-        countries: countries.split(',').map(|code| code.trim().to_ascii_uppercase()).collect(),
-        fee: fee.parse()?,
-        free_from: free_from.map(str::parse).transpose()?,
+        countries: countries.split(',').map(|it| code::capitals(it).into_owned()).collect(),
+        fee: price(fee)?,
+        free_from: free_from.map(price).transpose()?,
     })
 }

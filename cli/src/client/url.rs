@@ -1,0 +1,35 @@
+//! The address of a node, and the token for it, as people paste them.
+
+use firstcome_input::{blank, code};
+use http::Uri;
+
+use crate::exit::{Exit, ExitError};
+
+/// A URL without blanks around it and without a slash at its end, with its scheme in lower case.
+pub(super) fn node_url(text: &str) -> Result<String, ExitError> {
+    let wrong = |why: &str| ExitError::new(Exit::Usage, format!("--url {text}: {why}"));
+    let invalid = || wrong("use http://HOST:PORT or https://HOST:PORT");
+    let (scheme, rest) = blank::trim(text).split_once("://").ok_or_else(invalid)?;
+    let url = format!("{}://{}", scheme.to_ascii_lowercase(), rest.trim_end_matches('/'));
+    let uri: Uri = url.parse().map_err(|_| invalid())?;
+    let host = uri.host().filter(|host| !host.is_empty()).ok_or_else(invalid)?;
+    if !matches!(uri.scheme_str(), Some("http" | "https")) || url.contains(['?', '#']) {
+        return Err(invalid());
+    }
+    // The connector would take the scheme's port in place of one that it cannot read.
+    let has_port = uri.authority().is_some_and(|it| !it.as_str().ends_with(host));
+    if has_port && uri.port_u16().is_none() {
+        return Err(wrong("use a port from 1 to 65535"));
+    }
+    Ok(url)
+}
+
+/// A token without blanks, line ends, or the `Bearer` of its header. The error does not show it.
+pub(super) fn access_token(text: &str) -> Result<String, ExitError> {
+    let text = blank::trim(text);
+    let token = code::tidy(text.strip_prefix("Bearer ").unwrap_or(text));
+    if token.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return Ok(token.into_owned());
+    }
+    Err(ExitError::new(Exit::Usage, "the token has a character that no token has: copy it again"))
+}

@@ -1,0 +1,23 @@
+//! Says which unit a bare number was given, so that `--add 10` is not mistaken for ten minutes.
+
+use clap::{ArgMatches, Command};
+
+use crate::parse::{DURATION, bare_seconds};
+
+/// A remark for each duration without a unit. `command` is the one that made `matches`.
+pub(crate) fn units(command: &Command, matches: &ArgMatches) -> Vec<String> {
+    if let Some((name, inner)) = matches.subcommand() {
+        return command.find_subcommand(name).map(|verb| units(verb, inner)).unwrap_or_default();
+    }
+    let durations = command.get_arguments().filter(|argument| {
+        argument.get_value_names().is_some_and(|names| names.iter().any(|name| name == DURATION))
+    });
+    let remarks = durations.filter_map(|argument| {
+        let typed = matches.try_get_raw(argument.get_id().as_str()).ok()??.next()?.to_str()?;
+        let count = bare_seconds(typed).filter(|count| *count > 0)?;
+        let flag = argument.get_long().map(|long| format!("--{long} ")).unwrap_or_default();
+        let unit = if count == 1 { "second" } else { "seconds" };
+        Some(format!("{flag}{count}: taken as {count} {unit}; write {count}m for minutes"))
+    });
+    remarks.collect()
+}

@@ -1,0 +1,94 @@
+//! Times on the command line. Neither the clock nor the zone of this machine counts, only the shop's.
+
+use firstcome_api_types::time::TimeBody;
+use firstcome_domain::Millis;
+use firstcome_input::time::{self, Time, TimeError};
+use jiff::civil::{self, DateTime};
+use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
+
+use super::shop;
+use crate::client::Client;
+use crate::exit::{Exit, ExitError};
+use crate::output::{self, Format};
+use crate::rfc3339;
+
+/// The flags whose time begins something, so that a date alone is the start of that day.
+const BEGINNINGS: [&str; 2] = ["--opens-at", "--placed-after"];
+
+/// The value of `flag` in RFC 3339.
+///
+/// What cannot be read gets a note with the cause and goes to the node as it is, because scripts
+/// expect the node's refusal and its problem document.
+pub(super) async fn resolve(
+    client: &Client,
+    flag: &str,
+    typed: Option<String>,
+    format: Format,
+) -> anyhow::Result<Option<String>> {
+    let Some(typed) = typed else { return Ok(None) };
+    if rfc3339::parse(&typed).is_some() {
+        return Ok(Some(typed));
+    }
+    let remark = |text: &str| output::remark(format, &format!("{flag} {typed}: {text}"));
+    let usage = |why: String| ExitError::new(Exit::Usage, format!("{flag} {typed}: {why}"));
+    let unread = |why: &str| {
+        remark(why);
+        Ok(Some(typed.clone()))
+    };
+    let local = match time::read(&typed) {
+        Ok(Time::Instant(at)) => return Ok(Some(rfc3339::format(at.get()))),
+        Ok(Time::FromNow(ms)) => {
+            let clock: TimeBody = client.get("/v1/time").await?;
+            let now = rfc3339::parse(&clock.now).unwrap_or_else(rfc3339::now_ms);
+            let at = Some(now.saturating_add(ms)).filter(|at| Millis::new(*at).is_valid());
+            let at = at.ok_or_else(|| usage(TimeError::Range.to_string()))?;
+            return Ok(Some(rfc3339::format(at)));
+        }
+        Ok(Time::Local(local)) => local,
+        Ok(Time::Day(day)) if BEGINNINGS.contains(&flag) => day.to_datetime(civil::Time::MIN),
+        Ok(Time::Day(day)) => return unread(&format!("add a time of day, such as {day} 23:59")),
+        Err(why) if typed.starts_with('+') => return Err(usage(why.to_string()).into()),
+        Err(why) => return unread(&why.to_string()),
+    };
+    let Some(zone) = shop::profile(client).await?.and_then(|shop| shop.time_zone) else {
+        return unread(&format!(
+            "the shop has no time zone: write {local}Z or another offset, or set one with \
+             `firstcome shop set time_zone=Asia/Seoul`"
+        ));
+    };
+    let offset = offset_in(&zone, local).map_err(usage)?;
+    let at = time::instant(local, offset).map_err(|why| usage(why.to_string()))?;
+    remark(&format!("taken as {}, in the shop's time zone {zone}", written(local, offset)));
+    Ok(Some(rfc3339::format(at.get())))
+}
+
+/// Parses a time for a command that has no shop to ask for its clock or its zone.
+pub(super) fn parse_instant(text: &str) -> Result<Millis, String> {
+    let read = rfc3339::parse(text).map(|ms| Time::Instant(Millis::new(ms)));
+    match read.map_or_else(|| time::read(text), Ok) {
+        Ok(Time::Instant(at)) => Ok(at),
+        Err(why @ (TimeError::NoSuchTime | TimeError::Offset | TimeError::Range)) => {
+            Err(why.to_string())
+        }
+        _ => Err("use a time with its zone, for example 2026-12-01T09:30:00Z".to_owned()),
+    }
+}
+
+/// The offset of a zone at a local time. One that daylight saving skips or repeats has two.
+fn offset_in(name: &str, local: DateTime) -> Result<Offset, String> {
+    let zone =
+        TimeZone::get(name).map_err(|_| format!("unknown time zone {name}: add an offset"))?;
+    let (what, before, after) = match zone.to_ambiguous_timestamp(local).offset() {
+        AmbiguousOffset::Unambiguous { offset } => return Ok(offset),
+        AmbiguousOffset::Gap { before, after } => ("skips", before, after),
+        AmbiguousOffset::Fold { before, after } => ("repeats", before, after),
+    };
+    let (before, after) = (written(local, before), written(local, after));
+    Err(format!("daylight saving {what} {local} in {name}: write {before} or {after}"))
+}
+
+fn written(local: DateTime, offset: Offset) -> String {
+    let (sign, minutes) =
+        (if offset.is_negative() { '-' } else { '+' }, offset.seconds().abs() / 60);
+    format!("{local}{sign}{:02}:{:02}", minutes / 60, minutes % 60)
+}

@@ -1,0 +1,47 @@
+//! Files that arguments name, read with a limit on their size.
+
+use std::fs::File;
+use std::io::Read as _;
+use std::path::Path;
+
+use anyhow::Context as _;
+
+use crate::exit::{Exit, ExitError};
+
+/// The bytes of a file. One above the limit is refused, and no more than the limit is read.
+pub(crate) fn read(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
+    let cannot = || format!("cannot read {}", path.display());
+    let file = File::open(path).with_context(cannot)?;
+    let limit = bytes_max as u64;
+    let too_large = |has: String| {
+        let message = format!("{} {has}; the limit is {}", path.display(), size(limit));
+        Err(ExitError::new(Exit::Refused, message).into())
+    };
+    let known = file.metadata().with_context(cannot)?;
+    if known.is_file() && known.len() > limit {
+        return too_large(format!("has {}", size(known.len())));
+    }
+    // A pipe does not know its size.
+    let mut bytes = Vec::new();
+    file.take(limit.saturating_add(1)).read_to_end(&mut bytes).with_context(cannot)?;
+    if bytes.len() > bytes_max { too_large("is too large".to_owned()) } else { Ok(bytes) }
+}
+
+/// The text of a file, in whichever encoding an editor has saved it.
+pub(crate) fn read_text(path: &Path, bytes_max: usize) -> anyhow::Result<String> {
+    let bytes = read(path, bytes_max)?;
+    let text = firstcome_input::text::decode(&bytes).map_err(|why| {
+        ExitError::new(Exit::Io, format!("cannot read {}: {why}", path.display()))
+    })?;
+    Ok(text.into_owned())
+}
+
+/// Rounded up to a tenth, so that a size above a limit never looks like the limit.
+fn size(bytes: u64) -> String {
+    let (unit, name) = if bytes >= 1 << 20 { (1 << 20, "MiB") } else { (1 << 10, "KiB") };
+    let tenths = bytes.saturating_mul(10).div_ceil(unit);
+    match (tenths / 10, tenths % 10) {
+        (whole, 0) => format!("{whole} {name}"),
+        (whole, tenth) => format!("{whole}.{tenth} {name}"),
+    }
+}
