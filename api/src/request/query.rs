@@ -1,5 +1,5 @@
 //! Query parameters: only those that the route declares, and each at most once. A blank one counts
-//! as absent.
+//! as absent, except `external_subject`.
 
 use std::str::FromStr;
 
@@ -55,7 +55,8 @@ impl Query {
     /// The text of a parameter.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         let (_, value) = self.pairs.iter().find(|(known, _)| known == name)?;
-        blank::filled(value).map(|_| value.as_str())
+        // A shop's server that has lost its user's name must not get the orders of everybody.
+        (name == "external_subject" || blank::filled(value).is_some()).then_some(value.as_str())
     }
 
     /// A parameter, parsed; `wanted` completes the sentence "must be ...".

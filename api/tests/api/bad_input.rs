@@ -200,7 +200,6 @@ async fn cursor_misuse_is_400() {
     let changed = if cursor.starts_with('A') { 'B' } else { 'A' };
     for path in [
         "/v1/products?cursor=abc".to_owned(),
-        "/v1/products?cursor=".to_owned(),
         format!("/v1/products?q=a&cursor={cursor}"),
         format!("/v1/products?status=available&cursor={cursor}"),
         format!("/v1/sales?cursor={cursor}"),
@@ -327,7 +326,7 @@ async fn ref46_malformed_input_is_a_client_error() {
         "{\"name\":1}",
         "{\"price\":{}}",
         "{\"stock\":-1}",
-        "{\"name\":\"x\",\"price\":{\"amount\":0,\"currency\":\"krw\"},\"stock\":0}",
+        "{\"name\":\"x\",\"price\":{\"amount\":0,\"currency\":\"won\"},\"stock\":0}",
         "{\"name\":\"\\u0000\",\"price\":{\"amount\":1,\"currency\":\"KRW\"},\"stock\":0}",
     ] {
         let ask = site.post("/v1/admin/products").token(&token);

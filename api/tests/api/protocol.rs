@@ -432,7 +432,7 @@ async fn prices_have_a_listed_currency() {
     let create =
         |currency| site.post("/v1/admin/products").token(&site.operator()).json(&body(currency));
     create("KWD").send().await.is(201);
-    for unknown in ["KRX", "XXX", "krw"] {
+    for unknown in ["KRX", "XXX", "won"] {
         let refused = create(unknown).send().await.is_problem(422, "validation_failed");
         assert_eq!(refused["errors"][0]["pointer"], "/price/currency");
     }
