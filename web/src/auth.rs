@@ -30,14 +30,17 @@ pub(super) fn redisplay(
         return Ok(page);
     }
     match error {
-        PageError::Refused(problem) if problem.status < 500 => Ok(form(&problem)),
+        PageError::Refused(problem) if problem.status < 500 => {
+            v.mark(&problem);
+            Ok(form(&problem))
+        }
         error => Err(error),
     }
 }
 
 /// A form in a narrow column.
-pub(super) fn form_page(title: &str, problem: Option<&Problem>, form: &Markup) -> Page {
-    let body = html! { div.narrow { h1 { (title) } (problem_alert(problem)) (form) } };
+pub(super) fn form_page(v: &Visit, title: &str, problem: Option<&Problem>, form: &Markup) -> Page {
+    let body = html! { div.narrow { h1 { (title) } (problem_alert(v, problem)) (form) } };
     let status = problem.map_or(StatusCode::OK, Problem::status_code);
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }
@@ -47,8 +50,8 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action="/login" {
             input type="hidden" name="next" value=(next);
-            (field(&text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "username"))
-            (field(&text!(v, "auth-password"), "password", "password", "", "current-password"))
+            (field(v, &text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "username"))
+            (field(v, &text!(v, "auth-password"), "password", "password", "", "current-password"))
             button.big { (text!(v, "auth-log-in")) }
         }
         p { a href={ "/sign-up?next=" (url::encode(&next)) } {
@@ -56,7 +59,7 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
         } }
         p { a href="/password" { (text!(v, "auth-forgot-password")) } }
     };
-    form_page(&text!(v, "auth-log-in"), problem, &form)
+    form_page(v, &text!(v, "auth-log-in"), problem, &form)
 }
 
 pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
@@ -106,11 +109,11 @@ pub(super) fn email_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action="/sign-up" {
             input type="hidden" name="next" value=(v.next());
-            (field(&text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "email"))
+            (field(v, &text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "email"))
             button.big { (text!(v, "auth-send-me-code")) }
         }
     };
-    form_page(&text!(v, "auth-sign-up"), problem, &form)
+    form_page(v, &text!(v, "auth-sign-up"), problem, &form)
 }
 
 /// The second step. `proof` is there once the code was right.
@@ -123,13 +126,11 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
             @if let Some(proof) = proof { input type="hidden" name="proof" value=(proof); }
             @else {
                 p { (text!(v, "auth-code-sent", email = v.form_value("email"))) }
-                label { (text!(v, "auth-code-from-mail"))
-                    input name="code" inputmode="numeric" autocomplete="one-time-code" required;
-                }
+                (field(v, &text!(v, "auth-code-from-mail"), "code", "numeric", v.form_value("code"), "one-time-code"))
             }
-            (field(&text!(v, "auth-name"), "name", "text", v.form_value("name"), "name"))
-            (field(&text!(v, "common-phone"), "phone", "tel", v.form_value("phone"), "tel"))
-            (field(&text!(v, "auth-password"), "password", "password", "", "new-password"))
+            (field(v, &text!(v, "auth-name"), "name", "text", v.form_value("name"), "name"))
+            (field(v, &text!(v, "common-phone"), "phone", "tel", v.form_value("phone"), "tel"))
+            (field(v, &text!(v, "auth-password"), "password", "password", "", "new-password"))
             (legal_notes(v))
             button.big { (text!(v, "auth-create-my-account")) }
         }
@@ -137,7 +138,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
             (text!(v, "auth-send-another-code"))
         } }
     };
-    form_page(&text!(v, "auth-sign-up"), problem, &form)
+    form_page(v, &text!(v, "auth-sign-up"), problem, &form)
 }
 
 /// Links to the terms and the privacy notice, and the version of the terms that the form accepts.
@@ -160,7 +161,7 @@ fn legal_notes(v: &Visit) -> Markup {
 
 pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
     let (email, name) = (v.form_value("email"), v.form_value("name"));
-    if name.is_empty() {
+    if ["name", "phone", "code", "proof"].iter().all(|field| v.form_value(field).is_empty()) {
         let body = EmailRequest { email: email.to_owned() };
         let sent: Result<IgnoredAny, _> =
             v.post_anonymous("/v1/auth/email-verifications", &body).await;
@@ -169,7 +170,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
             Err(error) => redisplay(v, error, |problem| email_page(v, Some(problem))),
         };
     }
-    let terms_version = form::number(v, "terms_version")?;
+    let terms_version = form::hidden_number(v, "terms_version")?;
     let proof = match v.form_value("proof") {
         "" => {
             let body =
@@ -207,7 +208,10 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
         PageError::Refused(problem) if problem.code == "email_unverified" => {
             Ok(email_page(v, Some(&problem)))
         }
-        PageError::Refused(problem) => Ok(details_page(v, Some(&proof), Some(&problem))),
+        PageError::Refused(problem) => {
+            v.mark(&problem);
+            Ok(details_page(v, Some(&proof), Some(&problem)))
+        }
         error => Err(error),
     }
 }
@@ -215,17 +219,18 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
 pub(super) fn forgot_password_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action="/password" {
-            (field(&text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "email"))
+            (field(v, &text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "email"))
             button.big { (text!(v, "auth-send-me-link")) }
         }
     };
-    form_page(&text!(v, "auth-forgotten-password"), problem, &form)
+    form_page(v, &text!(v, "auth-forgotten-password"), problem, &form)
 }
 
 pub(super) async fn request_reset(v: &Visit) -> Result<Page, PageError> {
     let body = EmailRequest { email: v.form_value("email").to_owned() };
     match v.post_anonymous::<IgnoredAny>("/v1/auth/password-resets", &body).await {
         Ok(_) => Ok(form_page(
+            v,
             &text!(v, "auth-check-mail"),
             None,
             &html! { p { (text!(v, "auth-reset-link-sent")) } },
@@ -238,11 +243,11 @@ pub(super) fn reset_page(v: &Visit, token: &str, problem: Option<&Problem>) -> P
     let form = html! {
         form method="post" action={ "/password/" (token) } {
             (form::hidden("next", "/login"))
-            (field(&text!(v, "auth-new-password"), "password", "password", "", "new-password"))
+            (field(v, &text!(v, "auth-new-password"), "password", "password", "", "new-password"))
             button.big { (text!(v, "auth-change-my-password")) }
         }
     };
-    form_page(&text!(v, "auth-new-password"), problem, &form)
+    form_page(v, &text!(v, "auth-new-password"), problem, &form)
 }
 
 pub(super) async fn reset(v: &Visit, token: &str) -> Result<Page, PageError> {

@@ -1,7 +1,7 @@
 //! Why a page could not be rendered.
 
+use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::problem::FieldErrorBody;
 
 use crate::problem::Problem;
 
@@ -17,19 +17,21 @@ pub(super) enum PageError {
 }
 
 impl PageError {
-    /// A form that the page itself refuses, with a sentence for each thing that is wrong.
-    pub(super) fn invalid(title: &str, sentences: impl IntoIterator<Item = String>) -> Self {
-        let mut problem = Problem::field(title, "", String::new());
-        let error = |detail| FieldErrorBody { detail, ..FieldErrorBody::default() };
-        problem.body.errors = sentences.into_iter().map(error).collect();
-        Self::Refused(Box::new(problem))
-    }
-
     /// What an order would cost now, if it was refused because that is not what the page showed.
     pub(super) fn new_total(&self) -> Option<&MoneyBody> {
         match self {
             Self::Refused(problem) if problem.code == "price_changed" => problem.total.as_ref(),
             _ => None,
         }
+    }
+}
+
+/// The result of a search. Half an address or a mistyped id finds nothing, and the search box stays.
+pub(super) fn or_nothing<T>(found: Result<List<T>, PageError>) -> Result<List<T>, PageError> {
+    match found {
+        Err(PageError::Refused(problem)) if problem.status == 422 => {
+            Ok(List { data: Vec::new(), next_cursor: None })
+        }
+        found => found,
     }
 }

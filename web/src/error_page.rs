@@ -6,7 +6,6 @@ use maud::{Markup, html};
 
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
-use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::{form, retry_form, store, url};
 
@@ -47,8 +46,8 @@ impl PageError {
         let body = html! {
             section.notice data-code=(problem.code) {
                 h1 { (problem.title) }
-                @if let Some(detail) = explanation(v, &problem) { p { (detail) } }
-                (form::errors(&problem))
+                @if let Some(detail) = &problem.detail { p { (detail) } }
+                (form::errors(v, &problem))
                 @if let Some(id) = &problem.order_id {
                     p { a.button href={ (v.home().trim_end_matches('/')) "/orders/" (id) } { (text!(v, "error-go-to-this-order")) } }
                 }
@@ -62,41 +61,6 @@ impl PageError {
         };
         Page::Html(HtmlPage { status, ..HtmlPage::new(problem.body.title, body) })
     }
-}
-
-/// The details of the API name fields and headers. Those that people often meet are put in their terms.
-fn explanation(v: &Visit, problem: &Problem) -> Option<String> {
-    let has_sizes = v.chosen_variant().is_some();
-    Some(match problem.code.as_str() {
-        "sold_out" if has_sizes => text!(v, "error-size-sold-out"),
-        "sold_out" => text!(v, "error-sold-out-detail"),
-        "already_holding" if has_sizes => text!(v, "error-holding-another-size"),
-        "already_holding" => text!(v, "error-already-holding"),
-        "limit_reached" => match v.form_value("limit").parse::<u32>() {
-            Ok(count) if has_sizes => text!(v, "error-limit-over-sizes", count = count),
-            Ok(count) => text!(v, "error-limit-of", count = count),
-            Err(_) => text!(v, "error-limit-reached"),
-        },
-        "country_not_served" if v.home() == "/" => text!(v, "error-country-not-served"),
-        "variant_required" if v.home() == "/" => text!(v, "error-variant-required"),
-        "sale_not_open" => {
-            text!(v, "error-sale-not-open")
-        }
-        "already_waiting" => text!(v, "error-already-waiting"),
-        "outcome_unknown" => text!(v, "error-outcome-unknown"),
-        "provider_unavailable" => text!(v, "error-provider-unavailable"),
-        "overloaded" | "no_quorum" | "rate_limited" => {
-            text!(v, "error-retry-later")
-        }
-        "version_mismatch" => text!(v, "error-version-mismatch"),
-        "permission_denied" => {
-            text!(v, "error-permission-denied")
-        }
-        "feature_unavailable" if v.home() == "/" => text!(v, "error-feature-unavailable"),
-        "idempotency_key_reused" if v.path().ends_with("/orders") => text!(v, "error-sent-before"),
-        "validation_failed" => return None,
-        _ => return problem.detail.clone(),
-    })
 }
 
 /// The same form with the same key, which the script sends by itself: whatever became of it, it counts

@@ -1,13 +1,21 @@
-//! Form controls and validation messages.
+//! Form controls, and what is wrong with them.
+//!
+//! A refused form is shown again as it was typed. [`Visit::mark`] takes the refusal first, so that each
+//! input can show its own error; [`problem_alert`] lists them all above the form.
+//!
+//! Inputs are plain text with a hint for the keyboard. `type=number`, `type=email`, `pattern` and
+//! `maxlength` would refuse or cut values that the readers accept.
 
-use std::str::FromStr;
+mod read;
 
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use crate::error::PageError;
+pub(super) use self::read::{Errors, count, flag, hidden_number, invalid};
+use crate::field_error::Place;
 use crate::problem::Problem;
 use crate::visit::Visit;
+use crate::words::lookup;
 
 /// A new idempotency key for a form, so that it counts once however often it is sent.
 pub(super) fn key() -> Markup {
@@ -22,46 +30,83 @@ pub(super) fn hidden(name: &str, value: &str) -> Markup {
     html! { input type="hidden" name=(name) value=(value); }
 }
 
-/// The whole number in a field of the form that was sent; `None` if it is empty.
-pub(super) fn number<T: FromStr>(v: &Visit, name: &str) -> Result<Option<T>, PageError> {
-    v.optional_form_value(name).map(|text| text.parse()).transpose().map_err(|_| {
-        let (title, detail) = (text!(v, "error-invalid-form"), text!(v, "error-not-a-number"));
-        PageError::Refused(Box::new(Problem::field(&title, name, detail)))
-    })
-}
-
-/// What is wrong with a form.
-pub(super) fn errors(problem: &Problem) -> Markup {
-    html! {
-        @if !problem.errors.is_empty() {
-            ul.errors {
-                @for error in &problem.errors {
-                    li { @let name = error.pointer.rsplit('/').next().unwrap_or_default();
-                        @if !name.is_empty() { strong { (name.replace('_', " ")) } ": " } (error.detail) }
-                }
-            }
-        }
-    }
-}
-
-/// The same above a form that is shown again.
-pub(super) fn problem_alert(problem: Option<&Problem>) -> Markup {
-    html! {
-        @if let Some(problem) = problem {
-            div.refused role="alert" {
-                strong { (problem.title) }
-                @if let (Some(detail), []) = (&problem.detail, &*problem.errors) { p { (detail) } }
-                (errors(problem))
-            }
-        }
-    }
-}
-
-/// A labelled field. `kind` is that of the input.
-pub(super) fn field(label: &str, name: &str, kind: &str, value: &str, complete: &str) -> Markup {
+/// A labelled field that must be filled in. `kind` is `text`, `password`, `tel`, `email` or `numeric`.
+pub(super) fn field(
+    v: &Visit,
+    label: &str,
+    name: &str,
+    kind: &str,
+    value: &str,
+    complete: &str,
+) -> Markup {
+    let keyboard = Some(kind).filter(|kind| matches!(*kind, "email" | "numeric"));
+    let is_verbatim = keyboard.is_some() || complete == "one-time-code";
     html! {
         label { (label)
-            input type=(kind) name=(name) value=(value) autocomplete=(complete) required;
+            input type=(if keyboard.is_some() { "text" } else { kind }) name=(name) value=(value)
+                inputmode=[keyboard] autocomplete=(complete) autocapitalize=[is_verbatim.then_some("none")]
+                spellcheck=[is_verbatim.then_some("false")] aria-invalid=[is_invalid(v, name)] required;
+            (error(v, name))
         }
     }
+}
+
+/// The input for a count, and its error.
+pub(super) fn count_input(v: &Visit, name: &str, value: &str) -> Markup {
+    html! {
+        input name=(name) value=(value) inputmode="numeric" placeholder=" " autocomplete="off"
+            aria-invalid=[is_invalid(v, name)];
+        (error(v, name))
+    }
+}
+
+/// The value of an input's `aria-invalid`.
+pub(super) fn is_invalid(v: &Visit, name: &str) -> Option<&'static str> {
+    v.errors_of(name).next().map(|_| "true")
+}
+
+/// What is wrong with an input. It belongs in the label, after the input.
+pub(super) fn error(v: &Visit, name: &str) -> Markup {
+    html! { @for why in v.errors_of(name) { small.error data-field=(name) { (why) } } }
+}
+
+/// The invalid fields, each with its label.
+pub(super) fn errors(v: &Visit, problem: &Problem) -> Markup {
+    html! {
+        @if !problem.errors.is_empty() {
+            ul.errors { @for error in &problem.errors {
+                li { @if let Some(label) = label(v, &error.pointer) { strong { (label) } ": " } (error.detail) }
+            } }
+        }
+    }
+}
+
+/// The box above a form that is shown again.
+pub(super) fn problem_alert(v: &Visit, problem: Option<&Problem>) -> Markup {
+    html! {
+        @if let Some(problem) = problem {
+            div.refused role="alert" data-code=(problem.code) {
+                strong { (problem.title) }
+                @if let (Some(detail), []) = (&problem.detail, &*problem.errors) { p { (detail) } }
+                (errors(v, problem))
+            }
+        }
+    }
+}
+
+/// The label of a field, with the number of its row. Hidden fields have none.
+fn label(v: &Visit, pointer: &str) -> Option<String> {
+    let Place { field, row } = Place::of(pointer);
+    let label = match (v.home(), field.as_str()) {
+        ("/", "line1") => text!(v, "account-street-and-number"),
+        ("/", "line2") => text!(v, "account-apartment-floor"),
+        (_, "quantity") => text!(v, "common-quantity"),
+        (_, "to") => text!(v, "checklist-test-to"),
+        (_, "sale_id") => text!(v, "console-export-sale"),
+        _ => lookup(v, &field)?,
+    };
+    Some(match row {
+        Some(row) => format!("{label} {}", u32::from(row) + 1),
+        None => label,
+    })
 }

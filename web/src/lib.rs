@@ -1,7 +1,7 @@
 //! The storefront and the console.
 //!
 //! A page is a client of the REST API: it calls its own node's router as the visitor. So the API's
-//! rules, limits and error messages apply, and no page can do what another client cannot.
+//! rules and limits apply, and no page can do what another client cannot.
 //! Only the shop's public [`profile`] is read from the node itself.
 //! Everything works with links and forms; scripts add countdowns and live stock.
 //!
@@ -16,6 +16,7 @@ mod cookies;
 mod error;
 mod error_page;
 mod favicon;
+mod field_error;
 mod form;
 mod format;
 mod layout;

@@ -5,7 +5,9 @@ use std::ops::Deref;
 use firstcome_api_types::problem::{FieldErrorBody, ProblemBody};
 use http::StatusCode;
 
-/// A problem document, which the API has put into the visitor's language, and its headers.
+use crate::field_error::Place;
+
+/// A problem document, in the visitor's words and language, and its headers.
 pub(super) struct Problem {
     pub(super) body: ProblemBody,
     /// `Retry-After`, in seconds.
@@ -35,6 +37,31 @@ impl Problem {
     /// Whether the delivery address is missing or invalid.
     pub(super) fn wants_address(&self) -> bool {
         self.errors.iter().any(|error| error.pointer.starts_with("/address"))
+    }
+
+    /// Whether nothing happened, and other values in the form could succeed.
+    pub(super) fn is_about_input(&self) -> bool {
+        let is_password = matches!(self.code.as_str(), "login_refused" | "login_throttled");
+        is_password || (matches!(self.status, 409 | 413 | 422) && !self.retryable)
+    }
+
+    /// The inputs to put right, each by its name and with a sentence.
+    pub(super) fn inputs(&self) -> Vec<(String, String)> {
+        let about: &[&str] = match self.code.as_str() {
+            "code_invalid" | "second_factor_invalid" => &["code"],
+            "login_refused" => &["current_password"],
+            "email_taken" => &["email"],
+            "country_not_served" => &["country"],
+            "sku_taken" => &["sku"],
+            "currency_fixed" => &["price"],
+            "not_enough_units" => &["delta", "units"],
+            "refund_limit_exceeded" => &["amount"],
+            _ => &[],
+        };
+        let whole =
+            about.iter().filter_map(|name| Some(((*name).to_owned(), self.detail.clone()?)));
+        let each = self.errors.iter().map(|it| (Place::of(&it.pointer).input(), it.detail.clone()));
+        whole.chain(each).collect()
     }
 
     /// A validation error for a field that the page itself could not parse.

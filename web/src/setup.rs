@@ -35,8 +35,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         email: v.form_value("email").to_owned(),
         password: auth::password(v, "password"),
         name: v.form_value("name").to_owned(),
-        // People type spaces, and the API takes none.
-        phone: v.form_value("phone").split_whitespace().collect(),
+        phone: v.form_value("phone").to_owned(),
     };
     let Err(error) = v.post_anonymous::<IgnoredAny>("/v1/auth/setup", &body).await else {
         return auth::log_in(v).await;
@@ -59,14 +58,14 @@ fn form(v: &Visit, token: &str, problem: Option<&Problem>) -> Page {
         form method="post" action="/setup" {
             (hidden("token", token))
             (hidden("next", "/console/checklist"))
-            (field(&text!(v, "setup-name"), "name", "text", v.form_value("name"), "name"))
-            (field(&text!(v, "setup-phone"), "phone", "tel", v.form_value("phone"), "tel"))
-            (field(&text!(v, "setup-email"), "email", "email", v.form_value("email"), "username"))
-            (field(&text!(v, "setup-password"), "password", "password", "", "new-password"))
+            (field(v, &text!(v, "setup-name"), "name", "text", v.form_value("name"), "name"))
+            (field(v, &text!(v, "setup-phone"), "phone", "tel", v.form_value("phone"), "tel"))
+            (field(v, &text!(v, "setup-email"), "email", "email", v.form_value("email"), "username"))
+            (field(v, &text!(v, "setup-password"), "password", "password", "", "new-password"))
             button.big { (text!(v, "setup-create")) }
         }
     };
-    auth::form_page(&text!(v, "setup-title"), problem, &form)
+    auth::form_page(v, &text!(v, "setup-title"), problem, &form)
 }
 
 /// The page for a link that will never work again.

@@ -1,20 +1,23 @@
 //! The request context: URL, form, cookies and language. Also the CSRF check.
 
 mod client;
+mod refusal;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use firstcome_api::{PeerAddress, read_body};
 use firstcome_i18n::{Locale, text};
+use firstcome_input::blank;
 use firstcome_secrets::keys::Keys;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 use crate::cookies::Cookies;
+use crate::problem::Problem;
 use crate::profile::Profile;
 use crate::sealed_form::Form;
 use crate::{Pages, multipart, page_cache, sealed_form, url};
@@ -37,6 +40,8 @@ pub(super) struct Visit {
     headers: HeaderMap,
     /// What was entered.
     form: Form,
+    /// What is wrong with that: the names of inputs, each with a sentence.
+    errors: OnceLock<Vec<(String, String)>>,
     /// The body of a form with a file. It may be large, so it is read only for staff.
     upload: Mutex<Option<Body>>,
     pub(super) locale: Locale,
@@ -67,7 +72,13 @@ impl Visit {
         let is_upload = is_form && is_console && has_files;
         let (sent, upload) = if is_upload { (Body::empty(), Some(sent)) } else { (sent, None) };
         let sent = if is_form { read_body(sent, bytes_max).await } else { Ok("".into()) };
-        let sent = sent.map_err(|problem| problem.status().into_response())?;
+        let sent = sent.map_err(|problem| match problem.status() {
+            status @ StatusCode::PAYLOAD_TOO_LARGE => {
+                let why = text!(locale, "refusal-form-too-large", kib = bytes_max / 1024);
+                (status, why).into_response()
+            }
+            status => status.into_response(),
+        })?;
         let form: Form = form_urlencoded::parse(&sent).into_owned().collect();
         let open = |field: &String| {
             sealed_form::open(&pages.keys, parts.uri.path(), field, sealed_form::now())
@@ -83,6 +94,7 @@ impl Visit {
             method: parts.method,
             uri: parts.uri,
             form,
+            errors: OnceLock::new(),
             upload: Mutex::new(upload),
             locale,
             cookies: Mutex::new(Cookies::sent(&parts.headers, may_hide_tls)),
@@ -119,12 +131,23 @@ impl Visit {
 
     /// What was entered in a field; empty if there is no such field.
     pub(super) fn form_value(&self, field: &str) -> &str {
-        self.form.get(field).map_or("", |text| text.trim())
+        self.form.get(field).map_or("", |text| blank::trim(text))
     }
 
     /// What was entered in a field, unless that is nothing.
     pub(super) fn optional_form_value(&self, field: &str) -> Option<String> {
         Some(self.form_value(field)).filter(|text| !text.is_empty()).map(str::to_owned)
+    }
+
+    /// Takes the refusal of this request's form. Call it before the form is rendered again.
+    pub(super) fn mark(&self, problem: &Problem) {
+        self.errors.get_or_init(|| problem.inputs());
+    }
+
+    /// What the refusal says of one input.
+    pub(super) fn errors_of<'v>(&'v self, input: &'v str) -> impl Iterator<Item = &'v str> {
+        let all = self.errors.get().into_iter().flatten();
+        all.filter(move |(name, _)| name == input).map(|(_, why)| why.as_str())
     }
 
     /// The form as it was sent.
@@ -148,11 +171,11 @@ impl Visit {
         Some((self.upload.lock().take()?, media))
     }
 
-    /// A query parameter, unless it is empty.
+    /// A query parameter without the blanks around it, unless it is empty.
     pub(super) fn query_param(&self, name: &str) -> Option<String> {
         let query = self.uri.query().unwrap_or_default();
-        let mut pairs = form_urlencoded::parse(query.as_bytes());
-        pairs.find(|(key, value)| key == name && !value.is_empty()).map(|(_, v)| v.into_owned())
+        let mut pairs = form_urlencoded::parse(query.as_bytes()).filter(|(key, _)| key == name);
+        pairs.find_map(|(_, value)| blank::filled(&value).map(str::to_owned))
     }
 
     /// The page of a list that is asked for, as a parameter of the API.

@@ -10,6 +10,7 @@ mod console_shop;
 mod forms;
 mod orders;
 mod pictures;
+mod refusals;
 mod rush;
 mod second_factor;
 mod setup;
@@ -45,12 +46,13 @@ struct Browser<'s> {
     path: String,
     page: String,
     status: u16,
+    language: &'static str,
 }
 
 impl<'s> Browser<'s> {
     fn new(site: &'s Site) -> Self {
         let (cookies, path, page) = (BTreeMap::new(), String::new(), String::new());
-        Self { site, cookies, path, page, status: 0 }
+        Self { site, cookies, path, page, status: 0, language: "en" }
     }
 
     fn of_customer(site: &'s Site, user: u128) -> Self {
@@ -70,6 +72,7 @@ impl<'s> Browser<'s> {
             self.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect();
         let mut ask = ask(self.site, &self.path)
             .header("cookie", &cookies.join("; "))
+            .header("accept-language", self.language)
             .header("origin", "https://x");
         if let Some(form) = form {
             ask = ask.raw("application/x-www-form-urlencoded", form.into_bytes());

@@ -24,7 +24,6 @@ account-your-order = Your order
 
 address-country = Country
 address-country-not-served = The shop does not deliver to this country: { $country }. Use an address in another one.
-address-field-missing = “{ $field }” is required in this country.
 address-optional = (optional)
 
 auth-change-my-password = Change my password
@@ -156,7 +155,6 @@ error-invalid-form = Please check the form
 error-limit-of = This sale is limited to { $count } per customer, and this would be more.
 error-limit-over-sizes = This sale is limited to { $count } per customer, and all sizes count together. Nothing was ordered.
 error-limit-reached = That would be more than one customer may buy in this sale.
-error-not-a-number = must be a whole number, 0 or more
 error-not-found = There is no such page
 error-not-found-hint = The link may be old.
 error-other-site = This form was refused, because it does not seem to come from this site. If it does, the shop's proxy must pass the Host header on unchanged.

@@ -24,7 +24,6 @@ account-your-order = 주문 보기
 
 address-country = 국가
 address-country-not-served = 배송할 수 없는 국가입니다: { $country }. 다른 국가의 주소를 입력해 주세요.
-address-field-missing = 이 국가에서는 ‘{ $field }’ 항목을 입력해야 합니다.
 address-optional = (선택)
 
 auth-change-my-password = 비밀번호 변경
@@ -156,7 +155,6 @@ error-invalid-form = 입력한 내용을 확인해 주세요
 error-limit-of = 이 판매는 1인당 { $count }개까지만 구매할 수 있습니다.
 error-limit-over-sizes = 이 판매는 모든 옵션을 합쳐 1인당 { $count }개까지만 구매할 수 있어 주문하지 않았습니다.
 error-limit-reached = 1인당 구매 한도를 넘습니다.
-error-not-a-number = 0 이상의 정수여야 합니다
 error-not-found = 페이지를 찾을 수 없습니다
 error-not-found-hint = 오래된 링크일 수 있습니다.
 error-other-site = 이 사이트에서 보낸 양식으로 확인되지 않아 처리하지 않았습니다. 이 사이트에서 보낸 것이 맞다면, 상점의 프록시가 Host 헤더를 바꾸지 않고 전달해야 합니다.

@@ -65,12 +65,14 @@ fn page(v: &Visit, sealed: &str, problem: Option<&Problem>) -> Page {
             (form::hidden("next", &next)) (form::hidden(FIELD, sealed)) (form::key())
             p { (text!(v, "second-factor-login-intro")) }
             label { (text!(v, "second-factor-code"))
-                input name="code" autocomplete="one-time-code" autocapitalize="none" spellcheck="false" autofocus required;
+                input name="code" autocomplete="one-time-code" autocapitalize="none" spellcheck="false" autofocus
+                    aria-invalid=[form::is_invalid(v, "code")] required;
+                (form::error(v, "code"))
             }
             button.big { (text!(v, "auth-log-in")) }
         }
         p.hint { (text!(v, "second-factor-login-lost")) }
         p { a href={ "/login?next=" (url::encode(&next)) } { (text!(v, "second-factor-login-other")) } }
     };
-    form_page(&text!(v, "second-factor-login-title"), problem, &form)
+    form_page(v, &text!(v, "second-factor-login-title"), problem, &form)
 }

@@ -18,10 +18,9 @@ use serde_json::{Value, json};
 use self::list::{Action, action};
 use super::delivery::deliveries;
 use super::field::{self, Field};
-use super::{or_dash, pictures, refused, table, titled, unfolding};
+use super::{or_dash, pictures, table, titled, unfolding};
 use crate::error::PageError;
 use crate::page::Page;
-use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::{form, url};
 
@@ -79,21 +78,26 @@ impl Action {
     }
 }
 
-/// Shows a refused form again, as it was filled in.
-fn redisplay(v: &Visit, path: &str, problem: &Problem) -> Result<Page, PageError> {
+/// Shows a refused form again, if something was typed into it and other values could succeed.
+pub(super) fn redisplay(v: &Visit, path: &str, error: PageError) -> Result<Page, PageError> {
     let action = action(v.locale, path).ok_or(PageError::NotFound)?;
+    let has_inputs = !action.required.is_empty() || !action.optional.is_empty();
+    let problem = match error {
+        PageError::Refused(problem) if has_inputs && problem.is_about_input() => problem,
+        error => return Err(error),
+    };
     let given = html! { @for name in ["parent_id", "currency", "variant", "outcome"] {
         @if let Some(value) = v.form().get(name) { (form::hidden(name, value)) }
     } };
-    let form = action.form(v, path, &v.next(), &given, &json!(v.form()));
-    Ok(refused(v, &action.label, problem, &form))
+    let form = || action.form(v, path, &v.next(), &given, &json!(v.form()));
+    Ok(super::redisplay(v, &action.label, &problem, form))
 }
 
 /// Sends a form to the API, and returns the response.
 pub(super) async fn send<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<T, PageError> {
-    let currency = v.form().get("currency").or(v.shop.details.currency.as_ref());
-    let fields = fields(path).ok_or(PageError::NotFound)?;
-    let mut body = field::entered(v, fields, currency.map(String::as_str))?;
+    let currency = v.optional_form_value("currency").or_else(|| v.shop.details.currency.clone());
+    let Action { required, optional, .. } = action(v.locale, path).ok_or(PageError::NotFound)?;
+    let mut body = field::entered(v, [required, optional].concat(), required, currency.as_deref())?;
     body.retain(|_, value| !value.is_null());
     let path = match (&path.split('/').collect::<Vec<_>>()[..], v.form_value("variant")) {
         ([list @ ("sales" | "products"), _, step], id) if !id.is_empty() => {
@@ -114,13 +118,8 @@ pub(super) async fn send<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<T
 /// Sends a form and goes on, unless the response has something that no other page shows.
 pub(super) async fn submit(v: &Visit, path: &str) -> Result<Page, PageError> {
     let done: Value = match send(v, path).await {
-        Err(PageError::Refused(problem))
-            if problem.status == 422
-                || matches!(&*problem.code, "not_enough_units" | "sku_taken") =>
-        {
-            return redisplay(v, path, &problem);
-        }
-        done => done?,
+        Ok(done) => done,
+        Err(error) => return redisplay(v, path, error),
     };
     let key = NewApiKeyBody::deserialize(&done).map(|it| it.key);
     let secret = key.or_else(|_| WebhookWithSecret::deserialize(&done).map(|it| it.secret));

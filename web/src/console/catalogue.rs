@@ -11,7 +11,7 @@ use super::{
     action, cell, checklist, has_level_2, more, new_sale, product, require_staff, stock, table,
     titled,
 };
-use crate::error::PageError;
+use crate::error::{PageError, or_nothing};
 use crate::format::{money, time};
 use crate::page::Page;
 use crate::visit::Visit;
@@ -53,7 +53,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let filter = v.query_string(&["q", "status"]);
     let path = format!("/v1/products?limit=50&consistency=linearizable{filter}{}", v.cursor());
-    let products: List<ProductBody> = v.get(&path).await?;
+    let products: List<ProductBody> = or_nothing(v.get(&path).await)?;
     let rows = products.data.iter().map(|it| {
         [
             html! {

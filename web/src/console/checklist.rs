@@ -27,6 +27,7 @@ pub(super) async fn send_test_mail(v: &Visit) -> Result<Page, PageError> {
     match v.send(Method::POST, "/v1/admin/mail-tests", None, &body).await {
         Ok(test) => Ok(titled(&title, &list(v, to, Some(&test)).await?)),
         Err(PageError::Refused(problem)) => {
+            v.mark(&problem);
             Ok(refused(v, &title, &problem, &list(v, to, None).await?))
         }
         Err(error) => Err(error),
@@ -88,7 +89,7 @@ fn row(v: &Visit, item: &ChecklistItem, to: &str) -> Markup {
             @if !item.done { (remedy) }
             @if item.name == "mail" {
                 form method="post" action="/console/checklist" {
-                    (form::field(&text!(v, "checklist-test-to"), "to", "email", to, "email"))
+                    (form::field(v, &text!(v, "checklist-test-to"), "to", "email", to, "email"))
                     button.quiet { (text!(v, "checklist-test-send")) }
                 }
             }

@@ -61,10 +61,12 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
     let units: Vec<_> =
         lines.map(|(line, left)| if is_return && !line.returnable { 0 } else { left }).collect();
     let amount = amount_for(&order, &units).min(order.payment.refundable.amount);
-    if is_confirmed(v) || !applies || amount == 0 {
+    // What cannot be read is refused there, with its form.
+    let is_unreadable = is_return && form::flag(v, "restock").is_err();
+    if is_confirmed(v) || !applies || amount == 0 || is_unreadable {
         return action::submit(v, &format!("orders/{id}/{step}")).await;
     }
-    let restocks = !is_return || v.form_value("restock") == "true";
+    let restocks = !is_return || form::flag(v, "restock") == Ok(Some(true));
     Ok(Preview { order: &order, amount, units, restocks }.page(v))
 }
 

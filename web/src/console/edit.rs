@@ -13,12 +13,11 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
-use super::errors::is_about_input;
 use super::field::Kind::{
     Date, Flag, Number, NumberOr, OneOf, Paragraphs, Price, Text, Time, VariantOptions,
 };
 use super::field::{self, DISCLOSURE, Field, IMAGES, ROLES, TAX_RATE};
-use super::{cell, consequence, pictures, refused, require_staff, table, titled};
+use super::{cell, consequence, pictures, redisplay, require_staff, table, titled};
 use crate::error::PageError;
 use crate::form;
 use crate::page::Page;
@@ -102,8 +101,13 @@ pub(super) async fn page(v: &Visit, object: &[&str], is_form: bool) -> Result<Pa
     }
     let page = if v.form_value("key").is_empty() { edit.preview(v) } else { edit.save(v).await };
     match page {
-        Err(PageError::Refused(problem)) if is_about_input(&problem) => {
-            Ok(refused(v, &edit.title(v), &problem, &edit.form(v, v.form_value("version"))))
+        Err(PageError::Refused(problem)) if problem.is_about_input() => {
+            Ok(redisplay(v, &edit.title(v), &problem, || edit.form(v, v.form_value("version"))))
+        }
+        // This step has only the changed fields, so the form takes the others from the new version.
+        Err(PageError::Refused(mut problem)) if problem.code == "version_mismatch" => {
+            problem.body.detail = Some(text!(v, "refusal-changed-kept"));
+            Ok(redisplay(v, &edit.title(v), &problem, || edit.form(v, &edit.version)))
         }
         page => page,
     }
@@ -172,15 +176,19 @@ impl Edit {
         self.current["price"]["currency"].as_str()
     }
 
+    /// An empty field is sent as `null`, which not every field can be.
+    fn is_required(&self, field: Field) -> bool {
+        matches!(
+            field.0,
+            "name" | "title" | "price" | "options" | "opens_at" | "per_customer_limit"
+        ) || (self.path == "settings" && matches!(field.1, Number))
+    }
+
     /// The form with the current values, or with what was typed.
     fn form(&self, v: &Visit, version: &str) -> Markup {
         let input = |field: &Field| {
-            // An empty field is sent as `null`, which not every field can be.
-            let is_required = matches!(
-                field.0,
-                "name" | "title" | "price" | "options" | "opens_at" | "per_customer_limit"
-            ) || (self.path == "settings" && matches!(field.1, Number));
-            field.input_in(v, &field.typed_or(v, &self.current), is_required, self.currency())
+            let text = field.typed_or(v, &self.current);
+            field.input_in(v, &text, self.is_required(*field), self.currency())
         };
         let encoding = self.path.starts_with("products/").then_some(pictures::ENCODING);
         html! {
@@ -196,7 +204,8 @@ impl Edit {
     /// The fields that were sent with a new value.
     fn changes(&self, v: &Visit) -> Result<Vec<(Field, Value)>, PageError> {
         let sent = self.fields.iter().copied().filter(|field| field.is_sent(v));
-        let mut values = field::entered(v, sent.clone(), self.currency())?;
+        let required: Vec<_> = sent.clone().filter(|field| self.is_required(*field)).collect();
+        let mut values = field::entered(v, sent.clone(), &required, self.currency())?;
         let values = sent.filter_map(|field| Some((field, values.remove(field.0)?)));
         Ok(values.filter(|(field, new)| field.differs(new, field.of(&self.current))).collect())
     }

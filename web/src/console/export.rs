@@ -8,7 +8,7 @@ use maud::{Markup, html};
 
 use super::field::{self, Field, Kind};
 use super::orders::STATUSES;
-use super::{refused, unfolding};
+use super::{redisplay, unfolding};
 use crate::error::PageError;
 use crate::page::Page;
 use crate::visit::Visit;
@@ -20,16 +20,11 @@ const BYTE_ORDER_MARK: &str = "\u{feff}";
 const PERIOD: [Field; 2] = [Field("placed_after", Kind::Time), Field("placed_before", Kind::Time)];
 
 pub(super) fn forms(v: &Visit) -> Markup {
-    let labels = html! {
-        p.hint { (text!(v, "console-export-labels-note")) }
-        div.fields { (sale_input(v)) (Field("reason", Kind::Text).input(v, "", true)) }
-    };
-    let labels = export_form("labels", &labels, &text!(v, "console-export-download"));
     html! {
         h2 { (text!(v, "console-export-title")) }
         div.steps {
             (unfolding(&word(v, "orders"), &orders_form(v)))
-            (unfolding(&text!(v, "console-export-labels"), &labels))
+            (unfolding(&text!(v, "console-export-labels"), &labels_form(v)))
             @for what in ["products", "ledger"] { (export_form(what, &html! {}, &word(v, what))) }
         }
     }
@@ -63,37 +58,51 @@ fn orders_form(v: &Visit) -> Markup {
     export_form("orders", &fields, &text!(v, "console-export-download"))
 }
 
+fn labels_form(v: &Visit) -> Markup {
+    let fields = html! {
+        p.hint { (text!(v, "console-export-labels-note")) }
+        div.fields { (sale_input(v)) (Field("reason", Kind::Text).input(v, v.form_value("reason"), true)) }
+    };
+    export_form("labels", &fields, &text!(v, "console-export-download"))
+}
+
 fn sale_input(v: &Visit) -> Markup {
     let id = v.optional_form_value("sale_id").or_else(|| v.query_param("sale_id"));
     html! {
         label { span { (text!(v, "console-export-sale")) }
-            input name="sale_id" value=[id] placeholder="sal_…" autocomplete="off";
+            input name="sale_id" value=[id] placeholder="sal_…" autocomplete="off" aria-invalid=[form::is_invalid(v, "sale_id")];
+            (form::error(v, "sale_id"))
         }
     }
 }
 
 /// Passes a file of the API on to the browser as it comes.
 pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
-    let (name, mut path) = match what {
+    let (name, path) = match what {
         "orders" => ("orders.csv", "orders?".to_owned()),
         "labels" => ("labels.csv", "orders?status=paid&addresses=true".to_owned()),
         "products" => ("products.csv", "products?".to_owned()),
         "ledger" => ("ledger.csv", "ledger?".to_owned()),
         _ => return Err(PageError::NotFound),
     };
-    let texts = ["status", "sale_id", "reason"].map(|name| Field(name, Kind::Text));
-    let filters = match field::entered(v, texts.into_iter().chain(PERIOD), None) {
-        Err(PageError::Refused(problem)) => {
-            return Ok(refused(v, &text!(v, "console-export-title"), &problem, &orders_form(v)));
+    let file = match open(v, path).await {
+        Err(PageError::Refused(problem)) if problem.is_about_input() => {
+            let form = || if what == "labels" { labels_form(v) } else { orders_form(v) };
+            return Ok(redisplay(v, &text!(v, "console-export-title"), &problem, form));
         }
-        filters => filters?,
+        file => file?,
     };
-    for (name, value) in &filters {
+    let mark = stream::iter([Ok(Bytes::from_static(BYTE_ORDER_MARK.as_bytes()))]);
+    Ok(Page::Download { name, body: Body::from_stream(mark.chain(file.into_data_stream())) })
+}
+
+/// Begins to read an export, with the filters of the form.
+async fn open(v: &Visit, mut path: String) -> Result<Body, PageError> {
+    let texts = ["status", "sale_id", "reason"].map(|name| Field(name, Kind::Text));
+    for (name, value) in &field::entered(v, texts.into_iter().chain(PERIOD), &[], None)? {
         if let Some(value) = value.as_str() {
             path = format!("{path}&{name}={}", url::encode(value));
         }
     }
-    let file = v.get_stream(&format!("/v1/admin/exports/{path}")).await?;
-    let mark = stream::iter([Ok(Bytes::from_static(BYTE_ORDER_MARK.as_bytes()))]);
-    Ok(Page::Download { name, body: Body::from_stream(mark.chain(file.into_data_stream())) })
+    v.get_stream(&format!("/v1/admin/exports/{path}")).await
 }

@@ -7,16 +7,17 @@ use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::{Options, options_text};
 use firstcome_domain::Permission;
 use firstcome_i18n::text;
+use firstcome_input::{blank, date, number};
 use maud::{Markup, html};
 use serde::Deserialize as _;
 use serde_json::{Map, Value, json};
 
-use super::errors::Errors;
 use super::{cell, decimal, has_level_2, local_time, pictures};
 use crate::error::PageError;
-use crate::format;
+use crate::form::Errors;
 use crate::visit::Visit;
 use crate::words::word;
+use crate::{form, format};
 
 /// A member of a body, by its name in the API. A dot leads into an object: `seller.email`.
 #[derive(Clone, Copy)]
@@ -43,7 +44,7 @@ pub(super) enum Kind {
     OneOf(&'static [&'static str]),
     /// Nothing, or one of a list of values with their labels.
     Choice(fn(&Visit) -> Vec<(String, String)>),
-    /// Separated by spaces or commas.
+    /// Separated by blanks, commas or semicolons, and sent in lower case.
     Words,
     /// Of a variant: `Colour: Red, Size: 42`.
     VariantOptions,
@@ -60,15 +61,21 @@ pub(super) const IMAGES: Field = Field("images", Kind::Pictures(pictures::Kind::
 pub(super) const TAX_RATE: Field = Field("tax_basis_points", Kind::Percent);
 pub(super) const ROLES: &[&str] = &["customer", "support", "operator", "admin"];
 
-/// What was entered in these fields, by their names in the API; or all that is wrong with them.
+/// What was entered in these fields, by their names in the API; or all that is wrong with them. A
+/// browser takes blanks for a value, so those that are `required` are checked here too.
 pub(super) fn entered(
     v: &Visit,
     fields: impl IntoIterator<Item = Field>,
+    required: &[Field],
     currency: Option<&str>,
 ) -> Result<Map<String, Value>, PageError> {
     let mut errors = Errors::default();
     let values = fields.into_iter().filter_map(|field| {
-        Some((field.0.to_owned(), errors.check(field.0, field.entered(v, currency))?))
+        let value = errors.check(field.0, field.entered(v, currency))?;
+        if value.is_null() && field.is_sent(v) && required.iter().any(|it| it.0 == field.0) {
+            errors.add(field.0, text!(v, "field-required"));
+        }
+        Some((field.0.to_owned(), value))
     });
     let values = values.collect();
     errors.finish(v).map(|()| values)
@@ -159,20 +166,24 @@ impl Field {
         Ok(match self.1 {
             Kind::Scopes => scopes().filter(|scope| v.form().contains_key(*scope)).collect(),
             Kind::Pictures(kind) => kind.entered(v, name).map_err(|error| why(v, &error))?,
+            Kind::Password => v.form().get(name).filter(|it| !it.is_empty()).cloned().into(),
             _ if text.is_empty() => Value::Null,
-            Kind::Text
-            | Kind::TextOr(_)
-            | Kind::Date
-            | Kind::OneOf(_)
-            | Kind::Choice(_)
-            | Kind::Given => text.into(),
-            Kind::Paragraphs => text.replace("\r\n", "\n").into(),
-            Kind::Password => v.form().get(name).cloned().into(),
-            Kind::Number | Kind::NumberOr(_) => {
-                text.parse::<i64>().map_or_else(|_| text.into(), Into::into)
+            Kind::Text | Kind::TextOr(_) | Kind::OneOf(_) | Kind::Choice(_) | Kind::Given => {
+                text.into()
             }
-            Kind::Flag => (text == "true").into(),
-            Kind::Words => text.split([' ', ',']).filter(|word| !word.is_empty()).collect(),
+            Kind::Paragraphs => text.replace("\r\n", "\n").into(),
+            Kind::Number | Kind::NumberOr(_) => {
+                number::signed(text).map_err(|_| text!(v, "field-number"))?.into()
+            }
+            Kind::Flag => form::flag(v, name)?.into(),
+            Kind::Date => {
+                rfc3339::format_date(date::read(text).map_err(|_| text!(v, "field-date"))?).into()
+            }
+            Kind::Words => {
+                let text = blank::fold(text).to_lowercase();
+                let words = text.split(|c| blank::is_blank(c) || matches!(c, ',' | ';'));
+                words.filter(|word| !word.is_empty()).collect()
+            }
             Kind::VariantOptions => {
                 json!(options(text).ok_or_else(|| text!(v, "console-field-invalid-options"))?)
             }
@@ -192,6 +203,7 @@ fn why(v: &Visit, error: &PageError) -> String {
 
 /// Reads `Colour: Red, Size: 42,5`: a comma starts another option only if a colon follows.
 fn options(text: &str) -> Option<Options> {
+    let text = text.replace('\u{ff1a}', ":").replace('\u{ff0c}', ",");
     let mut pairs: Vec<(&str, String)> = Vec::new();
     for part in text.split(',') {
         match part.split_once(':') {
@@ -199,8 +211,9 @@ fn options(text: &str) -> Option<Options> {
             None => pairs.last_mut()?.1.extend([",", part]),
         }
     }
-    let trimmed =
-        pairs.iter().map(|(name, value)| (name.trim().to_owned(), value.trim().to_owned()));
+    let trimmed = pairs
+        .iter()
+        .map(|(name, value)| (blank::trim(name).to_owned(), blank::trim(value).to_owned()));
     Some(trimmed.collect::<Options>()).filter(|options| options.len() == pairs.len())
 }
 

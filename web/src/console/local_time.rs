@@ -5,13 +5,14 @@ use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_i18n::LocalTimeError::{Invalid, Repeated, Skipped};
 use firstcome_i18n::text;
+use firstcome_input::blank;
 use maud::{Markup, html};
 
 use crate::visit::Visit;
 
 /// Reads a field: a local time, or RFC 3339 with its offset. The error is for people.
 pub(super) fn entered(v: &Visit, name: &str) -> Result<Millis, String> {
-    let typed = v.form_value(name);
+    let typed = &blank::fold(v.form_value(name));
     if let Some(at) = rfc3339::parse(typed) {
         return Ok(at);
     }

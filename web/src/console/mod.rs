@@ -14,7 +14,6 @@ mod consequence;
 mod decimal;
 mod delivery;
 mod edit;
-mod errors;
 mod export;
 mod field;
 mod history;
@@ -50,9 +49,9 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
-use crate::url;
 use crate::visit::Visit;
 use crate::words::{badge, word};
+use crate::{form, url};
 
 /// Routes a request to a page or form of the console.
 pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Page, PageError> {
@@ -152,9 +151,15 @@ fn titled(title: &str, body: &Markup) -> Page {
     Page::private(title, html! { h1 { (title) } (body) })
 }
 
-/// A refused form, below what is wrong with it.
+/// A refused form as it was typed, with each error beside its input.
+fn redisplay(v: &Visit, title: &str, problem: &Problem, form: impl FnOnce() -> Markup) -> Page {
+    v.mark(problem);
+    refused(v, title, problem, &form())
+}
+
+/// A page that begins with a refusal.
 fn refused(v: &Visit, title: &str, problem: &Problem, body: &Markup) -> Page {
-    let body = html! { h1 { (title) } (errors::alert(v, problem)) (body) };
+    let body = html! { h1 { (title) } (form::problem_alert(v, Some(problem))) (body) };
     let status = StatusCode::from_u16(problem.status).unwrap_or(StatusCode::BAD_REQUEST);
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }

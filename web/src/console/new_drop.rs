@@ -21,8 +21,7 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 
 use self::plan::Plan;
-use super::errors::is_about_input;
-use super::{link, refused, require_staff, titled};
+use super::{link, redisplay, require_staff, titled};
 use crate::error::PageError;
 use crate::form::new_key;
 use crate::page::Page;
@@ -47,7 +46,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let TimeBody { now, .. } = v.get("/v1/time").await?;
     let plan = match Plan::entered(v, &now) {
         Err(PageError::Refused(problem)) => {
-            return Ok(refused(v, &title, &problem, &form::as_sent(v, v.form_value("key"))));
+            return Ok(redisplay(v, &title, &problem, || form::as_sent(v, v.form_value("key"))));
         }
         plan => plan?,
     };
@@ -58,16 +57,18 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     match sale {
         Ok(sale) => Ok(Page::Redirect(format!("/console/sales/{}", sale.id))),
         // A refusal is remembered under its key, so this form needs a new one.
-        Err(PageError::Refused(mut problem)) if is_about_input(&problem) => {
+        Err(PageError::Refused(mut problem)) if problem.is_about_input() => {
             if problem.code == KEY_REUSED {
                 problem.body.title = text!(v, "console-drop-sent-before");
                 problem.body.detail = Some(text!(v, "console-drop-sent-before-detail"));
             }
-            let body = html! {
-                @if let Some(id) = &product_id { p.waiting { (text!(v, "console-drop-product-exists")) " " (link(id)) } }
-                (form::as_sent(v, &new_key()))
+            let body = || {
+                html! {
+                    @if let Some(id) = &product_id { p.waiting { (text!(v, "console-drop-product-exists")) " " (link(id)) } }
+                    (form::as_sent(v, &new_key()))
+                }
             };
-            Ok(refused(v, &title, &problem, &body))
+            Ok(redisplay(v, &title, &problem, body))
         }
         // The error page sends the same form again.
         Err(error) => Err(error),

@@ -4,16 +4,17 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::time::TimeBody;
 use firstcome_api_types::variant::options_text;
+use firstcome_domain::value::STOCK_QUANTITY_MAX;
 use firstcome_i18n::text;
 use http::Method;
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
-use super::errors::{Errors, is_about_input};
 use super::field::Kind::{Flag, Given, Number, Price, Text, Time};
 use super::field::{self, DISCLOSURE, Field};
-use super::{refused, require_staff, stock, titled, unfolding};
+use super::{redisplay, require_staff, stock, titled, unfolding};
 use crate::error::PageError;
+use crate::form::Errors;
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
@@ -67,9 +68,9 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let product = load(v, v.form_value("product_id")).await?;
     match create(v, &product).await {
         Ok(sale) => Ok(Page::Redirect(format!("/console/sales/{}", sale.id))),
-        Err(PageError::Refused(problem)) if is_about_input(&problem) => {
-            let form = sale_form(v, &[&product], v.form_value("now"));
-            Ok(refused(v, &text!(v, "console-action-create-sale"), &problem, &form))
+        Err(PageError::Refused(problem)) if problem.is_about_input() => {
+            let form = || sale_form(v, &[&product], v.form_value("now"));
+            Ok(redisplay(v, &text!(v, "console-action-create-sale"), &problem, form))
         }
         Err(error) => Err(error),
     }
@@ -104,9 +105,10 @@ fn sale_form(v: &Visit, products: &[&ProductBody], now: &str) -> Markup {
                             @let (name, left) = (units_field(position), variant.stock.numbers.unwrap_or_default().available);
                             @let value = v.form().get(&name).cloned().unwrap_or_else(|| left.to_string());
                             label { span { (text!(v, "console-new-sale-units", name = options_text(&variant.options), left = left)) }
-                                input type="number" name=(name) value=(value) min="0";
+                                (form::count_input(v, &name, &value))
                             }
                         }
+                        (form::error(v, "units"))
                     }
                 }
                 @for field in OPTIONAL { (input(field, false)) }
@@ -122,7 +124,7 @@ fn units_field(position: usize) -> String {
 }
 
 async fn create(v: &Visit, product: &ProductBody) -> Result<SaleBody, PageError> {
-    let mut body = field::entered(v, fields(), Some(&product.price.currency))?;
+    let mut body = field::entered(v, fields(), &[TITLE, UNITS], Some(&product.price.currency))?;
     body.retain(|_, value| !value.is_null());
     if !product.variants.is_empty() {
         body.insert("variants".to_owned(), entered_variants(v, product)?.into());
@@ -137,13 +139,14 @@ async fn create(v: &Visit, product: &ProductBody) -> Result<SaleBody, PageError>
 
 /// The variants whose units are not left empty.
 fn entered_variants(v: &Visit, product: &ProductBody) -> Result<Vec<Value>, PageError> {
-    let mut variants = Vec::new();
+    let (mut variants, mut errors) = (Vec::new(), Errors::default());
     for (position, variant) in product.variants.iter().enumerate() {
-        if let Some(units) = form::number::<u64>(v, &units_field(position))? {
+        if let Some(typed) = v.optional_form_value(&units_field(position)) {
+            let units = form::count(v, &typed, 0..=STOCK_QUANTITY_MAX);
+            let units = errors.check(&format!("units/{position}"), units);
             variants.push(json!({ "product_id": variant.id, "units": units }));
         }
     }
-    let mut errors = Errors::default();
     if variants.is_empty() {
         errors.add("units", text!(v, "console-new-sale-no-variant"));
     }

@@ -63,8 +63,11 @@ pub(super) async fn show(
 
 /// Shows the address that an order goes to.
 pub(super) async fn reveal(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let revealed = action::send(v, &format!("orders/{id}/reveals")).await?;
-    show(v, id, Some(revealed)).await
+    let path = format!("orders/{id}/reveals");
+    match action::send(v, &path).await {
+        Ok(revealed) => show(v, id, Some(revealed)).await,
+        Err(error) => action::redisplay(v, &path, error),
+    }
 }
 
 /// The buttons that the order's status allows.

@@ -1,22 +1,21 @@
 //! The form with which staff give an order its address, or another one.
 
 use firstcome_api_types::address::DeliveryAddress;
-use firstcome_api_types::country::Country;
 use firstcome_api_types::order::OrderBody;
 use firstcome_i18n::text;
 use http::Method;
 use maud::{Markup, html};
 use serde::de::IgnoredAny;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
-use super::errors::{Errors, is_about_input};
 use super::field::Field;
 use super::field::Kind::{Choice, Text};
 use super::order_lookup::path_of;
-use super::{choices, refused, unfolding};
+use super::{choices, redisplay, unfolding};
 use crate::error::PageError;
 use crate::form;
 use crate::page::Page;
+use crate::store::address_form::complete;
 use crate::visit::Visit;
 
 /// The fields of an address, and whether each is required in every country.
@@ -55,33 +54,16 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order_path = format!("/console/orders/{id}");
     match replace(v, id).await {
         Ok(IgnoredAny) => Ok(Page::Redirect(order_path)),
-        Err(PageError::Refused(problem)) if is_about_input(&problem) => {
-            let form = address_form(v, &order_path, &json!(v.form()));
-            Ok(refused(v, &text!(v, "console-address-change"), &problem, &form))
+        Err(PageError::Refused(problem)) if problem.is_about_input() => {
+            let form = || address_form(v, &order_path, &json!(v.form()));
+            Ok(redisplay(v, &text!(v, "console-address-change"), &problem, form))
         }
         Err(error) => Err(error),
     }
 }
 
 async fn replace(v: &Visit, id: &str) -> Result<IgnoredAny, PageError> {
-    let mut errors = Errors::default();
-    if let Ok(country) = v.form_value("country").parse::<Country>() {
-        for (name, is_required) in [
-            ("postcode", country.requires_postcode()),
-            ("city", country.requires_city()),
-            ("region", country.requires_region()),
-        ] {
-            if is_required && v.form_value(name).is_empty() {
-                let country = v.locale.country(country.code());
-                errors.add(name, text!(v, "console-address-required", country = country));
-            }
-        }
-    }
-    errors.finish(v)?;
-    let sent =
-        FIELDS.iter().filter(|(it, is_required)| *is_required || !v.form_value(it.0).is_empty());
-    let address: Map<_, _> =
-        sent.map(|(it, _)| (it.0.to_owned(), v.form_value(it.0).into())).collect();
+    let address = complete(v)?;
     let path = format!("/v1/admin/orders/{id}/address");
     v.send(Method::PUT, &path, None, &json!({ "address": address })).await
 }

@@ -4,10 +4,11 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::order::OrderNumber;
 use firstcome_i18n::text;
+use firstcome_input::code;
 use maud::{Markup, html};
 
 use super::{cell, more, or_dash, table, test_mark, titled};
-use crate::error::PageError;
+use crate::error::{PageError, or_nothing};
 use crate::format::{exact_time, money};
 use crate::page::Page;
 use crate::url;
@@ -30,18 +31,19 @@ pub(super) const STATUSES: [&str; 10] = [
 
 /// Orders by ticket, newest first; or the one whose id or number was entered.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
-    let search = v.query_param("q").map(|text| text.trim().to_owned()).unwrap_or_default();
-    if let Some(name) = order_named(v, &search).await? {
+    let search = v.query_param("q").unwrap_or_default();
+    let id = code::id(&search);
+    if let Some(name) = order_named(v, &id).await? {
         return Ok(Page::Redirect(format!("/console/orders/{}", url::encode(&name))));
     }
-    let kind = match search.get(..4) {
+    let kind = match id.get(..4) {
         _ if search.contains(['@', '\u{ff20}']) => "email",
         Some("usr_") => "customer_id",
         Some("sal_") => "sale_id",
         Some("prd_") => "product_id",
         _ => "external_subject",
     };
-    let mut orders = find(v, kind, &search).await?;
+    let mut orders = find(v, kind, if kind.ends_with("_id") { &id } else { &search }).await?;
     if kind == "email" && orders.data.is_empty() && orders.next_cursor.is_none() {
         // A shop's own login may call its customers by their e-mail address.
         orders = find(v, "external_subject", &search).await.unwrap_or(orders);
@@ -55,13 +57,14 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&word(v, "orders"), &body))
 }
 
-/// The id or the number of the one order that a search names.
+/// The id of the one order that a search names.
 async fn order_named(v: &Visit, search: &str) -> Result<Option<String>, PageError> {
-    if search.starts_with("ord_") {
-        return Ok(Some(search.to_owned()));
-    }
-    let Ok(number) = search.parse::<OrderNumber>() else { return Ok(None) };
-    match v.get::<OrderBody>(&format!("/v1/admin/orders/{number}")).await {
+    let name = match search.parse::<OrderNumber>() {
+        Ok(number) => number.to_string(),
+        Err(_) if search.starts_with("ord_") => url::encode(search),
+        Err(_) => return Ok(None),
+    };
+    match v.get::<OrderBody>(&format!("/v1/admin/orders/{name}")).await {
         Ok(order) => Ok(Some(order.id)),
         Err(PageError::Refused(problem)) if problem.code == "not_found" => Ok(None),
         Err(error) => Err(error),
@@ -73,13 +76,7 @@ async fn find(v: &Visit, name: &str, value: &str) -> Result<List<OrderBody>, Pag
     let filter =
         if value.is_empty() { String::new() } else { format!("&{name}={}", url::encode(value)) };
     let kept = v.query_string(&["status", "cursor"]);
-    match v.get(&format!("/v1/admin/orders?limit=30&consistency=local{filter}{kept}")).await {
-        // Half an address or a mistyped number finds nothing, and the search box stays.
-        Err(PageError::Refused(problem)) if problem.status == 422 => {
-            Ok(List { data: Vec::new(), next_cursor: None })
-        }
-        orders => orders,
-    }
+    or_nothing(v.get(&format!("/v1/admin/orders?limit=30&consistency=local{filter}{kept}")).await)
 }
 
 /// Orders, one a line.

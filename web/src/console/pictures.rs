@@ -15,7 +15,7 @@ mod upload;
 
 use firstcome_api_types::image;
 use firstcome_domain::ImageId;
-use firstcome_domain::value::{ALT_CHARS_MAX, IMAGES_MAX};
+use firstcome_domain::value::IMAGES_MAX;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
@@ -86,6 +86,7 @@ impl Kind {
                 (form::hidden(&format!("{name}.kind"), self.word()))
                 ol { @for (at, picture) in self.parse(text).iter().enumerate() { (self.row(v, name, at, picture)) } }
                 div.refusals role="alert" { @for why in refusals(v, name).lines() { p.refused { (why) } } }
+                @if refusals(v, name).is_empty() { (form::error(v, name)) }
                 label { span { (choose) }
                     input type="file" name={ (name) ".files" } accept="image/jpeg,image/png,image/webp" multiple[self == Self::List];
                 }
@@ -103,13 +104,13 @@ impl Kind {
                 (form::hidden(&part("id"), &picture.id))
                 @if self == Self::List {
                     label.alt { span { (text!(v, "pictures-alt")) }
-                        input name=(part("alt")) value=[&picture.alt] maxlength=(ALT_CHARS_MAX) autocomplete="off"
+                        input name=(part("alt")) value=[&picture.alt] autocomplete="off"
                             placeholder=(text!(v, "pictures-alt-example"));
                     }
                 }
                 div.without-script {
                     @if self == Self::List {
-                        label { span { (text!(v, "pictures-position")) } input type="number" name=(part("position")) value=(at + 1); }
+                        label { span { (text!(v, "pictures-position")) } input name=(part("position")) value=(at + 1) inputmode="numeric"; }
                     }
                     label.check { input type="checkbox" name=(part("remove")); (text!(v, "pictures-remove")) }
                 }

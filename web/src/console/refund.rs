@@ -3,6 +3,7 @@
 use firstcome_api_types::order::{NewLine, OrderBody};
 use firstcome_api_types::refund::NewRefund;
 use firstcome_i18n::text;
+use firstcome_input::number;
 use http::Method;
 use maud::{Markup, html};
 use serde::de::IgnoredAny;
@@ -11,12 +12,11 @@ use serde_json::{Value, json};
 use super::confirmation::{Preview, SHOWN_AMOUNT, amount_for, is_confirmed, units_left};
 use super::field::{Field, Kind};
 use super::order_lookup::{load, path_of};
-use super::{decimal, refused, unfolding};
+use super::{decimal, redisplay, unfolding};
 use crate::error::PageError;
-use crate::form;
+use crate::form::{self, invalid};
 use crate::format::money;
 use crate::page::Page;
-use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::words::word;
 
@@ -54,12 +54,14 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value) -> Markup {
             @if order.shipping.amount > 0 { p.hint { (text!(v, "console-refund-fee-note", fee = money(v, &order.shipping))) } }
             div.fields {
                 label { span { (word(v, "amount")) " (" (order.total.currency) ")" }
-                    input name="amount" value=(value("amount")) inputmode="decimal" autocomplete="off";
+                    input name="amount" value=(value("amount")) inputmode="decimal" autocomplete="off"
+                        aria-invalid=[form::is_invalid(v, "amount")];
+                    (form::error(v, "amount"))
                 }
                 @for (position, (line, left)) in &lines {
                     @let name = units_field(*position);
                     label { span { (text!(v, "console-refund-units", name = line.full_name(), left = *left)) }
-                        input type="number" name=(name) value=(value(&name)) min="0" max=(left);
+                        (form::count_input(v, &name, value(&name)))
                     }
                 }
                 @if !lines.is_empty() {
@@ -71,6 +73,7 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value) -> Markup {
                                 option value=(text) selected[value("restock") == text] { (choice(restocks)) }
                             }
                         }
+                        (form::error(v, "restock"))
                     }
                 }
                 (Field("reason", Kind::Text).input(v, value("reason"), false))
@@ -87,8 +90,8 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
         Err(PageError::Refused(problem))
             if matches!(problem.status, 409 | 422) || problem.code == "refund_limit_exceeded" =>
         {
-            let form = refund_form(v, &order, &json!(v.form()));
-            Ok(refused(v, &text!(v, "console-action-refund"), &problem, &form))
+            let form = || refund_form(v, &order, &json!(v.form()));
+            Ok(redisplay(v, &text!(v, "console-action-refund"), &problem, form))
         }
         page => page,
     }
@@ -96,7 +99,7 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     let (amount, units) = (entered_amount(v, order)?, entered_units(v, order)?);
-    let restock = v.form_value("restock").parse().ok();
+    let restock = form::flag(v, "restock").map_err(|why| invalid(v, "restock", why))?;
     if !is_confirmed(v) {
         return Ok(preview(v, order, amount, units, restock)?.page(v));
     }
@@ -108,10 +111,10 @@ async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     });
     let lines = Some(lines.collect::<Vec<_>>()).filter(|lines| !lines.is_empty());
     // What units give back depends on other refunds, and one may have been made since the preview.
-    let shown =
-        v.form_value(SHOWN_AMOUNT).parse().ok().filter(|shown| lines.is_some() && *shown > 0);
+    let shown = form::hidden_number::<i64>(v, SHOWN_AMOUNT)?;
+    let shown = shown.filter(|shown| lines.is_some() && *shown > 0);
     let amount = amount.or(shown);
-    let reason = Some(v.form_value("reason").to_owned()).filter(|reason| !reason.is_empty());
+    let reason = v.optional_form_value("reason");
     let body = json!(NewRefund { amount, lines, restock, reason });
     let path = format!("/v1/admin/orders/{}/refunds", order.id);
     let IgnoredAny = v.send(Method::POST, &path, Some(v.form_value("key")), &body).await?;
@@ -126,8 +129,8 @@ fn preview<'o>(
     restock: Option<bool>,
 ) -> Result<Preview<'o>, PageError> {
     let (all, left) = (units_left(order), &order.payment.refundable);
-    if units.iter().zip(&all).any(|(asked, left)| asked > left) {
-        return Err(invalid(v, "units", text!(v, "console-refund-invalid-units")));
+    if let Some(line) = units.iter().zip(&all).position(|(asked, left)| asked > left) {
+        return Err(invalid_units(v, order, line));
     }
     if amount.is_none() && units.iter().all(|units| *units == 0) {
         units.clone_from(&all);
@@ -166,17 +169,20 @@ fn entered_amount(v: &Visit, order: &OrderBody) -> Result<Option<i64>, PageError
 /// The units of each line. A field that cannot be read must not count as empty: that refunds all.
 fn entered_units(v: &Visit, order: &OrderBody) -> Result<Vec<u32>, PageError> {
     let typed: Vec<_> = (0..order.lines.len()).map(|at| v.form_value(&units_field(at))).collect();
-    let units = typed.iter().map(|text| if text.is_empty() { Some(0) } else { text.parse().ok() });
-    let is_empty = typed.iter().all(|text| text.is_empty());
-    let has_amount = !v.form_value("amount").is_empty();
+    let read = |(line, text): (usize, &&str)| match *text {
+        "" => Ok(0),
+        text => number::count_as::<u32>(text).map_err(|_| invalid_units(v, order, line)),
+    };
+    let units = typed.iter().enumerate().map(read).collect::<Result<Vec<_>, _>>()?;
     // Nor may "0 units" alone.
-    let names_something =
-        |units: &Vec<u32>| is_empty || has_amount || units.iter().any(|units| *units > 0);
-    let units = units.collect::<Option<Vec<u32>>>().filter(names_something);
-    units.ok_or_else(|| invalid(v, "units", text!(v, "console-refund-invalid-units")))
+    let names_nothing = v.form_value("amount").is_empty() && units.iter().all(|units| *units == 0);
+    match typed.iter().position(|text| !text.is_empty()) {
+        Some(line) if names_nothing => Err(invalid_units(v, order, line)),
+        _ => Ok(units),
+    }
 }
 
-fn invalid(v: &Visit, name: &str, detail: String) -> PageError {
-    let title = text!(v, "console-refund-invalid");
-    PageError::Refused(Box::new(Problem::field(&title, &word(v, name), detail)))
+fn invalid_units(v: &Visit, order: &OrderBody, line: usize) -> PageError {
+    let left = units_left(order).get(line).copied().unwrap_or_default();
+    invalid(v, &format!("units/{line}"), text!(v, "console-refund-invalid-units", left = left))
 }

@@ -54,7 +54,10 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         return Ok(page);
     }
     match error {
-        PageError::Refused(problem) => overview(v, Some(&problem)).await,
+        PageError::Refused(problem) => {
+            v.mark(&problem);
+            overview(v, Some(&problem)).await
+        }
         error => Err(error),
     }
 }
@@ -102,7 +105,7 @@ async fn overview(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageErro
     }
     let password = || {
         let label = text!(v, "auth-password");
-        form::field(&label, "current_password", "password", "", "current-password")
+        form::field(v, &label, "current_password", "password", "", "current-password")
     };
     let change = |action: &str, label: String, note: String| {
         let form = html! {
@@ -110,11 +113,16 @@ async fn overview(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageErro
                 (form::hidden("next", PAGE))
                 p.hint { (note) }
                 (password())
-                (form::field(&text!(v, "second-factor-any-code"), "code", "text", "", "one-time-code"))
+                (form::field(v, &text!(v, "second-factor-any-code"), "code", "text", "", "one-time-code"))
                 button { (label) }
             }
         };
-        unfolding(&label, &form)
+        // A refused form comes back open, and alone.
+        match v.path().strip_prefix(PAGE).map(|rest| rest.trim_matches('/')) {
+            Some(sent) if sent == action => form,
+            Some("recovery-codes" | "removal") => html! {},
+            _ => unfolding(&label, &form),
+        }
     };
     let body = html! {
         @if factor.enabled {
@@ -134,7 +142,7 @@ async fn overview(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageErro
             }
         }
     };
-    Ok(form_page(&word(v, "second-factor"), problem, &body))
+    Ok(form_page(v, &word(v, "second-factor"), problem, &body))
 }
 
 async fn begin(v: &Visit) -> Result<Page, PageError> {
@@ -148,6 +156,7 @@ async fn confirm(v: &Visit) -> Result<Page, PageError> {
     let is_over = |problem: &Problem| matches!(problem.status, 404 | 409);
     match post(v, "/confirm", &body).await {
         Err(PageError::Refused(problem)) if !is_over(&problem) => {
+            v.mark(&problem);
             Ok(setup_page(v, v.form_value("secret"), v.form_value("uri"), Some(&problem)))
         }
         answer => Ok(codes_page(v, &answer?)),
@@ -178,13 +187,11 @@ fn setup_page(v: &Visit, secret: &str, uri: &str, problem: Option<&Problem>) -> 
         p.secret { code { (groups.join(" ")) } }
         form method="post" action={ (PAGE) "/confirmation" } {
             (form::hidden("next", PAGE)) (form::hidden("secret", secret)) (form::hidden("uri", uri))
-            label { (text!(v, "second-factor-first-code"))
-                input name="code" inputmode="numeric" autocomplete="one-time-code" required;
-            }
+            (form::field(v, &text!(v, "second-factor-first-code"), "code", "numeric", v.form_value("code"), "one-time-code"))
             button.big { (text!(v, "second-factor-turn-on")) }
         }
     };
-    form_page(&word(v, "second-factor"), problem, &body)
+    form_page(v, &word(v, "second-factor"), problem, &body)
 }
 
 fn codes_page(v: &Visit, codes: &RecoveryCodesBody) -> Page {
@@ -193,7 +200,7 @@ fn codes_page(v: &Visit, codes: &RecoveryCodesBody) -> Page {
         p.secret { @for code in &codes.recovery_codes { code { (code) } br; } }
         p { a.button href="/console" { (text!(v, "second-factor-codes-saved")) } }
     };
-    form_page(&text!(v, "second-factor-codes-title"), None, &body)
+    form_page(v, &text!(v, "second-factor-codes-title"), None, &body)
 }
 
 /// Black on white in both colour schemes: not every app reads an inverted code.

@@ -9,11 +9,11 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
-use super::errors::{Errors, is_about_input};
 use super::field::Kind::{Choice, Paragraphs, Pictures, Text, TextOr};
 use super::field::{Field, TAX_RATE};
-use super::{choices, pictures, refused, require_staff, titled};
+use super::{choices, pictures, redisplay, require_staff, titled};
 use crate::error::PageError;
+use crate::form::Errors;
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
@@ -80,10 +80,10 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         Err(PageError::Refused(mut problem)) if problem.code == "version_mismatch" => {
             problem.body.detail =
                 Some(text!(v, "console-shop-conflict", fields = changed.join(", ")));
-            Ok(refused(v, &word(v, "shop"), &problem, &shop_form(v, &shop, &newest)))
+            Ok(redisplay(v, &word(v, "shop"), &problem, || shop_form(v, &shop, &newest)))
         }
-        Err(PageError::Refused(problem)) if is_about_input(&problem) || problem.retryable => {
-            Ok(refused(v, &word(v, "shop"), &problem, &shop_form(v, &shop, version)))
+        Err(PageError::Refused(problem)) if problem.is_about_input() || problem.retryable => {
+            Ok(redisplay(v, &word(v, "shop"), &problem, || shop_form(v, &shop, version)))
         }
         Err(error) => Err(error),
     }

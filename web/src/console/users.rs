@@ -9,7 +9,7 @@ use maud::html;
 
 use super::field::ROLES;
 use super::{action, cell, edit, link, more, or_dash, search, second_factor, table, titled};
-use crate::error::PageError;
+use crate::error::{PageError, or_nothing};
 use crate::format::time;
 use crate::page::Page;
 use crate::visit::Visit;
@@ -18,7 +18,7 @@ use crate::words::{badge, word};
 pub(super) async fn users(v: &Visit) -> Result<Page, PageError> {
     let filter = v.query_string(&["email", "role"]);
     let users: List<StaffUserBody> =
-        v.get(&format!("/v1/admin/users?limit=50{filter}{}", v.cursor())).await?;
+        or_nothing(v.get(&format!("/v1/admin/users?limit=50{filter}{}", v.cursor())).await)?;
     let rows = users.data.iter().map(|user| {
         [
             html! { a href={ "/console/users/" (user.id) } { (name_of(user)) } },

@@ -8,7 +8,7 @@ use firstcome_api_types::user::UserBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_i18n::text;
-use http::Method;
+use http::{Method, StatusCode};
 use maud::{Markup, html};
 use serde::de::IgnoredAny;
 
@@ -16,7 +16,7 @@ use super::{address_form, buy, shipping};
 use crate::error::PageError;
 use crate::form::problem_alert;
 use crate::format::address_lines;
-use crate::page::Page;
+use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::{form, url};
@@ -57,7 +57,7 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
                 }
             }
             ul.rows { @for address in &addresses.data { li { (address_row(v, address)) } } }
-            (problem_alert(problem))
+            (problem_alert(v, problem))
             details open[lacks_address || problem.is_some()] {
                 summary { (text!(v, "account-add-address")) }
                 (new_address_form(v))
@@ -73,7 +73,11 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
             p { a href="/account/erasure" { (text!(v, "erasure-link")) } }
         }
     };
-    Ok(Page::private(text!(v, "common-account"), html! { div.column { (body) } }))
+    let page = HtmlPage::new(text!(v, "common-account"), html! { div.column { (body) } });
+    Ok(Page::Html(HtmlPage {
+        status: problem.map_or(StatusCode::OK, Problem::status_code),
+        ..page
+    }))
 }
 
 /// Everything that the shop keeps of the user, as a file.
@@ -150,6 +154,7 @@ pub(super) async fn add_address(v: &Visit) -> Result<Page, PageError> {
             Ok(Page::Redirect(if v.next() == "/" { "/account".to_owned() } else { v.next() }))
         }
         Err(PageError::Refused(problem)) if problem.status < 500 => {
+            v.mark(&problem);
             account_page(v, Some(&problem)).await
         }
         Err(error) => Err(error),

@@ -1,4 +1,4 @@
-//! The fields of an address, for the account page and for an order.
+//! The fields of an address, for the account page and for an order. The console reads them alike.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
@@ -6,7 +6,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use crate::error::PageError;
-use crate::form::field;
+use crate::form::{Errors, error, field, is_invalid};
 use crate::format::countries;
 use crate::visit::Visit;
 
@@ -29,16 +29,15 @@ pub(super) fn entered(v: &Visit) -> DeliveryAddress {
 
 /// The same, if it has what its country requires. A form without a country, such as that of release
 /// 0.1.0, is held only to the rules of the API.
-pub(super) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
-    let required = v.form_value("country").parse().map(required_fields).unwrap_or_default();
-    let missing = required.into_iter().filter(|name| v.form_value(name).is_empty());
-    let missing: Vec<_> =
-        missing.map(|name| text!(v, "address-field-missing", field = label(v, name))).collect();
-    if missing.is_empty() {
-        Ok(entered(v))
-    } else {
-        Err(PageError::invalid(&text!(v, "error-invalid-form"), missing))
+pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
+    let mut errors = Errors::default();
+    if let Ok(country) = v.form_value("country").parse::<Country>() {
+        for name in required_fields(country).into_iter().filter(|it| v.form_value(it).is_empty()) {
+            let country = v.locale.country(country.code());
+            errors.add(name, text!(v, "field-required-in-country", country = country));
+        }
     }
+    errors.finish(v).map(|()| entered(v))
 }
 
 fn required_fields(country: Country) -> Vec<&'static str> {
@@ -71,27 +70,30 @@ pub(super) fn fields(v: &Visit, address: &DeliveryAddress) -> Markup {
         html! {
             label { (label(v, name))
                 span.optional hidden[required_fields(chosen).contains(&name)] { " " (text!(v, "address-optional")) }
-                input name=(name) value=(value.unwrap_or_default()) autocomplete=(complete) required[is_always];
+                input name=(name) value=(value.unwrap_or_default()) autocomplete=(complete)
+                    aria-invalid=[is_invalid(v, name)] required[is_always];
+                (error(v, name))
             }
         }
     };
     html! {
         label { (text!(v, "address-country"))
-            select name="country" autocomplete="country" required {
+            select name="country" autocomplete="country" aria-invalid=[is_invalid(v, "country")] required {
                 @for (country, name) in &offered {
                     option value=(country.code()) selected[*country == chosen]
                         data-requires=(required_fields(*country).join(" ")) { (name) }
                 }
             }
+            (error(v, "country"))
         }
-        (field(&text!(v, "account-recipient"), "recipient", "text", &address.recipient, "name"))
-        (field(&text!(v, "account-street-and-number"), "line1", "text", &address.line1, "address-line1"))
+        (field(v, &text!(v, "account-recipient"), "recipient", "text", &address.recipient, "name"))
+        (field(v, &text!(v, "account-street-and-number"), "line1", "text", &address.line1, "address-line1"))
         (by_country("line2", address.line2.as_deref(), "address-line2"))
         div.pair {
             (by_country("postcode", address.postcode.as_deref(), "postal-code"))
             (by_country("city", address.city.as_deref(), "address-level2"))
         }
         (by_country("region", address.region.as_deref(), "address-level1"))
-        (field(&text!(v, "common-phone"), "phone", "tel", &address.phone, "tel"))
+        (field(v, &text!(v, "common-phone"), "phone", "tel", &address.phone, "tel"))
     }
 }

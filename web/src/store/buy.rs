@@ -7,6 +7,7 @@ use firstcome_api_types::address::AddressBody;
 use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::{NewLine, NewOrder, OrderBody};
+use firstcome_domain::value::LINE_QUANTITY_MAX;
 use firstcome_i18n::text;
 use http::{Method, StatusCode};
 use maud::{Markup, html};
@@ -32,7 +33,7 @@ pub(super) fn price_fields(price: &MoneyBody, no_shipping: bool) -> Markup {
 /// The price on the page, times the quantity. Only a page of release 0.1.0 sends none.
 pub(super) fn shown_subtotal(v: &Visit, quantity: u32) -> Result<Option<MoneyBody>, PageError> {
     let field = v.chosen_variant().map_or_else(|| "price".to_owned(), price_field_of);
-    let Some(amount) = form::number::<i64>(v, &field)? else { return Ok(None) };
+    let Some(amount) = form::hidden_number::<i64>(v, &field)? else { return Ok(None) };
     Ok(Some(times(&MoneyBody { amount, currency: v.form_value("currency").to_owned() }, quantity)))
 }
 
@@ -42,14 +43,15 @@ pub(super) fn times(price: &MoneyBody, quantity: u32) -> MoneyBody {
 
 /// The quantity of a form; 1 if it has none.
 pub(super) fn quantity(v: &Visit) -> Result<u32, PageError> {
-    Ok(form::number(v, "quantity")?.unwrap_or(1))
+    let Some(typed) = v.optional_form_value("quantity") else { return Ok(1) };
+    form::count(v, &typed, 1..=LINE_QUANTITY_MAX).map_err(|why| form::invalid(v, "quantity", why))
 }
 
 /// The sale or product that a form names. A size picker names none until one is chosen.
 pub(super) fn target(v: &Visit) -> Result<&str, PageError> {
-    Some(v.form_value("target")).filter(|id| !id.is_empty()).ok_or_else(|| {
-        PageError::invalid(&text!(v, "error-invalid-form"), [text!(v, "error-variant-required")])
-    })
+    Some(v.form_value("target"))
+        .filter(|id| !id.is_empty())
+        .ok_or_else(|| form::invalid(v, "", text!(v, "error-variant-required")))
 }
 
 /// The idempotency key of a form. Another size is another request, also from the same page.

@@ -7,7 +7,7 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::product::{Offer, current_sales, is_sale_of, stock_text};
-use crate::error::PageError;
+use crate::error::{PageError, or_nothing};
 use crate::format::deadline;
 use crate::page::{HtmlPage, Page, Preview};
 use crate::url;
@@ -24,7 +24,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     let sales = current_sales(v).await?;
     let query = search.as_ref().map(|text| format!("&q={}", url::encode(text)));
     let path = format!("/v1/products?limit=24{}{}", query.unwrap_or_default(), v.cursor());
-    let products: List<ProductBody> = v.get_public(&path).await?;
+    let products: List<ProductBody> = or_nothing(v.get_public(&path).await)?;
     let featured = &sales[..if is_first { sales.len().min(SALES_MAX) } else { 0 }];
     let unlisted = unlisted_products(v, featured, &products.data).await;
     let product_of =

@@ -187,7 +187,7 @@ pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Page {
 /// Has the provider take the total of the order, unless the page with the button showed another.
 pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order: OrderBody = v.get(&format!("/v1/orders/{id}")).await?;
-    if form::number::<i64>(v, "total")?.is_some_and(|shown| shown != order.total.amount) {
+    if form::hidden_number::<i64>(v, "total")?.is_some_and(|shown| shown != order.total.amount) {
         return Ok(Page::Redirect(format!("/orders/{id}?changed=total")));
     }
     let path = format!("/v1/payments/{}/confirmations", order.payment.id);

@@ -26,13 +26,13 @@ fn address_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action=(PATH) {
             (hidden("next", PATH))
-            (field(&text!(v, "email-new-address"), "email", "email", v.form_value("email"), "email"))
-            (field(&text!(v, "auth-password"), "current_password", "password", "", "current-password"))
+            (field(v, &text!(v, "email-new-address"), "email", "email", v.form_value("email"), "email"))
+            (field(v, &text!(v, "auth-password"), "current_password", "password", "", "current-password"))
             button.big { (text!(v, "auth-send-me-code")) }
         }
         p { a href="/account" { (text!(v, "error-back")) } }
     };
-    form_page(&text!(v, "email-change"), problem, &form)
+    form_page(v, &text!(v, "email-change"), problem, &form)
 }
 
 /// Has a code mailed to the new address.
@@ -53,14 +53,12 @@ fn code_page(v: &Visit, problem: Option<&Problem>) -> Page {
             (hidden("next", PATH)) (hidden("email", v.form_value("email")))
             p { (text!(v, "auth-code-sent", email = v.form_value("email"))) }
             p.hint { (text!(v, "email-code-hint")) }
-            label { (text!(v, "auth-code-from-mail"))
-                input name="code" inputmode="numeric" autocomplete="one-time-code" required;
-            }
+            (field(v, &text!(v, "auth-code-from-mail"), "code", "numeric", v.form_value("code"), "one-time-code"))
             button.big { (text!(v, "email-change")) }
         }
         p { a href=(PATH) { (text!(v, "auth-send-another-code")) } }
     };
-    form_page(&text!(v, "email-change"), problem, &form)
+    form_page(v, &text!(v, "email-change"), problem, &form)
 }
 
 /// Changes the address, if the code is right.

@@ -1,7 +1,7 @@
 //! The storefront: the pages for buyers.
 
 mod account;
-mod address_form;
+pub(crate) mod address_form;
 mod buy;
 mod catalogue;
 mod checkout;

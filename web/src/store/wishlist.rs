@@ -5,32 +5,38 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
-use firstcome_domain::value::LINES_MAX;
+use firstcome_domain::value::{LINE_QUANTITY_MAX, LINES_MAX};
 use firstcome_i18n::text;
 use http::{Method, StatusCode};
 use maud::{Markup, html};
 use serde::de::IgnoredAny;
 
-use super::buy::{self, Ordered, ask_for_address, price_fields, quantity, shown_subtotal};
+use super::buy::{self, Ordered, ask_for_address, price_fields, shown_subtotal};
 use super::{shipping, terms};
 use crate::error::PageError;
 use crate::format::money;
 use crate::page::{HtmlPage, Page};
+use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::words::badge;
 use crate::{form, url};
 
 /// The wishlist, which can be ordered as a whole.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
-    page(v, None).await
+    page(v, None, None).await
 }
 
 async fn load(v: &Visit) -> Result<List<WishBody>, PageError> {
     v.get("/v1/me/wishlist?limit=100").await
 }
 
-/// `old_total` is what the page showed before an order was refused for its price.
-async fn page(v: &Visit, old_total: Option<&MoneyBody>) -> Result<Page, PageError> {
+/// `old_total` is what the page showed before an order was refused for its price. `refusal` is of
+/// the quantity in this request.
+async fn page(
+    v: &Visit,
+    old_total: Option<&MoneyBody>,
+    refusal: Option<&Problem>,
+) -> Result<Page, PageError> {
     let items = load(v).await?;
     let total = total(&items.data);
     // The terms matter only for a list that can be ordered, which bounds these requests.
@@ -49,6 +55,7 @@ async fn page(v: &Visit, old_total: Option<&MoneyBody>) -> Result<Page, PageErro
                 (text!(v, "buy-new-price", old = money(v, old), new = money(v, new)))
             }
         }
+        (form::problem_alert(v, refusal))
         @if items.data.is_empty() {
             p.empty { (text!(v, "wishlist-empty")) }
         } @else {
@@ -68,7 +75,11 @@ async fn page(v: &Visit, old_total: Option<&MoneyBody>) -> Result<Page, PageErro
                             input type="hidden" name="target" value=(wish.target_id);
                             input type="hidden" name="next" value="/wishlist";
                             label { (text!(v, "common-quantity"))
-                                input type="number" name="quantity" min="0" max="100" value=(wish.quantity);
+                                @if refusal.is_some() && wish.target_id == v.form_value("target") {
+                                    (form::count_input(v, "quantity", v.form_value("quantity")))
+                                } @else {
+                                    input name="quantity" value=(wish.quantity) inputmode="numeric" autocomplete="off";
+                                }
                             }
                             button.quiet { (text!(v, "wishlist-change")) }
                         }
@@ -86,7 +97,11 @@ async fn page(v: &Visit, old_total: Option<&MoneyBody>) -> Result<Page, PageErro
             } @else { p.hint { (text!(v, "wishlist-not-one-order", count = LINES_MAX)) } }
         }
     };
-    let status = if old_total.is_some() { StatusCode::CONFLICT } else { StatusCode::OK };
+    let status = if old_total.is_some() {
+        StatusCode::CONFLICT
+    } else {
+        refusal.map_or(StatusCode::OK, Problem::status_code)
+    };
     Ok(Page::Html(HtmlPage {
         status,
         ..HtmlPage::new(text!(v, "common-wishlist"), html! { div.column { (body) } })
@@ -118,9 +133,16 @@ fn total(items: &[WishBody]) -> Option<MoneyBody> {
 /// Puts something on the wishlist, changes its quantity, or with 0 takes it off.
 pub(super) async fn set_quantity(v: &Visit) -> Result<Page, PageError> {
     let path = format!("/v1/me/wishlist/{}", url::encode(buy::target(v)?));
-    let _: IgnoredAny = match quantity(v)? {
-        0 => v.send(Method::DELETE, &path, None, &()).await?,
-        quantity => v.send(Method::PUT, &path, None, &NewQuantity { quantity }).await?,
+    // A field that was emptied does not mean 1.
+    let typed = v.form().get("quantity").map_or("1", String::as_str);
+    let _: IgnoredAny = match form::count(v, typed, 0..=LINE_QUANTITY_MAX) {
+        Ok(0) => v.send(Method::DELETE, &path, None, &()).await?,
+        Ok(quantity) => v.send(Method::PUT, &path, None, &NewQuantity { quantity }).await?,
+        Err(why) => {
+            let problem = Problem::field(&text!(v, "error-invalid-form"), "quantity", why);
+            v.mark(&problem);
+            return page(v, None, Some(&problem)).await;
+        }
     };
     Ok(Page::Redirect("/wishlist".to_owned()))
 }
@@ -139,7 +161,7 @@ pub(super) async fn buy_all(v: &Visit) -> Result<Page, PageError> {
     match buy::order(v, path, key, shown.as_ref(), body, current).await {
         Ok(Ordered::Placed(id)) => Ok(Page::Redirect(url::order(&id))),
         // The list itself may have changed, so all of it is shown again.
-        Ok(Ordered::PriceChanged(_)) => page(v, shown.as_ref()).await,
+        Ok(Ordered::PriceChanged(_)) => page(v, shown.as_ref(), None).await,
         Err(error) => ask_for_address(v, error),
     }
 }

@@ -15,7 +15,7 @@ use tower::ServiceExt as _;
 
 use crate::error::PageError;
 use crate::problem::Problem;
-use crate::visit::Visit;
+use crate::visit::{Visit, refusal};
 
 /// A request to the API.
 #[derive(Default)]
@@ -277,8 +277,14 @@ impl Visit {
         } else {
             let wait = response.headers().get(header::RETRY_AFTER);
             let retry_after = wait.and_then(|seconds| seconds.to_str().ok()?.parse().ok());
-            let body = parse_json(&collect(response).await?)?;
-            Err(PageError::Refused(Box::new(Problem { body, retry_after })))
+            let response = collect(response).await?;
+            let mut problem = Problem { body: parse_json(&response)?, retry_after };
+            refusal::reword(self, &mut problem, response.body());
+            // The errors of a file are about its lines, and the import page explains them.
+            if call.file.is_none() {
+                refusal::reword_fields(self, &mut problem);
+            }
+            Err(PageError::Refused(Box::new(problem)))
         }
     }
 }

@@ -99,7 +99,7 @@ async fn the_click_wins_the_unit_and_the_address_follows() {
     let address = format!("{order}/address");
     first.submit(&address, &[("recipient", "<Kim>"), ("phone", "none"), ("line1", "Road 1")]).await;
     assert_eq!(first.status, 422);
-    for text in ["<strong>phone</strong>", "value=\"&lt;Kim&gt;\"", "value=\"Road 1\""] {
+    for text in ["<strong>Phone</strong>", "value=\"&lt;Kim&gt;\"", "value=\"Road 1\""] {
         first.shows(text);
     }
     first.submit(&address, &[&ADDRESS[..], &[("save", "true")]].concat()).await;
@@ -172,7 +172,7 @@ async fn a_form_with_a_bad_number_orders_nothing() {
         browser.open(&path(&lamp, "/products", "")).await;
         browser.submit("/orders", &[(field, value)]).await;
         assert_eq!(browser.status, 422, "{field}={value}");
-        browser.shows(&format!("<strong>{field}</strong>"));
+        browser.shows(if field == "price" { "out of date" } else { "from 1 to 100" });
     }
     assert_eq!(orders(&site).await.len(), 0);
 }

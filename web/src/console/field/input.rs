@@ -1,10 +1,12 @@
 //! The input of a field, with its label and its hint.
 
 use firstcome_i18n::text;
+use firstcome_input::flag;
 use maud::{Markup, html};
 
 use super::{Field, Kind, scopes};
 use crate::console::{decimal, local_time};
+use crate::form;
 use crate::visit::Visit;
 use crate::words::{lookup, word};
 
@@ -28,26 +30,36 @@ impl Field {
             _ => lookup(v, &format!("hint.{}", self.0)),
         };
         let hint_id = hint.is_some().then(|| format!("hint-{name}"));
+        let invalid = form::is_invalid(v, name);
+        let keyboard = match self.1 {
+            Kind::Percent => Some("decimal"),
+            Kind::Price if currency.is_some() => Some("decimal"),
+            // The keypad of a phone has no minus sign.
+            Kind::Number | Kind::NumberOr(_) if name != "delta" => Some("numeric"),
+            _ => None,
+        };
         let input = |kind: &str, text: &str, example: Option<&str>| {
-            let is_decimal = matches!(self.1, Kind::Percent)
-                || (matches!(self.1, Kind::Price) && currency.is_some());
             html! {
                 input type=(kind) name=(name) value=(text) placeholder=[example] autocomplete="off"
-                    step=[matches!(self.1, Kind::Time).then_some("any")] inputmode=[is_decimal.then_some("decimal")]
-                    aria-describedby=[hint_id.as_deref()] required[is_required];
+                    step=[matches!(self.1, Kind::Time).then_some("any")] inputmode=[keyboard]
+                    aria-describedby=[hint_id.as_deref()] aria-invalid=[invalid] required[is_required];
             }
+        };
+        let chosen = match (self.1, flag::read(text)) {
+            (Kind::Flag, Ok(flag)) => flag.to_string(),
+            _ => text.to_owned(),
         };
         let select = |choices: Vec<(String, String)>| {
             html! {
-                select name=(name) aria-describedby=[hint_id.as_deref()] required[is_required] {
-                    @for (value, label) in &choices { option value=(value) selected[value == text] { (label) } }
+                select name=(name) aria-describedby=[hint_id.as_deref()] aria-invalid=[invalid] required[is_required] {
+                    @for (value, label) in &choices { option value=(value) selected[*value == chosen] { (label) } }
                 }
             }
         };
         let words =
             |words: &[&str]| words.iter().map(|it| ((*it).to_owned(), word(v, it))).collect();
         let control = match self.1 {
-            Kind::Text | Kind::Words | Kind::VariantOptions | Kind::Price => {
+            Kind::Text | Kind::Number | Kind::Words | Kind::VariantOptions | Kind::Price => {
                 input("text", text, None)
             }
             Kind::TextOr(default) => input("text", text, Some(default(v))),
@@ -57,14 +69,13 @@ impl Field {
                 input("text", text, of_shop.as_deref())
             }
             Kind::Password => {
-                html! { input type="password" name=(name) autocomplete="current-password" required; }
+                html! { input type="password" name=(name) autocomplete="current-password" aria-invalid=[invalid] required; }
             }
-            Kind::Number => input("number", text, None),
-            Kind::NumberOr(empty) => input("number", text, Some(&word(v, empty))),
+            Kind::NumberOr(empty) => input("text", text, Some(&word(v, empty))),
             Kind::Date => input("date", text, None),
             Kind::Time => input("datetime-local", &local_time::input_text(v, text), None),
             Kind::Paragraphs => {
-                html! { textarea name=(name) rows="3" aria-describedby=[hint_id.as_deref()] { (text) } }
+                html! { textarea name=(name) rows="3" aria-describedby=[hint_id.as_deref()] aria-invalid=[invalid] { (text) } }
             }
             Kind::Flag => select(words(&["false", "true"])),
             Kind::OneOf(names) => select(words(names)),
@@ -81,7 +92,7 @@ impl Field {
         };
         html! {
             div.field {
-                label { span { (label) @if let Some(unit) = unit { " (" (unit) ")" } } (control) }
+                label { span { (label) @if let Some(unit) = unit { " (" (unit) ")" } } (control) (form::error(v, name)) }
                 @if let Some(hint) = &hint { small id=[hint_id.as_deref()] { (hint) } }
                 @if matches!(self.1, Kind::Time) { (local_time::question(v, name, text)) }
             }
@@ -106,6 +117,7 @@ fn scope_boxes(v: &Visit, label: &str) -> Markup {
                 input type="checkbox" name=(scope) checked[v.form().contains_key(scope)];
                 code { (scope) }
             } }
+            (form::error(v, "scopes"))
         }
     }
 }

@@ -2,13 +2,14 @@
 
 use firstcome_domain::value::VARIANTS_MAX;
 use firstcome_i18n::text;
+use firstcome_input::flag;
 use maud::{Markup, html};
 
 use super::plan::row_fields;
 use crate::console::field::Kind::{Number, Paragraphs, Price, Text, Time};
 use crate::console::field::{Field, IMAGES};
 use crate::console::pictures;
-use crate::form::{hidden, new_key};
+use crate::form::{count_input, error, hidden, is_invalid, new_key};
 use crate::visit::Visit;
 use crate::words::word;
 
@@ -36,8 +37,8 @@ fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
     let checkbox = |name: &str, label: String, hint: String| {
         html! {
             label.check {
-                input type="checkbox" name=(name) value="true" checked[value(name) == "true"];
-                span { (label) small { (hint) } }
+                input type="checkbox" name=(name) value="true" checked[flag::read(&value(name)) == Ok(true)];
+                span { (label) small { (hint) } (error(v, name)) }
             }
         }
     };
@@ -66,7 +67,7 @@ fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
                 div.growing.sizes { @for row in 0..rows { (size_row(v, row, value)) } }
                 div.fields {
                     div.field { label { span { (text!(v, "console-drop-units-without-sizes")) }
-                        input type="number" name="units" value=(value("units")) min="1";
+                        (count_input(v, "units", &value("units")))
                     } }
                 }
             }
@@ -91,8 +92,11 @@ fn size_row(v: &Visit, row: usize, value: &dyn Fn(&str) -> String) -> Markup {
     let label = |name| html! { span { (word(v, name)) span.hidden { " " (row + 1) } } };
     html! {
         div {
-            label { (label("size")) input name=(size) value=(value(&size)) placeholder=" " autocomplete="off"; }
-            label { (label("units")) input type="number" name=(units) value=(value(&units)) placeholder=" " min="0"; }
+            label { (label("size"))
+                input name=(size) value=(value(&size)) placeholder=" " autocomplete="off" aria-invalid=[is_invalid(v, &size)];
+                (error(v, &size))
+            }
+            label { (label("units")) (count_input(v, &units, &value(&units))) }
         }
     }
 }

@@ -1,7 +1,5 @@
 //! The form of a drop, read and checked. What passes here is not refused halfway for what it says.
 
-use std::ops::RangeInclusive;
-
 use firstcome_api_types::product::NewProduct;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
@@ -13,10 +11,10 @@ use firstcome_domain::value::{
 };
 use firstcome_i18n::text;
 
-use crate::console::errors::Errors;
 use crate::console::field::IMAGES;
 use crate::console::{decimal, local_time};
 use crate::error::PageError;
+use crate::form::{Errors, count, flag};
 use crate::visit::Visit;
 use crate::words::word;
 
@@ -53,10 +51,11 @@ impl Plan {
         let (sizes, stock) = units(v, &mut errors);
         let (opens_at, closes_at) = window(v, rfc3339::parse(now).unwrap_or_default(), &mut errors);
         let limit = v.optional_form_value("per_customer_limit").and_then(|typed| {
-            errors.check("per_customer_limit", number(v, &typed, 1..=LINE_QUANTITY_MAX.into()))
+            errors.check("per_customer_limit", count(v, &typed, 1..=LINE_QUANTITY_MAX))
         });
+        let [sale_only, stays_draft, waitlist] = ["sale_only", "draft", "waitlist"]
+            .map(|name| errors.check(name, flag(v, name)).flatten().unwrap_or(false));
         errors.finish(v)?;
-        let is_checked = |name| v.form_value(name) == "true";
         let product = NewProduct {
             name,
             description,
@@ -64,17 +63,17 @@ impl Plan {
             stock,
             images: images.and_then(|it| serde_json::from_value(it).ok()).unwrap_or_default(),
             draft: true,
-            sale_only: is_checked("sale_only"),
+            sale_only,
             ..NewProduct::default()
         };
         Ok(Self {
             product,
             sizes,
-            stays_draft: is_checked("draft"),
+            stays_draft,
             opens_at,
             closes_at,
-            limit: limit.and_then(|limit| limit.try_into().ok()).unwrap_or(1),
-            waitlist: is_checked("waitlist"),
+            limit: limit.unwrap_or(1),
+            waitlist,
         })
     }
 
@@ -111,7 +110,7 @@ fn units(v: &Visit, errors: &mut Errors) -> (Vec<(Options, u64)>, u64) {
     if rows.is_empty() == plain.is_empty() {
         errors.add("units", text!(v, "console-drop-sizes-or-units"));
     } else if rows.is_empty() {
-        let stock = errors.check("units", number(v, plain, 1..=STOCK_QUANTITY_MAX));
+        let stock = errors.check("units", count(v, plain, 1..=STOCK_QUANTITY_MAX));
         return (Vec::new(), stock.unwrap_or_default());
     }
     let option = v.optional_form_value("option").unwrap_or_else(|| word(v, "size"));
@@ -121,7 +120,7 @@ fn units(v: &Visit, errors: &mut Errors) -> (Vec<(Options, u64)>, u64) {
     for (row, [size, units]) in rows {
         let name = format!("size/{row}");
         let size = errors.check(&name, clean(v, size, OPTION_CHARS_MAX, false));
-        let units = errors.check(&format!("units/{row}"), number(v, units, 0..=STOCK_QUANTITY_MAX));
+        let units = errors.check(&format!("units/{row}"), count(v, units, 0..=STOCK_QUANTITY_MAX));
         let Some(size) = size else { continue };
         let options = Options::from([(option.clone(), size)]);
         if sizes.iter().any(|(other, _)| *other == options) {
@@ -152,14 +151,8 @@ fn window(v: &Visit, now: Millis, errors: &mut Errors) -> (Millis, Option<Millis
 
 fn clean(v: &Visit, typed: &str, chars_max: usize, multiline: bool) -> Result<String, String> {
     clean_text(typed, chars_max, multiline).ok_or_else(|| match typed {
-        "" => text!(v, "console-field-required"),
-        _ => text!(v, "console-field-invalid-text", max = chars_max),
-    })
-}
-
-fn number(v: &Visit, typed: &str, range: RangeInclusive<u64>) -> Result<u64, String> {
-    typed.parse().ok().filter(|number| range.contains(number)).ok_or_else(|| {
-        let (min, max) = range.into_inner();
-        text!(v, "console-field-invalid-number", min = min, max = max)
+        "" => text!(v, "field-required"),
+        _ if typed.chars().count() > chars_max => text!(v, "field-too-long", max = chars_max),
+        _ => text!(v, "field-invisible"),
     })
 }

@@ -6,6 +6,7 @@ use firstcome_api_types::image::ImageBody;
 use firstcome_domain::image::IMAGE_BYTES_MAX;
 use firstcome_domain::value::IMAGES_MAX;
 use firstcome_i18n::text;
+use firstcome_input::number;
 use tokio::sync::Semaphore;
 
 use super::{Kind, Picture};
@@ -48,7 +49,8 @@ pub(crate) async fn receive(v: &mut Visit) -> Result<(), PageError> {
     };
     let fields: Vec<_> = v.form().iter().filter_map(field).collect();
     for (name, kind) in fields {
-        let (mut pictures, mut refusals) = (kept(v, &name), Vec::new());
+        let mut refusals = Vec::new();
+        let mut pictures = kept(v, &name, &mut refusals);
         let input = format!("{name}.files");
         for file in files.iter().filter(|file| file.name == input) {
             refusals.extend(add(v, file, &mut pictures).await.err());
@@ -82,12 +84,20 @@ fn unreadable(v: &Visit) -> PageError {
 }
 
 /// The pictures that the field had and that were not removed, in their new order.
-fn kept(v: &Visit, name: &str) -> Vec<Picture> {
+fn kept(v: &Visit, name: &str, refusals: &mut Vec<String>) -> Vec<Picture> {
     let mut rows = Vec::new();
     for (at, place) in (0..IMAGES_MAX).zip(1_i64..) {
         let entered = |part| v.optional_form_value(&format!("{name}.{at}.{part}"));
         let Some(id) = entered("id").filter(|_| entered("remove").is_none()) else { continue };
-        let position: i64 = entered("position").and_then(|it| it.parse().ok()).unwrap_or(place);
+        let position = entered("position").map_or(Ok(place), |typed| number::signed(&typed));
+        if position.is_err() {
+            refusals.push(format!(
+                "{}: {}",
+                text!(v, "pictures-position"),
+                text!(v, "field-number")
+            ));
+        }
+        let position = position.unwrap_or(place);
         // Of two with the same position, the one that was moved there gets it.
         rows.push(((position, position.cmp(&place)), Picture { id, alt: entered("alt") }));
     }

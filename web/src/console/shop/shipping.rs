@@ -5,10 +5,11 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::shop::{REST_OF_WORLD, ShippingRuleBody, ShopBody};
 use firstcome_domain::shop::row::SHIPPING_RULES_MAX;
 use firstcome_i18n::{Locale, text};
+use firstcome_input::blank;
 use maud::{Markup, html};
 
 use crate::console::decimal;
-use crate::console::errors::Errors;
+use crate::form::{Errors, error, is_invalid};
 use crate::visit::Visit;
 use crate::words::word;
 
@@ -39,8 +40,10 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody) -> Markup {
     html! {
         div.growing.rules { @for (row, texts) in rows.iter().enumerate() { div {
             @for (column, text) in COLUMNS.iter().zip(texts) {
+                @let name = format!("{column}{row}");
                 label { span { (word(v, column)) span.hidden { " " (row + 1) } }
-                    input name={ (column) (row) } value=(text) placeholder=" " autocomplete="off";
+                    input name=(name) value=(text) placeholder=" " autocomplete="off" aria-invalid=[is_invalid(v, &name)];
+                    (error(v, &name))
                 }
             }
             @if let Some(names) = names(v, &texts[0]) { small { (names) } }
@@ -92,23 +95,25 @@ fn typed(v: &Visit) -> Option<Vec<[&str; 3]>> {
 /// Reads codes, and names in the visitor's language or in English. The error is for people.
 fn codes(v: &Visit, typed: &str) -> Result<Vec<&'static str>, String> {
     let by_code = |text: &str| {
-        let mut known = Country::all().map(Country::code).chain([EU, REST_OF_WORLD]);
-        known.find(|code| code.eq_ignore_ascii_case(text))
+        let group = [EU, REST_OF_WORLD].into_iter().find(|code| code.eq_ignore_ascii_case(text));
+        group.or_else(|| text.parse().ok().map(Country::code))
     };
     let by_name = |text: &str| {
         let text = text.to_lowercase();
         let is_named = |code: &&str| {
-            [v.locale, Locale::ENGLISH].iter().any(|it| it.country(code).to_lowercase() == text)
+            [v.locale, Locale::ENGLISH]
+                .iter()
+                .any(|it| blank::fold(&it.country(code)).to_lowercase() == text)
         };
         Country::all().map(Country::code).find(is_named)
     };
     let mut codes = Vec::new();
-    for part in typed.split([',', ';']).map(str::trim) {
+    for part in blank::fold(typed).split([',', ';', '\u{3001}']).map(str::trim) {
         let found: Option<Vec<_>> = part.split_whitespace().map(by_code).collect();
         let found = found.or_else(|| by_name(part).map(|code| vec![code]));
         codes.extend(found.ok_or_else(|| text!(v, "console-shop-unknown-country", typed = part))?);
     }
-    if codes.is_empty() { Err(text!(v, "console-field-required")) } else { Ok(codes) }
+    if codes.is_empty() { Err(text!(v, "field-required")) } else { Ok(codes) }
 }
 
 /// The countries of a row, spelled out.

@@ -44,7 +44,7 @@ pub(super) async fn section(
                     None => (text!(v, "error-country-not-served")),
                 }
             },
-            _ => (problem_alert(refusal)),
+            _ => (problem_alert(v, refusal)),
         }
         @if let Some(address) = current { (address_lines(v, address)) }
         @if let Some(forms) = forms {
@@ -61,7 +61,8 @@ fn forms(v: &Visit, order: &OrderBody, saved: &[AddressBody], was_refused: bool)
     let was_typed = was_refused && v.form_value("address_id").is_empty();
     let current = order.address.clone().filter(|_| !was_typed);
     let shown = current.unwrap_or_else(|| address_form::entered(v));
-    let is_checked = if was_typed { !v.form_value("save").is_empty() } else { saved.is_empty() };
+    let is_checked =
+        if was_typed { form::flag(v, "save") == Ok(Some(true)) } else { saved.is_empty() };
     let is_current = |it: &DeliveryAddress| order.address.as_ref() == Some(it);
     let (served, unserved): (Vec<_>, Vec<_>) =
         saved.iter().partition(|it| v.shop.serves(buy::country_of(v, it)));
@@ -108,6 +109,7 @@ pub(in crate::store) async fn set(v: &Visit, id: &str) -> Result<Page, PageError
             if matches!(problem.status, 404 | 409 | 422)
                 && problem.code != "feature_unavailable" =>
         {
+            v.mark(&problem);
             page(v, &load(v, id).await?, Some(&problem)).await
         }
         Err(error) => Err(error),
@@ -115,6 +117,7 @@ pub(in crate::store) async fn set(v: &Visit, id: &str) -> Result<Page, PageError
 }
 
 async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
+    let saves = form::flag(v, "save").map_err(|why| form::invalid(v, "save", why))?;
     let address_id = v.optional_form_value("address_id");
     let mut address = address_id.is_none().then(|| address_form::complete(v)).transpose()?;
     // A correction that names no country keeps the order's.
@@ -124,7 +127,7 @@ async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
     let (body, key) = (OrderAddress { address_id, address }, Some(v.form_value("key")));
     let path = format!("/v1{}/address", url::order(id));
     v.send::<IgnoredAny>(Method::PUT, &path, key, &body).await?;
-    if let Some(address) = body.address.filter(|_| !v.form_value("save").is_empty()) {
+    if let Some(address) = body.address.filter(|_| saves == Some(true)) {
         // The order has its address and the hold is running, so an error here must not stop the buyer.
         if v.send::<IgnoredAny>(Method::POST, "/v1/me/addresses", key, &address).await.is_err() {
             tracing::debug!("the address of an order was not saved to its account");

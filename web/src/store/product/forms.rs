@@ -38,7 +38,6 @@ fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     html! {
         (hidden("next", &url::page_of(offer.id))) (form::key())
         (buy::price_fields(offer.price(), product.no_shipping))
-        @if let Some(limit) = limit { (hidden("limit", &limit.to_string())) }
         @if most > 1 {
             label { (text!(v, "common-quantity"))
                 select name="quantity" { @for count in 1..=most { option value=(count) { (count) } } }

@@ -64,7 +64,8 @@ async fn an_address_has_what_its_country_requires_and_must_be_served() {
     let action = format!("{}/address", browser.path);
     browser.submit(&action, &[&BERLIN[..3], &[("country", "AT")]].concat()).await;
     assert_eq!(browser.status, 422);
-    for text in ["“Postcode” is required", "value=\"AT\" selected", "value=\"Torstr. 1\""] {
+    for text in ["An address in Austria needs this", "value=\"AT\" selected", "value=\"Torstr. 1\""]
+    {
         browser.shows(text);
     }
     browser.submit(&action, &[&BERLIN[..5], &[("country", "FR")]].concat()).await;

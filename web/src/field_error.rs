@@ -1,0 +1,162 @@
+//! An invalid field of the API, as a form shows it: which input it is, and a sentence in the visitor's
+//! language.
+//!
+//! The sentence follows from the field and the error's code. The API states a limit only in its
+//! English detail, so the numbers are taken from there; `api/tests/api/pages/refusals.rs` checks them.
+
+use firstcome_api_types::problem::FieldErrorBody;
+use firstcome_domain::value::STOCK_QUANTITY_MAX;
+use firstcome_i18n::{Locale, text};
+
+/// Members that only hold others, which a form has as inputs of their own.
+const CONTAINERS: [&str; 4] = ["query", "address", "lines", "shipping"];
+/// Fields that a form has once in each of several rows.
+const IN_ROWS: [&str; 5] = ["size", "units", "countries", "fee", "free_from"];
+
+/// What a JSON pointer names in a form.
+#[derive(PartialEq, Eq, Debug)]
+pub(super) struct Place {
+    /// Its name in the API and in the catalogue: `phone`, `seller.email`.
+    pub(super) field: String,
+    /// From 0.
+    pub(super) row: Option<u16>,
+}
+
+impl Place {
+    pub(super) fn of(pointer: &str) -> Self {
+        let parts = || pointer.split('/').skip(1);
+        let words: Vec<_> = parts().filter(|part| part.parse::<u16>().is_err()).collect();
+        let field = match words[..] {
+            [outer @ ("seller" | "pages"), inner, ..] => format!("{outer}.{inner}"),
+            [outer, inner, ..] if CONTAINERS.contains(&outer) => inner.to_owned(),
+            ["new_password"] => "password".to_owned(),
+            ["variants", ..] => return Self { field: "units".to_owned(), row: None },
+            [field, ..] => field.to_owned(),
+            [] => String::new(),
+        };
+        let row = parts().find_map(|part| part.parse().ok());
+        Self { row: row.filter(|_| IN_ROWS.contains(&field.as_str())), field }
+    }
+
+    /// The name of its input.
+    pub(super) fn input(&self) -> String {
+        match (self.field.as_str(), self.row) {
+            ("tax_basis_points", _) => "tax_percent".to_owned(),
+            (field, Some(row)) => format!("{field}{row}"),
+            (field, None) => field.to_owned(),
+        }
+    }
+}
+
+/// What is wrong and how to put it right. `page` is the path that the form was sent to.
+pub(super) fn sentence(locale: Locale, page: &str, error: &FieldErrorBody) -> String {
+    let (Place { field, .. }, code) = (Place::of(&error.pointer), error.code.as_str());
+    let name = field.rsplit('.').next().unwrap_or_default();
+    let digits = error.detail.split(|c: char| !c.is_ascii_digit()).filter(|it| !it.is_empty());
+    let numbers: Vec<&str> = digits.collect();
+    match (code, name, &numbers[..]) {
+        (_, "provider", _) => text!(locale, "field-provider"),
+        (_, "terms_version" | "provider_order_id" | "payment_key" | "token" | "header", _) => {
+            text!(locale, "field-reload")
+        }
+        ("required", "scopes", _) => text!(locale, "field-choose-one"),
+        ("required", ..) => text!(locale, "field-required"),
+        ("too_long", "email" | "to", _) => text!(locale, "field-email-too-long"),
+        ("too_long", "images", [max, ..]) if error.pointer == "/images" => {
+            text!(locale, "field-too-many", max = *max)
+        }
+        ("too_many_variants", _, [max, ..]) => text!(locale, "field-too-many", max = *max),
+        ("too_long", _, [max, ..]) => text!(locale, "field-too-long", max = *max),
+        ("too_long", ..) => text!(locale, "field-too-long-whole"),
+        ("too_short", _, [min, ..]) => text!(locale, "field-too-short", min = *min),
+        ("out_of_range", ..) | ("invalid_type", _, [_, ..]) => {
+            range(locale, name, &error.pointer, &numbers)
+        }
+        ("invalid", ..) => invalid(locale, page, &field, &error.detail),
+        _ => by_code(locale, code),
+    }
+}
+
+fn range(locale: Locale, name: &str, pointer: &str, numbers: &[&str]) -> String {
+    match (name, numbers) {
+        ("closes_at", _) => text!(locale, "field-closing"),
+        ("delta", _) => text!(locale, "field-number-signed", max = STOCK_QUANTITY_MAX),
+        ("options", [min, max, ..]) => text!(locale, "field-options-count", min = *min, max = *max),
+        (_, [_, max, ..]) if pointer.ends_with("/amount") => {
+            text!(locale, "field-amount-range", max = *max)
+        }
+        (_, [min, max, ..]) => text!(locale, "field-number-range", min = *min, max = *max),
+        (_, [min]) if name != "amount" => text!(locale, "field-number-least", min = *min),
+        _ => text!(locale, "field-out-of-range"),
+    }
+}
+
+/// A value of the wrong form: the sentence shows the right one.
+fn invalid(locale: Locale, page: &str, field: &str, detail: &str) -> String {
+    match field {
+        "email" | "to" | "seller.email" => text!(locale, "field-email"),
+        "phone" => text!(locale, "field-phone"),
+        _ if detail.contains("control") || detail.contains("invisible") => {
+            text!(locale, "field-invisible")
+        }
+        "country" | "countries" => text!(locale, "field-country"),
+        "time_zone" | "currency" | "role" | "status" | "disclosure" | "scopes" => {
+            text!(locale, "field-choice")
+        }
+        "url" if page.starts_with("/console/webhooks") => text!(locale, "field-webhook-url"),
+        "url" => text!(locale, "field-shop-url"),
+        "image_url" => text!(locale, "field-url"),
+        "accent_color" => text!(locale, "field-colour"),
+        "networks" => text!(locale, "field-networks"),
+        "events" => text!(locale, "field-events"),
+        "sale_id" => text!(locale, "field-sale-id"),
+        "ships_from" => text!(locale, "field-date"),
+        "opens_at" | "closes_at" => text!(locale, "console-time-invalid"),
+        "images" | "logo" => text!(locale, "field-picture"),
+        _ => text!(locale, "field-invalid"),
+    }
+}
+
+fn by_code(locale: Locale, code: &str) -> String {
+    match code {
+        "too_common" => text!(locale, "field-too-common"),
+        "unchanged" => text!(locale, "field-email-unchanged"),
+        "shortened" => text!(locale, "field-tracking-shortened"),
+        "not_a_tracking_number" => text!(locale, "field-tracking"),
+        "needs_allow_past" => text!(locale, "field-sale-times"),
+        "duplicate" => text!(locale, "field-duplicate"),
+        "inherited" => text!(locale, "field-inherited"),
+        "is_variant" => text!(locale, "field-is-variant"),
+        "has_stock" => text!(locale, "field-has-stock"),
+        "not_found" => text!(locale, "field-picture"),
+        "other_currency" => text!(locale, "field-other-currency"),
+        "no_units" => text!(locale, "field-no-units"),
+        "too_precise" => text!(locale, "field-too-precise"),
+        _ => text!(locale, "field-invalid"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pointer_names_one_input() {
+        for (pointer, input) in [
+            ("/address/phone", "phone"),
+            ("/address", "address"),
+            ("/seller/address", "seller.address"),
+            ("/price/amount", "price"),
+            ("/lines/0/quantity", "quantity"),
+            ("/shipping/2/countries/5", "countries2"),
+            ("/units/1", "units1"),
+            ("/variants/1/units", "units"),
+            ("/networks/3", "networks"),
+            ("/tax_basis_points", "tax_percent"),
+            ("/query/sale_id", "sale_id"),
+            ("", ""),
+        ] {
+            assert_eq!(Place::of(pointer).input(), input, "{pointer}");
+        }
+    }
+}
