@@ -100,7 +100,7 @@ async fn check(browser: &mut Browser<'_>, action: &str, typed: &str, error: &str
         let is_kept = match *name {
             "password" | "current_password" => !page.contains(value),
             "version" => true,
-            _ => page.contains(&format!("value=\"{}\"", value.trim())),
+            _ => value.trim().is_empty() || page.contains(&format!("value=\"{value}\"")),
         };
         assert!(is_kept, "{name}: {case}");
     }
@@ -143,11 +143,11 @@ async fn a_refused_form_comes_back_as_typed_and_in_the_visitors_language() {
     buyer.sign_up("kim@example.com").await;
     let product = site.product_of("Lamp", 9, &json!({ "no_shipping": false })).await;
     let product = text(&product, "id");
-    post(&mut buyer, "/wishlist", &[("target", product)]).await;
     post(&mut buyer, "/account/addresses", &pairs(&format!("{ADDRESS}|phone=01012345678"))).await;
     post(&mut buyer, "/orders", &[("target", product), ("quantity", "2")]).await;
-    let order = json!({ "id": buyer.path.rsplit('/').next() });
+    let order = read(&site, &format!("/v1/admin{}", buyer.path)).await;
     step(&site, &order, "settlements", json!({})).await;
+    post(&mut buyer, "/wishlist", &[("target", product)]).await;
     let proof = verified(&site, "new@example.com").await;
     let names = [
         ("SETTINGS", version(&site, "/v1/admin/settings").await),
