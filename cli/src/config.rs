@@ -6,6 +6,7 @@
 //! - `settings`: every setting with its default; `field`: how one value is parsed and shown
 //! - `layers`: puts the layers on top of each other; `file`: the layer that is a file
 //! - `keys`: which keys exist, and which one a misspelt key probably meant
+//! - `syntax`: what an editor has done to a line that does not parse
 //! - `issuer`: an entry of `auth.issuers`
 //! - `address`: `host:port` and what may be reachable from outside; `shop_url`: where buyers go
 //! - `listeners`: checks the addresses in the settings
@@ -23,6 +24,7 @@ mod layers;
 mod listeners;
 mod origin;
 mod shop_url;
+mod syntax;
 
 pub use self::address::{has_port, parse_host, resolve};
 pub use self::layers::{Config, EffectiveSetting};

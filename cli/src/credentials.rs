@@ -1,14 +1,15 @@
 //! The master key: finding, generating and writing it. Tokens are signed with it.
 
 use std::error::Error as _;
-use std::fs::OpenOptions;
-use std::io::{ErrorKind, Write as _};
+use std::fs::{File, OpenOptions};
+use std::io::{self, ErrorKind, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use firstcome_domain::{Role, UserId};
-use firstcome_secrets::keys::{Keys, MasterKey};
+use firstcome_input::{secret, text};
+use firstcome_secrets::keys::{KeyError, Keys, MasterKey};
 
 use crate::exit::{Exit, ExitError};
 
@@ -24,9 +25,14 @@ pub(crate) fn load(file: &Path) -> Result<MasterKey, ExitError> {
     MasterKey::load(file).map_err(|error| {
         let file = file.display();
         let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
-        ExitError::config(format!(
-            "master key {file}: {error}{cause}; `firstcome keys init FILE` creates a new one"
-        ))
+        // A new key is no remedy for a file that only has to be saved again.
+        let is_repairable = match &error {
+            KeyError::Io { source, .. } => source.kind() == ErrorKind::InvalidData,
+            other => matches!(other, KeyError::Copied { .. }),
+        };
+        let advice =
+            if is_repairable { "" } else { "; `firstcome keys init FILE` creates a new one" };
+        ExitError::config(format!("master key {file}: {error}{cause}{advice}"))
     })
 }
 
@@ -35,7 +41,8 @@ pub(crate) fn from_environment() -> Result<Option<MasterKey>, ExitError> {
     if let Some(file) = std::env::var_os(KEY_FILE_VARIABLE) {
         return load(Path::new(&file)).map(Some);
     }
-    let Ok(text) = std::env::var(KEY_VARIABLE) else { return Ok(None) };
+    let Some(text) = std::env::var_os(KEY_VARIABLE) else { return Ok(None) };
+    let text = text.to_string_lossy().into_owned();
     // A key without a version is version 1.
     let text = if text.contains(':') { text } else { format!("1:{text}") };
     let key = MasterKey::parse(&text)
@@ -107,14 +114,22 @@ pub(crate) fn add_version(file: &Path) -> anyhow::Result<u32> {
     let (version, lines) = load(file)?
         .next_lines()
         .map_err(|error| ExitError::new(Exit::Refused, error.to_string()))?;
-    let text =
-        std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let cannot_read = || format!("cannot read {}", file.display());
+    let bytes = File::open(file).and_then(|opened| secret::read(opened, secret::BYTES_MAX));
+    let bytes = bytes.with_context(cannot_read)?;
+    // In the encoding of the file: UTF-8 after UTF-16 would make all of it unreadable.
+    let (text, encoding) =
+        text::detect(&bytes).map_err(io::Error::other).with_context(cannot_read)?;
     let lines = if text.ends_with('\n') { lines } else { format!("\n{lines}") };
+    let lines = encoding.encode_ascii(&lines);
     OpenOptions::new()
         .append(true)
         .open(file)
         .and_then(|mut opened| {
-            opened.write_all(lines.as_bytes())?;
+            // A stray last byte would shift every unit that follows it.
+            opened
+                .set_len((bytes.len() - bytes.len() % encoding.encode_ascii(" ").len()) as u64)?;
+            opened.write_all(&lines)?;
             opened.sync_all()
         })
         .with_context(|| format!("cannot write {}", file.display()))?;
@@ -128,7 +143,7 @@ pub(crate) fn fresh_user() -> UserId {
 
 /// Parses a role name.
 pub(crate) fn parse_role(text: &str) -> Result<Role, String> {
-    match text {
+    match text.trim().to_ascii_lowercase().as_str() {
         "customer" => Ok(Role::Customer),
         "support" => Ok(Role::Support),
         "operator" => Ok(Role::Operator),

@@ -333,6 +333,19 @@ async fn money_that_arrives_late_goes_back() {
 }
 
 #[tokio::test]
+async fn a_secret_key_that_powershell_saved_arrives_clean() {
+    let toss = Provider::toss().await;
+    let options = toss.options();
+    let saved = "\u{feff}test_sk_1 \r\n\r\n".encode_utf16().flat_map(u16::to_le_bytes);
+    std::fs::write(&options.toss.secret_file, saved.collect::<Vec<_>>()).unwrap();
+    let payments = Arc::new(Providers::new(&options).unwrap());
+    let site = Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await;
+    let payment = choose(&site, &order(&site).await, "c").await;
+    pay(&site, &toss, &payment, "a").await;
+    becomes(&site, &payment, "paid").await;
+}
+
+#[tokio::test]
 async fn a_wrong_secret_key_takes_no_money() {
     let toss = Provider::toss().await;
     let mut options = toss.options();

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use firstcome_api::Rate;
 use firstcome_api_types::country::Country;
+use firstcome_input::{blank, flag};
 use ipnet::IpNet;
 
 use super::value::{
@@ -15,7 +16,10 @@ use super::value::{
 
 /// Where a setting is kept, with its type and its smallest value.
 pub(super) enum Field<'a> {
+    /// A name or a path, exactly as it is written.
     Text(&'a mut String),
+    /// An address or a key, which blanks can be no part of.
+    Trimmed(&'a mut String),
     Word(&'a mut String, &'static [&'static str]),
     Span(&'a mut Duration, Duration),
     Bytes(&'a mut u64, u64),
@@ -63,11 +67,14 @@ impl Field<'_> {
             (Self::Text(place), Raw::Text(text) | Raw::Bare(text)) => {
                 (*text).clone_into(place);
             }
+            (Self::Trimmed(place), Raw::Text(text) | Raw::Bare(text)) => {
+                blank::trim(text).clone_into(place);
+            }
             (Self::Word(place, words), Raw::Text(text) | Raw::Bare(text)) => {
-                if !words.contains(text) {
-                    return Err(format!("invalid value {text:?}: use {}", one_of(words)));
-                }
-                (*text).clone_into(place);
+                let word = words.iter().find(|word| word.eq_ignore_ascii_case(blank::trim(text)));
+                let word =
+                    word.ok_or_else(|| format!("invalid value {text:?}: use {}", one_of(words)))?;
+                (*word).clone_into(place);
             }
             (Self::Span(place, least), Raw::Text(text) | Raw::Bare(text)) => {
                 let span = parse_duration(text)?;
@@ -90,7 +97,7 @@ impl Field<'_> {
                 *place = size;
             }
             (Self::Count(place, least), Raw::Integer(text) | Raw::Bare(text)) => {
-                let number = text.replace('_', "").parse::<u64>();
+                let number = blank::trim(text).replace('_', "").parse::<u64>();
                 let number = number
                     .map_err(|_| format!("invalid number {text}: use a whole number, 0 or more"))?;
                 if number < least {
@@ -100,8 +107,7 @@ impl Field<'_> {
             }
             (Self::Flag(place), Raw::Boolean(flag)) => *place = *flag,
             (Self::Flag(place), Raw::Bare(text)) => {
-                *place = text
-                    .parse()
+                *place = flag::read(text)
                     .map_err(|_| format!("invalid value {text:?}: use true or false"))?;
             }
             (Self::Rate(place), Raw::Text(text) | Raw::Bare(text)) => *place = parse_rate(text)?,
@@ -109,9 +115,17 @@ impl Field<'_> {
                 *place = parse_networks(text)?;
             }
             (Self::Country(place), Raw::Text(text) | Raw::Bare(text)) => {
-                *place = text.parse().map_err(|error| format!("{text:?} is {error}"))?;
+                let code = blank::trim(text).to_ascii_uppercase();
+                *place = code.parse().map_err(|error| format!("{text:?} is {error}"))?;
             }
-            (Self::Parsed(place), Raw::Text(text) | Raw::Bare(text)) => place.set(text)?,
+            (Self::Parsed(place), Raw::Text(text) | Raw::Bare(text)) => {
+                // A single word is one of a list, in any letter case.
+                let mut tidy = blank::trim(text).to_owned();
+                if tidy.bytes().all(|byte| byte.is_ascii_alphabetic()) {
+                    tidy.make_ascii_lowercase();
+                }
+                place.set(text).or_else(|wrong| place.set(&tidy).map_err(|_| wrong))?;
+            }
             (field, _) => return Err(format!("expected {}", field.shape())),
         }
         Ok(())
@@ -120,7 +134,7 @@ impl Field<'_> {
     /// The value as written in `cluster.toml`.
     pub(super) fn show(&self) -> String {
         match self {
-            Self::Text(text) | Self::Word(text, _) => quote(text),
+            Self::Text(text) | Self::Trimmed(text) | Self::Word(text, _) => quote(text),
             Self::Span(span, _) => format!("\"{}\"", format_duration(**span)),
             Self::Bytes(size, _) => format!("\"{}\"", format_size(**size)),
             Self::Count(number, _) => number.to_string(),
@@ -137,7 +151,9 @@ impl Field<'_> {
 
     const fn shape(&self) -> &'static str {
         match self {
-            Self::Text(_) | Self::Word(..) | Self::Parsed(_) => "a string in quotes",
+            Self::Text(_) | Self::Trimmed(_) | Self::Word(..) | Self::Parsed(_) => {
+                "a string in quotes"
+            }
             Self::Span(..) => "a duration in quotes, such as \"100ms\"",
             Self::Bytes(..) => "a size in quotes, such as \"16MiB\"",
             Self::Count(..) => "a whole number without quotes",

@@ -1,25 +1,30 @@
 //! `cluster.toml`: parses it into the configuration. Every error names the file and line.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
+use firstcome_input::{blank, text};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::field::Raw;
-use super::issuer;
-use super::keys;
 use super::layers::Config;
 use super::origin::Origin;
 use super::settings::NodeEntry;
+use super::{issuer, keys, syntax};
 use crate::exit::ExitError;
 
+/// Far more than all settings with their comments.
+const BYTES_MAX: usize = 1 << 20;
+
 impl Config {
-    /// Reads `cluster.toml`. Fails on the first wrong key or value, with its line.
+    /// Reads `cluster.toml`, in whichever encoding and with whichever line ends it was saved. Fails
+    /// on the first wrong key or value, with its line.
     pub fn read_file(&mut self, path: &Path) -> Result<(), ExitError> {
-        let text = std::fs::read_to_string(path).map_err(|error| {
+        let saved = text::read_file(path, BYTES_MAX).map_err(|error| {
             ExitError::config(format!("cannot read {}: {error}", path.display()))
         })?;
-        self.read_text(path, &text)
+        self.read_text(path, &text::lines(&saved).collect::<Vec<_>>().join("\n"))
     }
 
     /// Reads the text of a `cluster.toml`; `path` is for error messages.
@@ -44,7 +49,9 @@ impl<'a> File<'a> {
                 let at = error.span().map_or(0, |span| span.start);
                 let line = line_of(text, at);
                 let path = path.display();
-                return Err(ExitError::config(format!("{path}:{line}: {}", error.message())));
+                let cause = syntax::cause(text, at).map(|cause| format!("; {cause}"));
+                let (what, cause) = (error.message(), cause.unwrap_or_default());
+                return Err(ExitError::config(format!("{path}:{line}: {what}{cause}")));
             }
         };
         File { path, text, config }.section("", table.get_ref())
@@ -52,13 +59,14 @@ impl<'a> File<'a> {
 
     /// Descends into a table; its leaves are settings.
     fn section(&mut self, above: &str, table: &DeTable<'_>) -> Result<(), ExitError> {
+        self.require_distinct(table)?;
         // In file order, so that the first error is the topmost.
         let mut entries: Vec<_> = table.iter().collect();
         entries.sort_by_key(|(key, _)| key.span().start);
         for (key, value) in entries {
             let name = key.get_ref();
             let path = if above.is_empty() { name.to_string() } else { format!("{above}.{name}") };
-            let at = key.span().start;
+            let (path, at) = (keys::in_lower_case(&path), key.span().start);
             match (path.as_str(), value.get_ref()) {
                 ("cluster.nodes", DeValue::Array(nodes)) => {
                     let origin = Origin::File(self.path.to_owned(), line_of(self.text, at));
@@ -91,11 +99,26 @@ impl<'a> File<'a> {
         Ok(())
     }
 
+    /// Keys are read in any letter case, so two that differ only in that would overwrite each other.
+    fn require_distinct(&self, table: &DeTable<'_>) -> Result<(), ExitError> {
+        let mut seen = BTreeSet::new();
+        match table.keys().find(|key| !seen.insert(key.get_ref().to_ascii_lowercase())) {
+            Some(key) => {
+                let wrong = format!("{:?} appears twice, in different letter case", key.get_ref());
+                Err(self.error(key.span().start, &wrong))
+            }
+            None => Ok(()),
+        }
+    }
+
     fn leaf(&mut self, path: &str, at: usize, value: &DeValue<'_>) -> Result<(), ExitError> {
         let (expanded, integer);
         let raw = match value {
             DeValue::String(text) => {
                 expanded = self.expand(text);
+                if syntax::is_escaped_path(&expanded) {
+                    return Err(self.error(at, &format!("{path}: {}", syntax::BACKSLASH)));
+                }
                 Raw::Text(&expanded)
             }
             DeValue::Integer(number) => {
@@ -132,10 +155,11 @@ impl<'a> File<'a> {
                          peer = \"...\" }";
             return Err(self.error(at, wrong));
         };
+        self.require_distinct(fields)?;
         let mut entry = NodeEntry::default();
         for (key, value) in fields {
             let at = key.span().start;
-            let place = match key.get_ref().as_ref() {
+            let place = match key.get_ref().to_ascii_lowercase().as_str() {
                 "name" => &mut entry.name,
                 "api" => &mut entry.api,
                 "peer" => &mut entry.peer,
@@ -153,6 +177,9 @@ impl<'a> File<'a> {
             };
             text.clone_into(place);
         }
+        for address in [&mut entry.api, &mut entry.peer] {
+            *address = blank::trim(address).to_owned();
+        }
         if entry.name.is_empty() || entry.api.is_empty() || entry.peer.is_empty() {
             return Err(self.error(at, "a node needs name, api and peer"));
         }
@@ -167,6 +194,7 @@ impl<'a> File<'a> {
                          \"...\", algorithms = [\"RS256\"], jwks_file = \"...\" }";
             return Err(self.error(at, wrong));
         };
+        self.require_distinct(fields)?;
         let entry = issuer::parse(fields)
             .map_err(|wrong| self.error(wrong.at.unwrap_or(at), &wrong.what))?;
         self.config.add_issuer(entry, origin.clone()).map_err(|wrong| self.error(at, &wrong))

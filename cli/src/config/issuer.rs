@@ -64,7 +64,7 @@ pub(super) fn parse(fields: &DeTable<'_>) -> Result<IssuerOptions, IssuerError> 
     fields.sort_by_key(|(key, _)| key.span().start);
     for (key, value) in fields {
         let name = key.get_ref().as_ref();
-        entry.put(name, value.get_ref()).map_err(|what| IssuerError {
+        entry.put(&name.to_ascii_lowercase(), value.get_ref()).map_err(|what| IssuerError {
             at: Some(key.span().start),
             what: format!("auth.issuers: {name}: {what}"),
         })?;
@@ -208,7 +208,9 @@ fn algorithms(value: &DeValue<'_>) -> Result<Vec<IssuerAlgorithm>, String> {
     let mut found = Vec::new();
     for value in values {
         let word = value.get_ref().as_str().ok_or_else(expected)?;
-        let algorithm = IssuerAlgorithm::of(word)
+        let algorithm = IssuerAlgorithm::ALL
+            .into_iter()
+            .find(|algorithm| algorithm.as_str().eq_ignore_ascii_case(word.trim()))
             .ok_or_else(|| format!("unknown algorithm {word:?}: use {}", one_of(&words)))?;
         if found.contains(&algorithm) {
             return Err(format!("{word} appears twice"));

@@ -20,6 +20,15 @@ pub(super) fn check(path: &str) -> Result<(), String> {
     Err(format!("unknown key {path:?}{}", nearest(path, known)))
 }
 
+/// A key as the table spells it. The name of a node in `network.dial` keeps its case.
+pub(super) fn in_lower_case(path: &str) -> String {
+    let lower = path.to_ascii_lowercase();
+    match lower.strip_prefix("network.dial.") {
+        Some(name) => format!("network.dial.{}", &path[path.len() - name.len()..]),
+        None => lower,
+    }
+}
+
 /// Whether a key has settings below it.
 pub(super) fn is_section(path: &str) -> bool {
     SETTINGS.iter().any(|setting| is_below(setting.key, path))

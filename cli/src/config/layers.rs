@@ -62,7 +62,7 @@ impl Config {
         let Some((path, value)) = assignment.split_once('=') else {
             return Err(ExitError::config(format!("--set {assignment}: use section.key=value")));
         };
-        self.argument("--set", path.trim(), value.trim())
+        self.argument("--set", &keys::in_lower_case(path.trim()), value.trim())
             .map_err(|stop| ExitError::config(format!("--set {assignment}: {}", stop.message)))
     }
 

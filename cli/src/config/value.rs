@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use firstcome_api::Rate;
+use firstcome_input::{blank, duration};
 use ipnet::IpNet;
 
 /// Units of time in milliseconds, largest first.
@@ -13,18 +14,9 @@ const TIME: [(&str, u64); 5] =
 /// Units of size in bytes, largest first.
 const SIZE: [(&str, u64); 4] = [("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("B", 1)];
 
-/// Parses a whole number with a unit of time.
+/// Parses a duration such as `100ms` or `1h30m`.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    scaled(text, &TIME).map(Duration::from_millis).ok_or_else(|| {
-        format!("invalid duration {text:?}: use for example 100ms, 1s, 5m, 2h or 1d")
-    })
-}
-
-/// Parses a time such as `90s`, `10m` or `2h`, or a number of seconds; answers whole seconds, which the
-/// API takes.
-pub fn parse_seconds(text: &str) -> Result<u64, String> {
-    let span = text.parse().map(Duration::from_secs).or_else(|_| parse_duration(text))?;
-    if span.subsec_nanos() == 0 { Ok(span.as_secs()) } else { Err("use whole seconds".to_owned()) }
+    duration::read(text).map_err(|why| format!("invalid duration {text:?}: {why}"))
 }
 
 /// Parses a whole number with a unit of size.
@@ -49,11 +41,11 @@ const OFF: &str = "off";
 
 /// Parses `off`, or a number of requests and a time: `5/10s`.
 pub fn parse_rate(text: &str) -> Result<Option<Rate>, String> {
-    if text == OFF {
+    if blank::trim(text).eq_ignore_ascii_case(OFF) {
         return Ok(None);
     }
     let rate = text.split_once('/').and_then(|(requests, per)| {
-        let requests = requests.parse().ok().filter(|requests| *requests > 0)?;
+        let requests = blank::trim(requests).parse().ok().filter(|requests| *requests > 0)?;
         let per = parse_duration(per).ok().filter(|per| !per.is_zero())?;
         // The time between two requests must not be nothing.
         (per / requests > Duration::ZERO).then(|| Rate::new(requests, per))
@@ -75,7 +67,7 @@ pub fn format_rate(rate: Option<Rate>) -> String {
 
 /// Parses addresses and networks, separated by commas.
 pub fn parse_networks(text: &str) -> Result<Vec<IpNet>, String> {
-    let parts = text.split(',').map(str::trim).filter(|part| !part.is_empty());
+    let parts = text.split(',').map(blank::trim).filter(|part| !part.is_empty());
     parts
         .map(|part| {
             let address = || part.parse::<IpAddr>().map(IpNet::from);
@@ -109,9 +101,10 @@ pub(super) fn one_of(words: &[&str]) -> String {
 }
 
 fn scaled(text: &str, units: &[(&str, u64)]) -> Option<u64> {
+    let text = blank::trim(text);
     let digits = text.find(|c: char| !c.is_ascii_digit())?;
     let (number, unit) = text.split_at(digits);
-    let factor = units.iter().find(|(name, _)| *name == unit.trim_start())?.1;
+    let factor = units.iter().find(|(name, _)| name.eq_ignore_ascii_case(blank::trim(unit)))?.1;
     number.parse::<u64>().ok()?.checked_mul(factor)
 }
 
@@ -125,23 +118,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_have_a_unit_or_are_seconds() {
-        for (text, seconds) in [("90", 90), ("90s", 90), ("10m", 600), ("2h", 7200)] {
-            assert_eq!(parse_seconds(text), Ok(seconds));
-        }
-        assert!(parse_seconds("soon").is_err());
-        assert!(parse_seconds("-5").is_err());
-        assert!(parse_seconds("1500ms").is_err());
-    }
-
-    #[test]
     fn durations_round_trip_through_text() {
         for text in ["100ms", "1s", "5m", "2h", "3d", "1500ms"] {
             let span = parse_duration(text).expect(text);
             assert_eq!(format_duration(span), text);
         }
         assert_eq!(format_duration(Duration::ZERO), "0ms");
-        for bad in ["", "5", "s", "1.5s", "-1s", "1w", "1 month", "99999999999999999999s"] {
+        for bad in ["", "5", "s", "-1s", "1 month", "99999999999999999999s"] {
             assert!(parse_duration(bad).is_err(), "{bad}");
         }
     }
@@ -162,9 +145,7 @@ mod tests {
         for text in ["50/1s", "5/10s", "60/1m", "off"] {
             assert_eq!(format_rate(parse_rate(text).expect(text)), text);
         }
-        for bad in
-            ["", "5", "/1s", "0/1s", "5/0s", "-1/1s", "5/s", "5/10s/2", "Off", "4294967295/1ms"]
-        {
+        for bad in ["", "5", "/1s", "0/1s", "5/0s", "-1/1s", "5/s", "5/10s/2", "4294967295/1ms"] {
             assert!(parse_rate(bad).is_err(), "{bad}");
         }
     }

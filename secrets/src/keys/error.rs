@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use firstcome_input::secret::SecretError;
+
 /// Why there is no usable master key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
@@ -21,6 +23,22 @@ pub enum KeyError {
         path: PathBuf,
         /// Its permission bits.
         mode: u32,
+    },
+    /// The file holds more or less than its secret.
+    #[error("{path}: {why}")]
+    Content {
+        /// Which file.
+        path: PathBuf,
+        /// What is wrong.
+        why: SecretError,
+    },
+    /// A line has quotes or other characters that came along when it was copied.
+    #[error("line {line} of the master key: {why}")]
+    Copied {
+        /// Counted from 1.
+        line: usize,
+        /// What is wrong.
+        why: SecretError,
     },
     /// A line is not `version:base64`.
     #[error(

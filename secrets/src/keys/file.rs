@@ -2,21 +2,35 @@
 
 use std::path::Path;
 
+use firstcome_input::secret;
+use zeroize::Zeroizing;
+
 use super::KeyError;
 
-/// Reads a file that nobody but the process has access to.
-pub fn read_secret_file(path: &Path) -> Result<String, KeyError> {
-    let io = |source| KeyError::Io { path: path.to_owned(), source };
+/// Reads a file that nobody but the process has access to, in whichever encoding it was saved.
+pub fn read_secret_file(path: &Path) -> Result<Zeroizing<String>, KeyError> {
+    require_private(path)?;
+    secret::read_file(path).map_err(|source| KeyError::Io { path: path.to_owned(), source })
+}
+
+/// The same for a private key in PEM.
+pub fn read_private_key_file(path: &Path) -> Result<Zeroizing<String>, KeyError> {
+    require_private(path)?;
+    secret::read_pem(path).map_err(|source| KeyError::Io { path: path.to_owned(), source })
+}
+
+fn require_private(path: &Path) -> Result<(), KeyError> {
     #[cfg(unix)]
     {
         use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+        let io = |source| KeyError::Io { path: path.to_owned(), source };
         let file = std::fs::metadata(path).map_err(io)?;
         let mode = file.permissions().mode() & 0o777;
         if is_exposed(mode, file.uid()) {
             return Err(KeyError::ReadableByOthers { path: path.to_owned(), mode });
         }
     }
-    std::fs::read_to_string(path).map_err(io)
+    Ok(())
 }
 
 /// Whether others than the process may have access to a file. Kubernetes mounts secrets with mode

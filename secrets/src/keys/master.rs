@@ -6,6 +6,7 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use firstcome_input::{blank, secret};
 use firstcome_raft::PeerKeys;
 use rand::TryRng as _;
 
@@ -35,14 +36,13 @@ impl MasterKey {
     pub fn parse(text: &str) -> Result<Self, KeyError> {
         let mut versions = BTreeMap::new();
         let mut newest = 0;
-        for (at, line) in text.lines().enumerate() {
-            let line = line.trim();
+        for (at, line) in secret::lines(text).enumerate() {
             let used = line.strip_prefix(USED).and_then(|number| number.trim().parse().ok());
             newest = newest.max(used.unwrap_or_default());
             if line.is_empty() || line.starts_with('#') {
                 continue;
             }
-            let (version, key) = parse_line(line).ok_or(KeyError::Line { line: at + 1 })?;
+            let (version, key) = parse_line(line).ok_or_else(|| line_error(line, at + 1))?;
             if versions.insert(version, key).is_some() {
                 return Err(KeyError::Repeated { version });
             }
@@ -107,6 +107,16 @@ fn line(version: u32, key: &[u8; 32]) -> String {
 
 fn parse_line(line: &str) -> Option<(u32, [u8; 32])> {
     let (version, key) = line.split_once(':')?;
-    let version = version.trim().parse().ok().filter(|version| *version > 0)?;
-    Some((version, STANDARD.decode(key.trim()).ok()?.try_into().ok()?))
+    let version = blank::trim(version).parse().ok().filter(|version| *version > 0)?;
+    Some((version, STANDARD.decode(blank::trim(key)).ok()?.try_into().ok()?))
+}
+
+fn line_error(text: &str, line: usize) -> KeyError {
+    let key = text.split_once(':').map_or(text, |(_, key)| key);
+    // A space may follow the version; anything else before it is no part of a key.
+    let whole = secret::key(text).err().filter(|why| *why != secret::SecretError::Space);
+    match whole.or_else(|| secret::key(key).err()) {
+        None | Some(secret::SecretError::Empty) => KeyError::Line { line },
+        Some(why) => KeyError::Copied { line, why },
+    }
 }

@@ -23,7 +23,7 @@ use parking_lot::RwLock;
 pub(crate) use self::cluster::UnwrappedKey;
 pub use self::cluster::{ClusterKeys, KeySet, LoadedKeyring};
 pub use self::error::KeyError;
-pub use self::file::read_secret_file;
+pub use self::file::{read_private_key_file, read_secret_file};
 pub(crate) use self::mac::derive;
 pub use self::mac::{Mac, feed, mac};
 pub use self::master::{MasterKey, random_key};

@@ -82,6 +82,21 @@ fn a_bad_line_is_named() {
 }
 
 #[test]
+fn a_copied_line_is_the_same_key_or_its_fault_is_named() {
+    let clean = MasterKey::parse(&format!("{ONE}\n{TWO}")).unwrap();
+    let saved = format!("# note\r\u{a0}{ONE}\u{200b} \r\n\r\n\u{feff}{TWO}\r");
+    assert_eq!(MasterKey::parse(&saved).unwrap().versions, clean.versions);
+    for (line, cause) in [
+        (format!("\"{ONE}\""), "in quotes"),
+        (format!("FIRSTCOME_MASTER_KEY={ONE}"), "a name and ="),
+        (ONE.replacen("AA", "A\u{200b}A", 1), "invisible"),
+    ] {
+        let message = MasterKey::parse(&line).unwrap_err().to_string();
+        assert!(message.contains(cause) && !message.contains("AA"), "{message}");
+    }
+}
+
+#[test]
 fn a_generated_key_survives_its_file() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("master.key");

@@ -7,8 +7,9 @@ use std::sync::Arc;
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
+use firstcome_input::secret;
 use firstcome_raft::{CertificateInfo, CertificateUsage as Usage, NodeCertificate};
-use firstcome_secrets::keys::read_secret_file;
+use firstcome_secrets::keys::read_private_key_file;
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -86,7 +87,7 @@ impl TlsFiles {
 
     fn own(&self, usage: Usage, setting: &str) -> Result<(Entry, CertifiedKey), String> {
         let mut entries = read(&self.cert, usage)?;
-        let text = read_secret_file(&self.key).map_err(|error| {
+        let text = read_private_key_file(&self.key).map_err(|error| {
             let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
             format!("{setting}: {error}{cause}")
         })?;
@@ -130,7 +131,8 @@ fn read(path: &Path, usage: Usage) -> Result<Vec<Entry>, String> {
         format!("{}: no certificate can be read from {}: {why}", usage.setting(), path.display())
     };
     let mut entries = Vec::new();
-    for der in CertificateDer::pem_file_iter(path).map_err(|why| unreadable(&why))? {
+    let text = secret::read_pem(path).map_err(|why| unreadable(&why))?;
+    for der in CertificateDer::pem_slice_iter(text.as_bytes()) {
         let der = der.map_err(|why| unreadable(&why))?;
         let validity = certificate_validity(&der).ok_or_else(|| unreadable(&"it is not X.509"))?;
         let (begins_at, expires_at) = validity.into_inner();

@@ -28,6 +28,7 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
+use firstcome_input::{secret, text};
 use firstcome_secrets::external::{External, ExternalName, user_id};
 use firstcome_secrets::keys::{KeyError, read_secret_file};
 use jsonwebtoken::crypto;
@@ -229,7 +230,9 @@ impl Issuer {
 /// Reads the keys of an issuer from their file.
 fn read_keys(options: &IssuerOptions, path: &Path) -> Result<IssuerKeys, IssuerError> {
     let ring = if matches!(options.keys, KeySource::SecretFile(_)) {
-        IssuerKeys::parse_secret(&read_secret_file(path)?)
+        let text = read_secret_file(path)?;
+        let key = secret::key(&text);
+        IssuerKeys::parse_secret(key.map_err(|why| KeyError::Content { path: path.into(), why })?)
     } else {
         let bytes = read_key_set(path)
             .map_err(|source| IssuerError::Io { path: path.to_owned(), source })?;
@@ -238,12 +241,15 @@ fn read_keys(options: &IssuerOptions, path: &Path) -> Result<IssuerKeys, IssuerE
     ring.map_err(|error| IssuerError::Keys { path: path.to_owned(), reason: error.to_string() })
 }
 
-/// Reads no more of a file than shows that it is too large.
+/// A key set in UTF-8. Reads no more of a file than shows that it is too large.
 fn read_key_set(path: &Path) -> std::io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let most = u64::try_from(JWKS_BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);
     std::fs::File::open(path)?.take(most).read_to_end(&mut bytes)?;
-    Ok(bytes)
+    if bytes.len() > JWKS_BYTES_MAX {
+        return Ok(bytes);
+    }
+    Ok(text::decode(&bytes).map_err(std::io::Error::other)?.as_bytes().to_vec())
 }
 
 #[cfg(test)]

@@ -454,9 +454,15 @@ fn key_files_that_cannot_be_used_stop_the_start() {
     assert!(secret().unwrap_err().contains("chmod 600"));
     write_secret(&path, "c2hvcnQ=");
     assert!(secret().unwrap_err().contains("at least 32"));
-    write_secret(&path, SECRET);
+    write_secret(&path, &format!("'{SECRET}'"));
+    assert!(secret().unwrap_err().contains("in quotes"));
+    write_secret(&path, &format!("\u{feff}{SECRET}\r\n"));
     assert_eq!(secret(), Ok(()));
     assert!(jwks().unwrap_err().contains("not a JSON Web Key Set"));
+    let saved = format!("\u{feff}{}", all_keys());
+    let utf16: Vec<u8> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    std::fs::write(&path, utf16).unwrap();
+    assert_eq!(jwks(), Ok(()));
 }
 
 #[test]

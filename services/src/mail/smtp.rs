@@ -8,6 +8,7 @@ use std::error::Error as _;
 use std::path::Path;
 use std::time::Duration;
 
+use firstcome_input::secret;
 use firstcome_secrets::keys::read_secret_file;
 use lettre::address::Envelope;
 use lettre::transport::smtp::Error;
@@ -258,10 +259,8 @@ fn credentials(options: &SmtpOptions) -> Result<Option<Credentials>, MailSetupEr
     }
     let path = Path::new(&options.password_file);
     let text = read_secret_file(path).map_err(MailSetupError::Password)?;
-    let password = text.trim_end_matches(['\r', '\n']);
-    if password.is_empty() || password.contains(char::is_control) {
-        return Err(MailSetupError::NoPassword { path: path.to_owned() });
-    }
+    let password = secret::password(&text).ok().filter(|line| !line.contains(char::is_control));
+    let password = password.ok_or_else(|| MailSetupError::NoPassword { path: path.to_owned() })?;
     Ok(Some(Credentials::new(options.user.clone(), password.to_owned())))
 }
 
@@ -290,8 +289,8 @@ fn tls_parameters(options: &SmtpOptions) -> Result<TlsParameters, MailSetupError
 }
 
 fn read_authorities(path: &Path) -> Result<Vec<CertificateDer<'static>>, MailSetupError> {
-    let bytes = std::fs::read(path)
+    let text = secret::read_pem(path)
         .map_err(|source| MailSetupError::Authorities { path: path.to_owned(), source })?;
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
     found.map_err(|_| MailSetupError::NoAuthorities(path.display().to_string()))
 }

@@ -5,23 +5,53 @@
 
 use std::path::Path;
 
-use firstcome_secrets::keys::read_secret_file;
+use firstcome_input::secret::{self, SecretError};
+use firstcome_secrets::keys::{KeyError, read_secret_file};
 use zeroize::Zeroizing;
 
 use super::options::{PaymentSetupError, SECRET_IN_CLIENT_KEY, is_kind};
 
-/// The text of a file with a secret, without a byte order mark and the white space around it.
+/// The one key of a file.
 pub(super) fn read_secret(
     key: &'static str,
     path: &str,
 ) -> Result<Zeroizing<String>, PaymentSetupError> {
-    let text = read_secret_file(Path::new(path));
-    let text = Zeroizing::new(text.map_err(|source| PaymentSetupError::File { key, source })?);
-    let secret = text.trim_start_matches('\u{feff}').trim();
-    if secret.is_empty() {
-        return Err(PaymentSetupError::Secret { key, expected: "a secret" });
-    }
+    let text = read(key, path)?;
+    let secret = secret::key(&text).map_err(|why| unusable(key, path, why))?;
     Ok(Zeroizing::new(secret.to_owned()))
+}
+
+/// The keys of a file, at least one, with blanks or line ends between them.
+pub(super) fn read_secrets(
+    key: &'static str,
+    path: &str,
+) -> Result<Vec<Zeroizing<String>>, PaymentSetupError> {
+    let text = read(key, path)?;
+    let words = secret::lines(&text).flat_map(str::split_whitespace);
+    // Words that are no keys, such as a comment, never match a signature and do no harm.
+    let (mut secrets, mut fault) = (Vec::new(), None);
+    for word in words {
+        match secret::key(word) {
+            Ok(found) => secrets.push(Zeroizing::new(found.to_owned())),
+            Err(why) if word.contains("whsec_") => return Err(unusable(key, path, why)),
+            Err(why) => fault = fault.or(Some(why)),
+        }
+    }
+    if secrets.is_empty() {
+        return Err(unusable(key, path, fault.unwrap_or(SecretError::Empty)));
+    }
+    Ok(secrets)
+}
+
+fn read(key: &'static str, path: &str) -> Result<Zeroizing<String>, PaymentSetupError> {
+    read_secret_file(Path::new(path)).map_err(|source| PaymentSetupError::File { key, source })
+}
+
+fn unusable(key: &'static str, path: &str, why: SecretError) -> PaymentSetupError {
+    match why {
+        SecretError::Empty => PaymentSetupError::Secret { key, expected: "a secret" },
+        _ => PaymentSetupError::File { key, source: KeyError::Content { path: path.into(), why } },
+    }
 }
 
 /// Checks that a secret key and a key for the browser are what their settings ask for, and a pair.
@@ -30,7 +60,7 @@ pub(super) fn check_pair(
     (client_setting, client): (&'static str, &str),
 ) -> Result<(), PaymentSetupError> {
     let wrong = |key, what: &str| Err(PaymentSetupError::Contradiction { key, what: what.into() });
-    if is_kind(secret, &["pk", "ck", "gck", "whsec"]) || secret.contains(char::is_whitespace) {
+    if is_kind(secret, &["pk", "ck", "gck", "whsec"]) {
         let expected = "the secret key alone, not the key for the browser or a webhook secret";
         return Err(PaymentSetupError::Secret { key: secret_setting, expected });
     }
@@ -74,7 +104,6 @@ mod tests {
         for (secret, client, setting) in [
             ("pk_live_Z1", "pk_live_Z2", "secret"),
             ("whsec_Z1", "pk_live_Z2", "secret"),
-            ("sk_live_Z1\nsk_live_Z3", "pk_live_Z2", "secret"),
             ("live_gsk_Z1", "live_ck_Z2", "secret"),
             ("Z1", "Z1", "client"),
             ("live_gsk_Z1", "live_gck_Z2", "client"),

@@ -24,7 +24,7 @@ use zeroize::Zeroizing;
 
 use self::objects::{ApiError, Dispute, ErrorBody, Expandable, Intent, Page, Refund};
 use super::callback::{Callback, Claim};
-use super::credentials::{check_pair, read_secret};
+use super::credentials::{check_pair, read_secret, read_secrets};
 use super::gateway::{
     CallError, ChargeList, ChargeRecord, Checkout, Created, Failure, Gateway, ListedCharge,
     PaymentState, Progress, ProviderRequest, RefundResult, Response, description, name_in_path,
@@ -336,13 +336,12 @@ impl Stripe {
         let mut webhook_secrets = Vec::new();
         if !options.webhook_secret_file.is_empty() {
             let key = "payments.stripe.webhook_secret_file";
-            let secrets = read_secret(key, &options.webhook_secret_file)?;
-            for line in secrets.split_whitespace() {
+            for line in read_secrets(key, &options.webhook_secret_file)? {
                 if ["sk_", "rk_", "pk_"].iter().any(|kind| line.starts_with(kind)) {
                     let expected = "signing secrets (whsec_...), not an API key";
                     return Err(PaymentSetupError::Secret { key, expected });
                 }
-                webhook_secrets.push(Zeroizing::new(line.to_owned()));
+                webhook_secrets.push(line);
             }
         }
         let version =

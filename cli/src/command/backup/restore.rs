@@ -185,7 +185,8 @@ impl Report {
         if json {
             let Revoked { erased, blocked, demoted, second_factors, webhooks, retired } = reapplied;
             return output::json(&json!({
-                "object": "restore", "node": own.name, "data_dir": dir, "revision": revision,
+                "object": "restore", "node": own.name, "data_dir": dir.to_string_lossy(),
+                "revision": revision,
                 "log_time": time, "hash": format!("{:032x}", reached.hash.0),
                 "node_id": node_id, "certificate": certificate,
                 "key_versions": fit.needed, "key_file_fits": fit.fits(),

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::command::time::parse_instant;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::keyring::versions_in_use;
@@ -22,7 +23,7 @@ pub(super) struct SourceArgs {
     #[arg(long, value_name = "DIR")]
     archive: Option<PathBuf>,
     /// Replay up to and including this time, such as 2026-12-01T09:30:00Z.
-    #[arg(long, value_name = "TIME", requires = "archive", value_parser = parse_time)]
+    #[arg(long, value_name = "TIME", requires = "archive", value_parser = parse_instant)]
     to_time: Option<Millis>,
     /// Replay up to and including this revision.
     #[arg(long, value_name = "REVISION", requires = "archive", conflicts_with = "to_time")]
@@ -205,8 +206,4 @@ fn with_advice(error: Error) -> anyhow::Error {
 
 fn refused(why: String) -> anyhow::Error {
     ExitError::new(Exit::Refused, why).into()
-}
-
-fn parse_time(text: &str) -> Result<Millis, &'static str> {
-    rfc3339::parse(text).ok_or("use a time with its zone, for example 2026-12-01T09:30:00Z")
 }

@@ -11,11 +11,11 @@ use std::{fmt, io};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use firstcome_input::secret;
 use http::{Response, header};
 use md5::{Digest as _, Md5};
 use rusty_s3::actions::{CreateMultipartUpload, ListObjectsV2};
 use rusty_s3::{Credentials, S3Action as _, UrlStyle};
-use zeroize::Zeroizing;
 
 use self::client::Client;
 use super::{Chunks, apart};
@@ -65,10 +65,13 @@ impl Bucket {
         if key_id.is_empty() || secret_file.is_empty() {
             return Err("backup.s3.url: needs backup.s3.key_id and backup.s3.secret_file".into());
         }
-        let secret = std::fs::read_to_string(secret_file).map(Zeroizing::new).map_err(|error| {
+        let text = secret::read_file(secret_file.as_ref()).map_err(|error| {
             format!("backup.s3.secret_file: cannot read {secret_file}: {error}")
         })?;
-        let credentials = Credentials::new(key_id, secret.trim());
+        // Some stores let their owner choose the secret, with any characters.
+        let secret = secret::phrase(&text)
+            .map_err(|why| format!("backup.s3.secret_file: {secret_file}: {why}"))?;
+        let credentials = Credentials::new(key_id, secret);
         Ok(Some(Self { s3, folder, credentials, client: Client::new() }))
     }
 

@@ -1,0 +1,199 @@
+//! Files with keys, passwords and certificates, as editors and shells save them.
+//!
+//! [`read`] gives the bytes and [`text`] their text; [`key`], [`phrase`] and [`password`] find the
+//! secret in it. Copies are overwritten when they are dropped, and no error repeats any of the secret.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+
+use zeroize::Zeroizing;
+
+use crate::blank;
+use crate::text::{self, END_OF_FILE, TextError};
+
+/// More than any file of keys has.
+pub const BYTES_MAX: usize = 1 << 20;
+/// Many times the certificates that an operating system trusts.
+const PEM_BYTES_MAX: usize = 16 << 20;
+const QUOTES: &str = "\"'`\u{2018}\u{2019}\u{201c}\u{201d}\u{201e}\u{ab}\u{bb}";
+
+/// The bytes of a secret, which are overwritten when they are dropped.
+pub type Bytes = Zeroizing<Vec<u8>>;
+
+/// Why a text is not one secret.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SecretError {
+    /// There is nothing but blanks.
+    #[error("it is empty")]
+    Empty,
+    /// More than one line has text.
+    #[error("it has several lines: keep only the secret, on one line")]
+    SeveralLines,
+    /// It begins or ends with a quotation mark.
+    #[error("the key is in quotes: remove them")]
+    Quoted,
+    /// It is a line of an environment file.
+    #[error("a name and = stand before the key: keep only the key")]
+    Assignment,
+    /// Words stand beside the key, or it was broken in two.
+    #[error("there is a space inside the key: keep only the key, in one piece")]
+    Space,
+    /// It has a control or zero-width character.
+    #[error("there is an invisible character inside it: copy it again from its source")]
+    Invisible,
+    /// It has a character beyond ASCII, such as the dots of a masked key.
+    #[error("it has a character that no key has: copy the whole key again from its source")]
+    NotAscii,
+}
+
+/// Reads all bytes of a source. Fails if there are more than `bytes_max`.
+pub fn read(source: impl Read, bytes_max: usize) -> io::Result<Bytes> {
+    // A buffer that grew would leave copies behind; only bundles of certificates outgrow this one.
+    let mut bytes = Zeroizing::new(Vec::with_capacity(bytes_max.min(64 << 10) + 1));
+    source.take((bytes_max as u64).saturating_add(1)).read_to_end(&mut bytes)?;
+    if bytes.len() > bytes_max { Err(text::too_large(bytes_max)) } else { Ok(bytes) }
+}
+
+/// The text of a file of secrets, in any encoding that [`text::decode`] reads.
+pub fn text(bytes: &[u8]) -> Result<Zeroizing<String>, TextError> {
+    text::detect_keeping_utf8(bytes).map(|(text, _)| Zeroizing::new(text.into_owned()))
+}
+
+/// Reads and decodes a file of secrets. Its permissions are the caller's concern.
+pub fn read_file(path: &Path) -> io::Result<Zeroizing<String>> {
+    let bytes = read(File::open(path)?, BYTES_MAX)?;
+    text(&bytes).map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))
+}
+
+/// Reads a file of certificates or private keys, and tidies it with [`pem`].
+pub fn read_pem(path: &Path) -> io::Result<Zeroizing<String>> {
+    let bytes = read(File::open(path)?, PEM_BYTES_MAX)?;
+    // PEM is ASCII, and the comments around it may be in any code page.
+    let text = text(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned().into());
+    Ok(pem(&text))
+}
+
+/// PEM as parsers want it: no empty lines, and no blanks or byte order marks around a line. A parser
+/// would skip a certificate that has one of them before its first line.
+pub fn pem(text: &str) -> Zeroizing<String> {
+    let mut tidy = Zeroizing::new(String::with_capacity(text.len() + 1));
+    for line in lines(text).filter(|line| !line.is_empty()) {
+        tidy.push_str(line);
+        tidy.push('\n');
+    }
+    tidy
+}
+
+/// All lines of a file of keys, each without the blanks around it.
+pub fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text::lines(text).map(|line| line.trim_matches(|c| blank::is_blank(c) || c == END_OF_FILE))
+}
+
+/// A key or token that a program made: one word of visible ASCII.
+pub fn key(text: &str) -> Result<&str, SecretError> {
+    let key = phrase(text)?;
+    let is_quote = |c| QUOTES.contains(c);
+    if key.starts_with(is_quote) || key.ends_with(is_quote) {
+        Err(SecretError::Quoted)
+    } else if is_assignment(key) {
+        Err(SecretError::Assignment)
+    } else if key.contains(char::is_whitespace) {
+        Err(SecretError::Space)
+    } else if key.is_ascii() {
+        Ok(key)
+    } else {
+        Err(SecretError::NotAscii)
+    }
+}
+
+/// A secret that a person may have chosen: one line of visible text, without the blanks around it.
+pub fn phrase(text: &str) -> Result<&str, SecretError> {
+    let phrase = only(lines(text).filter(|line| !line.is_empty()))?;
+    let is_invisible = |c: char| c.is_control() || blank::is_invisible(c);
+    if phrase.contains(is_invisible) { Err(SecretError::Invisible) } else { Ok(phrase) }
+}
+
+/// A password: the one line that is not blank, exactly as it is. Spaces alone are a password too.
+pub fn password(text: &str) -> Result<&str, SecretError> {
+    match only(text::lines(text).filter(|line| !blank::trim(line).is_empty())) {
+        Err(SecretError::Empty) => only(text::lines(text).filter(|line| !line.is_empty())),
+        found => found,
+    }
+}
+
+fn only<'t>(mut lines: impl Iterator<Item = &'t str>) -> Result<&'t str, SecretError> {
+    let first = lines.next().ok_or(SecretError::Empty)?;
+    if lines.next().is_some() { Err(SecretError::SeveralLines) } else { Ok(first) }
+}
+
+/// Whether it is `NAME=value`. Base64 has `=` only at its end.
+fn is_assignment(key: &str) -> bool {
+    key.trim_end_matches('=').split_once('=').is_some_and(|(name, _)| {
+        let name = name.trim_start_matches("export ").trim_end();
+        name.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b'_')
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_is_found_however_its_file_was_saved() {
+        let utf16: Vec<u8> =
+            "\u{feff}sk_Z1\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [
+            &b"sk_Z1"[..],
+            b"\xef\xbb\xbfsk_Z1\r\n",
+            b"\n \tsk_Z1\xc2\xa0\xe2\x80\x8b\r\n \r\n\x1a",
+            b"sk_Z1\r",
+            &utf16,
+            &utf16[2..],
+        ] {
+            assert_eq!(key(&text(bytes).unwrap()), Ok("sk_Z1"), "{bytes:?}");
+        }
+        assert_eq!(key("AB12=="), Ok("AB12=="));
+    }
+
+    #[test]
+    fn what_is_not_one_key_is_refused_with_its_cause() {
+        for (text, cause) in [
+            (" \r\n\n", SecretError::Empty),
+            ("sk_Z1\rsk_Z2", SecretError::SeveralLines),
+            ("\"sk_Z1\" \r\n", SecretError::Quoted),
+            ("\u{2018}sk_Z1\u{2019}", SecretError::Quoted),
+            ("export STRIPE_KEY=sk_Z1", SecretError::Assignment),
+            ("Secret key: sk_Z1", SecretError::Space),
+            ("sk_\u{200b}Z1", SecretError::Invisible),
+            ("sk_\u{2022}\u{2022}Z1", SecretError::NotAscii),
+        ] {
+            assert_eq!(key(text), Err(cause), "{text:?}");
+        }
+        assert_eq!(phrase(" \"two w\u{f6}rds\"\n"), Ok("\"two w\u{f6}rds\""));
+    }
+
+    #[test]
+    fn a_password_keeps_its_blanks_and_quotes() {
+        assert_eq!(password("\r\n \"a b\" \r\n \r\n\r\n"), Ok(" \"a b\" "));
+        assert_eq!(password("        \n"), Ok("        "));
+        assert_eq!(password("a\nb"), Err(SecretError::SeveralLines));
+        assert_eq!(password("\r\n"), Err(SecretError::Empty));
+        // As a file of another kind, these bytes would be a Korean word.
+        assert_eq!(*text("\u{121}\u{172}".as_bytes()).unwrap(), "\u{121}\u{172}");
+    }
+
+    #[test]
+    fn joined_and_indented_pem_files_lose_no_section() {
+        let joined = "  -----BEGIN A----- \r\n  QQ==\r\n\r\n\u{feff}-----BEGIN B-----\rQg==";
+        assert_eq!(*pem(joined), "-----BEGIN A-----\nQQ==\n-----BEGIN B-----\nQg==\n");
+    }
+
+    #[test]
+    fn an_endless_source_is_refused() {
+        assert_eq!(
+            read(io::repeat(b'x'), 4096).unwrap_err().to_string(),
+            "it is larger than 4 KiB"
+        );
+    }
+}

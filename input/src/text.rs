@@ -1,0 +1,237 @@
+//! Text files, in the encodings that editors and spreadsheets write.
+//!
+//! A byte order mark settles the encoding. Without one, zero bytes mean UTF-16, UTF-32 or no text at
+//! all, and valid UTF-8 is UTF-8. The rest is in a code page, which no file names: it is read as CP949
+//! or Windows-1252 if exactly one of them gives plausible text, and refused otherwise.
+//!
+//! - `wide`: UTF-16 and UTF-32
+//! - `korean`, `western`: what is plausible in CP949 and in Windows-1252
+
+mod korean;
+#[cfg(test)]
+mod tests;
+mod western;
+mod wide;
+
+use std::borrow::Cow;
+use std::fmt;
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::path::Path;
+
+use self::wide::Form;
+
+const BOM: char = '\u{feff}';
+/// Ctrl-Z, with which `copy` and old editors end a file.
+pub(crate) const END_OF_FILE: char = '\u{1a}';
+
+/// The encoding of a file. `Display` gives its usual name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Encoding {
+    /// Includes ASCII.
+    Utf8,
+    /// "Unicode" in Notepad, Excel and PowerShell.
+    Utf16Le,
+    /// "Unicode big endian" in Notepad.
+    Utf16Be,
+    /// Four bytes for each character, the lowest first.
+    Utf32Le,
+    /// Four bytes for each character, the highest first.
+    Utf32Be,
+    /// "ANSI" on a Korean Windows. Includes EUC-KR.
+    Cp949,
+    /// "ANSI" in Western Europe and the Americas. Includes Latin-1.
+    Windows1252,
+}
+
+impl Encoding {
+    /// The bytes that append ASCII text to a file in this encoding.
+    pub fn encode_ascii(self, text: &str) -> Vec<u8> {
+        match wide::FORMS.iter().find(|(encoding, _)| *encoding == self) {
+            Some((_, form)) => form.encode_ascii(text),
+            None => text.as_bytes().to_vec(),
+        }
+    }
+}
+
+impl fmt::Display for Encoding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Utf8 => "UTF-8",
+            Self::Utf16Le => "UTF-16LE",
+            Self::Utf16Be => "UTF-16BE",
+            Self::Utf32Le => "UTF-32LE",
+            Self::Utf32Be => "UTF-32BE",
+            Self::Cp949 => "CP949",
+            Self::Windows1252 => "Windows-1252",
+        })
+    }
+}
+
+/// Why bytes cannot be read as text. No message repeats any of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TextError {
+    /// It has zero bytes or other control codes that no text has.
+    #[error(
+        "this is not a text file: line {line} has binary data; save it as UTF-8 text \
+         (in Excel: CSV UTF-8)"
+    )]
+    Binary {
+        /// Counted from 1.
+        line: usize,
+    },
+    /// Its encoding is known, but some bytes are not valid in it.
+    #[error(
+        "line {line} is not valid {encoding}, the encoding of the rest of the file: retype the \
+         damaged characters, and save the file as UTF-8 (in Excel: CSV UTF-8)"
+    )]
+    Damaged {
+        /// Counted from 1.
+        line: usize,
+        /// That of the rest.
+        encoding: Encoding,
+    },
+    /// It is in another code page, or reads equally well in two.
+    #[error(
+        "the encoding of line {line} cannot be told for certain: save the file as UTF-8 \
+         (in Excel: CSV UTF-8)"
+    )]
+    Uncertain {
+        /// The first line that is not UTF-8, counted from 1.
+        line: usize,
+    },
+}
+
+impl TextError {
+    /// The line that the message names, counted from 1.
+    pub const fn line(self) -> usize {
+        match self {
+            Self::Binary { line } | Self::Damaged { line, .. } | Self::Uncertain { line } => line,
+        }
+    }
+}
+
+/// The text of a file, without byte order marks at its start and Ctrl-Z at its end. Line ends stay.
+pub fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, TextError> {
+    detect(bytes).map(|(text, _)| text)
+}
+
+/// The same as [`decode`], with the encoding that was found.
+pub fn detect(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
+    let (text, encoding) = detect_keeping_utf8(bytes)?;
+    let is_marked = bytes.starts_with("\u{feff}".as_bytes());
+    if encoding == Encoding::Utf8
+        && !is_marked
+        && let Some(korean) = korean::mistaken_for_utf8(&text)
+    {
+        return Ok((Cow::Owned(korean), Encoding::Cp949));
+    }
+    Ok((text, encoding))
+}
+
+/// The same as [`detect`], but valid UTF-8 is never doubted: a password need not look like a word.
+pub(crate) fn detect_keeping_utf8(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
+    let (text, encoding) = match wide_form(bytes) {
+        Some((encoding, form)) => match form.decode(bytes) {
+            Ok(text) => (Cow::Owned(text), encoding),
+            Err(line) => return Err(TextError::Damaged { line, encoding }),
+        },
+        None => narrow(bytes)?,
+    };
+    if let Some(at) = text.find('\0') {
+        return Err(TextError::Binary { line: line_at(text.as_bytes(), at) });
+    }
+    Ok((without_marks(text), encoding))
+}
+
+/// Reads and decodes a file. Fails if it is larger than `bytes_max`, or no text.
+pub fn read_file(path: &Path, bytes_max: usize) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take((bytes_max as u64).saturating_add(1)).read_to_end(&mut bytes)?;
+    if bytes.len() > bytes_max {
+        return Err(too_large(bytes_max));
+    }
+    let text = decode(&bytes).map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))?;
+    Ok(text.into_owned())
+}
+
+/// The lines of a text, whether they end in LF, CRLF or CR.
+pub fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.split_terminator('\n').flat_map(|line| line.trim_end_matches('\r').split('\r'))
+}
+
+pub(crate) fn too_large(bytes_max: usize) -> io::Error {
+    let limit = if bytes_max.is_multiple_of(1024) {
+        format!("{} KiB", bytes_max / 1024)
+    } else {
+        format!("{bytes_max} bytes")
+    };
+    io::Error::new(io::ErrorKind::FileTooLarge, format!("it is larger than {limit}"))
+}
+
+fn wide_form(bytes: &[u8]) -> Option<(Encoding, Form)> {
+    let forms = || wide::FORMS.into_iter();
+    forms().find(|(_, form)| form.is_marked(bytes)).or_else(|| {
+        bytes.contains(&0).then(|| forms().find(|(_, form)| form.is_likely(bytes))).flatten()
+    })
+}
+
+/// Reads UTF-8 or a code page.
+fn narrow(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
+    let line = match str::from_utf8(bytes) {
+        Ok(text) => return Ok((Cow::Borrowed(text), Encoding::Utf8)),
+        Err(error) => line_at(bytes, error.valid_up_to()),
+    };
+    if let Some(at) = bytes.iter().position(|byte| matches!(byte, 0..=8 | 0x0e..=0x19)) {
+        return Err(TextError::Binary { line: line_at(bytes, at) });
+    }
+    let damaged = TextError::Damaged { line, encoding: Encoding::Utf8 };
+    if bytes.starts_with("\u{feff}".as_bytes()) {
+        return Err(damaged);
+    }
+    // A file with UTF-8 in it is not Windows-1252, however well the rest reads.
+    let western = western::decode(bytes).filter(|_| !valid_utf8(bytes).any(is_everyday));
+    match (korean::decode(bytes), western) {
+        (Some(text), None) => Ok((text, Encoding::Cp949)),
+        (None, Some(text)) => Ok((text, Encoding::Windows1252)),
+        (None, None) if is_mostly_utf8(bytes) => Err(damaged),
+        _ => Err(TextError::Uncertain { line }),
+    }
+}
+
+/// The characters beyond ASCII that the valid parts of the bytes have in UTF-8.
+fn valid_utf8(bytes: &[u8]) -> impl Iterator<Item = char> {
+    let parts = bytes.utf8_chunks().map(|chunk| chunk.valid()).filter(|part| !part.is_ascii());
+    parts.flat_map(str::chars).filter(|c| !c.is_ascii())
+}
+
+/// Latin letters, punctuation, Hangul and emoji: Western text does not spell them by chance.
+const fn is_everyday(c: char) -> bool {
+    matches!(c, '\u{a0}'..='\u{17f}' | '\u{1e00}'..='\u{27bf}' | '\u{ac00}'..)
+}
+
+fn is_mostly_utf8(bytes: &[u8]) -> bool {
+    let faults = bytes.utf8_chunks().filter(|chunk| !chunk.invalid().is_empty()).count();
+    valid_utf8(bytes).take(faults).count() == faults
+}
+
+fn without_marks(text: Cow<'_, str>) -> Cow<'_, str> {
+    match text {
+        Cow::Borrowed(text) => text.trim_start_matches(BOM).trim_end_matches(END_OF_FILE).into(),
+        // In place, so that no copy of a secret stays behind.
+        Cow::Owned(mut text) => {
+            text.truncate(text.trim_end_matches(END_OF_FILE).len());
+            text.drain(..text.len() - text.trim_start_matches(BOM).len());
+            text.into()
+        }
+    }
+}
+
+/// The line of a byte, counted from 1.
+fn line_at(bytes: &[u8], at: usize) -> usize {
+    let ends_line = |index: &usize| match bytes.get(*index) {
+        Some(b'\r') => bytes.get(index + 1) != Some(&b'\n'),
+        byte => byte == Some(&b'\n'),
+    };
+    (0..at).filter(ends_line).count() + 1
+}

@@ -1,0 +1,87 @@
+//! Whether bytes are Korean text in CP949.
+//!
+//! Being valid proves little: most pairs of bytes in Chinese, Japanese, Russian or Western text are
+//! valid CP949 too. But they fall evenly on Hanja and on all syllables, while Korean uses few Hanja and
+//! mostly the syllables of `syllables.txt`.
+
+use std::borrow::Cow;
+use std::sync::LazyLock;
+
+use encoding_rs::EUC_KR;
+
+const FIRST_SYLLABLE: u32 = 0xac00;
+const SYLLABLE_COUNT: usize = 11_172;
+/// Hanja that Korean shops write alone: large, medium, small, special, upper, lower, new, man, woman.
+const EVERYDAY_HANJA: &str = "大中小特上下新男女";
+
+/// For each syllable, whether it is frequent in names, addresses and descriptions of goods.
+static IS_FREQUENT: LazyLock<Vec<bool>> = LazyLock::new(|| {
+    let mut table = vec![false; SYLLABLE_COUNT];
+    for index in include_str!("syllables.txt").chars().filter_map(syllable_index) {
+        table[index] = true;
+    }
+    table
+});
+
+/// The text, if it is valid and plausible.
+pub(super) fn decode(bytes: &[u8]) -> Option<Cow<'_, str>> {
+    let text = EUC_KR.decode_without_bom_handling_and_without_replacement(bytes)?;
+    is_plausible(&text).then_some(text)
+}
+
+/// A few Korean words are valid UTF-8 by chance, and read as Latin letters that spell nothing: a small
+/// letter before a capital, with no ASCII letter next to any of them. Gives the Korean text.
+pub(super) fn mistaken_for_utf8(text: &str) -> Option<String> {
+    if text.is_ascii() {
+        return None;
+    }
+    let (mut before, mut is_nonsense) = (' ', false);
+    for c in text.chars() {
+        let is_mixed = c.is_ascii() != before.is_ascii();
+        if c > '\u{23f}' || (is_mixed && (c.is_ascii_alphabetic() || before.is_ascii_alphabetic()))
+        {
+            return None;
+        }
+        is_nonsense |= !c.is_ascii() && before.is_lowercase() && c.is_uppercase();
+        before = c;
+    }
+    is_nonsense.then(|| decode(text.as_bytes())).flatten().map(Cow::into_owned)
+}
+
+/// Each frequent syllable speaks for Korean, and must outweigh what speaks against it.
+fn is_plausible(text: &str) -> bool {
+    let is_frequent: &[bool] = &IS_FREQUENT;
+    let (mut score, mut before) = (0_i64, ' ');
+    let mut chars = text.chars().peekable();
+    while let Some(c) = chars.next() {
+        if !c.is_ascii() {
+            let is_before_latin = chars.peek().is_some_and(char::is_ascii_alphabetic);
+            score += match syllable_index(c) {
+                // Two accented letters inside a Latin word.
+                Some(_) if is_before_latin && before.is_ascii_alphabetic() => -1,
+                Some(index) if is_frequent[index] => 1,
+                Some(_) => -2,
+                None if EVERYDAY_HANJA.contains(c) => 0,
+                None if is_foreign(c) => -3,
+                // A symbol.
+                None => -i64::from(is_before_latin),
+            };
+        }
+        before = c;
+    }
+    score >= 0
+}
+
+fn syllable_index(c: char) -> Option<usize> {
+    let index = u32::from(c).checked_sub(FIRST_SYLLABLE)? as usize;
+    (index < SYLLABLE_COUNT).then_some(index)
+}
+
+/// Cyrillic, kana, old Hangul letters and Hanja.
+const fn is_foreign(c: char) -> bool {
+    matches!(c,
+        '\u{400}'..='\u{4ff}'
+        | '\u{3041}'..='\u{30ff}'
+        | '\u{3165}'..='\u{318c}'
+        | '\u{4e00}'..='\u{faff}')
+}

@@ -1,0 +1,141 @@
+//! Whether bytes are Western European text in Windows-1252.
+//!
+//! Any bytes are valid in it, so the spelling decides. Western text has accented letters inside words
+//! of ASCII letters, and symbols around words. Other scripts come out as runs of accents and symbols;
+//! Mac Roman, Polish, Czech and Turkish as symbols, capitals and rare letters inside words.
+
+use std::borrow::Cow;
+
+use encoding_rs::WINDOWS_1252;
+
+/// A long file may have one odd word for this many good ones with accents or symbols.
+const GOOD_PER_ODD: usize = 20;
+
+/// The accented letters of German and the Nordic languages, French, Spanish, Portuguese, Italian and
+/// Catalan, and Dutch. Those of one word belong to one of them.
+const ALPHABETS: [&str; 6] =
+    ["äöüßåæøé", "àâçéèêëîïôœùûü", "áéíóúñü", "áàâãçéêíóôõú", "àèéìíòóùúïç", "éèëïöü"];
+/// Letters that are words, or the sign for a diameter.
+const LONE_LETTERS: &str = "àáåèéøö";
+/// These may stand beside any letter or symbol.
+const PUNCTUATION: &str = "\u{a0}‘’“”„«»–—…";
+/// These may stand between two letters.
+const JOINERS: &str = "\u{a0}\u{ad}’‘´·–—…®™×";
+/// Symbols that are rarer in Western text than in misread text.
+const RARE_SYMBOLS: &str = "‚ƒˆ‰‹›˜†‡¤¦¨¬¯¶¸¹÷";
+
+/// The text, if it is plausible.
+pub(super) fn decode(bytes: &[u8]) -> Option<Cow<'_, str>> {
+    let (text, _) = WINDOWS_1252.decode_without_bom_handling(bytes);
+    is_plausible(&text).then_some(text)
+}
+
+fn is_plausible(text: &str) -> bool {
+    let (mut good, mut odd) = (0, 0);
+    let words = text.split(|c: char| c.is_ascii() && !c.is_ascii_alphanumeric());
+    for word in words.filter(|word| !word.is_ascii()) {
+        if word.split(|c| !is_letter(c)).all(is_spelled_well) && are_symbols_in_place(word) {
+            good += 1;
+        } else if is_other_script(word) {
+            return false;
+        } else {
+            odd += 1;
+        }
+    }
+    odd * GOOD_PER_ODD <= good
+}
+
+/// Unassigned bytes, or four in a row beyond ASCII: one such word is enough to refuse a file.
+fn is_other_script(word: &str) -> bool {
+    word.contains(char::is_control)
+        || word.split(|c: char| c.is_ascii()).any(|run| run.chars().nth(3).is_some())
+}
+
+/// Judges a run of letters.
+fn is_spelled_well(letters: &str) -> bool {
+    if letters.is_ascii() {
+        return true;
+    }
+    let lower = letters.to_lowercase();
+    let accents = || lower.chars().filter(|c| !c.is_ascii());
+    if !letters.contains(|c: char| c.is_ascii()) {
+        let is_lone = lower.chars().count() == 1 && LONE_LETTERS.contains(&lower);
+        let is_umlauts = lower.chars().count() > 1 && accents().all(|c| "äöüß".contains(c));
+        return is_lone || is_umlauts || lower == "çà";
+    }
+    // Czech and Polish letters read as French and Italian ones, which few letters can follow.
+    let is_misplaced = |(c, next): (char, char)| match c {
+        'è' => "aeiouáí".contains(next),
+        'ì' | 'ù' => true,
+        'œ' => !"ui".contains(next),
+        _ => false,
+    };
+    ALPHABETS.iter().any(|alphabet| accents().all(|c| alphabet.contains(c)))
+        && !pairs(&lower).any(is_misplaced)
+        && has_usual_case(letters)
+}
+
+/// No accented capital follows a small letter, and no accented small letter follows two capitals.
+fn has_usual_case(letters: &str) -> bool {
+    let (mut before, mut capitals) = (' ', 0);
+    letters.chars().all(|c| {
+        let is_odd = if c.is_uppercase() {
+            before.is_lowercase() && before != 'ß'
+        } else {
+            capitals > 1 && c != 'ß'
+        };
+        capitals = if c.is_uppercase() { capitals + 1 } else { 0 };
+        before = c;
+        c.is_ascii() || !is_odd
+    })
+}
+
+fn are_symbols_in_place(word: &str) -> bool {
+    let mut before = ' ';
+    word.char_indices().all(|(at, c)| {
+        let is_in_place = !is_symbol(c) || fits(before, c, &word[at + c.len_utf8()..]);
+        before = c;
+        is_in_place
+    })
+}
+
+/// Whether a symbol is usual between a character and the rest of its word.
+fn fits(before: char, symbol: char, rest: &str) -> bool {
+    let after = rest.chars().next().unwrap_or(' ');
+    let is_punctuation = |c| PUNCTUATION.contains(c);
+    let is_inside = is_letter(before) && is_letter(after);
+    if symbol.is_control() || RARE_SYMBOLS.contains(symbol) {
+        return false;
+    }
+    if is_inside && !JOINERS.contains(symbol) {
+        return false;
+    }
+    if is_symbol(after) && !is_punctuation(symbol) && !is_punctuation(after) {
+        return symbol == after && "€£•".contains(symbol);
+    }
+    // An accented letter and a symbol alone are one character of a Korean or Chinese code page.
+    let is_lone_accent = !after.is_ascii() && is_letter(after) && rest.len() == after.len_utf8();
+    match symbol {
+        _ if is_lone_accent => is_punctuation(symbol),
+        '¡' | '¿' => !before.is_alphanumeric() && after != ' ',
+        '£' | '¥' | '§' | '¼' | '½' | '¾' | '±' => !is_letter(before) && !is_letter(after),
+        '€' => !after.is_lowercase(),
+        '²' | '³' => !is_letter(after) && (!is_letter(before) || "mtn".contains(before)),
+        '°' | 'º' | 'ª' | '´' | '·' | 'µ' => before.is_ascii() || is_punctuation(before),
+        // Mac Roman has the Spanish letters of word endings here.
+        '–' | '—' => !(is_inside && after.is_lowercase() && rest.len() <= 2),
+        _ => true,
+    }
+}
+
+fn pairs(text: &str) -> impl Iterator<Item = (char, char)> {
+    text.chars().zip(text.chars().skip(1))
+}
+
+fn is_letter(c: char) -> bool {
+    c.is_alphabetic() && !matches!(c, 'ª' | 'º' | 'µ' | 'ƒ' | 'ˆ')
+}
+
+fn is_symbol(c: char) -> bool {
+    !c.is_ascii() && !is_letter(c)
+}

@@ -1,0 +1,91 @@
+//! UTF-16 and UTF-32, with and without a byte order mark.
+
+use zeroize::Zeroizing;
+
+use super::{Encoding, line_at};
+
+/// UTF-32 comes first, because its little-endian mark begins with that of UTF-16.
+pub(super) const FORMS: [(Encoding, Form); 4] = [
+    (Encoding::Utf32Le, Form { width: 4, is_big_endian: false }),
+    (Encoding::Utf32Be, Form { width: 4, is_big_endian: true }),
+    (Encoding::Utf16Le, Form { width: 2, is_big_endian: false }),
+    (Encoding::Utf16Be, Form { width: 2, is_big_endian: true }),
+];
+
+/// How many code units decide whether a file without a mark has a form.
+const SAMPLE_UNITS: usize = 4096;
+
+/// How a code unit is laid out.
+#[derive(Clone, Copy)]
+pub(super) struct Form {
+    width: usize,
+    is_big_endian: bool,
+}
+
+impl Form {
+    pub(super) fn is_marked(self, bytes: &[u8]) -> bool {
+        self.units(bytes).next() == Some(0xfeff)
+    }
+
+    /// Whether the file begins like text in this form. The separators, digits and line ends of any
+    /// language are ASCII, so such units must outnumber those that point to another form: ASCII in the
+    /// other byte order, and two ASCII bytes.
+    pub(super) fn is_likely(self, bytes: &[u8]) -> bool {
+        let is_text = |unit: u32| matches!(unit, 0x09 | 0x0a | 0x0d | 0x1a | 0x20..=0x7e);
+        let (mut all, mut ascii, mut against) = (0_usize, 0, 0);
+        for unit in self.units(bytes).take(SAMPLE_UNITS) {
+            let (high, low) = (unit >> 8, unit & 0xff);
+            all += 1;
+            if is_text(unit) {
+                ascii += 1;
+            } else if !(0x20..=0x1_ffff).contains(&unit) {
+                return false;
+            } else if is_text(high) && (low == 0 || is_text(low)) {
+                against += 1;
+            }
+        }
+        ascii > against && ascii * 8 >= all
+    }
+
+    /// The text, or the line of the first unit that is invalid or cut off.
+    pub(super) fn decode(self, bytes: &[u8]) -> Result<String, usize> {
+        // Large enough never to move, so that no copy of a secret stays behind.
+        let mut text = Zeroizing::new(String::with_capacity(bytes.len() / 2 * 3));
+        let mut units = self.units(bytes);
+        let line = |text: &str| line_at(text.as_bytes(), text.len());
+        while let Some(unit) = units.next() {
+            let point = match unit {
+                0xd800..=0xdbff if self.width == 2 => match units.next() {
+                    Some(low @ 0xdc00..=0xdfff) => {
+                        0x1_0000 + ((unit - 0xd800) << 10) + (low - 0xdc00)
+                    }
+                    _ => unit,
+                },
+                _ => unit,
+            };
+            let Some(c) = char::from_u32(point) else { return Err(line(&text)) };
+            text.push(c);
+        }
+        // A tool that knows only bytes may have added a line feed or Ctrl-Z.
+        match bytes.chunks_exact(self.width).remainder() {
+            [] | [b'\n' | 0x1a] => Ok(std::mem::take(&mut *text)),
+            _ => Err(line(&text)),
+        }
+    }
+
+    pub(super) fn encode_ascii(self, text: &str) -> Vec<u8> {
+        let place = if self.is_big_endian { self.width - 1 } else { 0 };
+        let unit = |byte| (0..self.width).map(move |at| if at == place { byte } else { 0 });
+        text.bytes().flat_map(unit).collect()
+    }
+
+    fn units(self, bytes: &[u8]) -> impl Iterator<Item = u32> {
+        bytes.chunks_exact(self.width).map(move |unit| match (unit, self.is_big_endian) {
+            (&[low, high], false) | (&[high, low], true) => u16::from_le_bytes([low, high]).into(),
+            (&[first, second, third, last], false) | (&[last, third, second, first], true) => {
+                u32::from_le_bytes([first, second, third, last])
+            }
+            _ => 0,
+        })
+    }
+}
