@@ -9,7 +9,7 @@ use zip::ZipArchive;
 
 use super::fault::Cause;
 use super::format;
-use super::limits::{PARTS_MAX, UNPACKED_BYTES_MAX};
+use super::limits::{CELLS_MAX, PARTS_MAX, UNPACKED_BYTES_MAX};
 
 /// calamine copies a font's name and a number format into each style that uses them, and a path
 /// into each sheet. This bounds the copies; the 65,490 styles that Excel allows fit.
@@ -39,22 +39,33 @@ pub(super) fn check(file: &[u8]) -> Result<(), Cause> {
     }
     check_size(&mut archive)?;
 
+    // calamine keeps all shared strings, whether a cell uses them or not.
+    let mut strings = 0;
+    each_tag(&mut archive, &parts("sharedstrings.xml"), |tag| {
+        strings += usize::from(tag.local_name().as_ref() == "si");
+        if strings > CELLS_MAX { Err(Cause::TooManyCells) } else { Ok(()) }
+    })?;
+
     let mut workbook = String::new();
     each_tag(&mut archive, &parts("_rels/.rels"), |tag| {
         let attribute = |name| Some(tag.try_get_attribute(name).ok()??.value.into_owned());
         if attribute("Type").is_some_and(|kind| kind.ends_with("/officeDocument")) {
             workbook = normal(&attribute("Target").unwrap_or_default());
         }
+        Ok(())
     })?;
     let workbook = workbook.rsplit('/').next().filter(|name| is_plain(name));
     let workbook = workbook.ok_or(Cause::Damaged)?;
     let copied = [parts("styles.xml"), parts(workbook), parts(&format!("{workbook}.rels"))];
     let (mut sheets, mut styles, mut longest) = (0, 0, 0);
-    each_tag(&mut archive, &copied.concat(), |tag| match tag.local_name().as_ref() {
-        "sheet" => sheets += 1,
-        "xf" | "font" | "fill" | "border" => styles += 1,
-        "name" | "numFmt" | "Relationship" => longest = longest.max(tag.len()),
-        _ => {}
+    each_tag(&mut archive, &copied.concat(), |tag| {
+        match tag.local_name().as_ref() {
+            "sheet" => sheets += 1,
+            "xf" | "font" | "fill" | "border" => styles += 1,
+            "name" | "numFmt" | "Relationship" => longest = longest.max(tag.len()),
+            _ => {}
+        }
+        Ok(())
     })?;
     if sheets > PARTS_MAX {
         return Err(Cause::TooManyParts);
@@ -89,11 +100,11 @@ fn check_size(archive: &mut Archive<'_>) -> Result<(), Cause> {
     Ok(())
 }
 
-/// Shows each opening tag of these parts to `visit`.
+/// Shows each opening tag of these parts to `visit`, until that refuses one.
 fn each_tag(
     archive: &mut Archive<'_>,
     parts: &[usize],
-    mut visit: impl FnMut(&BytesStart<'_>),
+    mut visit: impl FnMut(&BytesStart<'_>) -> Result<(), Cause>,
 ) -> Result<(), Cause> {
     let mut buffer = Vec::new();
     for index in parts {
@@ -103,7 +114,7 @@ fn each_tag(
         loop {
             buffer.clear();
             match xml.read_event_into(&mut buffer).map_err(|_| Cause::Damaged)? {
-                Event::Start(tag) | Event::Empty(tag) => visit(&tag),
+                Event::Start(tag) | Event::Empty(tag) => visit(&tag)?,
                 Event::Eof => break,
                 _ => {}
             }

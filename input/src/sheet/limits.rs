@@ -10,7 +10,7 @@ pub const ROWS_MAX: usize = 1 << 20;
 pub const COLUMNS_MAX: usize = 1_000;
 /// Cells of a line, with the empty ones: Excel has this many columns.
 pub const WIDTH_MAX: usize = 1 << 14;
-/// Cells of a file that have content.
+/// Cells of a file that have content, and shared strings of a workbook.
 pub const CELLS_MAX: usize = 1_000_000;
 /// Size of a cell: the 32,767 characters that Excel allows fit in any script.
 pub const CELL_BYTES_MAX: usize = 128 << 10;

@@ -78,7 +78,8 @@ pub(super) fn has_merged_lines(row: &Row<'_>, header: &Header, separator: char) 
         let is_alike = |(place, is_plain): &(usize, bool)| {
             later.get(*place).and_then(|text| shape(text)) == Some(*is_plain)
         };
-        if piece.contains(separator) && values.iter().all(is_alike) {
+        let has_first_cell = cell.place == 0 || piece.contains(separator);
+        if has_first_cell && values.iter().all(is_alike) {
             return true;
         }
     }

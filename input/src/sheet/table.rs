@@ -116,7 +116,8 @@ fn misplaced(
     if shift::has_merged_lines(row, header, separator) {
         return Some(Fault::of_line(row.number, Cause::UnclosedQuote));
     }
-    let split = (separator == ',').then(|| shift::split_number(row, header, extra.is_some()));
+    let has_extra = row.cells.last().is_some_and(|cell| !header.is_titled(cell.place));
+    let split = (separator == ',').then(|| shift::split_number(row, header, has_extra));
     let cause = match split.flatten() {
         Some(number) => Cause::SplitNumber(number),
         None => Cause::ExtraCell { column: extra? + 1, separator },

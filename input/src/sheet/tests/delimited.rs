@@ -80,6 +80,8 @@ fn broken_quotes_and_shifted_cells_are_named_with_their_line() {
     }
     refused("name,price,stock,sku\na,9EUR,1,000\n", "2 -: 1,000 seems");
     refused("name,stock,price,note\na,7,15,500KRW\n", "2 -: 15,500KRW seems");
+    let lenient = [Layout { ignores_others: true, ..PRODUCTS }];
+    assert_eq!(read(b"name,price,stock,\na,15,500,7\n", &lenient).unwrap().faults.len(), 1);
     let faults = shown(format!("{HEAD}a,1,1,\"x\nb,1,1\nc,1,1,x,y\n")).unwrap_err();
     assert_eq!(faults.len(), 2, "the lines after a broken one are checked: {faults:?}");
 

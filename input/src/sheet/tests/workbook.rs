@@ -5,7 +5,7 @@ use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use super::{PRODUCTS, refused, shown};
-use crate::sheet::limits::{CELL_BYTES_MAX, UNPACKED_BYTES_MAX};
+use crate::sheet::limits::{CELL_BYTES_MAX, CELLS_MAX, UNPACKED_BYTES_MAX};
 use crate::sheet::{panic_is_caught, panics, read};
 
 const RELATION: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
@@ -140,6 +140,9 @@ fn a_small_workbook_cannot_fill_the_memory() {
 
     let rows = below_head(&r#"<row><c t="s"><v>4</v></c></row>"#.repeat(300));
     refused(rows.string(&"x".repeat(CELL_BYTES_MAX)).zipped(), "257 -: a workbook has at most 32");
+
+    let strings = below_head("").with("xl/sharedStrings.xml", &"<si/>".repeat(CELLS_MAX + 1));
+    refused(strings.zipped(), "1 -: a file has at most 1000000 cells");
 
     let font = format!(r#"<fonts><font><name val="{}"/></font></fonts>"#, "x".repeat(1 << 18));
     let styles = format!("{font}<cellXfs>{}</cellXfs>", r#"<xf fontId="0"/>"#.repeat(1000));
