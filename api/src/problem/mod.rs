@@ -7,6 +7,7 @@
 mod code;
 mod convert;
 mod document;
+mod field;
 mod refusal;
 mod text;
 

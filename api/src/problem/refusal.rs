@@ -4,7 +4,6 @@ use firstcome_api_types::rfc3339;
 use firstcome_api_types::words::payment_word;
 use firstcome_domain::order::Status;
 use firstcome_domain::outcome::Kind;
-use firstcome_domain::sale::command::NEEDS_ALLOW_PAST;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Millis, Refusal, Stamp};
 use firstcome_i18n::Locale;
@@ -34,39 +33,6 @@ impl Problem {
     }
 }
 
-/// Explains a code that the rules give to a field.
-fn field_detail(code: &str) -> String {
-    match code {
-        NEEDS_ALLOW_PAST => {
-            "the sale would be over, or its opening is more than a day past or five years \
-                             ahead: send \"allow_past\": true if that is meant"
-                .to_owned()
-        }
-        "not_in_order" => {
-            "must name one line of this order, by its sale_id if it has one".to_owned()
-        }
-        "inherited" => "a variant has that of its parent: change it there".to_owned(),
-        "unknown_terms" => {
-            "must be the terms_version of GET /v1/shop, or an earlier one".to_owned()
-        }
-        "needs_parent" => "only a variant has options".to_owned(),
-        "is_variant" => "is a variant itself: name its parent".to_owned(),
-        "too_many_variants" => "has 100 variants, the most that a product may have".to_owned(),
-        "has_stock" => {
-            "has had units or a sale of its own: create the parent with a stock of 0".to_owned()
-        }
-        "not_a_variant" => "must be a variant of the sale's product".to_owned(),
-        "duplicate" => "is there already".to_owned(),
-        "not_found" => "names no uploaded picture".to_owned(),
-        "other_currency" => "must be the shop's currency, and the same in all rules".to_owned(),
-        "no_units" => "this refund moves no units: send lines, or leave restock out".to_owned(),
-        "too_precise" => {
-            "Stripe refunds this currency in steps of 10: send an amount that ends in 0".to_owned()
-        }
-        _ => format!("{code}: see the limits of this field in /openapi.json"),
-    }
-}
-
 fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
     use Code as C;
     let new = Problem::new;
@@ -74,7 +40,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
         Refusal::PermissionDenied => new(C::PermissionDenied),
         Refusal::IdempotencyKeyReused => new(C::IdempotencyKeyReused),
         Refusal::InvalidField { pointer, code } => {
-            Problem::field(pointer.clone(), code.clone(), field_detail(code))
+            Problem::field(pointer.clone(), code.clone(), super::field::detail(pointer, code))
         }
         Refusal::NotFound(kind) => new(C::NotFound).detail(match kind {
             Kind::Product => "There is no such product.",

@@ -1,5 +1,5 @@
 //! Query parameters: only those that the route declares, and each at most once. A blank one counts
-//! as absent, except `external_subject`.
+//! as absent, unless it names a customer.
 
 use std::str::FromStr;
 
@@ -56,7 +56,8 @@ impl Query {
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         let (_, value) = self.pairs.iter().find(|(known, _)| known == name)?;
         // A shop's server that has lost its user's name must not get the orders of everybody.
-        (name == "external_subject" || blank::filled(value).is_some()).then_some(value.as_str())
+        let names_customer = matches!(name, "external_subject" | "customer_id");
+        (names_customer || blank::filled(value).is_some()).then_some(value.as_str())
     }
 
     /// A parameter, parsed; `wanted` completes the sentence "must be ...".

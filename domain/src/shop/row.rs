@@ -19,7 +19,7 @@ pub const PAGE_CHARS_MAX: usize = 50_000;
 /// Shipping rules: at most.
 pub const SHIPPING_RULES_MAX: usize = 50;
 /// Countries of one shipping rule: at most.
-pub const RULE_COUNTRIES_MAX: usize = 250;
+pub const RULE_COUNTRIES_MAX: usize = 300;
 
 /// The one row, from level 2 on. While it is absent, the profile is empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

@@ -248,7 +248,7 @@ problem-version_mismatch-title = Version mismatch
 problem-version_mismatch-detail = The object has changed since you read it. Read it again.
 
 problem-body_too_large-title = Body too large
-problem-body_too_large-detail = A body may have at most 64 KiB.
+problem-body_too_large-detail = A JSON body may have at most 64 KiB, a picture 2 MiB and a file to import 10 MiB. limit_bytes has the limit of this route.
 
 problem-uri_too_long-title = URI too long
 problem-uri_too_long-detail = A URI, with its query, may have at most 8 KiB.

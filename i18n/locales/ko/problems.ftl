@@ -245,7 +245,7 @@ problem-version_mismatch-title = 버전 불일치
 problem-version_mismatch-detail = 읽은 뒤에 객체가 바뀌었습니다. 다시 읽으세요.
 
 problem-body_too_large-title = 본문 초과
-problem-body_too_large-detail = 본문은 64 KiB까지입니다.
+problem-body_too_large-detail = JSON 본문은 64 KiB, 사진은 2 MiB, 가져올 파일은 10 MiB까지입니다. 이 경로의 한도는 limit_bytes에 있습니다.
 
 problem-uri_too_long-title = URI 초과
 problem-uri_too_long-detail = URI는 쿼리를 포함해 8 KiB까지입니다.
