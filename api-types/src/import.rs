@@ -64,6 +64,7 @@ pub struct ImportNote {
     #[schema(example = "stock_ignored")]
     pub code: Cow<'static, str>,
     /// The remark, for people.
+    #[schema(example = "An update never changes stock.")]
     pub detail: String,
     pub lines: Vec<usize>,
 }
