@@ -157,6 +157,12 @@ named! {
         RefundedUnitsStaySold = "refunded_units_stay_sold",
         /// A customer's limit counts for each variant of a sale, not for the whole sale.
         LimitPerVariant = "limit_per_variant",
+        /// The freeze leaves the last entry out of the list of a draw.
+        DrawDropsEntry = "draw_drops_entry",
+        /// An entry that comes after the freeze is added to the list.
+        DrawTakesLateEntry = "draw_takes_late_entry",
+        /// An entry that comes after the draw has it thrown again, with other randomness.
+        DrawThrownAgain = "draw_thrown_again",
     }
 }
 

@@ -1,5 +1,6 @@
 //! A fault build from outside: `cargo test -p firstcome --features fault --test fault`.
 
+mod draw;
 #[path = "../support/mod.rs"]
 mod support;
 

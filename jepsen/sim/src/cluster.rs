@@ -18,6 +18,8 @@ use firstcome_raft::simulation::{Machine, enter};
 use firstcome_raft::{Node, Options, Peer, PeerKeys, StartError};
 use firstcome_secrets::keys::Keys;
 use firstcome_services::application::Shop;
+use firstcome_services::beacon::Beacon;
+use firstcome_services::draws::DrawWorker;
 use firstcome_services::payment::PaymentWorker;
 use firstcome_storage::Disk;
 use firstcome_storage::disk::sim::{Policy, SimDisk};
@@ -351,6 +353,10 @@ impl Cluster {
                         let payments = Arc::default();
                         let runner = PaymentWorker::new(node.clone(), &self.keys, payments);
                         runtime.spawn(async move { runner.run().await });
+                    }
+                    if self.config.workload == Kind::Draw {
+                        let beacon = Arc::new(Beacon::without_relays());
+                        runtime.spawn(DrawWorker::new(node.clone(), &self.keys, beacon).run());
                     }
                     host.node = Some(node.clone());
                     let endpoint = Endpoint { handle: runtime.handle().clone(), router, node };

@@ -111,7 +111,8 @@ pub struct Config {
 /// The hot path most often, and what needs time to pass more often than the rest.
 fn workload(rng: &mut Rng) -> Kind {
     match rng.below(100) {
-        0..30 => Kind::FlashSale,
+        0..24 => Kind::FlashSale,
+        24..30 => Kind::Draw,
         30..50 => Kind::Deadline,
         50..70 => Kind::Conservation,
         70..80 => Kind::OrdersOnce,

@@ -32,6 +32,7 @@ use std::process::{Command, ExitCode};
 
 use anyhow::{Context, ensure};
 use clap::{Parser, Subcommand};
+use firstcome_jepsen::drive::workload::Kind;
 use rand::SeedableRng as _;
 
 use config::Config;
@@ -79,6 +80,9 @@ struct RunArgs {
     /// Arms a seeded bug of the product, to see it caught.
     #[arg(long)]
     bug: Option<String>,
+    /// What the clients do, instead of what the seed says.
+    #[arg(long, value_enum)]
+    workload: Option<Kind>,
     /// Disks only say that they sync: the run must fail.
     #[arg(long)]
     lying_disks: bool,
@@ -170,6 +174,7 @@ fn one(args: &RunArgs) -> anyhow::Result<bool> {
         tracing_subscriber::fmt().with_env_filter(filter).without_time().init();
     }
     let mut config = Config::draw(args.seed);
+    config.workload = args.workload.unwrap_or(config.workload);
     if args.short {
         config.shorten();
     }
@@ -191,6 +196,10 @@ fn one(args: &RunArgs) -> anyhow::Result<bool> {
                 println!("{line}");
             }
             let mut bug = args.bug.as_ref().map(|bug| format!(" --bug {bug}")).unwrap_or_default();
+            if let Some(workload) = args.workload {
+                bug.push_str(" --workload ");
+                bug.push_str(workload.name());
+            }
             if args.lying_disks {
                 bug.push_str(" --lying-disks");
             }

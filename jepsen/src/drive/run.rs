@@ -92,6 +92,9 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     if let Some(provider) = &provider {
         options.set.extend(provider.settings(&dir)?);
     }
+    if plan.workload == workload::Kind::Draw && plan.nemesis != Nemesis::Upgrade {
+        options.set.push("beacon.relays=".to_owned());
+    }
     let (mut cluster, capabilities) =
         nemesis::capabilities::prepare(plan.nemesis, &options, &plan.binary, plan.nodes, &dir)?;
     if let Some(previous) = &plan.previous {
@@ -101,6 +104,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         nemesis: plan.nemesis,
         advances: plan.workload.ends_holds(),
         pays: provider.is_some(),
+        draws: plan.workload == workload::Kind::Draw,
         seconds: plan.seconds,
         nodes: plan.nodes,
         capabilities,
@@ -110,12 +114,14 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let mut metadata = describe(plan, &cluster, binary_sha256)?;
     (metadata.required, metadata.missing, metadata.without) =
         (drawn.required, drawn.missing, drawn.without);
-    if plan.workload == workload::Kind::Variants {
-        // Copies need their timers to wait for the restore, and an upgrade begins without variants.
-        cluster.has_test_clock = !plan.nemesis.takes_copies() && plan.nemesis != Nemesis::Upgrade;
-        if !cluster.has_test_clock {
-            metadata.missing.push(format!("variants does not run under {}", plan.nemesis.name()));
-        }
+    // Copies need their timers to wait for the restore, and an upgrade begins at feature level 1.
+    let is_left_out = matches!(plan.workload, workload::Kind::Variants | workload::Kind::Draw)
+        && (plan.nemesis.takes_copies() || plan.nemesis == Nemesis::Upgrade);
+    if is_left_out {
+        let (workload, nemesis) = (plan.workload.name(), plan.nemesis.name());
+        metadata.missing.push(format!("{workload} does not run under {nemesis}"));
+    } else if plan.workload == workload::Kind::Variants {
+        cluster.has_test_clock = true;
     }
     write_json(&dir.join("test.json"), &metadata)?;
     write_json(&dir.join("plan.json"), &faults)?;
@@ -167,7 +173,11 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         mail,
         provider: payment::Provider::Toss,
     };
-    let workload = Mutex::new(plan.workload.workload(config));
+    let mut workload = plan.workload.workload(config);
+    if is_left_out {
+        workload.close();
+    }
+    let workload = Mutex::new(workload);
 
     let faults = (faults.as_slice(), metadata.required.as_slice());
     let recovered =
@@ -381,7 +391,9 @@ fn check_serves(
 }
 
 fn close_limit(plan: &Plan) -> Duration {
-    CLOSE_LIMIT.max(Duration::from_secs(plan.seconds / 10))
+    // A sale that was announced by a wrong clock opens up to a minute later, and its draw is awaited.
+    let limit = if plan.workload == workload::Kind::Draw { CLOSE_LIMIT * 2 } else { CLOSE_LIMIT };
+    limit.max(Duration::from_secs(plan.seconds / 10))
 }
 
 /// Lets every client complete its open requests; returns whether all did so in time.

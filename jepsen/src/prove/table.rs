@@ -218,6 +218,9 @@ pub const ROWS: &[Row] = &[
     live("refunded_units_stay_sold", "payments", "kill", "refunds"),
     rule("limit_per_variant", "variants::the_limit_holds_for_the_whole_sale_in_every_history"),
     live("limit_per_variant", "variants", "kill", "limit"),
+    live("draw_drops_entry", "draw", "kill", "draw"),
+    live("draw_takes_late_entry", "draw", "kill", "draw"),
+    live("draw_thrown_again", "draw", "kill", "draw"),
     Row { bug: CANARY, layer: Layer::L4, catcher: Catcher::Recorded },
     live(SILENT_NEMESIS, "flash_sale", "kill", "coverage"),
 ];

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::invocation::{TIME, balances};
 use super::refund::{self, REFUND};
-use super::{account, payment, variants, waitlist};
+use super::{account, draw, payment, variants, waitlist};
 
 /// The part of an answer that the model predicts; `None` if it is missing.
 pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
@@ -39,6 +39,7 @@ pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
         },
         REFUND => refund::answer(body)?,
         _ if account::covers(f) => account::answer(f, body)?,
+        _ if draw::covers(f) => draw::answer(f, body)?,
         _ if payment::covers(f) => payment::answer(f, body)?,
         _ if variants::covers(f) => variants::answer(f, body)?,
         _ if waitlist::covers(f) => waitlist::answer(f, body)?,

@@ -32,6 +32,12 @@ pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
         &["limit"],
     ),
     (
+        "A fair draw",
+        "A draw has one root and one order, its list has everybody who entered in time and nobody \
+         else, and nobody is served out of turn.",
+        &["draw"],
+    ),
+    (
         "Exactly once",
         "One idempotency key has one effect and one answer, however often it is sent.",
         &["once", "refunds"],
@@ -109,6 +115,7 @@ pub(super) fn meaning(checker: &str) -> &'static str {
         "limit" => {
             "No customer is over the limit of a sale over variants, and none is refused below it."
         }
+        "draw" => "Every read shows the list and the order that the entries and the secret give.",
         "line" => "Units that come back go to those in line, first come, first served.",
         "restore" => "A backup or a surviving disk has what was acknowledged up to its revision.",
         "closed_shop" => {
@@ -148,6 +155,7 @@ pub fn unit(checker: &str) -> &'static str {
         "payments" | "refunds" | "restore" => "orders",
         "closed_shop" => "attempts to buy",
         "limit" => "orders and refusals",
+        "draw" => "reads, entries and orders",
         "line" => "customers who were served",
         "log_scan" => "log lines",
         "coverage" => "decisions",

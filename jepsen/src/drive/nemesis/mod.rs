@@ -26,6 +26,7 @@
 //! | `abuse` | clients that search, wait, do not read, order for nothing, or connect again and again |
 //! | `chaos` | three tracks of all that can be broken here, overlapping |
 //!
+//! Under the workload `draw`, the modes of `kill` are the steps of a draw, at which the leader dies.
 //! Clocks move forward together (`advance`) under workloads whose holds must end.
 
 pub mod capabilities;
@@ -39,6 +40,7 @@ mod certs;
 mod clock;
 mod context;
 mod disk;
+mod draw;
 mod failpoint;
 mod link;
 mod membership;
@@ -168,6 +170,7 @@ fn injector(planned: &PlannedFault, nodes: &[usize]) -> Box<dyn FaultInjector> {
     let nodes = nodes.to_vec();
     match &planned.fault {
         Fault::Kill | Fault::Cold => Box::new(process::KilledNodes::killed(nodes)),
+        Fault::KillInDraw { step } => Box::new(draw::KilledInDraw::new(first, step)),
         Fault::Power => Box::new(process::KilledNodes::without_power(nodes)),
         Fault::Stop => Box::new(process::StoppedNodes::new(nodes)),
         Fault::Pause { .. } => Box::new(process::PausedNodes::new(nodes)),

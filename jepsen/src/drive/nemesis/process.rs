@@ -36,11 +36,14 @@ impl KilledNodes {
     pub(super) const fn without_power(nodes: Vec<usize>) -> Self {
         Self { nodes, needs_fault_build: true, ran: false, gone: false, leader: None }
     }
-}
 
-impl FaultInjector for KilledNodes {
-    fn begin(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Value> {
-        self.leader = context.leader();
+    /// Kills them at once, without asking who leads.
+    pub(super) fn kill(
+        &mut self,
+        context: &mut FaultContext<'_>,
+        leader: Option<usize>,
+    ) -> anyhow::Result<Value> {
+        self.leader = leader;
         self.ran = true;
         for &at in &self.nodes {
             self.ran &= context.cluster.is_running(at)?;
@@ -59,6 +62,13 @@ impl FaultInjector for KilledNodes {
         self.gone = left == 0;
         let hit_leader = self.leader.is_some_and(|leader| self.nodes.contains(&leader));
         Ok(json!({"pids": pids, "left": left, "hit_leader": hit_leader}))
+    }
+}
+
+impl FaultInjector for KilledNodes {
+    fn begin(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Value> {
+        let leader = context.leader();
+        self.kill(context, leader)
     }
 
     fn end(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Outcome> {

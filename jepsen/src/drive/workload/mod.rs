@@ -8,6 +8,7 @@ mod accounts;
 mod conservation;
 mod customers;
 mod deadline;
+mod draws;
 mod flash_sale;
 mod in_flight;
 mod order_set;
@@ -29,6 +30,7 @@ use self::accounts::AccountsWorkload;
 pub use self::accounts::mailbox::Mailbox;
 use self::conservation::Conservation;
 use self::deadline::Deadline;
+use self::draws::Draws;
 use self::flash_sale::FlashSale;
 use self::order_set::OrderSet;
 use self::orders_once::OrdersOnce;
@@ -78,6 +80,8 @@ pub enum Kind {
     Waitlist,
     /// Order every size of a sale at once, through several nodes; settle, cancel, wait or walk away.
     Variants,
+    /// Enter draws, leave, come back or come late, and order past the line; `kill` aims at each step.
+    Draw,
 }
 
 impl Kind {
@@ -96,6 +100,7 @@ impl Kind {
             Self::Payments => "payments",
             Self::Waitlist => "waitlist",
             Self::Variants => "variants",
+            Self::Draw => "draw",
         }
     }
 
@@ -120,6 +125,7 @@ impl Kind {
             Self::Payments => Box::new(SaleDriver::new(config, Payments::default())),
             Self::Waitlist => Box::new(SaleDriver::new(config, Waitlist)),
             Self::Variants => Box::new(SaleDriver::new(config, Variants::new())),
+            Self::Draw => Box::new(SaleDriver::new(config, Draws::default())),
         }
     }
 }

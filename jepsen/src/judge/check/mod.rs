@@ -8,6 +8,7 @@ pub mod conservation;
 pub mod contract;
 pub mod convergence;
 pub mod coverage;
+pub mod draw;
 pub mod effects;
 mod injected;
 pub mod last_admin;
@@ -212,6 +213,7 @@ impl Evidence {
             let (f, asked) = (&attempt.f, &attempt.asked);
             let known = f == TIME
                 || account::covers(f)
+                || crate::record::draw::covers(f)
                 || payment::covers(f)
                 || variants::covers(f)
                 || waitlist::covers(f)
@@ -272,19 +274,24 @@ fn has_variants(test: &RunMetadata) -> bool {
     test.workload == "variants"
 }
 
-/// Runs with customers in line.
+/// Runs with draws.
+fn has_draws(test: &RunMetadata) -> bool {
+    test.workload == "draw"
+}
+
+/// Runs with customers who wait by ticket alone.
 fn has_waitlists(test: &RunMetadata) -> bool {
     test.workload == "waitlist" || has_variants(test)
 }
 
 /// Runs whose clients are told of everything that changes sales or products.
 fn trades(test: &RunMetadata) -> bool {
-    !has_accounts(test) && !has_payments(test) && !has_waitlists(test)
+    !has_accounts(test) && !has_payments(test) && !has_waitlists(test) && !has_draws(test)
 }
 
 /// Runs in which a request or a promotion explains every change.
 fn explains_changes(test: &RunMetadata) -> bool {
-    trades(test) || has_variants(test)
+    trades(test) || has_variants(test) || has_draws(test)
 }
 
 /// Runs with orders and sales.
@@ -339,6 +346,7 @@ pub const CHECKERS: &[Checker] = &[
     checker("refunds", has_payments, refunds::check),
     checker("limit", has_variants, limit::check),
     checker("line", has_waitlists, line::check),
+    checker("draw", has_draws, draw::check),
     checker("restore", restores, restore::check),
     checker("closed_shop", restores, closed_shop::check),
     checker("convergence", always, convergence::check),

@@ -1,6 +1,7 @@
 //! Nothing is undersold: nobody is told `sold_out` while units are left, and a sell-out sells every
-//! unit.
+//! unit. Units that a draw keeps for its line are not left.
 
+use super::draw::Lines;
 use super::{Evidence, Finding, effects};
 use crate::judge::model::stock::{Answer, Call};
 use crate::judge::operation::Ended;
@@ -18,6 +19,7 @@ pub fn check(evidence: &Evidence) -> Finding {
     for sale in &untold {
         finding.unknown(format!("{sale}: no node shows when all of its units were released"));
     }
+    let lines = Lines::of(evidence);
     for operation in evidence.operations.iter().filter(|operation| !operation.early) {
         let (Call::Order { quantity, .. }, Ended::Decided { rev, answer, .. }, Some(sale)) =
             (&operation.call, &operation.ended, operation.pool.as_deref())
@@ -31,7 +33,7 @@ pub fn check(evidence: &Evidence) -> Finding {
         finding.count();
         let (units, taken) = taken.before(*rev);
         let left = units.saturating_sub(taken);
-        if left >= *quantity {
+        if left >= *quantity && !lines.may_keep(sale, left, *rev) {
             finding.wrong_at(
                 operation.called,
                 format!(

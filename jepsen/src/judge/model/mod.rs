@@ -8,6 +8,7 @@
 //! [`step`]: Specification::step
 
 pub mod account;
+pub mod draw;
 pub mod refund;
 pub mod register;
 pub mod stock;

@@ -6,6 +6,7 @@
 mod accounts;
 mod closed_shop;
 mod coverage;
+mod draw;
 mod fixture;
 mod nodes;
 mod once;
@@ -54,7 +55,7 @@ fn a_correct_run_is_true_for_every_checker() {
     let run = Run::correct();
     let others = [
         &accounts::CHECKERS[..],
-        &["payments", "refunds", "limit", "line", "restore", "closed_shop", "coverage"],
+        &["payments", "refunds", "limit", "line", "draw", "restore", "closed_shop", "coverage"],
     ]
     .concat();
     let applies = |c: &&Checker| !others.contains(&c.name);
@@ -79,6 +80,7 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
         ("payments", &[]),
         ("waitlist", &[]),
         ("variants", &sells),
+        ("draw", &sells),
         ("register", &[]),
         ("flash_sale", &sells),
         ("order_set", &["oversell", "undersell", "conservation", "set_full"]),
@@ -90,6 +92,7 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
             "payments" => &["payments", "refunds"],
             "waitlist" => &["line"],
             "variants" => &["once", "limit", "line"],
+            "draw" => &["once", "draw"],
             _ => &trades,
         };
         let mut expected: Vec<&str> = always.iter().chain(kind).chain(more).copied().collect();

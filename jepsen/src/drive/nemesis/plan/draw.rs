@@ -5,6 +5,7 @@ use super::parameters::draw_fault;
 use super::{DrawnPlan, PlanRequest, Target};
 use crate::drive::cluster::network::Backend;
 use crate::drive::nemesis::Nemesis;
+use crate::record::draw::STEPS;
 use crate::seed::Seed;
 
 /// The clients have started by then.
@@ -91,10 +92,11 @@ pub fn draw(request: &PlanRequest) -> DrawnPlan {
 /// One fault after another, cycling through all modes.
 fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut DrawnPlan) {
     let in_chaos = request.nemesis == Nemesis::Chaos;
+    let aims = request.draws && request.nemesis == Nemesis::Kill;
     let mut able: Vec<(Nemesis, Vec<&'static str>)> = Vec::new();
     for &kind in kinds {
         let (mut can, network) = (Vec::new(), request.capabilities.network);
-        for mode in modes(kind, request.nodes, network) {
+        for mode in if aims { STEPS.to_vec() } else { modes(kind, request.nodes, network) } {
             match request.capabilities.lacks(kind, mode, in_chaos) {
                 None => can.push(mode),
                 // Chaos covers what can be broken here, not everything.
@@ -133,8 +135,8 @@ fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut D
             drawn.required.push(required);
         }
         let gap = seed.between(GAP_MS.0, GAP_MS.1);
-        at_ms +=
-            if *kind == Nemesis::Cold { gap / 2 } else { gap }.max(planned.lasts_ms + BREATH_MS);
+        let is_hurried = aims || *kind == Nemesis::Cold;
+        at_ms += if is_hurried { gap / 2 } else { gap }.max(planned.lasts_ms + BREATH_MS);
         drawn.faults.push(planned);
     }
 }

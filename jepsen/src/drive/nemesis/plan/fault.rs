@@ -113,6 +113,11 @@ pub enum Misuse {
 pub enum Fault {
     /// SIGKILL.
     Kill,
+    /// SIGKILL of the leader, as soon as a draw is at some step.
+    KillInDraw {
+        /// `collect`, `freeze`, `draw` or `serve`.
+        step: String,
+    },
     /// SIGTERM.
     Stop,
     /// SIGSTOP.
@@ -220,7 +225,7 @@ impl PlannedFault {
     /// The nemesis it belongs to.
     pub const fn kind(&self) -> Nemesis {
         match self.fault {
-            Fault::Kill => Nemesis::Kill,
+            Fault::Kill | Fault::KillInDraw { .. } => Nemesis::Kill,
             Fault::Stop => Nemesis::Stop,
             Fault::Pause { .. } => Nemesis::Pause,
             Fault::Cold => Nemesis::Cold,
@@ -249,7 +254,9 @@ impl PlannedFault {
             | Fault::Power
             | Fault::Recover
             | Fault::Certs => self.target.name(),
-            Fault::Pause { mode } | Fault::Link { mode, .. } => mode,
+            Fault::Pause { mode } | Fault::Link { mode, .. } | Fault::KillInDraw { step: mode } => {
+                mode
+            }
             Fault::Partition { cut, .. } => match cut {
                 Cut::One => "one",
                 Cut::Split => "split",

@@ -38,7 +38,7 @@ fn request(nemesis: Nemesis, seconds: u64, seed: u64) -> PlanRequest {
         ..Capabilities::default()
     };
     let (advances, pays, seed) = (false, false, Seed::new(seed));
-    PlanRequest { nemesis, advances, pays, seconds, nodes: 3, capabilities, seed }
+    PlanRequest { nemesis, advances, pays, draws: false, seconds, nodes: 3, capabilities, seed }
 }
 
 #[test]
@@ -131,4 +131,14 @@ fn what_is_missing_is_named_and_chaos_does_without() {
     assert_eq!(draw(&holds).missing.len(), 1);
     let moved = draw(&PlanRequest { advances: true, ..request(Nemesis::Kill, 60, 1) });
     assert!(moved.faults.iter().any(|planned| planned.mode() == "advance"));
+}
+
+#[test]
+fn kills_aim_at_every_step_of_a_draw() {
+    for seed in 0..20 {
+        let mut drawn = draw(&PlanRequest { draws: true, ..request(Nemesis::Kill, 40, seed) });
+        drawn.required.sort();
+        assert_eq!(drawn.required, ["kill/collect", "kill/draw", "kill/freeze", "kill/serve"]);
+        assert!(drawn.faults.iter().all(|planned| planned.target == Target::Leader));
+    }
 }

@@ -131,6 +131,14 @@ const FLOORS: &[Floors] = &[
         sold_out: 1,
         concurrency: 2,
     },
+    // Most requests are about entries, which are counted apart.
+    Floors {
+        workload: "draw",
+        decided: 40,
+        kinds: &[("order", 10), ("cancel", 2)],
+        sold_out: 1,
+        concurrency: 0,
+    },
     Floors {
         workload: "accounts",
         decided: 150,

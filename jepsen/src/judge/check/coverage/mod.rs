@@ -4,6 +4,7 @@
 //! slow, shared machine, and change only in review.
 
 mod closed_shop;
+mod draw;
 mod faults;
 mod load;
 mod refunds;
@@ -18,6 +19,7 @@ pub fn check(evidence: &Evidence) -> Finding {
     load::check(evidence, &mut finding);
     refunds::check(evidence, &mut finding);
     variants::check(evidence, &mut finding);
+    draw::check(evidence, &mut finding);
     faults::check(evidence, &mut finding);
     upgrade::check(evidence, &mut finding);
     closed_shop::check(evidence, &mut finding);

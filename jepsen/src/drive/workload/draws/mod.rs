@@ -1,0 +1,228 @@
+//! `draw`: sales with a local draw open one after another, so that some collect while others serve.
+//! Customers enter, leave and enter again, join late, try to order past the line, and cancel what they
+//! win. Everybody reads the draws, and at the end every node is asked for each.
+
+mod staff;
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use self::staff::Staff;
+use super::in_flight::RetryPolicy;
+use super::sale_workload::{SaleState, SaleWorkload};
+use super::{IDLE, Route, Step, draw as pick};
+use crate::record::invocation::{self, Customer, Invocation, Reply};
+use crate::record::{draw, waitlist};
+use crate::seed::Seed;
+
+/// The newest sales, in which customers take an interest.
+const RECENT: usize = 4;
+/// Customers who try to enter one sale before its opening, and after it. Together they fit one page.
+const EARLY_MAX: u64 = 24;
+const LATE_MAX: u64 = 6;
+/// Customers of one client who have something; the oldest gives way to a new one.
+const CLAIMS_MAX: usize = 12;
+/// Time between two final reads of a draw that is not there yet.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// The workload.
+#[derive(Debug, Default)]
+pub(super) struct Draws {
+    staff: Staff,
+    sales: Vec<DrawnSale>,
+    /// What is to be read at the end.
+    unread: VecDeque<FinalRead>,
+    must_pause: bool,
+}
+
+#[derive(Debug)]
+struct DrawnSale {
+    id: String,
+    /// When it opens, about, from the start of the run.
+    opens: Duration,
+    early: u64,
+    late: u64,
+}
+
+/// A draw as one node shows it, and then its list.
+#[derive(Clone, Debug)]
+pub(super) struct FinalRead {
+    sale: String,
+    node: usize,
+    is_drawn: bool,
+}
+
+/// What a customer has in a sale.
+#[derive(Clone, Debug)]
+pub(super) struct Claim {
+    customer: Customer,
+    sale: String,
+    has: Has,
+}
+
+#[derive(Clone, Debug)]
+enum Has {
+    Nothing,
+    Entry(String),
+    Order(String),
+}
+
+/// What a buyer is waiting for.
+#[derive(Clone, Debug)]
+pub(super) enum Pending {
+    /// An entry or an order.
+    Get(Claim),
+    Look(Claim),
+    Leave(Claim),
+    End(Customer),
+    Read,
+    FinalRead(FinalRead),
+}
+
+impl Draws {
+    fn begin(
+        &mut self,
+        state: &mut SaleState<Self>,
+        client: usize,
+        now: Duration,
+    ) -> Option<(Invocation, Pending)> {
+        let (key, buyer) = (state.keys.next(), state.buyers.get_mut(client)?);
+        let (claims, seed) = (&mut buyer.memory, &mut buyer.seed);
+        let oldest = self.sales.len().saturating_sub(RECENT);
+        let recent = self.sales.get_mut(oldest..)?;
+        let at = pick(seed, recent)?;
+        let sale = recent.get_mut(at)?;
+        let (tried, most) = if now < sale.opens {
+            (&mut sale.early, EARLY_MAX)
+        } else {
+            (&mut sale.late, LATE_MAX)
+        };
+        let enters = match seed.below(16) {
+            0 => return Some((draw::read(&sale.id), Pending::Read)),
+            1 => return Some((draw::leaves(&sale.id), Pending::Read)),
+            2 => false,
+            3..9 if *tried < most => true,
+            _ => {
+                let claim = claims.remove(pick(seed, claims)?);
+                return Some(claim.follow_up(seed, &state.config.staff, &key));
+            }
+        };
+        *tried += u64::from(enters);
+        if claims.len() >= CLAIMS_MAX {
+            buyer.customers.put_back(seed, claims.remove(0).customer);
+        }
+        let (customer, sale) = (buyer.customers.take(seed)?, sale.id.clone());
+        let ask = if enters { draw::enter } else { invocation::order };
+        let invocation = ask(&customer, &key, &sale, quantity(seed));
+        Some((invocation, Pending::Get(Claim { customer, sale, has: Has::Nothing })))
+    }
+}
+
+/// A third want two units, so that the cursor passes some.
+fn quantity(seed: &mut Seed) -> u64 {
+    if seed.below(3) == 0 { 2 } else { 1 }
+}
+
+impl Claim {
+    fn follow_up(self, seed: &mut Seed, staff: &str, key: &str) -> (Invocation, Pending) {
+        let Self { customer, sale, has } = &self;
+        match (has, seed.below(8)) {
+            (Has::Nothing, _) => {
+                (draw::enter(customer, key, sale, quantity(seed)), Pending::Get(self))
+            }
+            (Has::Entry(entry), 0) => (waitlist::leave(customer, entry), Pending::Leave(self)),
+            (Has::Entry(entry), _) => (draw::entry(customer, sale, entry), Pending::Look(self)),
+            (Has::Order(order), 0..2) => {
+                (invocation::settle(staff, key, sale, order), Pending::End(self.customer))
+            }
+            (Has::Order(order), _) => {
+                (invocation::cancel(customer, key, sale, order), Pending::End(self.customer))
+            }
+        }
+    }
+}
+
+impl SaleWorkload for Draws {
+    type Memory = Vec<Claim>;
+    type Pending = Pending;
+
+    fn size(seed: &mut Seed) -> (u64, u64) {
+        (seed.between(2, 8), 2)
+    }
+
+    fn next(&mut self, state: &mut SaleState<Self>, client: usize, now: Duration) -> Step {
+        let Some(begun) = self.begin(state, client, now) else { return Step::Wait(IDLE) };
+        let policy = match begun.1 {
+            // No dump shows the index or the quantity of an entry.
+            _ if begun.0.f == draw::ENTER => RetryPolicy::UntilKnown,
+            Pending::Look(_) | Pending::Read => RetryPolicy::Once,
+            _ => RetryPolicy::Limited,
+        };
+        state.in_flight.begin(client, begun, policy, Route::Home)
+    }
+
+    fn on_reply(
+        &mut self,
+        state: &mut SaleState<Self>,
+        client: usize,
+        pending: Pending,
+        reply: &Reply,
+    ) {
+        let Some(buyer) = state.buyers.get_mut(client) else { return };
+        let text = |name: &str| reply.text(name).map(str::to_owned);
+        let has = text("order").map(Has::Order).or_else(|| text("id").map(Has::Entry));
+        match (pending, has) {
+            (Pending::Read, _) => {}
+            (Pending::FinalRead(read), _) => {
+                let is_drawn = read.is_drawn || reply.text("state") == Some("drawn");
+                self.must_pause = !is_drawn;
+                if !read.is_drawn || !matches!(reply, Reply::Done { .. }) {
+                    self.unread.push_back(FinalRead { is_drawn, ..read });
+                }
+            }
+            (Pending::Get(claim) | Pending::Look(claim), Some(has)) => {
+                buyer.memory.push(Claim { has, ..claim });
+            }
+            (Pending::Look(claim), _) if matches!(reply.text("status"), Some("waiting") | None) => {
+                buyer.memory.push(claim);
+            }
+            // The customer of a lost response is retired.
+            _ if *reply == Reply::Unknown => {}
+            (Pending::Leave(claim), _) if buyer.seed.below(2) == 0 => {
+                buyer.memory.push(Claim { has: Has::Nothing, ..claim });
+            }
+            (
+                Pending::Get(Claim { customer, .. })
+                | Pending::Look(Claim { customer, .. })
+                | Pending::Leave(Claim { customer, .. })
+                | Pending::End(customer),
+                _,
+            ) => buyer.customers.put_back(&mut buyer.seed, customer),
+        }
+    }
+
+    fn close(&mut self, state: &mut SaleState<Self>, client: usize) -> Step {
+        if std::mem::take(&mut self.must_pause) {
+            return Step::Wait(PAUSE);
+        }
+        let Some(read) = self.unread.pop_front() else {
+            return if self.staff.is_done() { Step::Done } else { Step::Wait(IDLE) };
+        };
+        let ask = if read.is_drawn { draw::leaves } else { draw::read };
+        let (invocation, at) = (ask(&read.sale), Route::Node(read.node));
+        state.in_flight.begin(client, (invocation, Pending::FinalRead(read)), RetryPolicy::Once, at)
+    }
+
+    fn next_staff(&mut self, state: &mut SaleState<Self>, _: usize, now: Duration) -> Step {
+        let is_all_read = self.unread.is_empty() && state.in_flight.all_done();
+        self.staff.next(state, now, is_all_read)
+    }
+
+    fn on_staff_reply(&mut self, state: &mut SaleState<Self>, _: usize, reply: &Reply) {
+        let Some((sale, opens)) = self.staff.on_reply(reply) else { return };
+        let read = |node| FinalRead { sale: sale.id.clone(), node, is_drawn: false };
+        self.unread.extend((0..state.config.nodes).map(read));
+        self.sales.push(DrawnSale { id: sale.id.clone(), opens, early: 0, late: 0 });
+        state.sales.all.push(sale);
+    }
+}

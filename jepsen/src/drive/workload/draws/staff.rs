@@ -1,0 +1,115 @@
+//! What staff do in `draw`: announce sale after sale, and at the end wait until the lines are at rest.
+
+use std::time::Duration;
+
+use crate::drive::workload::in_flight::{InFlight, RetryPolicy};
+use crate::drive::workload::sale_workload::{SaleState, SaleWorkload};
+use crate::drive::workload::{IDLE, Route, Sale, Step};
+use crate::record::invocation::{self, NewSale, Reply};
+use crate::record::{draw, timestamp};
+
+/// Time between two sales.
+const GAP: Duration = Duration::from_millis(600);
+/// How long a sale collects: two of them do at any time.
+const COLLECT_MS: u32 = 1_200;
+/// The pace of every other sale, so that its line is served over several log entries.
+const PER_SECOND: u64 = 20;
+/// Log time in which a paced line hands out all units of a sale.
+const REST_MS: i64 = 1_000;
+
+/// The client that opens sales.
+#[derive(Debug)]
+pub(super) struct Staff {
+    asking: InFlight<Asking>,
+    due: Duration,
+    /// Log time, if it was just read.
+    time_ms: Option<i64>,
+    /// When the newest sale opens, in log time.
+    opens_ms: i64,
+    /// From when on the lines are at rest, in log time.
+    rest_ms: Option<i64>,
+    is_done: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Asking {
+    Time,
+    Sale { limit: u64, opens: Duration },
+}
+
+impl Default for Staff {
+    fn default() -> Self {
+        let (asking, due) = (InFlight::new(1), Duration::ZERO);
+        Self { asking, due, time_ms: None, opens_ms: 0, rest_ms: None, is_done: false }
+    }
+}
+
+impl Staff {
+    pub(super) const fn is_done(&self) -> bool {
+        self.is_done
+    }
+
+    pub(super) fn next<T: SaleWorkload>(
+        &mut self,
+        state: &mut SaleState<T>,
+        now: Duration,
+        is_all_read: bool,
+    ) -> Step {
+        if let Some(step) = self.asking.open(0) {
+            return step;
+        }
+        match (self.time_ms.take(), state.closing) {
+            (_, true) if !is_all_read => Step::Wait(IDLE),
+            (None, _) if now < self.due => Step::Wait(self.due.saturating_sub(now)),
+            (None, _) => {
+                self.due = now + GAP;
+                let begun = (invocation::time(), Asking::Time);
+                self.asking.begin(0, begun, RetryPolicy::Limited, Route::Home)
+            }
+            (Some(time_ms), true) => {
+                self.is_done = time_ms >= *self.rest_ms.get_or_insert(time_ms + REST_MS);
+                if self.is_done { Step::Done } else { Step::Wait(IDLE) }
+            }
+            (Some(time_ms), false) => {
+                self.announce(state, time_ms, now).unwrap_or(Step::Wait(IDLE))
+            }
+        }
+    }
+
+    /// Creates a sale, unless log time stands still.
+    fn announce<T: SaleWorkload>(
+        &mut self,
+        state: &mut SaleState<T>,
+        time_ms: i64,
+        now: Duration,
+    ) -> Option<Step> {
+        let opens_ms = time_ms + i64::from(COLLECT_MS);
+        if std::mem::replace(&mut self.opens_ms, opens_ms) == opens_ms {
+            return None;
+        }
+        let (units, limit) = T::size(&mut state.sales.seed);
+        let new = NewSale {
+            product: state.config.product.clone(),
+            product_is_judged: false,
+            units,
+            limit,
+            opens_at: timestamp::rfc3339(opens_ms).ok()?,
+            pay_within_seconds: T::PAY_WITHIN_SECONDS,
+            waitlist: true,
+        };
+        let pace = state.sales.all.len().is_multiple_of(2).then_some(PER_SECOND);
+        let sale = draw::sale(&state.config.staff, &state.keys.next(), &new, pace);
+        let asking = Asking::Sale { limit, opens: now + Duration::from_millis(COLLECT_MS.into()) };
+        Some(self.asking.begin(0, (sale, asking), RetryPolicy::UntilKnown, Route::Home))
+    }
+
+    /// Takes a reply; returns a new sale, and about when it opens.
+    pub(super) fn on_reply(&mut self, reply: &Reply) -> Option<(Sale, Duration)> {
+        let (asking, reply) = self.asking.on_reply(0, reply)?;
+        let Asking::Sale { limit, opens } = asking else {
+            self.time_ms = reply.text("now").and_then(timestamp::unix_ms);
+            return None;
+        };
+        Some((Sale { id: reply.text("sale")?.to_owned(), limit }, opens))
+    }
+}

@@ -1,0 +1,48 @@
+//! Draws: one root and one order over all reads on all nodes, every acknowledged entry in the list, and
+//! nobody served out of turn.
+
+mod list;
+mod record;
+mod turns;
+
+use std::collections::BTreeMap;
+
+use self::turns::Stay;
+use super::{Evidence, Finding, effects};
+use crate::record::draw::State;
+
+/// Judges the run.
+pub fn check(evidence: &Evidence) -> Finding {
+    let mut finding = Finding::new("draw");
+    let (taken, _) = effects::taken(&evidence.operations, &evidence.variants, &evidence.effects);
+    for (id, sale) in &record::sales(&evidence.history) {
+        match (list::check(id, sale, &mut finding), taken.get(*id)) {
+            (Some(places), Some(units)) if !evidence.dumps.is_empty() => {
+                turns::check((id, sale), &places, units, evidence, &mut finding);
+            }
+            _ => finding.unknown(format!("{id}: no node showed its draw, its list and its line")),
+        }
+    }
+    finding
+}
+
+/// The lines of the sales with a draw, each with the revision by which it was drawn.
+#[derive(Debug)]
+pub(super) struct Lines<'a>(BTreeMap<&'a str, (Option<u64>, Vec<Stay<'a>>)>);
+
+impl<'a> Lines<'a> {
+    pub(super) fn of(evidence: &'a Evidence) -> Self {
+        let sales = record::sales(&evidence.history).into_iter();
+        let lines = sales
+            .map(|(id, sale)| (id, (sale.first(State::Drawn), turns::stays(id, &sale, evidence))));
+        Self(lines.collect())
+    }
+
+    /// Whether the free units of a sale may have been kept for its draw or its line at this revision.
+    pub(super) fn may_keep(&self, sale: &str, units: u64, revision: u64) -> bool {
+        self.0.get(sale).is_some_and(|(drawn, stays)| {
+            drawn.is_none_or(|drawn| revision < drawn)
+                || stays.iter().any(|stay| stay.may_claim(units, revision))
+        })
+    }
+}

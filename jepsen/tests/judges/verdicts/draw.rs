@@ -1,0 +1,123 @@
+//! The checker `draw`, on `regressions/valid/draw`: two units, and four entries that are named after
+//! their places. `wle_0` wins, `wle_1` has left, `wle_2` wants two units and is passed, and `wle_3` wins.
+//! Of the units that come back, the first goes to `wle_late` and the second to a direct order.
+
+use std::path::Path;
+
+use firstcome_jepsen::judge::check::{Evidence, Finding, Verdict, draw, undersell};
+use firstcome_jepsen::record::dump::WaitRow;
+use firstcome_jepsen::record::history::{Attempt, End};
+use serde_json::{Value, json};
+
+fn judged(check: fn(&Evidence) -> Finding, change: impl FnOnce(&mut Evidence)) -> Finding {
+    let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("regressions/valid/draw");
+    let mut run = Evidence::read(&place).expect("a run");
+    change(&mut run);
+    check(&Evidence::of(run.metadata, run.history, run.dumps).expect("a run"))
+}
+
+#[track_caller]
+fn is_false(note: &str, change: impl FnOnce(&mut Evidence)) {
+    let finding = judged(draw::check, change);
+    assert_eq!(finding.verdict, Verdict::False, "{finding:?}");
+    assert!(finding.notes.iter().any(|it| it.contains(note)), "{finding:?}");
+}
+
+/// The request of this kind that was answered at this revision.
+fn attempt<'a>(run: &'a mut Evidence, f: &str, revision: u64) -> &'a mut Attempt {
+    let is_it = |it: &&mut Attempt| matches!(it.end, End::Ok { rev, .. } if rev == revision);
+    run.history.attempts.iter_mut().filter(|it| it.f == f).find(is_it).expect("such a request")
+}
+
+fn answer<'a>(run: &'a mut Evidence, f: &str, revision: u64) -> &'a mut Value {
+    let End::Ok { value, .. } = &mut attempt(run, f, revision).end else { unreachable!() };
+    value
+}
+
+fn line(run: &mut Evidence) -> &mut Vec<WaitRow> {
+    &mut run.dumps[0].waiting
+}
+
+/// Has an entry ask for another quantity.
+fn wants(run: &mut Evidence, entry: &str, quantity: u64) {
+    let joined = line(run).iter().rfind(|it| it.entry == entry && it.name == "waitlist.joined");
+    let revision = joined.expect("it joined").revision;
+    attempt(run, "enter", revision).asked["qty"] = json!(quantity);
+}
+
+#[test]
+fn a_fair_draw_is_true() {
+    let finding = judged(draw::check, |_| {});
+    assert_eq!((finding.verdict, finding.checked), (Verdict::True, 14), "{finding:?}");
+}
+
+#[test]
+fn all_reads_show_one_root_and_one_order() {
+    let other = || json!("00".repeat(32));
+    is_false("another commitment", |run| answer(run, "draw", 10)["commitment"] = other());
+    is_false("another root", |run| answer(run, "draw", 20)["root"] = other());
+    is_false("another randomness", |run| answer(run, "draw", 20)["randomness"] = other());
+    is_false("another randomness", |run| answer(run, "draw", 30)["randomness"] = other());
+    is_false("not what it committed to", |run| answer(run, "draw", 22)["randomness"] = other());
+    is_false("another list", |run| answer(run, "leaves", 12)["leaves"][0] = other());
+    is_false("is not at place 0", |run| answer(run, "entry", 22)["place"] = json!(0));
+}
+
+#[test]
+fn the_list_has_those_who_entered_in_time() {
+    is_false("not in the list", |run| answer(run, "enter", 11)["draw"]["index"] = json!(4));
+    is_false("not its own", |run| answer(run, "enter", 11)["draw"]["salt"] = json!("00"));
+    is_false("got no leaf", |run| answer(run, "enter", 11)["draw"] = Value::Null);
+    is_false("after the freeze", |run| {
+        answer(run, "enter", 14)["created_at"] = json!("2026-01-01T00:01:00.000Z");
+    });
+    is_false("second chance", |run| {
+        attempt(run, "enter", 12).asked["customer"] =
+            attempt(run, "enter", 11).asked["customer"].clone();
+    });
+    is_false("is gone", |run| line(run).retain(|it| it.entry != "wle_late"));
+}
+
+#[test]
+fn a_leaf_without_a_receipt_needs_a_lost_answer_from_before_the_freeze() {
+    let lose = |run: &mut Evidence, called| {
+        let attempt = attempt(run, "enter", 14);
+        (attempt.called, attempt.end) = (called, End::Info { value: Value::Null });
+    };
+    assert_eq!(judged(draw::check, |run| lose(run, 0)).verdict, Verdict::True);
+    is_false("1 leaves are nobody's", |run| lose(run, u64::MAX));
+    is_false("1 leaves are nobody's", |run| attempt(run, "enter", 14).end = End::Fail);
+}
+
+#[test]
+fn nobody_is_served_out_of_turn() {
+    is_false("ord_3 was placed at revision 22, before wle_2", |run| wants(run, "wle_2", 1));
+    is_false("ord_late was placed at revision 24, before wle_2", |run| wants(run, "wle_2", 1));
+    is_false("ord_direct was placed at revision 26, before wle_2", |run| wants(run, "wle_2", 1));
+    is_false("before wle_1", |run| line(run).retain(|it| it.revision != 17));
+    is_false("ord_3 was placed at revision 22, before wle_0", |run| {
+        wants(run, "wle_2", 3);
+        let first = line(run).iter().position(|it| it.revision == 22).expect("a winner");
+        line(run).swap(first, first + 1);
+    });
+    is_false("before the draw", |run| run.dumps[0].orders[0].revision = 20);
+    is_false("has 1 units left, and wle_2 waits", |run| {
+        run.dumps[0].orders.retain(|it| it.id != "ord_direct");
+        wants(run, "wle_2", 1);
+    });
+}
+
+#[test]
+fn free_units_are_sold_out_only_while_the_draw_or_the_line_has_them() {
+    let refuse = |run: &mut Evidence| {
+        let End::Ok { rev, .. } = &mut attempt(run, "order", 21).end else { unreachable!() };
+        *rev = 26;
+    };
+    assert_eq!(judged(undersell::check, |_| {}).verdict, Verdict::Unknown, "it has no sell-out");
+    assert_eq!(judged(undersell::check, refuse).verdict, Verdict::False);
+    let kept = judged(undersell::check, |run| {
+        refuse(run);
+        wants(run, "wle_2", 1);
+    });
+    assert_eq!(kept.verdict, Verdict::Unknown, "{kept:?}");
+}
