@@ -3,6 +3,7 @@ use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};
 use firstcome_domain::command::{OrderCreate, ProductCreate, RequestedLine, ShipTo};
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::fixture;
@@ -56,6 +57,7 @@ fn order(number: u32) -> Command {
             lines: vec![RequestedLine { target: PoolId::Sale(SaleId::new(1)), quantity: 1 }],
             address: Some(ShipTo::Sent(Sealed(vec![0; 200]))),
             expected_total: None,
+            pass: Pass::default(),
         }),
     }
 }

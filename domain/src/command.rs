@@ -5,6 +5,7 @@
 //! [`Rule`]. Ids, sealed values and hashes are made by the node that took the request, before
 //! proposing.
 
+pub use crate::access_code::command::AccessCodesAdd;
 pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate, CountriesFill};
 pub use crate::api_key::command::{ApiKeyCreate, ApiKeyRevoke};
 pub use crate::audit::command::{
@@ -12,6 +13,7 @@ pub use crate::audit::command::{
 };
 pub use crate::cluster::command::FeatureLevelRaise;
 use crate::draft::Draft;
+pub use crate::draw::command::DrawThrow;
 pub use crate::effect::command::{Attempt, EffectReport, MailResend};
 pub use crate::email_code::command::{EmailCodeConfirm, EmailCodeRequest};
 pub use crate::extension::command::{ExtensionTarget, OrderExtend, OutageEnd};
@@ -38,6 +40,7 @@ pub use crate::payment::command::{
     PaymentSettle, ProviderReport, RefundRetry, Resolution, Settlement,
 };
 use crate::permission::Needs;
+pub use crate::person::command::MailboxesFill;
 pub use crate::product::command::{
     ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate, VariantCreate,
 };
@@ -300,6 +303,9 @@ macro_rules! list_commands {
     194 SecondFactorReset,
     195 SecondFactorRestore,
     196 SessionOpenWithCode,
+    200 DrawThrow,
+    201 MailboxesFill,
+    202 AccessCodesAdd,
     $($more)*
     } };
 }

@@ -235,7 +235,13 @@ pub fn early_refusal(
         let (product, closed) = match pool {
             PoolId::Product(id) => (Some(id), false),
             PoolId::Sale(id) => match draft.get::<Sale>(id) {
-                Some(sale) => (Some(sale.product), later < sale.opens_at || sale.is_over(log_time)),
+                Some(sale) => {
+                    let admission = &sale.extra.admission;
+                    let is_guarded =
+                        admission.needs_code || (admission.is_managed() && units.waiting > 0);
+                    let is_shut = later < sale.opens_at || sale.is_over(log_time);
+                    (Some(sale.product), is_shut || is_guarded)
+                }
                 None => (None, true),
             },
         };
@@ -283,6 +289,7 @@ pub fn adds_rows(view: &impl View, command: &Command) -> bool {
             | Action::ProductCreate(_)
             | Action::VariantCreate(_)
             | Action::SaleCreate(_)
+            | Action::AccessCodesAdd(_)
             | Action::ImageChunkPut(_)
     );
     adds && receipt_key(command).is_none_or(|key| find_receipt(view, key.scope).is_none())

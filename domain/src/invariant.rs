@@ -12,7 +12,7 @@
 //! | S4 | sold = units in lines of paid orders that were not refunded |
 //! | S5 | a customer's usage counts exactly their units of S3 and S4, and names their hold |
 //! | S6 | held + sold never exceed stocked |
-//! | S8 | nobody who could be served waits beside available units, unless promotion is due or the shop is on hold after a restore |
+//! | S8 | nobody who could be served waits beside available units, unless promotion is due or paced, a draw is to come, or the shop is on hold after a restore |
 //! | S9 | an order's units moved as its status says: held once, released at most once |
 //! | S10 | an order's units are sold exactly when its payment is paid, unless all of the money is going back, or the order ended with a partial refund |
 //! | S11 | the captures that are kept, partial refunds aside, equal the totals of the orders that are paid |
@@ -21,6 +21,7 @@
 //! | S14 | a product or sale with variants has no units of its own |
 //! | S15 | an order's total is the price of its lines and its shipping fee |
 //! | W1 | a pool counts its waiting entries; a customer has one in each line, and at most 20 |
+//! | W2 | a draw has a leaf for each index, and counts the entries that wait for its cursor |
 //! | E1 | a payment has an effect exactly when its provider has to be asked something, and for that |
 //! | A1 | a customer with saved addresses has exactly one default |
 //! | U1 | no two users have the same e-mail address |
@@ -37,6 +38,7 @@ use std::fmt;
 
 use crate::address::row::Address;
 use crate::audit::row::{AuditEntry, AuditHead};
+use crate::draw::row::{Draw, DrawLeaf};
 use crate::effect::row::{Effect, Work};
 use crate::journal::row::{Journal, LedgerEntry};
 use crate::kernel::id::{OrderId, PaymentId, ProductId, SaleId, UserId};
@@ -82,6 +84,7 @@ pub enum Rule {
     S15,
     E1,
     W1,
+    W2,
     A1,
     U1,
     U2,
@@ -122,6 +125,8 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
     })?;
     rows.each::<Restored>(&mut |_| check.is_on_hold = true)?;
     rows.each::<WaitlistEntry>(&mut |entry| check.waiting(entry))?;
+    rows.each::<DrawLeaf>(&mut |leaf| check.leaf(leaf))?;
+    rows.each::<Draw>(&mut |draw| check.draw(draw))?;
     rows.each::<Product>(&mut |product| check.product(product))?;
     rows.each::<Order>(&mut |order| check.order(order))?;
     rows.each::<ArchivedOrder>(&mut |order| check.archived_order(order))?;
@@ -174,6 +179,8 @@ struct Waiters {
     entries: u32,
     /// The fewest units that somebody waits for.
     smallest: Option<u32>,
+    /// Those who wait for the cursor of a draw, by quantity.
+    unreached: BTreeMap<u32, u32>,
 }
 
 #[derive(Default)]
@@ -184,6 +191,8 @@ struct Check {
     archived_until: Option<Revision>,
     is_on_hold: bool,
     lines: BTreeMap<PoolId, Waiters>,
+    leaves: BTreeMap<SaleId, u32>,
+    undrawn: BTreeSet<SaleId>,
     not_offered: BTreeSet<ProductId>,
     places: BTreeMap<UserId, usize>,
     pools: BTreeMap<PoolId, Pool>,
@@ -385,9 +394,30 @@ impl Check {
         line.entries = line.entries.saturating_add(1);
         line.smallest =
             Some(line.smallest.map_or(entry.quantity, |least| least.min(entry.quantity)));
+        if entry.is_unreached() {
+            let count = line.unreached.entry(entry.quantity).or_default();
+            *count = count.saturating_add(1);
+        }
         let is_new = line.customers.insert(entry.customer);
         self.require(is_new, Rule::W1, || {
             format!("{} waits twice for {:?}", entry.customer, entry.pool)
+        });
+    }
+
+    fn leaf(&mut self, leaf: &DrawLeaf) {
+        let next = self.leaves.insert(leaf.sale, leaf.index.saturating_add(1)).unwrap_or(0);
+        self.require(leaf.index == next, Rule::W2, || format!("{} lacks leaf {next}", leaf.sale));
+    }
+
+    fn draw(&mut self, draw: &Draw) {
+        if draw.randomness.is_none() {
+            self.undrawn.insert(draw.sale);
+        }
+        let leaves = self.leaves.remove(&draw.sale).unwrap_or(0);
+        let line = self.lines.get(&PoolId::Sale(draw.sale));
+        let unreached = line.map(|line| line.unreached.clone()).unwrap_or_default();
+        self.require(leaves == draw.entries && unreached == draw.unreached, Rule::W2, || {
+            format!("{draw:?} has {leaves} leaves, and {unreached:?} wait for its cursor")
         });
     }
 
@@ -434,7 +464,10 @@ impl Check {
         self.require(!sale.closed || !has_line || is_due, Rule::S12, || {
             format!("{} is closed, and its line is not", sale.id)
         });
+        let is_paced = sale.extra.admission.per_second.is_some() && sale.due_at.is_some();
         let is_open = !sale.paused
+            && !is_paced
+            && !self.undrawn.contains(&sale.id)
             && !self.not_offered.contains(&sale.product)
             && sale.opens_at <= self.now
             && !sale.is_over(self.now);

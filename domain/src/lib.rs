@@ -36,6 +36,8 @@
 //! | wishlist, item | what a customer keeps for later; one target of it with a quantity |
 //! | master key, keyring | the secret that is in the nodes' key files, in versions; what the cluster keeps of it |
 //! | waitlist, entry | the queue behind a sold-out pool; one customer's place in it |
+//! | draw, leaf, place | the shuffle of those who entered before the opening; an entry's hash in its list; where that came |
+//! | identity; access code | a keyed hash that stands for a person; what lets a buyer into a presale |
 //! | promotion | an entry becomes an unpaid order, because units are there for it |
 //! | reconciliation, finding | a provider's transaction list for one day, compared with the orders; a difference |
 //! | extension; outage | a later payment deadline; a period without a quorum |
@@ -67,10 +69,12 @@
 
 pub mod kernel;
 
+pub mod access_code;
 pub mod address;
 pub mod api_key;
 pub mod audit;
 pub mod cluster;
+pub mod draw;
 pub mod effect;
 pub mod email_code;
 pub mod extension;
@@ -80,6 +84,7 @@ pub mod keyring;
 pub mod order;
 pub mod order_archive;
 pub mod payment;
+pub mod person;
 pub mod product;
 pub mod reconciliation;
 pub mod restore;

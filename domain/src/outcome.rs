@@ -104,6 +104,13 @@ pub enum Done {
     ParentSale(Box<Sale>, Pool, bool, Vec<Variant>),
     /// A picture, as it is or was.
     Image(Image),
+    /// Access codes were added.
+    AccessCodes {
+        /// Their sale.
+        sale: SaleId,
+        /// What they are derived from.
+        batch: [u8; 16],
+    },
 }
 
 impl Done {
@@ -128,7 +135,7 @@ impl Done {
             Self::FeatureLevel(_) => "feature_level".to_owned(),
             Self::Address(address) => address.id.to_string(),
             Self::WaitlistEntry { entry, .. } => entry.id.to_string(),
-            Self::SaleExtended { sale, .. } => sale.to_string(),
+            Self::SaleExtended { sale, .. } | Self::AccessCodes { sale, .. } => sale.to_string(),
             Self::Webhook(webhook, _) => webhook.id.to_string(),
             Self::Reconciliation(row) => row.provider.as_str().to_owned(),
             Self::Ticked { .. }
@@ -442,6 +449,10 @@ pub enum Refusal {
     SecondFactorInvalid,
     /// The user has a second factor already.
     SecondFactorExists,
+    /// Somebody has entered the draw, so it and the opening are fixed.
+    DrawEntered,
+    /// The sale needs an access code, and this is none of its codes with a use left.
+    AccessCodeInvalid,
 }
 
 impl Refusal {
@@ -449,7 +460,7 @@ impl Refusal {
     /// exists, and the customer may have been told of that row already. Refusals for time or stock
     /// may be told from rows that are slightly older.
     pub const fn needs_current_rows(&self) -> bool {
-        matches!(self, Self::NotFound(_) | Self::InvalidField { .. })
+        matches!(self, Self::NotFound(_) | Self::InvalidField { .. } | Self::AccessCodeInvalid)
     }
 
     /// Whether a rule may write although it refuses: a wrong code counts, and a copied refresh token
@@ -476,6 +487,7 @@ impl Refusal {
                 | Self::EmailUnverified
                 | Self::Backlog
                 | Self::ImageIncomplete
+                | Self::AccessCodeInvalid
         )
     }
 
@@ -491,7 +503,8 @@ impl Refusal {
             Self::IdInUse => "id_in_use",
             Self::CurrencyFixed => "currency_fixed",
             Self::NotEnoughUnits { .. } => "not_enough_units",
-            Self::SaleOpen => "sale_open",
+            Self::SaleOpen | Self::DrawEntered => "sale_open",
+            Self::AccessCodeInvalid => "access_code_invalid",
             Self::ProductDiscontinued { .. } => "product_discontinued",
             Self::SalePaused => "sale_paused",
             Self::SaleNotOpen { .. } => "sale_not_open",

@@ -7,10 +7,12 @@
 
 use std::sync::Arc;
 
+use crate::access_code::row::AccessCode;
 use crate::address::row::{Address, AddressesByCustomer, AddressesWithoutCountry};
 use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
 use crate::cluster::row::FeatureLevel;
+use crate::draw::row::{Draw, DrawLeaf, DrawsAwaited, Entrant};
 use crate::effect::queue::MailByPriority;
 use crate::effect::row::{CallsByQueue, Effect, EffectsByNext, EffectsByTicket, EffectsFailed};
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
@@ -31,6 +33,7 @@ use crate::order::row::{
 use crate::order_archive::row::{
     ArchiveFile, ArchivedByCustomer, ArchivedByTicket, ArchivedOrder, CarryForward,
 };
+use crate::person::row::{PersonCharge, PersonUsage};
 use crate::product::row::{
     Product, ProductsByName, ProductsBySku, ProductsByTicket, ProductsOffered,
 };
@@ -46,7 +49,9 @@ use crate::test_clock::row::TestClock;
 use crate::throttle::row::{LoginFailures, LoginFailuresByEnd};
 use crate::user::row::{
     ActiveAdmins, StaffByRole, User, UsersByEmail, UsersByEmailKey, UsersByMaster, UsersByTicket,
+    UsersWithoutMailbox,
 };
+use crate::waitlist::pace::Pace;
 use crate::waitlist::row::{
     WaitingBySize, WaitingByTicket, WaitingWithoutCountry, WaitlistByCustomer, WaitlistEnded,
     WaitlistEntry,
@@ -112,6 +117,8 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<WaitingWithoutCountry>(),
     IndexDef::of::<ImagesByTicket>(),
     IndexDef::of::<ProductsByImage>(),
+    IndexDef::of::<DrawsAwaited>(),
+    IndexDef::of::<UsersWithoutMailbox>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]
@@ -245,14 +252,16 @@ rows! {
     Settings, Product, Sale, Pool, Order, Usage, Journal, Retention, FeatureLevel, User, Session,
     EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
-    Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload
+    Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
+    Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace
 }
 #[cfg(feature = "next")]
 rows! {
     Settings, Product, Sale, Pool, Order, Usage, Journal, Retention, FeatureLevel, User, Session,
     EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
-    Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload, OrderNote
+    Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
+    Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, OrderNote
 }
 
 /// Lists the kinds of rows that have due times.

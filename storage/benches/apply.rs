@@ -7,6 +7,7 @@ use bytes::Bytes;
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
 use firstcome_domain::command::{Action, OrderCreate, ProductCreate, RequestedLine, ShipTo};
 use firstcome_domain::id::{OrderId, ProductId, SaleId, UserId};
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::testing::fixture;
@@ -59,6 +60,7 @@ fn purchase(revision: u64) -> Committed {
             lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 1 }],
             address: Some(ShipTo::Sent(Sealed(vec![9; 120]))),
             expected_total: None,
+            pass: Pass::default(),
         }),
     };
     committed(revision, command)

@@ -67,6 +67,7 @@ pub const EVENT_NAMES: &[&str] = &[
     "sale.closed",
     "sale.sold_out",
     "sale.available_again",
+    "sale.drawn",
     "product.created",
     "product.updated",
     "product.status_changed",
@@ -329,6 +330,8 @@ pub enum SaleEvent {
     SoldOut,
     /// Units came back.
     AvailableAgain,
+    /// Its draw has its order.
+    Drawn,
 }
 
 /// What happened to a product.
@@ -392,6 +395,7 @@ impl Event {
                 SaleEvent::Closed => "sale.closed",
                 SaleEvent::SoldOut => "sale.sold_out",
                 SaleEvent::AvailableAgain => "sale.available_again",
+                SaleEvent::Drawn => "sale.drawn",
             },
             Self::Product { what, .. } => match what {
                 ProductEvent::Created => "product.created",

@@ -130,6 +130,7 @@ mod tests {
                 account: account(),
                 proof,
                 address: None,
+                mailbox: None,
             };
             let bootstrap = AdminBootstrap { id, data_key: sealed(), account: account() };
             for action in [Action::UserSignUp(sign_up), Action::AdminBootstrap(bootstrap)] {

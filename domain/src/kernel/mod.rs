@@ -10,6 +10,7 @@ pub mod currency;
 pub mod date;
 pub(crate) mod extra;
 pub mod id;
+pub mod identity;
 pub mod key;
 mod language;
 pub mod row;

@@ -51,7 +51,8 @@ pub fn short_check(check: &[u8; 32]) -> String {
 /// What a key of the cluster is for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Purpose {
-    /// Hashes requests, so that a repeat of a key is compared with its first request.
+    /// Hashes requests, so that a repeat of a key is compared with its first request. The keys of
+    /// draws, identities and access codes follow from it.
     RequestFingerprint,
     /// Signs the access tokens of sessions.
     AccessToken,

@@ -3,14 +3,20 @@
 use serde::{Deserialize, Serialize};
 
 use super::shape::{absent, frozen, shapes, two_versions};
+use crate::draw::row::Lot;
 use crate::kernel::id::{AddressId, OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
+use crate::kernel::identity::{Digest, Pass};
 use crate::kernel::value::{CountryCode, Millis, Money, RowStamp, Sealed};
+use crate::order::command::ShipTo;
 use crate::product::command::{ProductChanges, ProductCreate, ProductUpdate};
 use crate::product::row::{Options, Product, ProductExtra};
-use crate::sale::command::SaleCreate;
+use crate::sale::admission::{Admission, AdmissionChanges};
+use crate::sale::command::{SaleCreate, SaleUpdate};
 use crate::sale::row::{Disclosure, Sale, SaleExtra};
 use crate::stock::row::{Balances, Pool, PoolId};
+use crate::waitlist::command::WaitlistJoin;
 use crate::waitlist::row::{EntryEnd, EntryStatus, WaitlistEntry};
+use crate::wishlist::command::WishlistOrder;
 use crate::wishlist::row::{Wish, WishlistItem};
 
 #[derive(Serialize, Deserialize)]
@@ -70,6 +76,49 @@ struct SaleCreateV1 {
     allow_past: bool,
     #[serde(with = "absent")]
     variants: Vec<(ProductId, u64)>,
+    #[serde(with = "absent")]
+    admission: Admission,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "SaleUpdate")]
+#[expect(clippy::option_option, reason = "the shape is frozen")]
+struct SaleUpdateV1 {
+    id: SaleId,
+    if_version: u64,
+    title: Option<String>,
+    price: Option<Money>,
+    opens_at: Option<Millis>,
+    closes_at: Option<Option<Millis>>,
+    per_customer_limit: Option<u32>,
+    pay_within_ms: Option<Option<i64>>,
+    disclosure: Option<Disclosure>,
+    waitlist: Option<bool>,
+    #[serde(with = "absent")]
+    admission: AdmissionChanges,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "WaitlistJoin")]
+struct WaitlistJoinV1 {
+    id: WaitlistEntryId,
+    target: PoolId,
+    quantity: u32,
+    address: Option<ShipTo>,
+    #[serde(with = "absent")]
+    pass: Pass,
+    #[serde(with = "absent")]
+    salt: Option<[u8; 32]>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "WishlistOrder")]
+struct WishlistOrderV1 {
+    id: OrderId,
+    address: Option<ShipTo>,
+    expected_total: Option<Money>,
+    #[serde(with = "absent")]
+    pass: Pass,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -96,6 +145,10 @@ struct WaitlistEntryV1 {
     reason: Option<EntryEnd>,
     #[serde(with = "absent")]
     saved_address: Option<AddressId>,
+    #[serde(with = "absent")]
+    lot: Option<Lot>,
+    #[serde(with = "absent")]
+    access_code: Option<Digest>,
     row: RowStamp,
 }
 
@@ -151,6 +204,10 @@ shapes! {
     Wish as WishV1,
     ProductCreate as ProductCreateV1,
     ProductUpdate as ProductUpdateV1,
-    SaleCreate as SaleCreateV1
+    SaleCreate as SaleCreateV1, SaleUpdate as SaleUpdateV1,
+    WaitlistJoin as WaitlistJoinV1, WishlistOrder as WishlistOrderV1
 }
-two_versions! { Product, Sale, Pool, WaitlistEntry, ProductCreate, ProductUpdate, SaleCreate }
+two_versions! {
+    Product, Sale, Pool, WaitlistEntry, ProductCreate, ProductUpdate, SaleCreate, SaleUpdate,
+    WaitlistJoin, WishlistOrder
+}

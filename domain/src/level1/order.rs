@@ -9,8 +9,11 @@ use crate::journal::receipt::Receipt;
 use crate::journal::row::{Journal, LedgerEntry};
 use crate::kernel::actor::Actor;
 use crate::kernel::id::{EffectId, OrderId, PaymentId, ProductId, SaleId, UserId};
+use crate::kernel::identity::Pass;
 use crate::kernel::value::{Currency, Millis, Money, Revision, RowStamp, Sealed, Stamp};
-use crate::order::command::{OrderRefund, OrderShip, RequestedLine};
+use crate::order::command::{
+    OrderCreate, OrderCreateFor, OrderRefund, OrderShip, RequestedLine, ShipTo,
+};
 use crate::order::row::{EndReason, Line, LineExtra, Order, OrderExtra, Source, Status};
 use crate::order_archive::row::ArchivedOrder;
 use crate::payment::row::{Call, Capture, Method, Payment, PaymentExtra, PaymentStatus, Provider};
@@ -103,6 +106,25 @@ struct PaymentCallV1 {
 }
 
 #[derive(Serialize, Deserialize)]
+#[serde(remote = "OrderCreate")]
+struct OrderCreateV1 {
+    id: OrderId,
+    lines: Vec<RequestedLine>,
+    address: Option<ShipTo>,
+    expected_total: Option<Money>,
+    #[serde(with = "absent")]
+    pass: Pass,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "OrderCreateFor")]
+struct OrderCreateForV1 {
+    customer: UserId,
+    #[serde(with = "frozen")]
+    order: OrderCreate,
+}
+
+#[derive(Serialize, Deserialize)]
 #[serde(remote = "OrderShip")]
 struct OrderShipV1 {
     id: OrderId,
@@ -167,9 +189,12 @@ mod restock {
 shapes! {
     Order as OrderV1, Line as LineV1, Payment as PaymentV1, Effect as EffectV1, Work as WorkV1,
     PaymentCall as PaymentCallV1,
+    OrderCreate as OrderCreateV1, OrderCreateFor as OrderCreateForV1,
     OrderShip as OrderShipV1,
     OrderRefund as OrderRefundV1,
     ArchivedOrder as ArchivedOrderV1,
     Journal as JournalV1
 }
-two_versions! { Order, Effect, OrderShip, OrderRefund, ArchivedOrder, Journal }
+two_versions! {
+    Order, Effect, OrderCreate, OrderCreateFor, OrderShip, OrderRefund, ArchivedOrder, Journal
+}

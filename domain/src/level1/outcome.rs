@@ -76,6 +76,11 @@ enum DoneV1 {
     ParentSale(Box<Sale>, Pool, bool, Vec<Variant>),
     #[serde(skip)]
     Image(Image),
+    #[serde(skip)]
+    AccessCodes {
+        sale: SaleId,
+        batch: [u8; 16],
+    },
 }
 
 shapes! { Outcome as OutcomeV1, Done as DoneV1 }

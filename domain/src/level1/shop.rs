@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::shape::{absent, frozen, present, shapes, two_versions};
 use crate::journal::event::EventPosition;
 use crate::kernel::id::WebhookId;
+use crate::kernel::identity::LimitBy;
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
 use crate::keyring::row::{Keyring, KeyringEntry, MasterVersion};
 use crate::payment::row::Provider;
@@ -40,6 +41,8 @@ struct SettingsV1 {
     require_second_factor: bool,
     #[serde(with = "absent")]
     second_factor_since: Revision,
+    #[serde(with = "absent")]
+    limit_by: LimitBy,
     row: RowStamp,
 }
 

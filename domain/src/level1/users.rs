@@ -8,6 +8,7 @@ use crate::address::row::Address;
 use crate::api_key::row::{ApiKey, Network};
 use crate::kernel::actor::{Role, Scopes};
 use crate::kernel::id::{AddressId, ApiKeyId, SessionId, UserId};
+use crate::kernel::identity::Digest;
 use crate::kernel::value::{CountryCode, Millis, RowStamp, Sealed};
 use crate::session::row::{Session, SessionKind};
 use crate::user::command::UserSignUp;
@@ -72,6 +73,8 @@ struct UserSignUpV1 {
     address: Option<AddressAdd>,
     #[serde(with = "absent")]
     terms_version: Option<u64>,
+    #[serde(with = "absent")]
+    mailbox: Option<Digest>,
 }
 
 #[derive(Serialize, Deserialize)]

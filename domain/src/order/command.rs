@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::{AddressId, OrderId, UserId};
+use crate::kernel::identity::Pass;
 use crate::kernel::value::{CountryCode, Money, Sealed};
 use crate::kernel::version::{Level, Versioned};
 use crate::stock::row::PoolId;
@@ -63,6 +64,8 @@ pub struct OrderCreate {
     pub address: Option<ShipTo>,
     /// The total the buyer saw, if they said.
     pub expected_total: Option<Money>,
+    /// What the buyer shows. From level 2 on.
+    pub pass: Pass,
 }
 
 /// `POST /v1/admin/orders`: staff, or a shop's server, place an order for a customer.
@@ -184,8 +187,6 @@ pub struct ReturnReceive {
     pub restock: bool,
 }
 
-impl Versioned for OrderCreate {}
-impl Versioned for OrderCreateFor {}
 impl Versioned for OrderCancel {}
 impl Versioned for OrderAddressSet {}
 impl Versioned for OrderReinstate {}

@@ -7,6 +7,7 @@ use super::destination::{Destination, require_fits};
 use super::place::{Placement, Terms, place};
 use super::row::{Line, LineExtra, Order, ShippingFee, Source};
 use super::unpaid;
+use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
@@ -15,6 +16,7 @@ use crate::kernel::value::{LINE_QUANTITY_MAX, LINES_MAX, Money, Sealed};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, user};
+use crate::person::limit::{self as person, Buyer};
 use crate::product::row::Product;
 use crate::restore::hold as restore;
 use crate::rule::{Rule, Touch};
@@ -32,7 +34,7 @@ use crate::waitlist::queue as waitlist;
 
 impl Rule for OrderCreate {
     fn since(&self) -> Level {
-        ShipTo::since(self.address.as_ref())
+        ShipTo::since(self.address.as_ref()).max(Level::second_if(!self.pass.is_empty()))
     }
 
     fn needs(&self) -> Needs {
@@ -122,6 +124,7 @@ pub(crate) fn create<V: View>(
     if draft.get::<Order>(command.id).is_some() {
         return Err(Refusal::IdInUse);
     }
+    person::keep_claim(draft, Buyer { id: customer, claim: command.pass.claim });
     let has_terms = draft.level() >= Level::SECOND;
     let lines = wanted.iter().map(|line| Line {
         pool: line.pool,
@@ -266,13 +269,27 @@ fn check<V: View>(
         return Err(Refusal::PriceChanged { total });
     }
     let sales = wanted.iter().filter_map(|line| Some((line.sale.as_deref()?, line.quantity)));
-    check_customer(draft, customer, settings.max_pending_orders, &sales)?;
+    let buyer = Buyer { id: customer, claim: command.pass.claim };
+    check_customer(draft, buyer, settings.max_pending_orders, &sales)?;
+    if source == Source::Waitlist {
+        // Its entry was let in.
+        terms.access_code = command.pass.access_code;
+    } else {
+        for (sale, _) in sales {
+            let code = uses::require(draft, sale, command.pass.access_code)?;
+            terms.access_code = terms.access_code.or(code);
+        }
+    }
     for line in wanted {
         let pool = pool_of(draft, line.pool);
-        let available = seeded::available(pool.balances.available);
+        let mut available = seeded::available(pool.balances.available);
         // Units are spoken for while somebody waits whom they would serve.
-        let is_taken = source != Source::Waitlist && waitlist::has_fitting(draft, &pool);
-        if is_taken && available >= u64::from(line.quantity) {
+        let is_taken = source != Source::Waitlist
+            && waitlist::is_spoken_for(draft, &pool, line.sale.as_deref());
+        if is_taken && line.sale.as_ref().is_some_and(|sale| sale.extra.admission.is_managed()) {
+            // That may last for minutes, so the buyer is sent to the line.
+            available = 0;
+        } else if is_taken && available >= u64::from(line.quantity) {
             // The line is served over several log entries, and may leave some.
             return Err(Refusal::Backlog);
         }
@@ -333,27 +350,33 @@ fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> 
     });
     // With several lines, the strictest pool says how long all of them may be held.
     let pay_within_ms = holds.min().unwrap_or(pay_within_ms);
-    Ok(Terms { total, shipping: ShippingFee::default(), currency, pay_within_ms })
+    Ok(Terms {
+        total,
+        shipping: ShippingFee::default(),
+        currency,
+        pay_within_ms,
+        access_code: None,
+    })
 }
 
 /// The limits of one customer; `sales` are those of the order, each with its quantity.
 pub(super) fn check_customer<'a, V: View>(
     draft: &mut Draft<'_, V>,
-    customer: UserId,
+    buyer: Buyer,
     limit: u32,
     sales: &(impl Iterator<Item = (&'a Sale, u32)> + Clone),
 ) -> Result<(), Refusal> {
     for (sale, _) in sales.clone() {
-        require_no_hold(draft, customer, sale)?;
+        require_no_hold(draft, buyer.id, sale)?;
     }
     let most = usize::try_from(limit).unwrap_or(usize::MAX);
-    if unpaid::count(draft, customer, most) >= most {
+    if unpaid::count(draft, buyer.id, most) >= most {
         return Err(Refusal::TooManyPendingOrders { limit });
     }
     sales.clone().try_for_each(|(sale, _)| {
         let of_whole = sales.clone().filter(|(other, _)| other.whole() == sale.whole());
         let quantity = of_whole.map(|(_, quantity)| quantity).fold(0, u32::saturating_add);
-        require_within_limit(draft, customer, sale, quantity)
+        require_within_limit(draft, buyer, sale, quantity)
     })
 }
 
@@ -369,16 +392,18 @@ pub(crate) fn require_no_hold<V: View>(
     Err(Refusal::AlreadyHolding { order: order.id, pay_by })
 }
 
-/// `limit_reached` if that many more units are too many for the customer.
+/// `limit_reached` if that many more units are too many for the buyer's account, or for one of their
+/// identities. It tells only what their own account has.
 pub(crate) fn require_within_limit<V: View>(
     draft: &mut Draft<'_, V>,
-    customer: UserId,
+    buyer: Buyer,
     sale: &Sale,
     quantity: u32,
 ) -> Result<(), Refusal> {
     let limit = sale.per_customer_limit;
-    let used = draft.get::<Usage>((sale.whole(), customer)).map_or(0, |usage| usage.used);
-    if used.saturating_add(u64::from(quantity)) > u64::from(limit) {
+    let used = draft.get::<Usage>((sale.whole(), buyer.id)).map_or(0, |usage| usage.used);
+    let most = person::usages(draft, sale, buyer).iter().map(|it| it.used).fold(used, u64::max);
+    if most.saturating_add(u64::from(quantity)) > u64::from(limit) {
         return Err(Refusal::LimitReached { limit, used });
     }
     Ok(())

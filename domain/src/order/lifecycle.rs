@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::row::{EndReason, Line, Order, Status};
+use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::effect::rules::notify_of_order;
 use crate::journal::event::{Event, OrderEvent, PaymentEvent};
@@ -14,6 +15,7 @@ use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::row::PaymentStatus;
 use crate::payment::state;
 use crate::permission::{may, user};
+use crate::person::limit as person;
 use crate::seeded::orders as seeded;
 use crate::stock::movements::{Cause, shift};
 use crate::stock::row::{Reason, Usage};
@@ -95,6 +97,9 @@ fn change_usage<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &Line, g
     let usage = draft.get::<Usage>((sale, order.customer));
     let mut usage = *usage.expect("S5: an order on a sale wrote its customer's usage");
     usage.used = usage.used.checked_sub(given_back).expect("S5: used counts this order's units");
+    if given_back > 0 {
+        person::give_back(draft, sale, order.id, given_back);
+    }
     if usage.holding == Some(order.id) {
         usage.holding = None;
     }
@@ -123,6 +128,9 @@ pub(super) fn enter<V: View>(
         order.extra.before_return.take_if(|_| to != Status::ReturnRequested);
     }
     let from = order.status;
+    if from == Status::PaymentPending && to.is_terminal() {
+        uses::count(draft, order.extra.access_code, -1);
+    }
     order.status = to;
     order.entered_at = draft.now();
     let start = seeded::timer_start(draft.now(), &order);

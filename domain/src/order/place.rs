@@ -4,14 +4,18 @@ use std::sync::Arc;
 
 use super::lifecycle::pay_if_free;
 use super::row::{Line, Order, OrderExtra, ShippingFee, Source, Status};
+use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::journal::event::{Event, EventLine};
 use crate::kernel::id::{OrderId, UserId};
+use crate::kernel::identity::Digest;
 use crate::kernel::value::{Currency, RowStamp, Sealed};
 use crate::kernel::version::Level;
 use crate::payment::row::Payment;
+use crate::person::limit as person;
+use crate::sale::row::Sale;
 use crate::stock::movements::{Cause, shift};
-use crate::stock::row::{Reason, Usage};
+use crate::stock::row::{PoolId, Reason, Usage};
 use crate::view::View;
 use crate::waitlist::queue as waitlist;
 use crate::wishlist::row::WishlistItem;
@@ -23,6 +27,8 @@ pub(super) struct Terms {
     pub(super) shipping: ShippingFee,
     pub(super) currency: Currency,
     pub(super) pay_within_ms: i64,
+    /// The code of which it takes a use.
+    pub(super) access_code: Option<Digest>,
 }
 
 /// An order to be placed.
@@ -39,7 +45,8 @@ pub(super) struct Placement {
 /// Places the order. Its pools must have the units available.
 pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> Arc<Order> {
     let Placement { id, customer, lines, terms, address, source, reinstates } = placement;
-    let Terms { total, shipping, currency, pay_within_ms } = terms;
+    let Terms { total, shipping, currency, pay_within_ms, access_code } = terms;
+    uses::count(draft, access_code, 1);
     let pay_by = draft.now().plus(pay_within_ms);
     for line in &lines {
         hold(draft, id, customer, line);
@@ -74,7 +81,7 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
         reason: None,
         ticket: draft.stamp(),
         row: RowStamp::default(), // The draft sets it.
-        extra: OrderExtra { position, reinstates, shipping, ..OrderExtra::default() },
+        extra: OrderExtra { position, reinstates, shipping, access_code, ..OrderExtra::default() },
     });
     pay_if_free(draft, order)
 }
@@ -91,5 +98,10 @@ fn hold<V: View>(draft: &mut Draft<'_, V>, order: OrderId, customer: UserId, lin
         usage.used = usage.used.checked_add(quantity).expect("S5: at most the limit, 100");
         usage.holding = Some(order);
         draft.put(usage);
+    }
+    if let PoolId::Sale(id) = line.pool
+        && let Some(sale) = draft.get::<Sale>(id)
+    {
+        person::charge(draft, &sale, order, customer, quantity);
     }
 }

@@ -20,6 +20,7 @@ use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
+use crate::person::limit::Buyer;
 use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
@@ -76,6 +77,7 @@ impl Rule for OrderReinstate {
                 shipping: expired.extra.shipping,
                 currency: expired.currency,
                 pay_within_ms,
+                access_code: expired.extra.access_code,
             },
             address: expired.address.clone(),
             source: Source::Direct,
@@ -124,7 +126,7 @@ fn check<V: View>(
     let lines = || expired.lines.iter().zip(offers);
     let sales = lines().filter_map(|(line, (_, sale))| Some((sale.as_deref()?, line.quantity)));
     let limit = draft.settings().max_pending_orders;
-    check_customer(draft, expired.customer, limit, &sales)?;
+    check_customer(draft, Buyer { id: expired.customer, claim: None }, limit, &sales)?;
     let mut needs: BTreeMap<PoolId, u64> = BTreeMap::new();
     for (line, offer) in lines() {
         let need = needs.entry(source_of(line, offer)).or_default();

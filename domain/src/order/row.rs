@@ -6,6 +6,7 @@ use super::number::OrderNumber;
 use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{OrderId, PaymentId, ProductId, SaleId, UserId};
+use crate::kernel::identity::Digest;
 use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Index, IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
 use crate::kernel::value::{Currency, Millis, Money, Revision, RowStamp, Sealed, Stamp};
@@ -282,6 +283,8 @@ optional_fields! {
         pub reinstated_as: Option<OrderId>,
         /// The shipping fee, which is part of the total.
         pub shipping: ShippingFee,
+        /// The access code of which it has a use, or had one while it was unpaid.
+        pub access_code: Option<Digest>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::admission::{Admission, AdmissionChanges};
 use super::row::Disclosure;
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::value::{Millis, Money};
@@ -39,6 +40,8 @@ pub struct SaleCreate {
     pub allow_past: bool,
     /// For a parent product, in place of `units`: the units of each variant. From level 2 on.
     pub variants: Vec<(ProductId, u64)>,
+    /// How it admits buyers.
+    pub admission: Admission,
 }
 
 /// `PATCH /v1/admin/sales/{id}`; `None` leaves a field as it is.
@@ -64,6 +67,8 @@ pub struct SaleUpdate {
     pub disclosure: Option<Disclosure>,
     /// Whether customers may queue.
     pub waitlist: Option<bool>,
+    /// How it admits buyers. From level 2 on.
+    pub admission: AdmissionChanges,
 }
 
 /// Where a sale's units come from or go to.
@@ -117,7 +122,6 @@ pub struct SaleClose {
     pub if_version: Option<u64>,
 }
 
-impl Versioned for SaleUpdate {}
 impl Versioned for SaleAllot {}
 impl Versioned for SalePause {}
 impl Versioned for SaleResume {}

@@ -1,9 +1,11 @@
 //! Sales: a limited offer on one product, with its own units, window and limit.
 
+pub mod admission;
 pub mod command;
 pub(crate) mod lookup;
 pub mod row;
 pub(crate) mod rules;
 pub mod variant;
 
+pub use admission::{Admission, AdmissionChanges};
 pub use row::{Disclosure, Phase, Sale, SaleExtra};

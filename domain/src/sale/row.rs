@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::admission::Admission;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
@@ -82,6 +83,8 @@ optional_fields! {
         pub variants: Vec<SaleId>,
         /// Of a variant's sale: the whole sale, whose window, pause and limit it copies.
         pub parent: Option<SaleId>,
+        /// How it admits buyers.
+        pub admission: Admission,
     }
 }
 
@@ -94,6 +97,11 @@ impl Sale {
     /// The sale that the limit per customer counts for: its parent, or itself.
     pub fn whole(&self) -> SaleId {
         seeded::parent_sale(self.extra.parent).unwrap_or(self.id)
+    }
+
+    /// The sales that have its units and lines: those of its variants, or itself.
+    pub fn lines(&self) -> impl Iterator<Item = SaleId> {
+        self.extra.variants.iter().copied().chain((!self.is_parent()).then_some(self.id))
     }
 
     /// Whether the window is over at `now`, by staff or by time.

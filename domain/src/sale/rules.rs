@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::admission::{ADMIT_PER_SECOND, Admission, AdmissionChanges};
 use super::command::{
     Allotment, NEEDS_ALLOW_PAST, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume,
     SaleUpdate,
@@ -10,6 +11,8 @@ use super::lookup::product_of;
 use super::row::{Sale, SaleExtra};
 use super::variant;
 use crate::draft::Draft;
+use crate::draw::list as draw;
+use crate::draw::plan::{BEACON_BYTES_MAX, Randomness};
 use crate::field;
 use crate::journal::event::{Event, SaleEvent};
 use crate::kernel::actor::{Actor, Permission};
@@ -21,6 +24,7 @@ use crate::kernel::value::{
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
+use crate::person::limit as person;
 use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
@@ -37,11 +41,18 @@ const OPENED_AGO_MAX_MS: i64 = DAY;
 /// How far ahead it may open.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * DAY;
 
+/// Changes of one log entry from which on a closed sale leaves its rows of people to the next.
+const FORGET_CHANGES_MAX: usize = 1_000;
+
 const DAY: i64 = 24 * 60 * 60 * 1000;
 
 impl Rule for SaleCreate {
     fn since(&self) -> Level {
-        Level::second_if(needs_level_2(self.price, self.pay_within_ms) || !self.variants.is_empty())
+        Level::second_if(
+            needs_level_2(self.price, self.pay_within_ms)
+                || !self.variants.is_empty()
+                || self.admission != Admission::default(),
+        )
     }
 
     fn needs(&self) -> Needs {
@@ -61,7 +72,10 @@ impl Rule for SaleCreate {
 
 impl Rule for SaleUpdate {
     fn since(&self) -> Level {
-        Level::second_if(needs_level_2(self.price, self.pay_within_ms.flatten()))
+        Level::second_if(
+            needs_level_2(self.price, self.pay_within_ms.flatten())
+                || self.admission != AdmissionChanges::default(),
+        )
     }
 
     fn needs(&self) -> Needs {
@@ -153,6 +167,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Don
     }
     require_limit(command.per_customer_limit)?;
     require_pay_within(command.pay_within_ms)?;
+    require_admission(&command.admission, command.opens_at)?;
     let product = draft.get::<Product>(command.product).ok_or(Refusal::NotFound(Kind::Product))?;
     if draft.get::<Sale>(command.id).is_some() {
         return Err(Refusal::IdInUse);
@@ -176,12 +191,12 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Don
         price,
         disclosure: command.disclosure,
         paused: false,
-        waitlist: command.waitlist,
+        waitlist: command.waitlist || command.admission.draw.is_some(),
         closed: false,
         opened: false,
         due_at: None,
         row: RowStamp::default(), // The draft sets it.
-        extra: SaleExtra { variants: ids, parent: None },
+        extra: SaleExtra { variants: ids, parent: None, admission: command.admission.clone() },
     };
     for (id, (product, units)) in sale.extra.variants.iter().zip(variants) {
         let own = variant::new(*id, &sale, &product, command.price);
@@ -215,13 +230,21 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
     require_not_over(&sale, draft.now())?;
     let fixed =
         command.price.is_some() || command.opens_at.is_some() || command.pay_within_ms.is_some();
-    if fixed && sale.opens_at <= draft.now() {
+    let admission = sale.extra.admission.clone().with(command.admission.clone());
+    let is_new_draw = admission.draw != sale.extra.admission.draw;
+    if (fixed || is_new_draw) && sale.opens_at <= draft.now() {
         return Err(Refusal::SaleOpen);
     }
     let price = command.price.unwrap_or(sale.price);
     require_currency(price, sale.price)?;
     let opens_at = command.opens_at.unwrap_or(sale.opens_at);
     let closes_at = command.closes_at.unwrap_or(sale.closes_at);
+    if (is_new_draw || opens_at != sale.opens_at) && draw::is_entered(draft, &sale) {
+        return Err(Refusal::DrawEntered);
+    }
+    require_admission(&admission, opens_at)?;
+    let has_draw = admission.draw.is_some();
+    field::require(!has_draw || command.waitlist != Some(false), "/waitlist", "needed_by_draw")?;
     require_window(opens_at, closes_at)?;
     let closes_later = closes_at.is_none_or(|end| draft.now() < end);
     field::require(closes_later, "/closes_at", "out_of_range")?;
@@ -234,7 +257,8 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
     sale.per_customer_limit = command.per_customer_limit.unwrap_or(sale.per_customer_limit);
     sale.pay_within_ms = command.pay_within_ms.unwrap_or(sale.pay_within_ms);
     sale.disclosure = command.disclosure.unwrap_or(sale.disclosure);
-    sale.waitlist = command.waitlist.unwrap_or(sale.waitlist);
+    sale.waitlist = has_draw || command.waitlist.unwrap_or(sale.waitlist);
+    sale.extra.admission = admission;
     Ok(store_whole(draft, sale, command.price, SaleEvent::Updated))
 }
 
@@ -299,12 +323,28 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: SaleId) {
     let opens = !sale.opened && sale.opens_at <= draft.now();
     if opens {
         sale.opened = true;
+        draw::follow(draft, &sale);
         publish(draft, &sale, SaleEvent::Opened);
     }
     if sale.is_over(draft.now()) {
         end(draft, sale);
     } else {
-        sale.due_at = sale.next_timer();
+        let due_at = sale.next_timer();
+        if opens {
+            draft.put(Sale { due_at, ..sale });
+        } else {
+            set_timer(draft, sale, due_at);
+        }
+    }
+}
+
+/// Writes a sale for its timer alone. A line that is served for minutes leaves the version as it is,
+/// so that staff can still change the sale.
+pub(crate) fn set_timer<V: View>(draft: &mut Draft<'_, V>, sale: Sale, due_at: Option<Millis>) {
+    let sale = Sale { due_at, ..sale };
+    if sale.extra.admission.is_managed() {
+        draft.put_unstamped(sale);
+    } else {
         draft.put(sale);
     }
 }
@@ -313,7 +353,9 @@ fn end<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale) -> Sale {
     let was_closed = sale.closed;
     sale.closed = true;
     let is_line_empty = queue::close(draft, PoolId::Sale(sale.id));
-    sale.due_at = (!is_line_empty).then_some(draft.now());
+    let has_room = draft.changes() < FORGET_CHANGES_MAX;
+    let is_forgotten = person::forget(draft, sale.id, has_room);
+    sale.due_at = (!is_line_empty || !is_forgotten).then_some(draft.now());
     let sale = (*draft.put(sale)).clone();
     if !was_closed {
         return_leftover(draft, &sale, None);
@@ -347,6 +389,7 @@ fn store_and_publish<V: View>(
     sale.opened = sale.opened || opens;
     sale.due_at = sale.next_timer();
     let sale = draft.put(sale);
+    draw::follow(draft, &sale);
     publish(draft, &sale, what);
     if opens {
         publish(draft, &sale, SaleEvent::Opened);
@@ -364,7 +407,7 @@ fn load<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Sale, Refusal> 
     draft.get::<Sale>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Sale))
 }
 
-fn publish<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, what: SaleEvent) {
+pub(crate) fn publish<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, what: SaleEvent) {
     let available = variant::available(draft, sale);
     let discontinued = product_of(draft, sale).discontinued;
     let phase = sale.phase(discontinued, available, draft.now());
@@ -408,6 +451,18 @@ fn require_likely(command: &SaleCreate, now: Millis) -> Result<(), Refusal> {
     field::require(!is_over, "/closes_at", NEEDS_ALLOW_PAST)?;
     let likely = now.plus(OPENED_AGO_MAX_MS.saturating_neg())..=now.plus(OPENS_AHEAD_MAX_MS);
     field::require(likely.contains(&command.opens_at), "/opens_at", NEEDS_ALLOW_PAST)
+}
+
+fn require_admission(admission: &Admission, opens_at: Millis) -> Result<(), Refusal> {
+    let fits = admission.per_second.is_none_or(|pace| ADMIT_PER_SECOND.contains(&pace));
+    field::require(fits, "/admit_per_second", "out_of_range")?;
+    let Some(plan) = &admission.draw else { return Ok(()) };
+    if let Randomness::Beacon(chain) = &plan.randomness {
+        let fits = chain.public_key.len() <= BEACON_BYTES_MAX && chain.period_seconds > 0;
+        field::require(fits, "/opening/randomness", "invalid")?;
+    }
+    let is_earlier = plan.entries_open_at.is_none_or(|at| at.is_valid() && at < opens_at);
+    field::require(is_earlier, "/opening/entries_open_at", "after_opening")
 }
 
 fn require_limit(limit: u32) -> Result<(), Refusal> {

@@ -95,7 +95,7 @@ pub(super) fn named<V: View>(
 
 /// The sale of one variant in a new parent sale.
 pub(super) fn new(id: SaleId, parent: &Sale, product: &Product, price: Option<Money>) -> Sale {
-    let extra = SaleExtra { parent: Some(parent.id), ..SaleExtra::default() };
+    let extra = SaleExtra { parent: Some(parent.id), variants: Vec::new(), ..parent.extra.clone() };
     Sale { id, product: product.id, price: price.unwrap_or(product.price), extra, ..parent.clone() }
 }
 
@@ -107,12 +107,12 @@ pub(super) fn inheriting(own: &Sale, parent: &Sale, price: Option<Money>) -> Sal
         price: price.unwrap_or(own.price),
         opened: own.opened,
         row: own.row,
-        extra: own.extra.clone(),
+        extra: SaleExtra { admission: parent.extra.admission.clone(), ..own.extra.clone() },
         ..parent.clone()
     }
 }
 
 /// `part_of_sale` for a variant's sale, which changes only with its parent.
-pub(super) fn require_whole(sale: &Sale) -> Result<(), Refusal> {
+pub(crate) fn require_whole(sale: &Sale) -> Result<(), Refusal> {
     sale.extra.parent.map_or(Ok(()), |sale| Err(Refusal::PartOfSale { sale }))
 }

@@ -4,6 +4,7 @@
 //! several files, because a single one would make an import cycle.
 
 pub(crate) mod accounts;
+pub(crate) mod draws;
 pub(crate) mod orders;
 pub(crate) mod receipts;
 pub(crate) mod values;

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
+use crate::kernel::identity::LimitBy;
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{Revision, RowStamp};
 use crate::order::row::Status;
@@ -28,7 +29,7 @@ pub struct Settings {
     pub refund_limit: Option<i64>,
     /// Unpaid orders one customer may have: 1..=100.
     pub max_pending_orders: u32,
-    /// Entries in the line of one pool: 1..=1,000,000.
+    /// Entries in the line of one pool: 1..=5,000,000.
     pub waitlist_cap: u32,
     /// An outage must last longer to extend holds: 1 s..=1 h.
     pub outage_grace_min_ms: i64,
@@ -60,6 +61,8 @@ pub struct Settings {
     pub require_second_factor: bool,
     /// The log entry that switched that on; earlier logins keep their roles. The rule sets it.
     pub second_factor_since: Revision,
+    /// What counts as one person in sales that do not say. From level 2 on.
+    pub limit_by: LimitBy,
     /// Version and stamps; version 0 while nobody changed the defaults.
     pub row: RowStamp,
 }
@@ -89,6 +92,7 @@ impl Default for Settings {
             ledger_retention_ms: None,
             require_second_factor: false,
             second_factor_since: Revision::default(),
+            limit_by: LimitBy::default(),
             row: RowStamp::default(),
         }
     }
@@ -102,6 +106,11 @@ pub const PAY_WITHIN_MS: RangeInclusive<i64> = MINUTE..=14 * DAY;
 /// The longest hold at level 1.
 pub(crate) const LEVEL_1_HOLD_MS: i64 = DAY;
 
+/// The longest line.
+pub const WAITLIST_CAP_MAX: u32 = 5_000_000;
+/// The longest line at level 1.
+pub(crate) const LEVEL_1_WAITLIST_CAP: u32 = 1_000_000;
+
 /// A field with a value that it may not have.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OutOfRange {
@@ -112,9 +121,11 @@ pub struct OutOfRange {
 }
 
 impl Settings {
-    /// What a new cluster starts with: no timer reports a shipment or a return that nobody saw.
+    /// What a new cluster starts with: no timer reports a shipment or a return that nobody saw, and
+    /// a draw has room for everybody.
     pub fn for_new_cluster() -> Self {
         Self {
+            waitlist_cap: WAITLIST_CAP_MAX,
             ship_after_ms: None,
             deliver_after_ms: Some(7 * DAY),
             return_window_ms: 14 * DAY,
@@ -147,7 +158,7 @@ impl Settings {
         let counts = [
             ("pay_attempts", self.pay_attempts, 1..=10),
             ("max_pending_orders", self.max_pending_orders, 1..=100),
-            ("waitlist_cap", self.waitlist_cap, 1..=1_000_000),
+            ("waitlist_cap", self.waitlist_cap, 1..=WAITLIST_CAP_MAX.into()),
         ];
         let spans = spans.map(|(field, span, range)| {
             let allowed = range.start() / SECOND..=range.end() / SECOND;

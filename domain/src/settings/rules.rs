@@ -1,11 +1,12 @@
 //! Changing the settings.
 
 use super::command::SettingsUpdate;
-use super::row::{LEVEL_1_HOLD_MS, Settings};
+use super::row::{LEVEL_1_HOLD_MS, LEVEL_1_WAITLIST_CAP, Settings};
 use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::Event;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::identity::LimitBy;
 use crate::kernel::value::Revision;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
@@ -18,6 +19,8 @@ impl Rule for SettingsUpdate {
         Level::second_if(
             self.settings.return_after_ms.is_none()
                 || self.settings.pay_within_ms > LEVEL_1_HOLD_MS
+                || self.settings.waitlist_cap > LEVEL_1_WAITLIST_CAP
+                || self.settings.limit_by != LimitBy::default()
                 || self.settings.require_second_factor
                 || self.settings.second_factor_since != Revision::default(),
         )

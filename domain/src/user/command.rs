@@ -7,6 +7,7 @@ use super::row::Account;
 use crate::address::command::AddressAdd;
 use crate::kernel::actor::Role;
 use crate::kernel::id::{EffectId, SessionId, UserId};
+use crate::kernel::identity::Digest;
 use crate::kernel::value::{EmailIndex, Sealed};
 use crate::kernel::version::Versioned;
 
@@ -37,6 +38,8 @@ pub struct UserSignUp {
     pub address: Option<AddressAdd>,
     /// The version of the shop's terms that they accept. From level 2 on.
     pub terms_version: Option<u64>,
+    /// The hash of their mailbox. From level 2 on.
+    pub mailbox: Option<Digest>,
 }
 
 /// `POST /v1/admin/bootstrap`: the first admin.
@@ -110,6 +113,8 @@ pub struct EmailChangeConfirm {
     pub email_key: u32,
     /// The new address.
     pub email: Sealed,
+    /// The hash of its mailbox.
+    pub mailbox: Digest,
     /// Fresh id of the mail.
     pub effect: EffectId,
     /// The notice to the old address, sealed for that id.

@@ -3,7 +3,7 @@
 
 use super::command::{EmailChangeConfirm, EmailChangeRequest};
 use super::find::by_email;
-use super::row::{Account, User};
+use super::row::{Account, User, UserExtra};
 use super::rules::{require_sealed, with_account};
 use crate::draft::Draft;
 use crate::effect::row::{Effect, Mail};
@@ -92,7 +92,8 @@ impl Rule for EmailChangeConfirm {
         for device in [Device::Unknown, Device::Known] {
             throttle::clear(draft, email_index, device);
         }
-        draft.put(User { account: Some(new), ..(*user).clone() });
+        let extra = UserExtra { mailbox: Some(self.mailbox), ..user.extra.clone() };
+        draft.put(User { account: Some(new), extra, ..(*user).clone() });
         draft.publish(Event::User { user: user.id, what: UserEvent::Updated });
         let expires_at = draft.now().plus(NOTICE_LIFE_MS);
         effect::mail(draft, self.effect, Mail::Letter { sealed: self.letter.clone(), expires_at });

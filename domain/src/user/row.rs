@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::actor::Role;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::UserId;
+use crate::kernel::identity::Digest;
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{EmailIndex, Language, Millis, Revision, RowStamp, Sealed};
 use crate::second_factor::row::SecondFactor;
@@ -73,6 +74,10 @@ optional_fields! {
         pub terms_version: Option<u64>,
         /// Their second factor, or its setup.
         pub second_factor: Option<Box<SecondFactor>>,
+        /// What all spellings of their e-mail address have in common.
+        pub mailbox: Option<Digest>,
+        /// The identity claim of the token with which they last ordered or entered a line.
+        pub claim: Option<Digest>,
     }
 }
 
@@ -96,6 +101,11 @@ impl User {
     /// The second factor that their logins need.
     pub fn second_factor(&self) -> Option<&SecondFactor> {
         self.extra.second_factor.as_deref().filter(|factor| factor.is_confirmed)
+    }
+
+    /// Whether they have an account that was made without the hash of its mailbox.
+    pub const fn lacks_mailbox(&self) -> bool {
+        self.account.is_some() && self.extra.mailbox.is_none()
     }
 
     /// Whether they may act.
@@ -122,6 +132,8 @@ indexes! {
     UsersByMaster(1067, "users_by_master", IndexKind::Stored): (u32, UserId);
     /// Users by the number of the key that their e-mail address is hashed with.
     UsersByEmailKey(1068, "users_by_email_key", IndexKind::Stored): (u32, UserId);
+    /// See [`User::lacks_mailbox`].
+    UsersWithoutMailbox(1116, "users_without_mailbox", IndexKind::Stored): UserId;
 }
 
 impl Row for User {
@@ -153,6 +165,9 @@ impl Row for User {
         }
         if self.role != Role::Customer {
             rows.add::<StaffByRole>((self.role.place(), ticket, self.id));
+        }
+        if self.lacks_mailbox() {
+            rows.add::<UsersWithoutMailbox>(self.id);
         }
         if self.is_active_admin() {
             rows.add::<ActiveAdmins>(self.id);

@@ -38,7 +38,7 @@ use crate::wishlist::rules as wishlist;
 impl Rule for UserSignUp {
     fn since(&self) -> Level {
         let address = self.address.as_ref().map_or(Level::FIRST, Rule::since);
-        let terms = Level::second_if(self.terms_version.is_some());
+        let terms = Level::second_if(self.terms_version.is_some() || self.mailbox.is_some());
         self.account.language.since().max(address).max(terms)
     }
 
@@ -146,7 +146,7 @@ fn sign_up<V: View>(draft: &mut Draft<'_, V>, command: &UserSignUp) -> Result<Do
         address::add(draft, command.id, first)?;
     }
     draft.delete::<EmailCode>(EmailCode::key_of(code));
-    let extra = UserExtra { terms_version, second_factor: None };
+    let extra = UserExtra { terms_version, mailbox: command.mailbox, ..UserExtra::default() };
     let user = User { extra, ..User::unknown(command.id) };
     Ok(create(draft, user, &command.data_key, &command.account))
 }
@@ -353,7 +353,7 @@ fn erase<V: View>(
         data_key: None,
         account: None,
         external: None,
-        extra: UserExtra { terms_version: user.extra.terms_version, second_factor: None },
+        extra: UserExtra { terms_version: user.extra.terms_version, ..UserExtra::default() },
         ..next_epoch(&user, draft)
     });
     draft.publish(Event::User { user: command.id, what: UserEvent::Erased });

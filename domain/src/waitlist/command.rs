@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::WaitlistEntryId;
+use crate::kernel::identity::Pass;
 use crate::kernel::version::Versioned;
 use crate::order::command::ShipTo;
 use crate::stock::row::PoolId;
@@ -18,6 +19,10 @@ pub struct WaitlistJoin {
     pub quantity: u32,
     /// Where the order will go.
     pub address: Option<ShipTo>,
+    /// What the buyer shows. From level 2 on.
+    pub pass: Pass,
+    /// Fresh bytes for the leaf, in case the sale has a draw. From level 2 on.
+    pub salt: Option<[u8; 32]>,
 }
 
 /// `DELETE /v1/waitlist-entries/{id}`
@@ -27,5 +32,4 @@ pub struct WaitlistLeave {
     pub id: WaitlistEntryId,
 }
 
-impl Versioned for WaitlistJoin {}
 impl Versioned for WaitlistLeave {}

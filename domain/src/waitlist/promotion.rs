@@ -3,18 +3,22 @@
 //! It runs over the pools that a decision changed, whatever changed them: a cancelled, expired or
 //! returned order, added stock, an allotment, a sale that goes on. So no rule can forget it.
 
-use std::collections::BTreeMap;
-use std::iter::once;
+use std::iter::{once, successors};
 use std::sync::Arc;
 
+use super::pace::Pace;
 use super::queue::{self, Head};
 use super::row::{EntryEnd, WaitlistEntry};
 use crate::draft::Draft;
+use crate::draw::list as draw;
+use crate::draw::row::{Draw, DrawLeaf, Lot};
+use crate::draw::shuffle::Shuffle;
 use crate::effect::row::Notice;
 use crate::effect::rules as effect;
 use crate::kernel::id::{OrderId, SaleId};
+use crate::kernel::identity::Pass;
 use crate::kernel::row::REVISIONS;
-use crate::kernel::value::{Millis, Revision};
+use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::order::command::{OrderCreate, RequestedLine, ShipTo};
 use crate::order::create;
@@ -22,6 +26,7 @@ use crate::order::row::{Order, Source, Status};
 use crate::outcome::{Done, Refusal};
 use crate::product::row::Product;
 use crate::sale::row::{Sale, SalesByProduct};
+use crate::sale::rules::set_timer;
 use crate::seeded::waitlists as seeded;
 use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
@@ -31,6 +36,8 @@ use crate::view::View;
 
 /// Entries that are served in one log entry.
 const SERVED_MAX: usize = 64;
+/// Places of a draw that are looked at in one log entry.
+const PLACES_MAX: u32 = 128;
 /// Open sales that are looked at when their product is offered again.
 const SALES_MAX: usize = 1_000;
 
@@ -49,7 +56,7 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
 pub(crate) fn wake_all<V: View>(draft: &mut Draft<'_, V>) {
     for pool in queue::pools(draft) {
         if may_be_served(draft, pool) {
-            keep_due(draft, pool);
+            keep_due(draft, pool, draft.now());
         }
     }
 }
@@ -65,6 +72,7 @@ fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
     let pools = draft.written::<Pool>().map(|(_, pool)| pool);
     let mut pools: Vec<_> = pools.filter(|pool| has_line(pool)).map(|pool| pool.id).collect();
     pools.extend(draft.written::<Sale>().map(|(_, sale)| PoolId::Sale(sale.id)));
+    pools.extend(draft.written::<Draw>().map(|(_, draw)| PoolId::Sale(draw.sale)));
     let mut offered_again = Vec::new();
     for (before, now) in draft.written::<Product>() {
         pools.push(PoolId::Product(now.id));
@@ -91,46 +99,106 @@ fn is_orderable<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     })
 }
 
-/// Serves one line: the lowest ticket whose quantity is available, again and again.
+/// Who is next in a line.
+enum Turn {
+    /// The first listed entry that fits.
+    Listed(Head),
+    /// The entry at the cursor of this draw.
+    Drawn(Arc<Draw>),
+}
+
+/// Serves one line: the first entry whose quantity is available, again and again.
 fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
-    let mut heads: BTreeMap<Revision, Head> = BTreeMap::new();
-    let mut least = 0;
-    let most = queue::size_max(&pool_of(draft, pool));
-    while let Some(head) = queue::head(draft, pool, least, most) {
-        heads.insert(head.ticket, head);
-        least = head.size.saturating_add(1);
-    }
-    loop {
-        let fits = queue::size_max(&pool_of(draft, pool));
-        let fitting = heads.values().filter(|head| head.size <= fits).copied();
-        let Some(head) = seeded::next(fitting) else { return };
+    let sale = if let PoolId::Sale(id) = pool { draft.get::<Sale>(id) } else { None };
+    let mut shuffle = None;
+    while let Some(turn) = next_turn(draft, pool, sale.as_deref()) {
         let served = draft.written::<WaitlistEntry>().count();
-        if served >= SERVED_MAX || !sweep::has_room(draft) {
-            return keep_due(draft, pool);
+        if served >= SERVED_MAX || !sweep::has_room(draft) || has_walked_enough(draft) {
+            return keep_due(draft, pool, draft.now());
         }
-        if let Some(entry) = draft.get::<WaitlistEntry>(head.id) {
-            promote(draft, &entry);
+        let pace = sale.as_deref().and_then(|sale| pace_of(draft, sale));
+        if let Some((pace, _)) = pace.filter(|(pace, _)| draft.now() < pace.next_at()) {
+            return keep_due(draft, pool, pace.next_at());
         }
-        heads.remove(&head.ticket);
-        if let Some(next) = queue::head(draft, pool, head.size, head.size) {
-            heads.insert(next.ticket, next);
+        let entry = match turn {
+            Turn::Listed(head) => draft.get::<WaitlistEntry>(head.id),
+            Turn::Drawn(draw) => {
+                shuffle = shuffle.or_else(|| draw.shuffle());
+                advance(draft, &draw, shuffle.as_ref().expect("only a drawn line has turns"))
+            }
+        };
+        if entry.is_some_and(|entry| promote(draft, &entry))
+            && let Some((pace, per_second)) = pace
+        {
+            draft.put(pace.after_turn(draft.now(), per_second));
         }
     }
 }
 
+/// Entries that a draw has passed come first, then the rest of the draw, then those who came later.
+fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale>) -> Option<Turn> {
+    let draw = sale.and_then(|sale| draw::of(draft, sale));
+    if draw.as_ref().is_some_and(|draw| draw.randomness.is_none()) {
+        return None;
+    }
+    let fits = queue::size_max(&pool_of(draft, pool));
+    let from = |size| queue::head(draft, pool, size, fits);
+    let mut heads: Vec<_> = successors(from(0), |head| from(head.size.saturating_add(1))).collect();
+    heads.sort_unstable_by_key(|head| head.rank);
+    let head = seeded::next(heads.into_iter());
+    let was_passed = |draw: &Draw| head.is_some_and(|head| head.rank.get() < draw.cursor.into());
+    let drawn = draw.filter(|draw| draw.has_fitting(fits) && !was_passed(draw));
+    drawn.map(Turn::Drawn).or_else(|| head.map(Turn::Listed))
+}
+
+/// Moves the cursor by one place, and answers its entry if that waits and fits. One that wants more
+/// than is free keeps its place.
+fn advance<V: View>(
+    draft: &mut Draft<'_, V>,
+    draw: &Draw,
+    shuffle: &Shuffle,
+) -> Option<Arc<WaitlistEntry>> {
+    let place = draw.cursor;
+    assert!(place < draw.entries, "W2: a draw counts its waiting entries");
+    draft.put(Draw { cursor: place.saturating_add(1), ..draw.clone() });
+    let leaf = draft.base().get::<DrawLeaf>((draw.sale, shuffle.index_at(place)))?;
+    let entry = draft.get::<WaitlistEntry>(leaf.entry).filter(|entry| entry.is_unreached())?;
+    if entry.size() <= queue::size_max(&pool_of(draft, entry.pool)) {
+        return Some(entry);
+    }
+    draw::count(draft, entry.pool, entry.quantity, -1);
+    let lot = entry.lot.map(|lot| Lot { passed_at: Some(place), ..lot });
+    draft.put_unstamped(WaitlistEntry { lot, ..Arc::unwrap_or_clone(entry) });
+    None
+}
+
+fn has_walked_enough<V: View>(draft: &Draft<'_, V>) -> bool {
+    let walked = |(before, now): (Option<&Draw>, &Draw)| {
+        now.cursor.saturating_sub(before.map_or(0, |draw| draw.cursor))
+    };
+    draft.written::<Draw>().map(walked).fold(0, u32::saturating_add) >= PLACES_MAX
+}
+
+/// The pace of a sale that has one, with its turns per second.
+fn pace_of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<(Pace, u32)> {
+    let (per_second, sale) = (sale.extra.admission.per_second?, sale.whole());
+    Some((draft.get::<Pace>(sale).map_or(Pace { sale, next_us: 0 }, |row| *row), per_second))
+}
+
 /// Makes an entry an order, by the rules of any other order as they are now. If one says no, the
-/// entry ends.
-fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
+/// entry ends. Answers whether there is an order.
+fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     let user = draft.get::<User>(entry.customer);
     if user.as_ref().is_some_and(|user| !user.is_active()) && !seeded::trusts_the_line() {
         queue::end(draft, entry, EntryEnd::UserBlocked);
-        return;
+        return false;
     }
     let mut command = OrderCreate {
         id: OrderId::new(draft.new_id()),
         lines: vec![RequestedLine { target: entry.pool, quantity: entry.quantity }],
         address: ship_to(draft, entry),
         expected_total: None,
+        pass: Pass { access_code: entry.access_code, claim: None },
     };
     let mut created = create::create(draft, entry.customer, &command, Source::Waitlist);
     if matches!(created, Err(Refusal::CountryNotServed { .. } | Refusal::Backlog)) {
@@ -146,9 +214,13 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
             if waits && user.is_some_and(|user| user.account.is_some()) {
                 notify(draft, &order);
             }
+            true
         }
         Ok(done) => panic!("an order was made, not {done:?}"),
-        Err(refusal) => drop(queue::end(draft, entry, reason(&refusal))),
+        Err(refusal) => {
+            queue::end(draft, entry, reason(&refusal));
+            false
+        }
     }
 }
 
@@ -175,18 +247,19 @@ fn reason(refusal: &Refusal) -> EntryEnd {
     }
 }
 
-/// Has the next log entry go on with this line (S8).
-fn keep_due<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
-    let due_at: Option<Millis> = Some(draft.now());
+/// Has the first log entry from this instant on go on with the line (S8).
+fn keep_due<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, at: Millis) {
     match pool {
         PoolId::Product(id) => {
             if let Some(product) = draft.get::<Product>(id) {
-                draft.put(Product { due_at, ..Arc::unwrap_or_clone(product) });
+                draft.put(Product { due_at: Some(at), ..Arc::unwrap_or_clone(product) });
             }
         }
         PoolId::Sale(id) => {
             if let Some(sale) = draft.get::<Sale>(id) {
-                draft.put(Sale { due_at, ..Arc::unwrap_or_clone(sale) });
+                // A sale that closes before the next turn must not wait for it.
+                let at = sale.next_timer().map_or(at, |own| own.max(draft.now()).min(at));
+                set_timer(draft, Arc::unwrap_or_clone(sale), Some(at));
             }
         }
     }

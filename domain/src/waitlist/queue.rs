@@ -2,7 +2,10 @@
 //!
 //! `Pool::waiting` counts the entries, so that nobody looks for a line that is not there.
 
+use crate::access_code::uses;
 use crate::address::row::Address;
+use crate::draw::list as draw;
+use crate::sale::row::Sale;
 use std::sync::Arc;
 
 use super::row::{
@@ -28,13 +31,19 @@ const FORGOTTEN_MAX: usize = 1_000;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Head {
     pub(crate) size: u8,
-    pub(crate) ticket: Revision,
+    pub(crate) rank: Revision,
     pub(crate) id: WaitlistEntryId,
 }
 
-/// Whether somebody in line could be served with what is available.
-pub(crate) fn has_fitting<V: View>(draft: &Draft<'_, V>, pool: &Pool) -> bool {
-    pool.waiting > 0 && head(draft, pool.id, 0, size_max(pool)).is_some()
+/// Whether the available units wait for a draw, or could serve somebody in line.
+pub(crate) fn is_spoken_for<V: View>(
+    draft: &mut Draft<'_, V>,
+    pool: &Pool,
+    sale: Option<&Sale>,
+) -> bool {
+    let draw = sale.and_then(|sale| draw::of(draft, sale));
+    draw.is_some_and(|draw| draw.randomness.is_none() || draw.has_fitting(size_max(pool)))
+        || (pool.waiting > 0 && head(draft, pool.id, 0, size_max(pool)).is_some())
 }
 
 /// The pools that have a line.
@@ -64,11 +73,17 @@ pub(crate) fn head<V: View>(
     }
     let first = (pool, small, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (pool, large, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
-    // Entries that this decision wrote have ended, or have joined because they do not fit.
-    let written = draft.written::<WaitlistEntry>().count();
-    let keys = draft.base().scan::<WaitingBySize>(first, last, written.saturating_add(1));
-    let mut heads = keys.into_iter().map(|(_, size, ticket, id)| Head { size, ticket, id });
-    heads.find(|head| !draft.has_written::<WaitlistEntry>(head.id))
+    // Entries that this decision wrote have ended, have joined because they do not fit, or were passed
+    // by a draw.
+    let written = || draft.written::<WaitlistEntry>().map(|(_, entry)| entry);
+    let keys = draft.base().scan::<WaitingBySize>(first, last, written().count().saturating_add(1));
+    let mut heads = keys.into_iter().map(|(_, size, rank, id)| Head { size, rank, id });
+    let stored = heads.find(|head| !draft.has_written::<WaitlistEntry>(head.id));
+    let passed = written()
+        .filter(|it| it.pool == pool && it.is_waiting() && it.lot.is_some() && !it.is_unreached())
+        .map(|entry| Head { size: entry.size(), rank: entry.rank(), id: entry.id })
+        .filter(|head| (small..=large).contains(&head.size));
+    passed.chain(stored).min_by_key(|head| (head.size, head.rank))
 }
 
 /// A customer's waiting entries, in the order of the log.
@@ -125,11 +140,17 @@ fn finish<V: View>(
     let mut pool = *pool_of(draft, entry.pool);
     pool.waiting = pool.waiting.checked_sub(1).expect("W1: a pool counts its waiting entries");
     draft.put(pool);
+    if entry.is_unreached() {
+        draw::count(draft, entry.pool, entry.quantity, -1);
+    }
+    // Its order has taken a use of its own.
+    uses::count(draft, entry.access_code, -1);
     let (order, reason) = (end.ok(), end.err());
     let entry = draft.put(WaitlistEntry {
         address: None,
         country: None,
         saved_address: None,
+        access_code: None,
         status,
         order,
         reason,

@@ -2,12 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::draw::row::Lot;
 use crate::kernel::id::{AddressId, OrderId, UserId, WaitlistEntryId};
-use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::identity::Digest;
+use crate::kernel::row::{IndexKind, IndexRows, REVISIONS, Row, TableId, indexes};
 use crate::kernel::value::{CountryCode, Millis, Revision, RowStamp, Sealed};
 use crate::stock::row::PoolId;
 
-/// Where an entry is in its life. It leaves `Waiting` once, for good.
+/// Where an entry is in its life. It leaves `Waiting` for good, unless it enters a draw again before
+/// the opening.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum EntryStatus {
     /// In line.
@@ -93,6 +96,10 @@ pub struct WaitlistEntry {
     /// The saved address that `address` is a copy of, from level 2 on and while it exists. The order
     /// gets it as it is then.
     pub saved_address: Option<AddressId>,
+    /// What it has in the sale's draw, if it entered before the opening.
+    pub lot: Option<Lot>,
+    /// The access code of which it has a use while it waits.
+    pub access_code: Option<Digest>,
     /// Version and stamps.
     pub row: RowStamp,
 }
@@ -102,14 +109,32 @@ impl WaitlistEntry {
     pub fn is_waiting(&self) -> bool {
         self.status == EntryStatus::Waiting
     }
+
+    /// Whether it waits for the cursor of a draw.
+    pub fn is_unreached(&self) -> bool {
+        self.is_waiting() && self.lot.is_some_and(|lot| lot.passed_at.is_none())
+    }
+
+    /// What orders it in the indexes of its line: its ticket, or else the place at which a draw passed
+    /// it. Each leaf took a log entry, so every place is below the tickets of those who came later.
+    /// Entries that the cursor has not reached have no order yet, and are listed last.
+    pub fn rank(&self) -> Revision {
+        let Some(lot) = self.lot else { return self.row.created.revision };
+        lot.passed_at.map_or(REVISIONS.1, |place| Revision::new(place.into()))
+    }
+
+    /// Its quantity in [`WaitingBySize`]; rules let in 1 to 100 units.
+    pub(super) fn size(&self) -> u8 {
+        u8::try_from(self.quantity).unwrap_or(u8::MAX)
+    }
 }
 
 indexes! {
-    /// Waiting entries of a pool, by ticket: an entry's position is the number of those before it.
+    /// Waiting entries of a pool, by [rank](WaitlistEntry::rank).
     WaitingByTicket(1080, "waiting_by_ticket", IndexKind::Stored):
         (PoolId, Revision, WaitlistEntryId);
-    /// Waiting entries of a pool, by quantity and ticket: the first of each quantity is found at
-    /// once.
+    /// Waiting entries of a pool, by quantity and rank: the first of each quantity is found at
+    /// once. Without those that wait for the cursor of a draw.
     WaitingBySize(1081, "waiting_by_size", IndexKind::Stored):
         (PoolId, u8, Revision, WaitlistEntryId);
     /// A customer's entries: those that wait, then those that have ended.
@@ -142,10 +167,10 @@ impl Row for WaitlistEntry {
         let (id, ticket, waits) = (self.id, self.row.created.revision, self.is_waiting());
         rows.add::<WaitlistByCustomer>((self.customer, !waits, ticket, id));
         if waits {
-            // Rules let in 1 to 100 units.
-            let size = u8::try_from(self.quantity).unwrap_or(u8::MAX);
-            rows.add::<WaitingByTicket>((self.pool, ticket, id));
-            rows.add::<WaitingBySize>((self.pool, size, ticket, id));
+            rows.add::<WaitingByTicket>((self.pool, self.rank(), id));
+            if !self.is_unreached() {
+                rows.add::<WaitingBySize>((self.pool, self.size(), self.rank(), id));
+            }
             if self.address.is_some() && self.country.is_none() {
                 rows.add::<WaitingWithoutCountry>(id);
             }

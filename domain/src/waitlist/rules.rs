@@ -6,7 +6,10 @@ use std::sync::Arc;
 use super::command::{WaitlistJoin, WaitlistLeave};
 use super::queue;
 use super::row::{EntryEnd, EntryStatus, WaitlistEntry};
+use crate::access_code::uses;
 use crate::draft::Draft;
+use crate::draw::list as draw;
+use crate::draw::row::{DrawState, Entrant};
 use crate::field;
 use crate::kernel::actor::Actor;
 use crate::kernel::id::UserId;
@@ -17,13 +20,21 @@ use crate::order::create;
 use crate::order::destination::{Destination, require_fits};
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, user};
+use crate::person::limit::{self as person, Buyer};
+use crate::person::row::PersonUsage;
+use crate::product::row::Product;
+use crate::restore::hold as restore;
 use crate::rule::{Rule, Touch};
+use crate::sale::row::Sale;
+use crate::seeded::draws as seeded;
 use crate::stock::movements::pool_of;
+use crate::stock::row::PoolId;
 use crate::view::View;
 
 impl Rule for WaitlistJoin {
     fn since(&self) -> Level {
-        ShipTo::since(self.address.as_ref())
+        let is_new = !self.pass.is_empty() || self.salt.is_some();
+        ShipTo::since(self.address.as_ref()).max(Level::second_if(is_new))
     }
 
     fn needs(&self) -> Needs {
@@ -55,13 +66,15 @@ impl Rule for WaitlistLeave {
     }
 }
 
-/// Takes the last place in the line, if the customer could order but for the stock.
+/// Enters a draw before its opening. Otherwise takes the last place in the line, if the customer could
+/// order but for the stock.
 fn join<V: View>(
     draft: &mut Draft<'_, V>,
     customer: UserId,
     command: &WaitlistJoin,
 ) -> Result<Done, Refusal> {
-    let WaitlistJoin { id, target, quantity, address } = command;
+    let WaitlistJoin { id, target, quantity, address, pass, salt } = command;
+    let buyer = Buyer { id: customer, claim: pass.claim };
     let (target, quantity) = (*target, *quantity);
     field::require((1..=LINE_QUANTITY_MAX).contains(&quantity), "/quantity", "out_of_range")?;
     require_fits(address.as_ref())?;
@@ -73,7 +86,10 @@ fn join<V: View>(
     if !sale.as_ref().map_or(product.waitlist, |sale| sale.waitlist) {
         return Err(Refusal::WaitlistOff);
     }
-    create::require_open(draft, &once((&*product, sale.as_deref())))?;
+    let draw = sale.as_ref().and_then(|sale| draw::of(draft, sale));
+    let drawn_sale = sale.as_deref().filter(|_| draw.is_some());
+    let collecting = draw.filter(|draw| draw.state() == DrawState::Collecting);
+    require_open(draft, &product, sale.as_deref(), collecting.is_some())?;
     create::require_sale(&product, sale.as_deref())?;
     if let Some(address) = address.as_ref().filter(|_| !product.no_shipping) {
         address.fee(draft, sale.as_ref().map_or(product.price, |sale| sale.price))?;
@@ -82,18 +98,31 @@ fn join<V: View>(
         create::require_no_hold(draft, customer, sale)?;
     }
     let own = queue::own(draft, customer);
-    if let Some(entry) = own.iter().find(|entry| entry.pool == target) {
+    let is_same = |entry: &&Arc<WaitlistEntry>| {
+        entry.pool == target || drawn_sale.is_some_and(|sale| is_part_of(draft, entry, sale))
+    };
+    if let Some(entry) = own.iter().find(is_same) {
         return Err(Refusal::AlreadyWaiting { entry: entry.id });
     }
+    let (mut identities, mut access_code) = (Vec::new(), None);
+    if let Some(sale) = drawn_sale {
+        identities = person::usages(draft, sale, buyer);
+        require_one_chance(draft, sale, customer, &identities, collecting.is_some())?;
+    }
     if let Some(sale) = &sale {
-        create::require_within_limit(draft, customer, sale, quantity)?;
+        create::require_within_limit(draft, buyer, sale, quantity)?;
+        access_code = uses::require(draft, sale, pass.access_code)?;
     }
     let mut pool = *pool_of(draft, target);
-    if u64::from(quantity) <= pool.balances.available && !queue::has_fitting(draft, &pool) {
+    let has_units = u64::from(quantity) <= pool.balances.available;
+    if has_units && !queue::is_spoken_for(draft, &pool, sale.as_deref()) {
         return Err(Refusal::NotSoldOut);
     }
+    let known = collecting.as_ref().and_then(|draw| draft.get::<Entrant>((draw.sale, customer)));
     let cap = draft.settings().waitlist_cap;
-    if pool.waiting >= cap {
+    // A leaf stays when its entry is given up.
+    let taken = collecting.as_ref().map_or(pool.waiting, |draw| draw.entries);
+    if taken >= cap && known.is_none() {
         return Err(Refusal::WaitlistFull { limit: cap });
     }
     if own.len() >= WAITLIST_ENTRIES_MAX {
@@ -103,11 +132,32 @@ fn join<V: View>(
     if draft.get::<WaitlistEntry>(*id).is_some() {
         return Err(Refusal::IdInUse);
     }
+    let entrant = match (&collecting, known) {
+        (None, _) => None,
+        (Some(_), Some(known)) => Some(*known),
+        // A node that has yet to learn of level 2 sends no salt.
+        (Some(draw), None) => {
+            Some(draw::add(draft, draw, customer, *id, salt.ok_or(Refusal::Backlog)?))
+        }
+    };
+    if entrant.is_some() {
+        draw::count(draft, target, quantity, 1);
+    }
+    let mut lot = entrant.map(|entrant| entrant.lot);
+    if let Some(sale) = drawn_sale.filter(|_| lot.is_none()) {
+        seeded::throw_again(draft, sale.id);
+        lot = seeded::late_lot(draft, sale.id, *id, quantity);
+    }
+    for usage in identities {
+        draft.put(PersonUsage { entrant: Some(customer), ..usage });
+    }
+    person::keep_claim(draft, buyer);
+    uses::count(draft, access_code, 1);
     let position = pool.waiting;
     pool.waiting = pool.waiting.saturating_add(1);
     draft.put(pool);
     let entry = draft.put(WaitlistEntry {
-        id: *id,
+        id: entrant.map_or(*id, |entrant| entrant.entry),
         pool: target,
         customer,
         quantity,
@@ -117,10 +167,53 @@ fn join<V: View>(
         order: None,
         reason: None,
         saved_address,
+        lot,
+        access_code,
         row: RowStamp::default(), // The draft sets it.
     });
     queue::publish(draft, &entry);
     Ok(Done::WaitlistEntry { entry, position })
+}
+
+/// Whether the line takes entries now: while its draw collects, or else while it takes orders.
+fn require_open<V: View>(
+    draft: &mut Draft<'_, V>,
+    product: &Product,
+    sale: Option<&Sale>,
+    is_collecting: bool,
+) -> Result<(), Refusal> {
+    let open = create::require_open(draft, &once((product, sale)));
+    if !is_collecting || !matches!(open, Err(Refusal::SaleNotOpen { .. })) {
+        return open;
+    }
+    let from = sale.and_then(|sale| sale.extra.admission.draw.as_ref()?.entries_open_at);
+    if let Some(opens_at) = from.filter(|from| draft.now() < *from) {
+        return Err(Refusal::SaleNotOpen { opens_at });
+    }
+    if restore::is_closed(draft) { Err(Refusal::ShopClosed) } else { Ok(()) }
+}
+
+/// Whether an entry waits for any variant of the same sale.
+fn is_part_of<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, sale: &Sale) -> bool {
+    let PoolId::Sale(id) = entry.pool else { return false };
+    draft.get::<Sale>(id).is_some_and(|own| own.whole() == sale.whole())
+}
+
+/// `limit_reached` if another account of the same person has entered the draw, or after the opening
+/// still waits in its line.
+fn require_one_chance<V: View>(
+    draft: &mut Draft<'_, V>,
+    sale: &Sale,
+    customer: UserId,
+    identities: &[PersonUsage],
+    is_collecting: bool,
+) -> Result<(), Refusal> {
+    for other in identities.iter().filter_map(|it| it.entrant).filter(|id| *id != customer) {
+        if is_collecting || queue::own(draft, other).iter().any(|it| is_part_of(draft, it, sale)) {
+            return Err(Refusal::LimitReached { limit: sale.per_customer_limit, used: 0 });
+        }
+    }
+    Ok(())
 }
 
 /// Gives a place up. Doing so twice changes nothing.

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::OrderId;
+use crate::kernel::identity::Pass;
 use crate::kernel::value::Money;
 use crate::kernel::version::Versioned;
 use crate::order::command::ShipTo;
@@ -38,9 +39,10 @@ pub struct WishlistOrder {
     pub address: Option<ShipTo>,
     /// The total the buyer saw, if they said.
     pub expected_total: Option<Money>,
+    /// What the buyer shows. From level 2 on.
+    pub pass: Pass,
 }
 
 impl Versioned for WishlistSet {}
 impl Versioned for WishlistRemove {}
 impl Versioned for WishlistClear {}
-impl Versioned for WishlistOrder {}

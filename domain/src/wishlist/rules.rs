@@ -53,7 +53,7 @@ impl Rule for WishlistClear {
 
 impl Rule for WishlistOrder {
     fn since(&self) -> Level {
-        ShipTo::since(self.address.as_ref())
+        ShipTo::since(self.address.as_ref()).max(Level::second_if(!self.pass.is_empty()))
     }
 
     fn needs(&self) -> Needs {
@@ -126,8 +126,8 @@ fn order<V: View>(
         return Err(Refusal::WishlistEmpty);
     }
     field::require(lines.len() <= LINES_MAX, "/wishlist", "too_long")?;
-    let WishlistOrder { id, address, expected_total } = command.clone();
-    let command = OrderCreate { id, lines, address, expected_total };
+    let WishlistOrder { id, address, expected_total, pass } = command.clone();
+    let command = OrderCreate { id, lines, address, expected_total, pass };
     create::create(draft, customer, &command, Source::Wishlist)
 }
 

@@ -13,12 +13,15 @@ use firstcome_domain::event::EventPosition;
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::id::EventId;
 use firstcome_domain::kernel::date::Date;
+use firstcome_domain::kernel::identity::LimitBy;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::version::{Decoder, Encoder, Level};
 use firstcome_domain::keyring::Purpose;
 use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::product::ProductExtra;
+use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::second_factor::Credentials;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::shop::Profile;
@@ -167,6 +170,7 @@ fn one_of_each() -> Vec<Action> {
                 body: Sealed(vec![7; 3]),
                 country: None,
             }),
+            mailbox: None,
         }),
         Action::AdminBootstrap(AdminBootstrap {
             id: UserId::new(1),
@@ -311,6 +315,7 @@ fn one_of_each() -> Vec<Action> {
             email: Sealed(vec![8; 3]),
             effect: EffectId::new(1),
             letter: Sealed(vec![7; 3]),
+            mailbox: [9; 16],
         }),
         Action::VariantCreate(VariantCreate {
             id: ProductId::new(2),
@@ -365,6 +370,9 @@ fn one_of_each() -> Vec<Action> {
             },
             code: CheckedCode::Recovery([9; 32]),
         }),
+        Action::DrawThrow(fixture::throw(SALE)),
+        Action::MailboxesFill(MailboxesFill { users: vec![(UserId::new(1), [2; 16])] }),
+        Action::AccessCodesAdd(fixture::access_code(SALE, 1)),
     ]
 }
 
@@ -380,7 +388,13 @@ fn with_values_of_level_2() -> Vec<Action> {
     let settings = |settings| Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings });
     let lines = vec![RequestedLine { target: S, quantity: 1 }];
     let (address, expected_total) = (Some(ShipTo::Later), None);
-    let order = OrderCreate { id, lines: lines.clone(), address: address.clone(), expected_total };
+    let order = OrderCreate {
+        id,
+        lines: lines.clone(),
+        address: address.clone(),
+        expected_total,
+        pass: Pass::default(),
+    };
     let (entry, country) = (WaitlistEntryId::new(1), CountryCode::new("DE"));
     vec![
         product(ProductExtra { is_final_sale: true, ships_from: None, ..ProductExtra::default() }),
@@ -402,6 +416,7 @@ fn with_values_of_level_2() -> Vec<Action> {
             proof: [3; 32],
             address: None,
             terms_version: Some(1),
+            mailbox: None,
         }),
         settings(Settings { pay_within_ms: DAY + 1_000, ..Settings::default() }),
         Action::SaleCreate(SaleCreate { variants: vec![(PRODUCT, 1)], ..sale_of(SALE, 1) }),
@@ -412,13 +427,40 @@ fn with_values_of_level_2() -> Vec<Action> {
         }),
         Action::OrderCreate(order.clone()),
         Action::OrderCreateFor(OrderCreateFor { customer: UserId::new(1), order }),
-        Action::WishlistOrder(WishlistOrder { id, address: address.clone(), expected_total }),
-        Action::WaitlistJoin(WaitlistJoin { id: entry, target: S, quantity: 1, address }),
+        Action::WishlistOrder(WishlistOrder {
+            id,
+            address: address.clone(),
+            expected_total,
+            pass: Pass::default(),
+        }),
+        Action::WaitlistJoin(WaitlistJoin {
+            id: entry,
+            target: S,
+            quantity: 1,
+            address,
+            pass: Pass::default(),
+            salt: None,
+        }),
         Action::OrderShip(OrderShip { id, tracking_no: None, carrier: Some("DHL".into()) }),
         Action::OrderRefund(OrderRefund { amount: Some(1), ..OrderRefund::whole(id) }),
         Action::OrderRefund(OrderRefund { lines, ..OrderRefund::whole(id) }),
         Action::OrderRefund(OrderRefund { reason: Some("late".into()), ..OrderRefund::whole(id) }),
         send_code(CodePurpose::EmailChange, 1, 2),
+        Action::SaleCreate(SaleCreate { admission: fixture::local_draw(), ..sale_of(SALE, 1) }),
+        Action::SaleUpdate(SaleUpdate {
+            admission: AdmissionChanges {
+                per_second: Some(Some(1)),
+                ..AdmissionChanges::default()
+            },
+            ..no_update(SALE, 1)
+        }),
+        settings(Settings { waitlist_cap: 1_000_001, ..Settings::default() }),
+        settings(Settings {
+            limit_by: LimitBy { mailbox: true, claim: false },
+            ..Settings::default()
+        }),
+        enter(1, S, 1, Pass::default()),
+        order_with(1, Pass { access_code: Some([1; 16]), claim: None }),
     ]
 }
 
@@ -481,6 +523,11 @@ fn commands_of_a_later_release_are_not_decoded() {
         "AddressAdd",
         "AddressUpdate",
         "UserSignUp",
+        "SaleUpdate",
+        "OrderCreate",
+        "OrderCreateFor",
+        "WishlistOrder",
+        "WaitlistJoin",
     ];
     for (tag, name) in Action::ALL {
         let later = if with_two_versions.contains(name) { 3 } else { 2 };

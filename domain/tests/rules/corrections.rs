@@ -2,6 +2,7 @@
 
 use firstcome_domain::command::*;
 use firstcome_domain::kernel::date::Date;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::settings::Settings;
 use firstcome_domain::testing::memory::Lookups as _;
@@ -117,7 +118,13 @@ impl Run {
                 self.orders += 1;
                 let lines = vec![RequestedLine { target: POOLS[pool], quantity: 1 }];
                 let id = oid(self.orders);
-                let order = OrderCreate { id, lines, address: later, expected_total: None };
+                let order = OrderCreate {
+                    id,
+                    lines,
+                    address: later,
+                    expected_total: None,
+                    pass: Pass::default(),
+                };
                 (buyer, Action::OrderCreate(order))
             }
             Correction::JoinLater { pool } => {
@@ -125,7 +132,14 @@ impl Run {
                 let (id, target) = (WaitlistEntryId::new(self.places), POOLS[pool]);
                 (
                     buyer,
-                    Action::WaitlistJoin(WaitlistJoin { id, target, quantity: 1, address: later }),
+                    Action::WaitlistJoin(WaitlistJoin {
+                        id,
+                        target,
+                        quantity: 1,
+                        address: later,
+                        pass: Pass::default(),
+                        salt: None,
+                    }),
                 )
             }
             Correction::SetAddress => {

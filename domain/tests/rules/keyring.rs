@@ -1,6 +1,7 @@
 //! The keyring: versions of the master key become known, active, known again, and retired.
 
 use firstcome_domain::command::*;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::keyring::{ClusterKey, KeyState, Keyring, MasterState, Purpose};
 use firstcome_domain::outcome::{Done, Kind};
 use firstcome_domain::user::User;
@@ -218,7 +219,13 @@ fn nothing_new_is_sealed_with_a_retired_version() {
     shop.now += 10 * MINUTE;
     shop.done(ADMIN, retire(1));
     let address = Some(ShipTo::Sent(body(1)));
-    let order = OrderCreate { id: OrderId::new(1), lines: vec![], address, expected_total: None };
+    let order = OrderCreate {
+        id: OrderId::new(1),
+        lines: vec![],
+        address,
+        expected_total: None,
+        pass: Pass::default(),
+    };
     let update = AddressUpdate {
         id: AddressId::new(1),
         if_version: 1,

@@ -7,6 +7,7 @@ mod orders;
 use std::collections::{BTreeMap, VecDeque};
 
 use firstcome_domain::command::*;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::order::Status;
 use firstcome_domain::receipt::ReceiptScope;
 use firstcome_domain::settings::Settings;
@@ -246,8 +247,11 @@ impl Model {
                 if lines.is_empty() {
                     return Err("wishlist_empty");
                 }
-                let WishlistOrder { id, address, expected_total } = ask.clone();
-                self.order(actor, &OrderCreate { id, lines, address, expected_total })
+                let WishlistOrder { id, address, expected_total, .. } = ask.clone();
+                self.order(
+                    actor,
+                    &OrderCreate { id, lines, address, expected_total, pass: Pass::default() },
+                )
             }
             Action::WaitlistJoin(ask) => self.join(actor, ask),
             Action::WaitlistLeave(ask) => {

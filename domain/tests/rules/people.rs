@@ -118,6 +118,7 @@ pub(crate) fn asked(memory: &Memory, operation: Personal, fresh: u128) -> (Actor
                 account,
                 proof,
                 address: None,
+                mailbox: None,
             };
             (Actor::Anyone, Action::UserSignUp(ask))
         }

@@ -14,15 +14,19 @@ use firstcome_domain::command::*;
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::journal::row::Retention;
+use firstcome_domain::kernel::identity::LimitBy;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{IndexDef, IndexKind, LiveRows, TableId};
 use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
 use firstcome_domain::payment::facts::DisputeStatus;
+use firstcome_domain::person::row::PersonCharge;
 use firstcome_domain::product::ProductExtra;
 use firstcome_domain::product::ProductImage;
 use firstcome_domain::registry::{
     AnyRow, Declared, INDEXES, KindVisitor, TABLES, TableDef, index_rows, visit_kind,
 };
+use firstcome_domain::sale::Admission;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::shop::{Pages, Profile};
 use firstcome_domain::stock::PoolId;
@@ -31,6 +35,7 @@ use firstcome_domain::testing::fixture;
 use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::{Revision, RowStamp, Sealed, Stamp};
+use firstcome_domain::waitlist::pace::Pace;
 use firstcome_domain::{ApiKeyId, EffectId, Millis, SaleId, SessionId, UserId, WebhookId};
 
 use crate::payment_facts::{disputed, report};
@@ -62,7 +67,14 @@ fn one_of_each() -> Memory {
     let address = Some(ShipTo::Sent(Sealed(vec![1])));
     shop.done(
         customer(87),
-        Action::WaitlistJoin(WaitlistJoin { id, target, quantity: 1, address }),
+        Action::WaitlistJoin(WaitlistJoin {
+            id,
+            target,
+            quantity: 1,
+            address,
+            pass: Pass::default(),
+            salt: None,
+        }),
     );
     let more = ExtensionLength::Add(1_000);
     let longer = OrderExtend { target: ExtensionTarget::Sale(SALE), more };
@@ -82,6 +94,17 @@ fn one_of_each() -> Memory {
     let extra = ProductExtra { sku: Some("RUN".into()), images, ..ProductExtra::default() };
     let named = ProductCreate { extra, ..fixture::product(ProductId::new(77), 0) };
     shop.done(ADMIN, Action::ProductCreate(named));
+    let (drawn, limit_by) = (SaleId::new(4), Some(LimitBy { mailbox: false, claim: true }));
+    let admission = Admission { limit_by, ..fixture::local_draw() };
+    let sale = SaleCreate { admission, opens_at: Millis::new(1), ..sale_of(drawn, 1) };
+    shop.done(STAFF, Action::SaleCreate(sale));
+    shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(drawn, 1)));
+    let pass = Pass { access_code: None, claim: Some([1; 16]) };
+    shop.done(customer(88), enter(8, PoolId::Sale(drawn), 1, pass));
+    shop.now = 1;
+    shop.tick();
+    shop.memory.put(PersonCharge { sale: drawn, order: oid(1), identities: vec![[1; 16]] });
+    shop.memory.put(Pace { sale: drawn, next_us: 1 });
     shop.order(86, S, 1);
     shop.done(Actor::Node, report(86, disputed(DisputeStatus::Open)));
     shop.cancel(86);

@@ -233,6 +233,7 @@ fn customers_get_none_and_erasure_removes_one() {
         proof: [2; 32],
         address: None,
         terms_version: None,
+        mailbox: None,
     };
     shop.done(Actor::Anyone, Action::UserSignUp(sign_up));
     assert_eq!(shop.code(customer(2), begin_setup(bob)), "permission_denied");

@@ -7,6 +7,7 @@ use firstcome_domain::command::*;
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::Event;
 use firstcome_domain::journal::Journal;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::row::{Index, Row};
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::order::Order;
@@ -15,6 +16,7 @@ use firstcome_domain::payment::Provider;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::reconciliation::Report;
 use firstcome_domain::registry::Declared;
+use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::{Balances, PoolId};
 use firstcome_domain::testing::fixture;
@@ -68,6 +70,7 @@ pub(crate) fn order_of(id: u128, lines: &[(PoolId, u32)]) -> Action {
         lines: lines.collect(),
         address: Some(ShipTo::Sent(Sealed(vec![7; 40]))),
         expected_total: None,
+        pass: Pass::default(),
     })
 }
 
@@ -84,7 +87,26 @@ pub(crate) const fn wish(target: PoolId, quantity: u32) -> Action {
 /// Entry `id` of whoever asks.
 pub(crate) fn join(id: u128, target: PoolId, quantity: u32) -> Action {
     let address = Some(ShipTo::Sent(Sealed(vec![7; 40])));
-    Action::WaitlistJoin(WaitlistJoin { id: WaitlistEntryId::new(id), target, quantity, address })
+    Action::WaitlistJoin(WaitlistJoin {
+        id: WaitlistEntryId::new(id),
+        target,
+        quantity,
+        address,
+        pass: Pass::default(),
+        salt: None,
+    })
+}
+
+/// The same with what a node adds from level 2 on.
+pub(crate) fn enter(id: u128, target: PoolId, quantity: u32, pass: Pass) -> Action {
+    let Action::WaitlistJoin(plain) = join(id, target, quantity) else { panic!("an entry") };
+    Action::WaitlistJoin(WaitlistJoin { pass, salt: Some([id.to_le_bytes()[0]; 32]), ..plain })
+}
+
+/// An order of one unit of the sale that shows a pass.
+pub(crate) fn order_with(id: u128, pass: Pass) -> Action {
+    let Action::OrderCreate(plain) = order_of(id, &[(S, 1)]) else { panic!("an order") };
+    Action::OrderCreate(OrderCreate { pass, ..plain })
 }
 
 pub(crate) const fn leave(id: u128) -> Action {
@@ -129,7 +151,12 @@ pub(crate) fn rekey(user: u128, if_version: u64, master: u8, email_key: u8) -> A
 /// An order of everything on the wishlist.
 pub(crate) fn order_wishes(id: u128) -> Action {
     let address = Some(ShipTo::Sent(Sealed(vec![7; 40])));
-    Action::WishlistOrder(WishlistOrder { id: oid(id), address, expected_total: None })
+    Action::WishlistOrder(WishlistOrder {
+        id: oid(id),
+        address,
+        expected_total: None,
+        pass: Pass::default(),
+    })
 }
 
 /// Saves an address whose sealed body is this many bytes, all 7.
@@ -239,7 +266,7 @@ pub(crate) fn no_product_update(id: ProductId, if_version: u64) -> ProductUpdate
     }
 }
 
-pub(crate) const fn no_update(id: SaleId, if_version: u64) -> SaleUpdate {
+pub(crate) fn no_update(id: SaleId, if_version: u64) -> SaleUpdate {
     SaleUpdate {
         id,
         if_version,
@@ -251,6 +278,7 @@ pub(crate) const fn no_update(id: SaleId, if_version: u64) -> SaleUpdate {
         pay_within_ms: None,
         disclosure: None,
         waitlist: None,
+        admission: AdmissionChanges::default(),
     }
 }
 

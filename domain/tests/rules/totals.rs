@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use firstcome_domain::ProductId;
 use firstcome_domain::command::*;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::payment::refunds;
 use firstcome_domain::product::ProductExtra;
@@ -143,7 +144,13 @@ impl Case {
 
     fn order(&self, address: ShipTo) -> Action {
         let (lines, address) = (self.lines(), Some(address));
-        Action::OrderCreate(OrderCreate { id: oid(1), lines, address, expected_total: None })
+        Action::OrderCreate(OrderCreate {
+            id: oid(1),
+            lines,
+            address,
+            expected_total: None,
+            pass: Pass::default(),
+        })
     }
 
     fn is_priced(&self, order: &Order, fee: i64) -> Verdict {

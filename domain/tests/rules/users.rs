@@ -37,6 +37,7 @@ fn sign_up(number: u8, proof: u8) -> Action {
         account,
         proof,
         address: None,
+        mailbox: None,
     })
 }
 
@@ -252,6 +253,7 @@ fn an_address_has_one_account() {
         account: other,
         proof: [8; 32],
         address: None,
+        mailbox: None,
     };
     shop.done(Actor::Anyone, Action::UserSignUp(ask));
     assert_eq!(shop.memory.all::<User>().count(), 2);
@@ -273,6 +275,7 @@ fn a_first_address_comes_with_the_account() {
             account,
             proof: [6; 32],
             address,
+            mailbox: None,
         })
     };
     let refusal = shop.refused(Actor::Anyone, sign_up(SEALED_BYTES_MAX + 1));
@@ -397,6 +400,7 @@ fn move_to(number: u8, mac: u8, if_version: u64) -> Action {
         email: Sealed(vec![number; 66]),
         effect: EffectId::new(1_000),
         letter: Sealed(vec![0; 40]),
+        mailbox: [9; 16],
     })
 }
 

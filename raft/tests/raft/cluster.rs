@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use firstcome_domain::command::{OrderCreate, ProductCreate, RequestedLine};
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::testing::fixture;
@@ -232,6 +233,7 @@ pub(crate) fn order(n: u128) -> Command {
             lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 1 }],
             address: None,
             expected_total: None,
+            pass: Pass::default(),
         }),
     );
     command.receipt = Some(key(1_000_000 + n));

@@ -4,6 +4,7 @@ use firstcome_domain::keyring::{KeyState, Purpose};
 use firstcome_domain::value::RowStamp;
 
 use super::{Mac, TokenKey, mac};
+use crate::fairness::FairnessKeys;
 
 /// What the keyring of the cluster says about the versions, and the cluster's own keys.
 pub struct LoadedKeyring {
@@ -67,6 +68,8 @@ pub struct UnwrappedKey {
 pub struct ClusterKeys {
     /// Hashes requests.
     pub fingerprint: Mac,
+    /// Signs draws, and hashes identities and access codes.
+    pub fairness: FairnessKeys,
     /// Signs the access tokens of sessions.
     pub tokens: KeySet<TokenKey>,
     /// Makes refresh tokens.
@@ -86,8 +89,10 @@ impl ClusterKeys {
     pub fn of(keys: &[UnwrappedKey]) -> Option<Self> {
         let macs = |purpose| KeySet::of(keys, purpose, |it| mac(&it.key));
         let token = |it: &UnwrappedKey| TokenKey::new(format!("k{}", it.number), &it.key);
+        let fingerprint = macs(Purpose::RequestFingerprint)?.active.1;
         Some(Self {
-            fingerprint: macs(Purpose::RequestFingerprint)?.active.1,
+            fairness: FairnessKeys::new(fingerprint.clone())?,
+            fingerprint,
             tokens: KeySet::of(keys, Purpose::AccessToken, token)?,
             refresh: macs(Purpose::RefreshToken)?,
             code: macs(Purpose::EmailCode)?,

@@ -8,7 +8,7 @@
 mod cluster;
 mod error;
 mod file;
-mod mac;
+pub(crate) mod mac;
 mod master;
 mod signing;
 

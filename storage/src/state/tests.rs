@@ -11,6 +11,7 @@ use firstcome_domain::command::{
 };
 use firstcome_domain::journal::Journal;
 use firstcome_domain::journal::row::{ReceiptsByScope, Retention};
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Index as _, Row as _};
 use firstcome_domain::order::row::OrdersByPool;
@@ -177,7 +178,13 @@ fn orders(revisions: std::ops::Range<u64>) -> impl Iterator<Item = Committed> {
         let target = PoolId::Product(ProductId::new(1));
         let action = if revision % 2 == 0 {
             let lines = vec![RequestedLine { target, quantity: 1 }];
-            Action::OrderCreate(OrderCreate { id, lines, address: None, expected_total: None })
+            Action::OrderCreate(OrderCreate {
+                id,
+                lines,
+                address: None,
+                expected_total: None,
+                pass: Pass::default(),
+            })
         } else {
             Action::OrderCancel(OrderCancel { id })
         };

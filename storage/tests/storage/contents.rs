@@ -6,6 +6,7 @@ use firstcome_domain::View as _;
 use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::address::row::AddressesWithoutCountry;
 use firstcome_domain::api_key::row::{ApiKeysByEnd, ApiKeysByTicket};
+use firstcome_domain::draw::row::DrawsAwaited;
 use firstcome_domain::effect::queue::MailByPriority;
 use firstcome_domain::effect::row::{CallsByQueue, EffectsByNext, EffectsByTicket, EffectsFailed};
 use firstcome_domain::email_code::row::EmailCodesByEnd;
@@ -35,6 +36,7 @@ use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::throttle::row::LoginFailuresByEnd;
 use firstcome_domain::user::row::{
     ActiveAdmins, StaffByRole, UsersByEmail, UsersByEmailKey, UsersByMaster, UsersByTicket,
+    UsersWithoutMailbox,
 };
 use firstcome_domain::value::{Millis, Revision};
 use firstcome_domain::waitlist::row::WaitingWithoutCountry;
@@ -195,6 +197,8 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         WaitingWithoutCountry,
         ImagesByTicket,
         ProductsByImage,
+        DrawsAwaited,
+        UsersWithoutMailbox,
     )
 }
 

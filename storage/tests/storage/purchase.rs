@@ -5,6 +5,7 @@ use std::path::Path;
 
 use firstcome_domain::command::{Action, Actor, Command, OrderCreate, RequestedLine, Role, ShipTo};
 use firstcome_domain::id::{OrderId, UserId};
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::registry::{INDEXES, TABLES};
 use firstcome_domain::stock::{Pool, PoolId};
@@ -61,6 +62,7 @@ fn purchase(revision: u64) -> Command {
             lines: vec![RequestedLine { target: PoolId::Sale(sale(1)), quantity: 1 }],
             address: Some(ShipTo::Sent(Sealed(vec![9; 120]))),
             expected_total: None,
+            pass: Pass::default(),
         }),
     }
 }

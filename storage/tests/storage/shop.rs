@@ -19,10 +19,12 @@ use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::id::{
     AddressId, ApiKeyId, EffectId, OrderId, ProductId, SaleId, SessionId, UserId, WaitlistEntryId,
 };
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::reconciliation::Report;
+use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::fixture;
 use firstcome_domain::throttle::Device;
@@ -150,6 +152,7 @@ pub(crate) fn buy(id: u128, who: u128, target: PoolId, quantity: u32, key: Optio
         lines: vec![RequestedLine { target, quantity }],
         address: Some(ShipTo::Sent(Sealed(vec![9; 64]))),
         expected_total: None,
+        pass: Pass::default(),
     };
     by_customer(who, key, Action::OrderCreate(ask))
 }
@@ -160,7 +163,7 @@ pub(crate) fn wish(who: u128, target: PoolId, quantity: u32) -> Command {
 
 fn order_wishes(id: u128, who: u128, key: Option<u64>) -> Command {
     let (address, expected_total) = (Some(ShipTo::Sent(Sealed(vec![9; 64]))), None);
-    let ask = WishlistOrder { id: order(id), address, expected_total };
+    let ask = WishlistOrder { id: order(id), address, expected_total, pass: Pass::default() };
     by_customer(who, key, Action::WishlistOrder(ask))
 }
 
@@ -310,6 +313,7 @@ impl Stream {
                 pay_within_ms: None,
                 disclosure: None,
                 waitlist: None,
+                admission: AdmissionChanges::default(),
             })),
             // Some buyers only wish. That draws nothing, so the others stay as they are.
             _ if revision.is_multiple_of(9) => match revision / 9 % 8 {
@@ -350,7 +354,14 @@ impl Stream {
                     Action::WaitlistLeave(WaitlistLeave { id })
                 } else {
                     let address = Some(ShipTo::Sent(Sealed(vec![7; 40])));
-                    Action::WaitlistJoin(WaitlistJoin { id, target, quantity: 100, address })
+                    Action::WaitlistJoin(WaitlistJoin {
+                        id,
+                        target,
+                        quantity: 100,
+                        address,
+                        pass: Pass::default(),
+                        salt: None,
+                    })
                 };
                 by_customer(who, key, action)
             }
@@ -413,6 +424,7 @@ impl Stream {
                     account,
                     proof,
                     address,
+                    mailbox: None,
                 }))
             }
             5 => {

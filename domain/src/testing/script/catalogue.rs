@@ -12,6 +12,8 @@ use crate::command::{
 use crate::id::{ProductId, SaleId};
 use crate::kernel::date::Date;
 use crate::product::ProductExtra;
+use crate::sale::Admission;
+use crate::sale::AdmissionChanges;
 use crate::sale::Disclosure;
 use crate::testing::memory::Lookups as _;
 use crate::value::Millis;
@@ -136,6 +138,7 @@ impl<S: Store> Script<S> {
             waitlist: flag(args, "waitlist")? == Some(true),
             allow_past: true,
             variants: Vec::new(),
+            admission: Admission::default(),
         }))
     }
 
@@ -152,6 +155,7 @@ impl<S: Store> Script<S> {
             pay_within_ms: millis(args, "pay_within_ms")?.map(Some),
             disclosure: None,
             waitlist: None,
+            admission: AdmissionChanges::default(),
         }))
     }
 

@@ -11,6 +11,7 @@ use crate::command::{
 };
 use crate::email_code::CodePurpose;
 use crate::id::{AddressId, EffectId, UserId, WaitlistEntryId};
+use crate::kernel::identity::Pass;
 use crate::outcome::Outcome;
 use crate::user::Account;
 use crate::value::{EmailIndex, Language, Sealed};
@@ -32,7 +33,14 @@ impl<S: Store> Script<S> {
                 let id = WaitlistEntryId::new(self.bits(name(args)?));
                 let (target, quantity) = (self.pool(name(args)?), name(args)?.parse()?);
                 let address = self.ship_to(args);
-                Action::WaitlistJoin(WaitlistJoin { id, target, quantity, address })
+                Action::WaitlistJoin(WaitlistJoin {
+                    id,
+                    target,
+                    quantity,
+                    address,
+                    pass: Pass::default(),
+                    salt: None,
+                })
             }
             "leave" => {
                 let id = WaitlistEntryId::new(self.bits(name(args)?));
@@ -81,6 +89,7 @@ impl<S: Store> Script<S> {
                     account,
                     proof,
                     address: None,
+                    mailbox: None,
                 }),
             ] {
                 let command =
@@ -140,6 +149,7 @@ impl<S: Store> Script<S> {
                 id: self.order(name(args)?),
                 address: self.ship_to(args),
                 expected_total: number(args, "total")?.map(won),
+                pass: Pass::default(),
             }),
         })
     }

@@ -10,6 +10,7 @@ use crate::command::{
     PaymentSettle, RequestedLine, ReturnReceive, ReturnReject, ReturnWithdraw, Settlement,
 };
 use crate::extension::ExtensionLength;
+use crate::kernel::identity::Pass;
 use crate::payment::Provider;
 use crate::stock::PoolId;
 use crate::testing::memory::Lookups as _;
@@ -22,6 +23,7 @@ impl<S: Store> Script<S> {
                 expected_total: number(args, "total")?.map(won),
                 address: self.ship_to(args),
                 lines: self.lines(args)?,
+                pass: Pass::default(),
             }),
             "send" => {
                 let id = self.order(name(args)?);

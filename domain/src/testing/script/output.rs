@@ -58,6 +58,7 @@ fn done_shown(done: &Done) -> String {
         Done::Stock(pool) => format!("stock available={}", pool.balances.available),
         Done::Order(order) => format!("order {}", order_shown(order)),
         Done::Shop(shop) => format!("shop url={}", shop.profile.url.as_deref().unwrap_or("-")),
+        Done::AccessCodes { sale, .. } => format!("access codes for {sale}"),
         Done::Image(image) => format!("image {}", image.id),
         Done::FeatureLevel(level) => format!("feature level {level}"),
         Done::Settings(row) => format!("settings v{}", row.row.version),

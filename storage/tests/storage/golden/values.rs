@@ -42,6 +42,7 @@ use firstcome_domain::id::{
 };
 use firstcome_domain::journal::row::Retention;
 use firstcome_domain::journal::{Journal, LedgerEntry};
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::version::{Level, Versioned};
 use firstcome_domain::keyring::{
     ClusterKey, KeyState, Keyring, KeyringEntry, MasterState, MasterVersion, Purpose,
@@ -58,6 +59,8 @@ use firstcome_domain::receipt::{OutcomeBytes, Receipt, ReceiptKey, ReceiptScope}
 use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
 use firstcome_domain::registry::Declared;
 use firstcome_domain::restore::Restored;
+use firstcome_domain::sale::Admission;
+use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::sale::{Disclosure, Phase, Sale};
 use firstcome_domain::session::Session;
 use firstcome_domain::session::row::SessionKind;
@@ -223,6 +226,8 @@ fn waitlist_entry() -> WaitlistEntry {
         row: row(),
         saved_address: None,
         country: None,
+        lot: None,
+        access_code: None,
     }
 }
 
@@ -522,6 +527,7 @@ fn actions() -> Vec<Action> {
             waitlist: true,
             allow_past: true,
             variants: Vec::new(),
+            admission: Admission::default(),
         }),
         Action::SaleUpdate(SaleUpdate {
             id: SALE,
@@ -534,6 +540,7 @@ fn actions() -> Vec<Action> {
             pay_within_ms: Some(Some(60_000)),
             disclosure: Some(Disclosure::Exact),
             waitlist: None,
+            admission: AdmissionChanges::default(),
         }),
         Action::SaleAllot(SaleAllot {
             id: SALE,
@@ -549,6 +556,7 @@ fn actions() -> Vec<Action> {
             lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 100 }],
             address: Some(ShipTo::Sent(Sealed(vec![3; 40]))),
             expected_total: Some(money(700)),
+            pass: Pass::default(),
         }),
         Action::OrderCancel(OrderCancel { id: ORDER }),
         Action::OrderShip(OrderShip { id: ORDER, tracking_no: Some("TR-1".into()), carrier: None }),
@@ -593,6 +601,7 @@ fn actions() -> Vec<Action> {
             id: ORDER,
             address: Some(ShipTo::Saved(ADDRESS)),
             expected_total: Some(money(800)),
+            pass: Pass::default(),
         }),
         Action::AddressAdd(AddressAdd { id: ADDRESS, body: Sealed(vec![6; 20]), country: None }),
         Action::AddressUpdate(AddressUpdate {
@@ -653,6 +662,7 @@ fn people() -> Vec<Action> {
             account: account(),
             proof: [21; 32],
             address: Some(AddressAdd { id: ADDRESS, body: Sealed(vec![22; 20]), country: None }),
+            mailbox: None,
         }),
         Action::AdminBootstrap(AdminBootstrap {
             id: USER,
@@ -706,6 +716,7 @@ fn people() -> Vec<Action> {
                 lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }],
                 address: None,
                 expected_total: None,
+                pass: Pass::default(),
             },
         }),
         report(Attempt::Done),
@@ -733,6 +744,8 @@ fn people() -> Vec<Action> {
             target: PoolId::Sale(SALE),
             quantity: 2,
             address: Some(ShipTo::Saved(ADDRESS)),
+            pass: Pass::default(),
+            salt: None,
         }),
         Action::WaitlistLeave(WaitlistLeave { id: ENTRY }),
         Action::WebhookCreate(WebhookCreate {

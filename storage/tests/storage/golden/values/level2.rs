@@ -1,5 +1,7 @@
 //! The values that feature level 2 added. Those of the parent module are released, and stay as they are.
 
+mod openings;
+
 use firstcome_domain::command::ImageRemove;
 use firstcome_domain::command::{
     CountriesFill, EmailChangeConfirm, EmailChangeRequest, MailResend, OrderAddressSet,
@@ -11,6 +13,7 @@ use firstcome_domain::event::OrderEvent;
 use firstcome_domain::id::{ImageId, RefundId};
 use firstcome_domain::image::{Image, ImageFormat, ImageUpload};
 use firstcome_domain::kernel::date::Date;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::order::price::ShippingFee;
 use firstcome_domain::order::row::BeforeReturn;
 use firstcome_domain::payment::facts::{
@@ -18,6 +21,7 @@ use firstcome_domain::payment::facts::{
     Unpayable,
 };
 use firstcome_domain::product::{Options, ProductImage, Variant};
+use firstcome_domain::sale::Admission;
 use firstcome_domain::sale::SaleExtra;
 use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule, Shop, Terms};
 use firstcome_domain::testing::fixture;
@@ -93,7 +97,14 @@ fn product_extra() -> ProductExtra {
 }
 
 fn parent_sale() -> Sale {
-    Sale { extra: SaleExtra { variants: vec![OTHER_SALE], parent: Some(OTHER_SALE) }, ..sale() }
+    Sale {
+        extra: SaleExtra {
+            variants: vec![OTHER_SALE],
+            parent: Some(OTHER_SALE),
+            admission: Admission::default(),
+        },
+        ..sale()
+    }
 }
 
 fn dispute() -> Dispute {
@@ -133,7 +144,13 @@ fn order_actions() -> Vec<Action> {
     let (restock, amount, reason) = (Some(true), Some(63), Some("scratched".into()));
     let (tracking_no, carrier) = (Some("TR-2".into()), Some("DHL".into()));
     vec![
-        Action::OrderCreate(OrderCreate { id, lines: lines.clone(), address, expected_total }),
+        Action::OrderCreate(OrderCreate {
+            id,
+            lines: lines.clone(),
+            address,
+            expected_total,
+            pass: Pass::default(),
+        }),
         Action::OrderAddressSet(OrderAddressSet {
             id,
             customer: USER,
@@ -220,6 +237,7 @@ fn account_actions() -> Vec<Action> {
             email: Sealed(vec![73; 8]),
             effect: EFFECT,
             letter: Sealed(vec![74; 8]),
+            mailbox: [9; 16],
         }),
     ]
 }
@@ -257,6 +275,7 @@ pub(crate) fn done() -> Vec<Done> {
         Done::ParentProduct(Box::new(product()), pool(), variants.clone()),
         Done::ParentSale(Box::new(parent_sale()), pool(), true, variants),
         Done::Image(image()),
+        Done::AccessCodes { sale: SALE, batch: [5; 16] },
     ]
 }
 
@@ -282,6 +301,8 @@ pub(crate) fn refusals() -> Vec<Refusal> {
         Refusal::SecondFactorRequired,
         Refusal::SecondFactorInvalid,
         Refusal::SecondFactorExists,
+        Refusal::DrawEntered,
+        Refusal::AccessCodeInvalid,
     ]
 }
 
@@ -498,5 +519,6 @@ pub(crate) fn all() -> Values {
     add_actions(all, "level2.", actions());
     add_outcomes(all, "level2.", done(), refusals());
     second_factors(all);
+    openings::add_all(all);
     values
 }

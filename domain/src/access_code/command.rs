@@ -1,0 +1,27 @@
+//! The command that adds access codes.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::SaleId;
+use crate::kernel::identity::Digest;
+use crate::kernel::version::Versioned;
+
+/// The most codes in one command.
+pub const CODES_MAX: usize = 10_000;
+/// The most uses of one code.
+pub const USES_MAX: u32 = 1_000_000;
+
+/// `POST /v1/admin/sales/{id}/access-codes`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct AccessCodesAdd {
+    /// The whole sale.
+    pub sale: SaleId,
+    /// Fresh bits from which a node derives the codes, so that a repeated request shows the same.
+    pub batch: [u8; 16],
+    /// The hash of each code.
+    pub hashes: Vec<Digest>,
+    /// Uses of each.
+    pub uses: u32,
+}
+
+impl Versioned for AccessCodesAdd {}

@@ -1,0 +1,39 @@
+//! Adding access codes.
+
+use super::command::{AccessCodesAdd, CODES_MAX, USES_MAX};
+use super::row::AccessCode;
+use crate::draft::Draft;
+use crate::field;
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Kind, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::sale::row::Sale;
+use crate::sale::rules::require_not_over;
+use crate::sale::variant::require_whole;
+use crate::view::View;
+
+impl Rule for AccessCodesAdd {
+    const SINCE: Level = Level::SECOND;
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::SalesWrite)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let Self { sale, batch, uses, .. } = *self;
+        field::require((1..=CODES_MAX).contains(&self.hashes.len()), "/count", "out_of_range")?;
+        field::require((1..=USES_MAX).contains(&uses), "/uses", "out_of_range")?;
+        let row = draft.get::<Sale>(sale).ok_or(Refusal::NotFound(Kind::Sale))?;
+        require_whole(&row)?;
+        require_not_over(&row, draft.now())?;
+        if self.hashes.iter().any(|hash| draft.get::<AccessCode>(*hash).is_some()) {
+            return Err(Refusal::IdInUse);
+        }
+        for hash in &self.hashes {
+            draft.put(AccessCode { hash: *hash, sale, uses, used: 0 });
+        }
+        Ok(Done::AccessCodes { sale, batch })
+    }
+}

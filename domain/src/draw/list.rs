@@ -1,0 +1,76 @@
+//! The list of one draw: how it grows, freezes and is counted.
+
+use std::sync::Arc;
+
+use super::row::{Draw, DrawLeaf, Entrant, Leaves, Lot};
+use super::tree::{self, Tree};
+use crate::draft::Draft;
+use crate::kernel::id::{SaleId, UserId, WaitlistEntryId};
+use crate::sale::row::Sale;
+use crate::seeded::draws as seeded;
+use crate::stock::row::PoolId;
+use crate::view::View;
+
+const NO_GAPS: &str = "W2: a draw has a leaf for each index";
+
+/// The tree of a line.
+pub fn tree_of(view: &impl View, sale: SaleId) -> impl Tree {
+    Leaves(move |index| view.get::<DrawLeaf>((sale, index)))
+}
+
+/// The draw of a sale, if it has one.
+pub(crate) fn of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<Arc<Draw>> {
+    sale.extra.admission.draw.as_ref().and_then(|_| draft.get::<Draw>(sale.id))
+}
+
+/// Adds a leaf for a customer's first entry.
+pub(crate) fn add<V: View>(
+    draft: &mut Draft<'_, V>,
+    draw: &Draw,
+    customer: UserId,
+    entry: WaitlistEntryId,
+    salt: [u8; 32],
+) -> Entrant {
+    let (index, leaf) = (draw.entries, tree::leaf(entry, &salt));
+    let subtrees = tree_of(draft.base(), draw.sale).completed_by(index, &leaf).expect(NO_GAPS);
+    draft.put(DrawLeaf { sale: draw.sale, index, leaf, entry, subtrees });
+    draft.put(Draw { entries: index.saturating_add(1), ..draw.clone() });
+    *draft.put(Entrant {
+        sale: draw.sale,
+        customer,
+        entry,
+        lot: Lot { index, salt, passed_at: None },
+    })
+}
+
+/// Gives the line of a sale the draw that staff want, and fixes its list if the sale has opened.
+pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
+    let row = draft.get::<Draw>(sale.id);
+    if sale.extra.admission.draw.is_none() || sale.is_parent() {
+        if row.is_some() {
+            draft.delete::<Draw>(sale.id);
+        }
+        return;
+    }
+    let draw = row.unwrap_or_else(|| draft.put(Draw::new(sale.id)));
+    if draw.root.is_none() && sale.opens_at <= draft.now() {
+        let draw = seeded::to_freeze(draft, Arc::unwrap_or_clone(draw));
+        let root = tree_of(draft.base(), sale.id).root(draw.entries).expect(NO_GAPS);
+        draft.put(Draw { root: Some(root), ..draw });
+    }
+}
+
+/// Counts one entry more (1) or less (-1) that waits for the cursor.
+pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, quantity: u32, change: i32) {
+    let PoolId::Sale(sale) = pool else { return };
+    let mut draw = Arc::unwrap_or_clone(draft.get::<Draw>(sale).expect("W2: a lot has a draw"));
+    let count = draw.unreached.entry(quantity).or_default();
+    *count = count.checked_add_signed(change).expect("W2: a draw counts its waiting entries");
+    draw.unreached.retain(|_, count| *count > 0);
+    draft.put(draw);
+}
+
+/// Whether anybody has entered the draw of a sale, or of one of its variants.
+pub(crate) fn is_entered<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> bool {
+    sale.lines().any(|id| draft.get::<Draw>(id).is_some_and(|draw| draw.entries > 0))
+}

@@ -1,0 +1,18 @@
+//! Draws: a fair order for everybody who was there before the opening.
+//!
+//! A draw is the first part of a sale's waitlist. Each entry before `opens_at` adds a leaf to a Merkle
+//! tree ([`tree`]), and the opening fixes its root. One command then brings the randomness, from which
+//! every node computes any place ([`shuffle`]), so nothing is sorted or rewritten. A cursor walks the
+//! places as the line is served. `docs/fairness.md` has the formats.
+
+pub mod command;
+pub(crate) mod list;
+pub mod plan;
+pub mod row;
+pub(crate) mod rules;
+pub mod shuffle;
+pub mod tree;
+
+pub use list::tree_of;
+pub use plan::{Chain, DrawPlan, Randomness};
+pub use row::{Draw, DrawLeaf, DrawState, Lot};

@@ -1,0 +1,71 @@
+//! What a sale announces about its draw.
+
+use serde::{Deserialize, Serialize};
+
+use crate::draw::tree::Hash;
+use crate::kernel::value::Millis;
+
+/// How long after the opening the round of a beacon comes at the earliest.
+pub const BEACON_DELAY_MS: i64 = 6_000;
+/// The longest public key or signature of a beacon, in bytes.
+pub const BEACON_BYTES_MAX: usize = 96;
+
+/// The draw of a sale.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct DrawPlan {
+    /// What decides the order.
+    pub randomness: Randomness,
+    /// The first instant at which buyers can enter; `None`: at once.
+    pub entries_open_at: Option<Millis>,
+}
+
+/// Where the randomness of a draw comes from.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Randomness {
+    /// A round of a drand chain.
+    Beacon(Chain),
+    /// A secret of the cluster.
+    Local {
+        /// Its SHA-256.
+        commitment: Hash,
+    },
+}
+
+/// A drand chain.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Chain {
+    /// The BLS key that signs its rounds.
+    pub public_key: Vec<u8>,
+    /// When round 1 came.
+    pub genesis: Millis,
+    /// Seconds between two rounds, at least 1.
+    pub period_seconds: u32,
+}
+
+impl Chain {
+    /// The round of a sale: the first that comes [`BEACON_DELAY_MS`] or more after its opening.
+    pub fn round_for(&self, opens_at: Millis) -> u64 {
+        let since_ms = opens_at.plus(BEACON_DELAY_MS).get().saturating_sub(self.genesis.get());
+        u64::try_from(since_ms).unwrap_or(0).div_ceil(self.period_ms()).saturating_add(1)
+    }
+
+    /// When a round comes.
+    pub fn time_of(&self, round: u64) -> Millis {
+        let since_ms = round.saturating_sub(1).saturating_mul(self.period_ms());
+        self.genesis.plus(i64::try_from(since_ms).unwrap_or(i64::MAX))
+    }
+
+    fn period_ms(&self) -> u64 {
+        u64::from(self.period_seconds.max(1)).saturating_mul(1_000)
+    }
+}
+
+impl DrawPlan {
+    /// The round of the beacon, if it has one.
+    pub fn round_for(&self, opens_at: Millis) -> Option<u64> {
+        match &self.randomness {
+            Randomness::Beacon(chain) => Some(chain.round_for(opens_at)),
+            Randomness::Local { .. } => None,
+        }
+    }
+}

@@ -1,0 +1,189 @@
+//! The rows of a draw: its state, its leaves, and who has which.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::shuffle::{self, Shuffle};
+use super::tree::{self, Hash, Tree};
+use crate::kernel::id::{SaleId, UserId, WaitlistEntryId};
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::version::Versioned;
+
+/// Where a draw is in its life.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum DrawState {
+    /// Buyers enter.
+    Collecting,
+    /// The list is fixed, and waits for its randomness.
+    Frozen,
+    /// Every entry has its place.
+    Drawn,
+}
+
+impl DrawState {
+    /// The word on the wire.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Collecting => "collecting",
+            Self::Frozen => "frozen",
+            Self::Drawn => "drawn",
+        }
+    }
+}
+
+/// The draw of one line. A sale over variants has none of its own.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Draw {
+    /// Its sale.
+    pub sale: SaleId,
+    /// Leaves, those of entries that were given up included.
+    pub entries: u32,
+    /// The hash of the tree, from the opening on.
+    pub root: Option<Hash>,
+    /// What decided the order.
+    pub randomness: Option<Hash>,
+    /// The signature of the beacon's round, whose hash the randomness is.
+    pub beacon_signature: Option<Vec<u8>>,
+    /// The first place that was not looked at.
+    pub cursor: u32,
+    /// How many entries wait for the cursor, by their quantity. It moves only while one of them fits.
+    pub unreached: BTreeMap<u32, u32>,
+}
+
+impl Draw {
+    /// A draw that nobody has entered.
+    pub const fn new(sale: SaleId) -> Self {
+        let unreached = BTreeMap::new();
+        Self {
+            sale,
+            entries: 0,
+            root: None,
+            randomness: None,
+            beacon_signature: None,
+            cursor: 0,
+            unreached,
+        }
+    }
+
+    /// Where it is in its life.
+    pub const fn state(&self) -> DrawState {
+        match (self.root, self.randomness) {
+            (None, _) => DrawState::Collecting,
+            (Some(_), None) => DrawState::Frozen,
+            (Some(_), Some(_)) => DrawState::Drawn,
+        }
+    }
+
+    /// Its order, once it is drawn.
+    pub fn shuffle(&self) -> Option<Shuffle> {
+        Some(Shuffle::new(shuffle::seed(self.sale, &self.root?, &self.randomness?), self.entries))
+    }
+
+    /// How many entries wait for the cursor.
+    pub fn unreached_total(&self) -> u32 {
+        self.unreached.values().copied().fold(0, u32::saturating_add)
+    }
+
+    /// Whether an entry that waits for the cursor wants at most this many units.
+    pub(crate) fn has_fitting(&self, units: u8) -> bool {
+        self.unreached.keys().next().is_some_and(|least| *least <= u32::from(units))
+    }
+}
+
+/// What a waitlist entry has in a draw.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Lot {
+    /// The index of its leaf.
+    pub index: u32,
+    /// Hides the entry's id in the leaf; only its owner sees it.
+    pub salt: [u8; 32],
+    /// Its place, if the cursor went past it because it wanted more than was free.
+    pub passed_at: Option<u32>,
+}
+
+/// One leaf. It never changes, and outlives its entry.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct DrawLeaf {
+    /// The sale of its line.
+    pub sale: SaleId,
+    /// From 0, in the order of the log.
+    pub index: u32,
+    /// See [`tree::leaf`].
+    pub leaf: Hash,
+    /// Whose leaf it is.
+    pub entry: WaitlistEntryId,
+    /// The full subtrees that end with it, from height 1 up.
+    pub subtrees: Vec<Hash>,
+}
+
+/// The tree whose leaves a function finds by their index.
+pub struct Leaves<F>(pub F);
+
+impl<F: Fn(u32) -> Option<Arc<DrawLeaf>>> Tree for Leaves<F> {
+    fn subtree(&self, last: u32, height: u32) -> Option<Hash> {
+        let row = self.0(last)?;
+        let Some(above) = height.checked_sub(1) else { return Some(tree::leaf_hash(&row.leaf)) };
+        row.subtrees.get(usize::try_from(above).ok()?).copied()
+    }
+}
+
+/// The leaf that a customer gets back when they enter again. It goes when the sale closes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Entrant {
+    /// The sale of the line.
+    pub sale: SaleId,
+    /// The customer.
+    pub customer: UserId,
+    /// Their entry.
+    pub entry: WaitlistEntryId,
+    /// Its lot.
+    pub lot: Lot,
+}
+
+indexes! {
+    /// Lines that are frozen and not drawn.
+    DrawsAwaited(1115, "draws_awaited", IndexKind::Stored): SaleId;
+}
+
+impl Versioned for Draw {}
+impl Versioned for DrawLeaf {}
+impl Versioned for Entrant {}
+
+impl Row for Draw {
+    const TABLE: TableId = TableId(100);
+    const NAME: &'static str = "draws";
+    const HOT: bool = true;
+    type Key = SaleId;
+
+    fn key(&self) -> SaleId {
+        self.sale
+    }
+
+    fn index(&self, rows: &mut IndexRows) {
+        if self.state() == DrawState::Frozen {
+            rows.add::<DrawsAwaited>(self.sale);
+        }
+    }
+}
+
+impl Row for DrawLeaf {
+    const TABLE: TableId = TableId(101);
+    const NAME: &'static str = "draw_leaves";
+    type Key = (SaleId, u32);
+
+    fn key(&self) -> (SaleId, u32) {
+        (self.sale, self.index)
+    }
+}
+
+impl Row for Entrant {
+    const TABLE: TableId = TableId(102);
+    const NAME: &'static str = "entrants";
+    type Key = (SaleId, UserId);
+
+    fn key(&self) -> (SaleId, UserId) {
+        (self.sale, self.customer)
+    }
+}

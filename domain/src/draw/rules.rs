@@ -1,0 +1,78 @@
+//! Drawing: one log entry, however many have entered.
+
+use std::sync::Arc;
+
+use sha2::{Digest as _, Sha256};
+
+use super::command::DrawThrow;
+use super::list;
+use super::plan::{BEACON_BYTES_MAX, Randomness};
+use super::row::Draw;
+use super::tree::Hash;
+use crate::draft::Draft;
+use crate::field;
+use crate::journal::event::SaleEvent;
+use crate::kernel::actor::Actor;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Kind, Refusal};
+use crate::permission::Needs;
+use crate::rule::{Rule, Touch};
+use crate::sale::row::Sale;
+use crate::sale::rules::publish;
+use crate::sale::variant::require_whole;
+use crate::view::View;
+
+impl Rule for DrawThrow {
+    const SINCE: Level = Level::SECOND;
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Sale(self.sale)]
+    }
+
+    /// A line that is drawn stays as it is: there is no second throw.
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let sale = draft.get::<Sale>(self.sale).ok_or(Refusal::NotFound(Kind::Sale))?;
+        require_whole(&sale)?;
+        if draft.now() < sale.opens_at {
+            return Err(Refusal::SaleNotOpen { opens_at: sale.opens_at });
+        }
+        let randomness = Some(self.randomness(&sale)?);
+        let mut is_new = false;
+        for id in sale.lines() {
+            let Some(line) = draft.get::<Sale>(id) else { continue };
+            // The timer of a variant may still be due.
+            list::follow(draft, &line);
+            if let Some(draw) = draft.get::<Draw>(id).filter(|draw| draw.randomness.is_none()) {
+                let beacon_signature = self.round.map(|_| self.proof.clone());
+                draft.put(Draw { randomness, beacon_signature, ..Arc::unwrap_or_clone(draw) });
+                is_new = true;
+            }
+        }
+        if is_new {
+            publish(draft, &sale, SaleEvent::Drawn);
+        }
+        Ok(Done::Accepted)
+    }
+}
+
+impl DrawThrow {
+    /// Its randomness, if that is the one which the sale announced.
+    fn randomness(&self, sale: &Sale) -> Result<Hash, Refusal> {
+        let plan = sale.extra.admission.draw.as_ref();
+        let plan = plan.ok_or_else(|| field::invalid("/sale", "invalid"))?;
+        field::require(self.round == plan.round_for(sale.opens_at), "/round", "invalid")?;
+        field::require(self.proof.len() <= BEACON_BYTES_MAX, "/proof", "too_long")?;
+        let hash: Hash = Sha256::digest(&self.proof).into();
+        match plan.randomness {
+            Randomness::Beacon(_) => Ok(hash),
+            Randomness::Local { commitment } => {
+                let secret = self.proof.as_slice().try_into().ok().filter(|_| hash == commitment);
+                secret.ok_or_else(|| field::invalid("/proof", "invalid"))
+            }
+        }
+    }
+}

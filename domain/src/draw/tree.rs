@@ -1,0 +1,80 @@
+//! The Merkle tree of RFC 9162 over the leaves of a draw.
+//!
+//! Each leaf keeps the hashes of the full subtrees that end with it, one on average. So adding a leaf
+//! writes one row, and the root or a proof reads a few dozen.
+
+use sha2::{Digest as _, Sha256};
+
+use crate::kernel::id::WaitlistEntryId;
+
+/// A SHA-256.
+pub type Hash = [u8; 32];
+
+/// The leaf of an entry.
+pub fn leaf(entry: WaitlistEntryId, salt: &[u8; 32]) -> Hash {
+    Sha256::new_with_prefix(entry.to_string()).chain_update(salt).finalize().into()
+}
+
+/// The hash of a tree of one leaf.
+pub fn leaf_hash(leaf: &Hash) -> Hash {
+    Sha256::new_with_prefix([0]).chain_update(leaf).finalize().into()
+}
+
+/// The hash of a tree of two subtrees.
+pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
+    Sha256::new_with_prefix([1]).chain_update(left).chain_update(right).finalize().into()
+}
+
+/// A tree whose full subtrees are stored. Each function gives `None` if one of them is missing.
+pub trait Tree {
+    /// The hash of the `2^height` leaves that end with index `last`.
+    fn subtree(&self, last: u32, height: u32) -> Option<Hash>;
+
+    /// The subtrees that end with a new leaf, from height 1 up.
+    fn completed_by(&self, index: u32, leaf: &Hash) -> Option<Vec<Hash>> {
+        let mut hash = leaf_hash(leaf);
+        let join = |height: u32| {
+            let left = self.subtree(index.checked_sub(1_u32 << height)?, height)?;
+            hash = node_hash(&left, &hash);
+            Some(hash)
+        };
+        (0..index.trailing_ones()).map(join).collect()
+    }
+
+    /// The hash of the first `entries` leaves.
+    fn root(&self, entries: u32) -> Option<Hash> {
+        if entries == 0 { Some(Sha256::digest([]).into()) } else { self.range(0, entries) }
+    }
+
+    /// The inclusion proof of an index among the first `entries` leaves, from the leaf up.
+    fn path(&self, index: u32, entries: u32) -> Option<Vec<Hash>> {
+        let (mut start, mut end, mut path) = (0, entries, Vec::new());
+        while let Some(middle) = split(start, end) {
+            if index < middle {
+                path.push(self.range(middle, end)?);
+                end = middle;
+            } else {
+                path.push(self.range(start, middle)?);
+                start = middle;
+            }
+        }
+        path.reverse();
+        Some(path)
+    }
+
+    /// The hash of the leaves `start..end`, which must be a subtree.
+    fn range(&self, start: u32, end: u32) -> Option<Hash> {
+        let width = end.checked_sub(start)?;
+        if width.is_power_of_two() {
+            return self.subtree(end.checked_sub(1)?, width.ilog2());
+        }
+        let middle = split(start, end)?;
+        Some(node_hash(&self.range(start, middle)?, &self.range(middle, end)?))
+    }
+}
+
+/// Where the right subtree of the leaves `start..end` begins; `None` for fewer than two.
+fn split(start: u32, end: u32) -> Option<u32> {
+    let height = end.checked_sub(start)?.checked_sub(1)?.checked_ilog2()?;
+    start.checked_add(1_u32 << height)
+}

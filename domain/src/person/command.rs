@@ -1,0 +1,21 @@
+//! The command that fills in identities.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::UserId;
+use crate::kernel::identity::Digest;
+use crate::kernel::version::Versioned;
+
+/// The leader gives accounts the hash of their mailbox, if they were made without it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MailboxesFill {
+    /// Each user with the hash.
+    pub users: Vec<(UserId, Digest)>,
+}
+
+impl MailboxesFill {
+    /// The most users in one command.
+    pub const ROWS_MAX: usize = 200;
+}
+
+impl Versioned for MailboxesFill {}

@@ -1,0 +1,116 @@
+//! Counting units and entries by identity.
+
+use std::sync::Arc;
+
+use super::row::{PersonCharge, PersonUsage};
+use crate::draft::Draft;
+use crate::draw::row::Entrant;
+use crate::kernel::id::{OrderId, SaleId, UserId};
+use crate::kernel::identity::{Digest, LimitBy};
+use crate::registry::Declared;
+use crate::sale::row::Sale;
+use crate::user::row::User;
+use crate::view::View;
+
+/// Rows of each kind that a closed sale drops in one step.
+const FORGOTTEN_MAX: usize = 32;
+
+/// Who buys.
+#[derive(Clone, Copy)]
+pub(crate) struct Buyer {
+    pub(crate) id: UserId,
+    /// From their token, if this command has one.
+    pub(crate) claim: Option<Digest>,
+}
+
+/// What a sale has counted for each identity of a buyer that it limits by. Empty for most sales.
+pub(crate) fn usages<V: View>(
+    draft: &mut Draft<'_, V>,
+    sale: &Sale,
+    buyer: Buyer,
+) -> Vec<PersonUsage> {
+    let by = sale.extra.admission.limit_by.unwrap_or_else(|| draft.settings().limit_by);
+    if by == LimitBy::default() || sale.closed {
+        return Vec::new();
+    }
+    let user = draft.get::<User>(buyer.id);
+    let mailbox = user.as_ref().and_then(|user| user.extra.mailbox).filter(|_| by.mailbox);
+    let claim = buyer.claim.or_else(|| user?.extra.claim).filter(|_| by.claim);
+    let sale = sale.whole();
+    let usage = |identity| {
+        let unused = PersonUsage { sale, identity, used: 0, entrant: None };
+        draft.get::<PersonUsage>((sale, identity)).map_or(unused, |row| *row)
+    };
+    mailbox.into_iter().chain(claim).map(usage).collect()
+}
+
+/// Keeps the claim of a buyer's token, for orders that are made without one.
+pub(crate) fn keep_claim<V: View>(draft: &mut Draft<'_, V>, buyer: Buyer) {
+    let Some(claim) = buyer.claim else { return };
+    let user = draft.get::<User>(buyer.id);
+    let mut user = user.map_or_else(|| User::unknown(buyer.id), Arc::unwrap_or_clone);
+    if user.extra.claim.replace(claim) != Some(claim) {
+        draft.put(user);
+    }
+}
+
+/// Counts the units of an order's line for the identities of its customer.
+pub(crate) fn charge<V: View>(
+    draft: &mut Draft<'_, V>,
+    sale: &Sale,
+    order: OrderId,
+    customer: UserId,
+    quantity: u64,
+) {
+    let usages = usages(draft, sale, Buyer { id: customer, claim: None });
+    for usage in &usages {
+        draft.put(PersonUsage { used: usage.used.saturating_add(quantity), ..*usage });
+    }
+    if !usages.is_empty() {
+        let identities = usages.iter().map(|usage| usage.identity).collect();
+        draft.put(PersonCharge { sale: sale.whole(), order, identities });
+    }
+}
+
+/// Takes units off the identities that an order was counted for, whatever its customer has now.
+pub(crate) fn give_back<V: View>(
+    draft: &mut Draft<'_, V>,
+    sale: SaleId,
+    order: OrderId,
+    units: u64,
+) {
+    let Some(charge) = draft.get::<PersonCharge>((sale, order)) else { return };
+    for identity in &charge.identities {
+        if let Some(usage) = draft.get::<PersonUsage>((sale, *identity)) {
+            draft.put(PersonUsage { used: usage.used.saturating_sub(units), ..*usage });
+        }
+    }
+}
+
+/// Drops some of what a closed sale knows of people; answers whether nothing is left.
+pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, has_room: bool) -> bool {
+    let is_gone = [
+        drop_rows::<V, PersonUsage, _>(draft, (sale, [0; 16]), has_room),
+        drop_rows::<V, PersonCharge, _>(draft, (sale, OrderId::new(0)), has_room),
+        drop_rows::<V, Entrant, _>(draft, (sale, UserId::new(0)), has_room),
+    ];
+    is_gone == [true; 3]
+}
+
+fn drop_rows<V: View, R: Declared<Key = (SaleId, K)>, K: Copy>(
+    draft: &mut Draft<'_, V>,
+    first: (SaleId, K),
+    has_room: bool,
+) -> bool {
+    let stored = draft.rows_before::<R>(first, FORGOTTEN_MAX);
+    let keys =
+        stored.iter().map(|row| row.key()).chain(draft.written::<R>().map(|(_, row)| row.key()));
+    let keys: Vec<_> = keys.filter(|key| key.0 == first.0).collect();
+    if !has_room {
+        return keys.is_empty();
+    }
+    for key in &keys {
+        draft.delete::<R>(*key);
+    }
+    keys.len() < FORGOTTEN_MAX
+}

@@ -1,0 +1,55 @@
+//! What a sale has counted for one identity, and for which identities it counted an order.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::{OrderId, SaleId, UserId};
+use crate::kernel::identity::Digest;
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::version::Versioned;
+
+/// The usage of one identity, over all its accounts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PersonUsage {
+    /// The whole sale.
+    pub sale: SaleId,
+    /// The identity.
+    pub identity: Digest,
+    /// Units in held or sold.
+    pub used: u64,
+    /// The account that last entered the line of the sale's draw.
+    pub entrant: Option<UserId>,
+}
+
+/// The identities that the units of an order were counted for, and go back to.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PersonCharge {
+    /// The whole sale.
+    pub sale: SaleId,
+    /// The order.
+    pub order: OrderId,
+    /// One or two.
+    pub identities: Vec<Digest>,
+}
+
+impl Versioned for PersonUsage {}
+impl Versioned for PersonCharge {}
+
+impl Row for PersonUsage {
+    const TABLE: TableId = TableId(103);
+    const NAME: &'static str = "person_usage";
+    type Key = (SaleId, Digest);
+
+    fn key(&self) -> (SaleId, Digest) {
+        (self.sale, self.identity)
+    }
+}
+
+impl Row for PersonCharge {
+    const TABLE: TableId = TableId(104);
+    const NAME: &'static str = "person_charges";
+    type Key = (SaleId, OrderId);
+
+    fn key(&self) -> (SaleId, OrderId) {
+        (self.sale, self.order)
+    }
+}

@@ -1,0 +1,35 @@
+//! Filling in the mailboxes of accounts.
+
+use std::sync::Arc;
+
+use super::command::MailboxesFill;
+use crate::draft::Draft;
+use crate::field;
+use crate::kernel::actor::Actor;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::user::row::User;
+use crate::view::View;
+
+impl Rule for MailboxesFill {
+    const SINCE: Level = Level::SECOND;
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    /// Passes over users who were erased meanwhile, or have a new address with its own hash.
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        field::require(self.users.len() <= Self::ROWS_MAX, "/users", "too_long")?;
+        for (id, mailbox) in &self.users {
+            if let Some(user) = draft.get::<User>(*id).filter(|user| user.lacks_mailbox()) {
+                let mut user = Arc::unwrap_or_clone(user);
+                user.extra.mailbox = Some(*mailbox);
+                draft.put_unstamped(user);
+            }
+        }
+        Ok(Done::Accepted)
+    }
+}

@@ -1,0 +1,53 @@
+//! How a sale admits buyers: by a draw, at a pace, by person, with a code.
+
+use std::ops::RangeInclusive;
+
+use serde::{Deserialize, Serialize};
+
+use crate::draw::plan::DrawPlan;
+use crate::kernel::identity::LimitBy;
+
+/// The slowest and the fastest pace.
+pub const ADMIT_PER_SECOND: RangeInclusive<u32> = 1..=100_000;
+
+/// The default is first come, for anybody. Everything else came with level 2.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Admission {
+    /// The draw among those who enter before the opening.
+    pub draw: Option<Box<DrawPlan>>,
+    /// The most entries of its line that become orders in one second, over all variants.
+    pub per_second: Option<u32>,
+    /// What counts as one person; `None`: the setting.
+    pub limit_by: Option<LimitBy>,
+    /// Whether orders and entries need an access code.
+    pub needs_code: bool,
+}
+
+/// New values for an [`Admission`]; `None` leaves a field as it is.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct AdmissionChanges {
+    /// Only before the opening, and before anybody has entered.
+    pub draw: Option<Option<Box<DrawPlan>>>,
+    /// A new pace, or none.
+    pub per_second: Option<Option<u32>>,
+    /// Counts for later orders and entries.
+    pub limit_by: Option<Option<LimitBy>>,
+    /// The same.
+    pub needs_code: Option<bool>,
+}
+
+impl Admission {
+    /// Whether its line may wait beside free units for longer than a moment.
+    pub const fn is_managed(&self) -> bool {
+        self.draw.is_some() || self.per_second.is_some()
+    }
+
+    pub(super) fn with(self, changes: AdmissionChanges) -> Self {
+        Self {
+            draw: changes.draw.unwrap_or(self.draw),
+            per_second: changes.per_second.unwrap_or(self.per_second),
+            limit_by: changes.limit_by.unwrap_or(self.limit_by),
+            needs_code: changes.needs_code.unwrap_or(self.needs_code),
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! Seeded bugs of draws. Each leaves the rows consistent, so that nodes keep running.
+
+use std::sync::Arc;
+
+use firstcome_fault::{Bug, armed};
+
+use crate::draft::Draft;
+use crate::draw::row::{Draw, DrawLeaf, Leaves, Lot};
+use crate::draw::tree::{self, Tree as _};
+use crate::kernel::id::{SaleId, WaitlistEntryId};
+use crate::view::View;
+use crate::waitlist::row::WaitlistEntry;
+
+/// [`Bug::DrawDropsEntry`]: the list that is about to be frozen. Its last entry waits behind it.
+pub(crate) fn to_freeze<V: View>(draft: &mut Draft<'_, V>, mut draw: Draw) -> Draw {
+    let Some(last) = draw.entries.checked_sub(1).filter(|_| armed(Bug::DrawDropsEntry)) else {
+        return draw;
+    };
+    let leaf = draft.get::<DrawLeaf>((draw.sale, last));
+    if let Some(entry) = leaf.and_then(|leaf| draft.get::<WaitlistEntry>(leaf.entry)) {
+        if entry.is_unreached() {
+            draw.unreached.entry(entry.quantity).and_modify(|it| *it = it.saturating_sub(1));
+            draw.unreached.retain(|_, count| *count > 0);
+        }
+        draft.put(WaitlistEntry { lot: None, ..Arc::unwrap_or_clone(entry) });
+    }
+    draft.delete::<DrawLeaf>((draw.sale, last));
+    Draw { entries: last, ..draw }
+}
+
+/// [`Bug::DrawTakesLateEntry`]: the lot of an entry that comes after the freeze.
+pub(crate) fn late_lot<V: View>(
+    draft: &mut Draft<'_, V>,
+    sale: SaleId,
+    entry: WaitlistEntryId,
+    quantity: u32,
+) -> Option<Lot> {
+    if !armed(Bug::DrawTakesLateEntry) {
+        return None;
+    }
+    let mut draw = Arc::unwrap_or_clone(draft.get::<Draw>(sale)?);
+    let index = draw.entries;
+    let leaf = tree::leaf(entry, &[0; 32]);
+    let subtrees =
+        Leaves(|at| draft.base().get::<DrawLeaf>((sale, at))).completed_by(index, &leaf)?;
+    draft.put(DrawLeaf { sale, index, leaf, entry, subtrees });
+    let count = draw.unreached.entry(quantity).or_default();
+    *count = count.saturating_add(1);
+    // A longer list has another order, so the cursor starts over.
+    draft.put(Draw { entries: index.saturating_add(1), cursor: 0, ..draw });
+    Some(Lot { index, salt: [0; 32], passed_at: None })
+}
+
+/// [`Bug::DrawThrownAgain`]: somebody joins the line, and what was drawn is drawn again.
+pub(crate) fn throw_again<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) {
+    if armed(Bug::DrawThrownAgain)
+        && let Some(draw) = draft.get::<Draw>(sale)
+    {
+        let randomness = draw.randomness.as_ref().map(tree::leaf_hash);
+        draft.put(Draw { randomness, cursor: 0, ..Arc::unwrap_or_clone(draw) });
+    }
+}

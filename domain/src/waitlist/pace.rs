@@ -1,0 +1,48 @@
+//! Pacing: a line that is served no faster than its sale says.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::SaleId;
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::Millis;
+use crate::kernel::version::Versioned;
+
+/// How late a turn may be without delaying the next, in microseconds: two periods of the leader's timer.
+/// Turns are spaced out by as much, so that no second has more than its number.
+const SLACK_US: u64 = 40_000;
+
+/// The pace of one sale, over all its variants.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Pace {
+    /// The whole sale.
+    pub sale: SaleId,
+    /// When the next turn is, in microseconds of log time.
+    pub next_us: u64,
+}
+
+impl Pace {
+    /// The first instant at which an entry may be served.
+    pub(crate) fn next_at(self) -> Millis {
+        Millis::new(i64::try_from(self.next_us.div_ceil(1_000)).unwrap_or(i64::MAX))
+    }
+
+    /// The pace after a turn at `now`.
+    pub(crate) fn after_turn(self, now: Millis, per_second: u32) -> Self {
+        let now_us = u64::try_from(now.get()).unwrap_or(0).saturating_mul(1_000);
+        let interval_us = (1_000_000 + SLACK_US).div_ceil(per_second.max(1).into());
+        let turn_us = self.next_us.max(now_us.saturating_sub(SLACK_US));
+        Self { next_us: turn_us.saturating_add(interval_us), ..self }
+    }
+}
+
+impl Versioned for Pace {}
+
+impl Row for Pace {
+    const TABLE: TableId = TableId(106);
+    const NAME: &'static str = "paces";
+    type Key = SaleId;
+
+    fn key(&self) -> SaleId {
+        self.sale
+    }
+}

@@ -1,0 +1,112 @@
+//! The secrets of a fair opening: those of draws, identities and access codes.
+//!
+//! All follow from the one key of the cluster that never rotates and only hashes, so every node has
+//! them and none is stored. Each use has its own label, which is the name of no route.
+
+use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
+use firstcome_domain::SaleId;
+use firstcome_domain::draw::tree::Hash;
+use firstcome_domain::kernel::identity::Digest;
+use hmac::Mac as _;
+use sha2::{Digest as _, Sha256};
+
+use crate::keys::mac::{Mac, feed};
+
+/// The keys of a cluster for fair openings.
+pub struct FairnessKeys {
+    mac: Mac,
+    signing: Ed25519KeyPair,
+}
+
+/// What a cluster signs about a draw.
+#[derive(Clone, Copy, Debug)]
+pub enum Statement {
+    /// This leaf has this index in the list of a line.
+    Entry {
+        /// The sale of the line.
+        sale: SaleId,
+        /// The index.
+        index: u32,
+        /// The leaf.
+        leaf: Hash,
+    },
+    /// The list of a line is fixed, and this is what will decide its order.
+    Root {
+        /// The sale of the line.
+        sale: SaleId,
+        /// How many leaves it has.
+        entries: u32,
+        /// Their hash.
+        root: Hash,
+        /// The round of the beacon; 0 without one.
+        round: u64,
+        /// The hash of the local secret; zeros with a beacon.
+        commitment: Hash,
+    },
+}
+
+impl Statement {
+    /// Whether this is its signature under an Ed25519 public key.
+    pub fn is_signed(&self, public_key: &[u8], signature: &[u8]) -> bool {
+        UnparsedPublicKey::new(&ED25519, public_key).verify(&self.bytes(), signature).is_ok()
+    }
+
+    fn bytes(&self) -> Vec<u8> {
+        match self {
+            Self::Entry { sale, index, leaf } => {
+                let head = format!("firstcome.draw.entry.v1{sale}");
+                [head.as_bytes(), &index.to_be_bytes(), leaf].concat()
+            }
+            Self::Root { sale, entries, root, round, commitment } => {
+                let head = format!("firstcome.draw.root.v1{sale}");
+                [head.as_bytes(), &entries.to_be_bytes(), root, &round.to_be_bytes(), commitment]
+                    .concat()
+            }
+        }
+    }
+}
+
+impl FairnessKeys {
+    pub(crate) fn new(mac: Mac) -> Option<Self> {
+        let seed = hash(&mac, "draw.signing", &[]);
+        Some(Self { mac, signing: Ed25519KeyPair::from_seed_unchecked(&seed).ok()? })
+    }
+
+    /// The key that verifies signatures.
+    pub fn public_key(&self) -> &[u8] {
+        self.signing.public_key().as_ref()
+    }
+
+    /// The signature of a statement: the same on every node, every time.
+    pub fn sign(&self, statement: &Statement) -> Vec<u8> {
+        self.signing.sign(&statement.bytes()).as_ref().to_vec()
+    }
+
+    /// The local randomness of a whole sale. It must stay secret until the lists are frozen.
+    pub fn draw_secret(&self, sale: SaleId) -> Hash {
+        self.hash("draw.secret", &[sale.to_string().as_bytes()])
+    }
+
+    /// What a sale publishes of that secret.
+    pub fn commitment(&self, sale: SaleId) -> Hash {
+        Sha256::digest(self.draw_secret(sale)).into()
+    }
+
+    /// A keyed hash for the use that `label` names, short enough for a row's key.
+    pub fn digest(&self, label: &str, parts: &[&[u8]]) -> Digest {
+        self.hash(label, parts).first_chunk().copied().unwrap_or_default()
+    }
+
+    fn hash(&self, label: &str, parts: &[&[u8]]) -> Hash {
+        hash(&self.mac, label, parts)
+    }
+}
+
+fn hash(mac: &Mac, label: &str, parts: &[&[u8]]) -> Hash {
+    let mut mac = mac.clone();
+    feed(&mut mac, format!("firstcome.{label}").as_bytes());
+    for part in parts {
+        feed(&mut mac, part);
+    }
+    mac.finalize().into_bytes().into()
+}
