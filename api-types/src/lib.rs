@@ -17,7 +17,9 @@
     reason = "doc comments of fields are OpenAPI text, which fills in the rest"
 )]
 
+pub mod access_code;
 pub mod address;
+pub mod admission;
 pub mod api_key;
 pub mod audit;
 pub mod auth;
@@ -25,6 +27,7 @@ pub mod certificate;
 pub mod cluster;
 pub mod country;
 pub mod diagnosis;
+pub mod draw;
 pub mod effect;
 pub mod event;
 pub mod extension;

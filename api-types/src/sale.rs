@@ -9,6 +9,7 @@ use firstcome_domain::{Millis, View};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::admission::{Access, Identity, NewOpening, OpeningBody, limit_by_words};
 use crate::money::MoneyBody;
 use crate::patch::{not_null, nullable};
 use crate::rfc3339;
@@ -44,6 +45,18 @@ pub struct SaleBody {
     pub disclosure: Cow<'static, str>,
     /// Whether customers may wait in line when it is sold out.
     pub waitlist: bool,
+    #[serde(default)]
+    #[schema(required = true)]
+    pub opening: OpeningBody,
+    /// The most entries of its line that become orders in one second; `null`: any number.
+    pub admit_per_second: Option<u32>,
+    /// What counts as one person; `null`: the setting of the cluster.
+    #[schema(value_type = Option<Vec<words::Identity>>)]
+    pub limit_by: Option<Vec<Cow<'static, str>>>,
+    /// `code`: orders and entries need an `access_code`.
+    #[serde(default = "crate::admission::open")]
+    #[schema(value_type = words::SaleAccess, required = true)]
+    pub access: Cow<'static, str>,
     pub paused: bool,
     #[schema(value_type = words::SaleState)]
     pub state: Cow<'static, str>,
@@ -153,7 +166,7 @@ impl SaleVariantBody {
 impl SaleBody {
     /// Shows a sale.
     pub fn of(context: &SaleContext<'_>) -> Self {
-        let sale = context.sale;
+        let (sale, admission) = (context.sale, &context.sale.extra.admission);
         Self {
             object: "sale".into(),
             id: sale.id.to_string(),
@@ -166,6 +179,10 @@ impl SaleBody {
             pay_within_seconds: sale.pay_within_ms.map(|ms| ms / 1000),
             disclosure: disclosure_word(sale.disclosure).into(),
             waitlist: sale.waitlist,
+            opening: OpeningBody::of(sale),
+            admit_per_second: admission.per_second,
+            limit_by: admission.limit_by.map(limit_by_words),
+            access: if admission.needs_code { "code" } else { "open" }.into(),
             paused: sale.paused,
             state: phase_word(phase(context)).into(),
             stock: stock(context),
@@ -224,6 +241,22 @@ pub struct NewSale {
     /// Whether customers may wait in line when it is sold out.
     #[serde(default)]
     pub waitlist: bool,
+    /// Default: first come, first served.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub opening: Option<NewOpening>,
+    /// The most entries of its line that become orders in one second; default: any number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 100_000)]
+    pub admit_per_second: Option<u32>,
+    /// What counts as one person; the account always does. Default: the setting of the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<words::Identity>>)]
+    pub limit_by: Option<Vec<Identity>>,
+    /// `code`: orders and entries need an `access_code`; default `open`.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<words::SaleAccess>, nullable = false)]
+    pub access: Option<Access>,
     /// Needed for a window that is over, or an `opens_at` more than a day past or five years ahead:
     /// without it, that is taken for a typo.
     #[serde(default)]
@@ -262,7 +295,7 @@ impl From<DisclosureBody> for Disclosure {
 }
 
 /// The fields to change; all others keep their values.
-#[derive(Serialize, Deserialize, ToSchema)]
+#[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "title": "Summer" }))]
 pub struct SaleChange {
@@ -273,7 +306,7 @@ pub struct SaleChange {
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub price: Option<MoneyBody>,
-    /// Only before the sale opens.
+    /// Only before the sale opens, and before anybody has entered its draw.
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub opens_at: Option<String>,
@@ -295,6 +328,22 @@ pub struct SaleChange {
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub waitlist: Option<bool>,
+    /// Replaces the whole opening. Only before the sale opens, and before anybody has entered its draw.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub opening: Option<NewOpening>,
+    /// `null`: any number.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u32>, minimum = 1, maximum = 100_000)]
+    pub admit_per_second: Option<Option<u32>>,
+    /// Counts for later orders and entries; `null`: the setting of the cluster.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<words::Identity>>)]
+    pub limit_by: Option<Option<Vec<Identity>>>,
+    /// Counts for later orders and entries.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<words::SaleAccess>, nullable = false)]
+    pub access: Option<Access>,
 }
 
 /// Units to move.

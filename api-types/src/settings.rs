@@ -6,7 +6,9 @@ use firstcome_domain::settings::Settings;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::admission::{Identity, limit_by, limit_by_words};
 use crate::patch::{not_null, nullable};
+use crate::words;
 
 /// The replicated settings that decisions depend on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
@@ -26,8 +28,12 @@ pub struct SettingsBody {
     pub refund_limit: Option<i64>,
     /// Maximum number of unpaid orders per customer.
     pub max_pending_orders: u32,
-    /// Maximum number of customers in one line for sold-out stock.
+    /// Maximum number of customers in one line, or in one draw.
     pub waitlist_cap: u32,
+    /// What counts as one person in sales without a `limit_by` of their own.
+    #[serde(default = "crate::admission::account_only")]
+    #[schema(value_type = Vec<words::Identity>, required = true)]
+    pub limit_by: Vec<Cow<'static, str>>,
     /// An outage of the cluster must last longer to give unpaid orders more time.
     pub outage_grace_min_seconds: i64,
     /// Maximum time that one outage gives an unpaid order.
@@ -75,6 +81,7 @@ impl SettingsBody {
             refund_limit: settings.refund_limit,
             max_pending_orders: settings.max_pending_orders,
             waitlist_cap: settings.waitlist_cap,
+            limit_by: limit_by_words(settings.limit_by),
             outage_grace_min_seconds: settings.outage_grace_min_ms / 1000,
             outage_grace_max_seconds: settings.outage_grace_max_ms / 1000,
             ship_after_seconds: settings.ship_after_ms.map(|ms| ms / 1000),
@@ -119,6 +126,10 @@ pub struct SettingsChange {
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub waitlist_cap: Option<u32>,
+    /// The account always counts.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<words::Identity>>, nullable = false)]
+    pub limit_by: Option<Vec<Identity>>,
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub outage_grace_min_seconds: Option<i64>,
@@ -201,6 +212,7 @@ impl SettingsChange {
         settings.max_pending_orders =
             self.max_pending_orders.unwrap_or(settings.max_pending_orders);
         settings.waitlist_cap = self.waitlist_cap.unwrap_or(settings.waitlist_cap);
+        settings.limit_by = self.limit_by.as_deref().map_or(settings.limit_by, limit_by);
         settings.require_second_factor =
             self.require_second_factor.unwrap_or(settings.require_second_factor);
     }

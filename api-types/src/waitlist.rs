@@ -3,14 +3,16 @@
 use std::borrow::Cow;
 
 use firstcome_domain::stock::PoolId;
+use firstcome_domain::waitlist::position::Ahead;
 use firstcome_domain::waitlist::{EntryEnd, WaitlistEntry};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::address::DeliveryAddress;
+use crate::draw::EntryDrawBody;
 use crate::{rfc3339, words};
 
-/// Positions are counted up to here.
+/// Positions in a line without a draw are counted up to here.
 pub const POSITION_MAX: u32 = 1_000;
 
 /// A place in the line for a sale or a product.
@@ -34,12 +36,15 @@ pub struct WaitlistEntryBody {
     pub product_id: Option<String>,
     /// Units.
     pub quantity: u32,
-    /// How many are ahead in line: 0 means next. It never grows. Counted up to 1,000; `null` when
-    /// the entry no longer waits.
-    #[schema(maximum = 1000)]
+    /// How many are ahead in line: 0 means next. Without a draw it never grows, and is counted up to
+    /// 1,000. `null` when the entry no longer waits, or waits for its draw.
     pub position: Option<u32>,
-    /// `false` when more than 1,000 are ahead: show "1000+".
+    /// `false` in a sale with a draw: `position` is an upper bound. In other lines: more than 1,000
+    /// are ahead, so show "1000+".
     pub position_exact: bool,
+    /// Of an entry that was made before the opening of a sale with a draw.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub draw: Option<EntryDrawBody>,
     /// The order that the entry became.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order_id: Option<String>,
@@ -75,6 +80,7 @@ impl WaitlistEntryBody {
             quantity: entry.quantity,
             position: position.map(|position| position.min(POSITION_MAX)),
             position_exact: position.is_none_or(|position| position <= POSITION_MAX),
+            draw: None,
             order_id: entry.order.map(|id| id.to_string()),
             reason: entry.reason.map(EntryEnd::as_str).map(Into::into),
             address: None,
@@ -82,6 +88,20 @@ impl WaitlistEntryBody {
             updated_at: rfc3339::format(entry.row.updated.now),
             revision: entry.row.updated.revision.get(),
             ticket: entry.row.created.revision.get(),
+        }
+    }
+
+    /// An entry in a sale with a draw, where positions have no maximum.
+    pub fn in_draw(
+        entry: &WaitlistEntry,
+        ahead: Option<Ahead>,
+        draw: Option<EntryDrawBody>,
+    ) -> Self {
+        Self {
+            position: ahead.map(|ahead| ahead.at_most),
+            position_exact: ahead.is_none_or(|ahead| ahead.is_exact),
+            draw,
+            ..Self::of(entry, None)
         }
     }
 
@@ -109,6 +129,10 @@ pub struct NewWaitlistEntry {
     /// Holds the units without an address. It must follow before the payment.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
+    /// Required if the sale has `access: "code"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "7K3M-Q9XD-2HRT-B8WN")]
+    pub access_code: Option<String>,
 }
 
 #[cfg(test)]
@@ -133,6 +157,8 @@ mod tests {
             saved_address: None,
             row: RowStamp::default(),
             country: None,
+            lot: None,
+            access_code: None,
         };
         let shown = |position| {
             let body = serde_json::to_value(WaitlistEntryBody::of(&entry, position)).unwrap();

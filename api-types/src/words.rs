@@ -169,6 +169,16 @@ words! {
     SaleState: PHASES.map(|(word, _)| word);
     /// How much of the stock the public sees.
     Disclosure: ["exact", "bucketed", "hidden"];
+    /// Who is served first when a sale opens.
+    OpeningMode: ["first_come", "draw"];
+    /// Where the randomness of a draw comes from.
+    DrawRandomness: ["beacon", "local"];
+    /// Where a draw is.
+    DrawState: ["collecting", "frozen", "drawn"];
+    /// What counts as one person.
+    Identity: ["account", "mailbox", "claim"];
+    /// Who may buy in a sale.
+    SaleAccess: ["open", "code"];
     /// About how much is left.
     StockLevel: ["none", "low", "plenty"];
     /// Whether a product can be ordered.

@@ -69,6 +69,8 @@ fn cause(name: &str, code: &str) -> &'static str {
             "the sale would be over, or its opening is more than a day past or five years ahead: \
              send \"allow_past\": true if that is meant"
         }
+        ("needed_by_draw", _) => "a sale with a draw has a waitlist",
+        ("after_opening", _) => "must be earlier than opens_at",
         ("not_in_order", _) => "must name one line of this order, by its sale_id if it has one",
         ("inherited", _) => "a variant has that of its parent: change it there",
         ("unknown_terms", _) => "must be the terms_version of GET /v1/shop, or an earlier one",

@@ -68,6 +68,8 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
             new(C::NotEnoughUnits).member("available", *available)
         }
         Refusal::SaleOpen => new(C::SaleOpen),
+        Refusal::DrawEntered => new(C::SaleOpen).detail(DRAW_ENTERED),
+        Refusal::AccessCodeInvalid => new(C::AccessCodeInvalid),
         Refusal::ProductDiscontinued { product } => {
             new(C::ProductDiscontinued).member("product_id", product.to_string())
         }
@@ -181,6 +183,8 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
     }
 }
 
+const DRAW_ENTERED: &str = "Somebody has entered the draw, so neither the draw nor the time of the opening can be changed.";
+
 /// What keeps a customer from being erased: a word for programs, and a sentence.
 type Cause = (&'static str, &'static str);
 
@@ -290,6 +294,8 @@ mod tests {
         Refusal::NotEnoughUnits { .. } => Refusal::NotEnoughUnits { available: 1 },
             "not_enough_units", 409, &["available"];
         Refusal::SaleOpen => Refusal::SaleOpen, "sale_open", 409, &[];
+        Refusal::DrawEntered => Refusal::DrawEntered, "sale_open", 409, &[];
+        Refusal::AccessCodeInvalid => Refusal::AccessCodeInvalid, "access_code_invalid", 403, &[];
         Refusal::ProductDiscontinued { .. } =>
             Refusal::ProductDiscontinued { product: ProductId::new(1) },
             "product_discontinued", 409, &["product_id"];

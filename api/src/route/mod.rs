@@ -31,6 +31,8 @@ fn routes() -> Routes {
     let routes = admin::extension::register(shop::waitlist::register(routes));
     let routes = admin::sale::register(admin::product::register(routes));
     let routes = admin::sale_totals::register(routes);
+    let routes = shop::draw::register(routes);
+    let routes = admin::access_code::register(routes);
     let routes = admin::order::register(admin::stock::register(routes));
     let routes = shop::payment_method::register(shop::payment::register(routes));
     let routes = admin::payment::register(shop::payment_callback::register(routes));

@@ -64,7 +64,7 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
         let places = [(false, WAITLIST_ENTRIES_MAX), (true, EXPORT_STEP)].map(|(ended, most)| {
             let page = rows.waitlist_entries(id, Some(ended), down, None, most);
             page.items.into_iter().map(|entry| {
-                (waitlist::show(rows, &entry), entry.id, waitlist::address_of(rows, &entry))
+                (waitlist::show(&call, rows, &entry), entry.id, waitlist::address_of(rows, &entry))
             })
         });
         let places: Vec<_> = places.into_iter().flatten().collect();
@@ -77,9 +77,13 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
         let body = open_address(owner.as_ref(), &row.body, row.id)?;
         Ok::<_, Problem>(AddressBody::of(row, body))
     };
-    let place = |(shown, id, address): (WaitlistEntryBody, WaitlistEntryId, Option<Sealed>)| {
+    let place = |(shown, id, address): (
+        Result<WaitlistEntryBody, Problem>,
+        WaitlistEntryId,
+        Option<Sealed>,
+    )| {
         let address = address.map(|sealed| open_address(owner.as_ref(), &sealed, id));
-        Ok::<_, Problem>(shown.with_address(address.transpose()?))
+        Ok::<_, Problem>(shown?.with_address(address.transpose()?))
     };
     let open = logins.iter().filter(|session| session.is_open(user.as_deref(), now));
     let wish = |item: &Arc<WishlistItem>| ExportedWish {

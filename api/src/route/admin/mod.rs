@@ -1,5 +1,7 @@
 //! Routes for staff, under `/v1/admin`.
 
+pub(crate) mod access_code;
+mod admission;
 pub(crate) mod api_key;
 pub(crate) mod archive;
 pub(crate) mod audit;

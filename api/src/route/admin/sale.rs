@@ -8,6 +8,7 @@ use firstcome_domain::command::{
     Allotment, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
 };
 use firstcome_domain::id::{ProductId, SaleId};
+use firstcome_domain::sale::admission::Admission;
 use firstcome_domain::sale::{Disclosure, Sale};
 use firstcome_domain::settings::PAY_WITHIN_MS;
 use firstcome_domain::value::{NOTE_CHARS_MAX, TITLE_CHARS_MAX, VARIANTS_MAX};
@@ -16,6 +17,7 @@ use firstcome_raft::Reply;
 use http::header::IF_MATCH;
 use uuid::Uuid;
 
+use super::admission::AdmissionFields;
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
 use crate::pipeline::call::{Call, unexpected};
@@ -47,7 +49,7 @@ const UPDATE: Spec = Spec {
     path: "/v1/admin/sales/{id}",
     operation: "update_sale",
     tag: "staff: sales",
-    summary: "Changes a sale. Once open, only title, closing time, limit, disclosure and waitlist.",
+    summary: "Changes a sale. Once it is open, its price, opening and time to pay are fixed.",
     permission: Permission::SalesWrite,
     budget: Budget::Admin,
     body: Some(schema_of::<SaleChange>()),
@@ -147,6 +149,7 @@ fn variants(named: &[NewSaleVariant], fields: &mut Fields) -> Vec<(ProductId, u6
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let body: NewSale = call.json()?;
+    let id = SaleId::new(Uuid::now_v7().as_u128());
     let mut fields = Fields::default();
     let title = fields.text("/title", &body.title, TITLE_CHARS_MAX, false);
     let variants = body.variants.as_deref().map(|named| variants(named, &mut fields));
@@ -158,19 +161,28 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     };
     fields.units("/units", units, 0);
     let price = body.price.and_then(|price| fields.unit_price("/price", &price));
+    let before = fields.count();
     let opens_at = fields.instant("/opens_at", &body.opens_at);
+    let valid_opens_at = (fields.count() == before).then_some(opens_at);
     let closes_at = body.closes_at.map(|at| fields.instant("/closes_at", &at));
     let ordered = closes_at.is_none_or(|end| opens_at < end);
     fields.check(ordered, "/closes_at", "out_of_range", "must be later than opens_at");
     limit(&mut fields, body.per_customer_limit);
     let pay_within_ms = body.pay_within_seconds.map(|seconds| pay_within(&mut fields, seconds));
+    let admission = AdmissionFields {
+        opening: body.opening,
+        admit_per_second: body.admit_per_second.map(Some),
+        limit_by: body.limit_by.map(Some),
+        access: body.access,
+    };
+    let admission = admission.check(&call, id, valid_opens_at, &mut fields)?;
     fields.finish()?;
     let product = body
         .product_id
         .parse()
         .map_err(|_| Problem::new(Code::NotFound).detail("There is no such product."))?;
     let command = SaleCreate {
-        id: SaleId::new(Uuid::now_v7().as_u128()),
+        id,
         product,
         title,
         units,
@@ -183,6 +195,12 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
         waitlist: body.waitlist,
         allow_past: body.allow_past,
         variants: variants.unwrap_or_default(),
+        admission: Admission {
+            draw: admission.draw.flatten(),
+            per_second: admission.per_second.flatten(),
+            limit_by: admission.limit_by.flatten(),
+            needs_code: admission.needs_code.unwrap_or_default(),
+        },
     };
     answer(&call, &call.propose(Action::SaleCreate(command)).await?)
 }
@@ -216,7 +234,9 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let mut fields = Fields::default();
     let title = body.title.map(|it| fields.text("/title", &it, TITLE_CHARS_MAX, false));
     let price = body.price.and_then(|price| fields.unit_price("/price", &price));
+    let before = fields.count();
     let opens_at = body.opens_at.map(|at| fields.instant("/opens_at", &at));
+    let valid_opens_at = opens_at.filter(|_| fields.count() == before);
     let closes_at = body.closes_at.map(|at| at.map(|at| fields.instant("/closes_at", &at)));
     if let Some(units) = body.per_customer_limit {
         limit(&mut fields, units);
@@ -224,6 +244,16 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let pay_within_ms = body
         .pay_within_seconds
         .map(|seconds| seconds.map(|seconds| pay_within(&mut fields, seconds)));
+    let admission = AdmissionFields {
+        opening: body.opening,
+        admit_per_second: body.admit_per_second,
+        limit_by: body.limit_by,
+        access: body.access,
+    };
+    let admission = admission.check(&call, id, valid_opens_at, &mut fields)?;
+    if matches!(admission.draw, Some(Some(_))) && body.waitlist == Some(false) {
+        fields.wrong("/waitlist", "needed_by_draw", "a sale with a draw has a waitlist");
+    }
     fields.finish()?;
     let command = SaleUpdate {
         id,
@@ -236,6 +266,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         pay_within_ms,
         disclosure: body.disclosure.map(Disclosure::from),
         waitlist: body.waitlist,
+        admission,
     };
     answer(&call, &call.propose(Action::SaleUpdate(command)).await?)
 }

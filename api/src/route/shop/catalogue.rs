@@ -32,7 +32,7 @@ use crate::response::stream;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
-const READ: Spec = Spec {
+pub(super) const READ: Spec = Spec {
     tag: "catalogue",
     permission: Permission::PublicRead,
     budget: Budget::PublicRead,
@@ -218,7 +218,7 @@ pub(crate) fn show_product<R>(
 }
 
 /// A product, unless it is a draft and the caller is not staff.
-fn visible(view: &ReadView, id: ProductId, staff: bool) -> Option<Arc<Product>> {
+pub(super) fn visible(view: &ReadView, id: ProductId, staff: bool) -> Option<Arc<Product>> {
     view.get::<Product>(id).filter(|product| staff || !product.extra.is_draft)
 }
 
@@ -346,6 +346,6 @@ pub(crate) fn is_staff(call: &Call) -> bool {
     call.caller.is_some_and(Caller::is_staff)
 }
 
-fn missing(what: &str) -> Problem {
+pub(super) fn missing(what: &str) -> Problem {
     Problem::new(Code::NotFound).detail(format!("There is no such {what}."))
 }

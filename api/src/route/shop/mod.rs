@@ -2,6 +2,7 @@
 
 pub(crate) mod catalogue;
 mod delivery;
+pub(crate) mod draw;
 pub(crate) mod image;
 pub(crate) mod order;
 pub(crate) mod order_address;

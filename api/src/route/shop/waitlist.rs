@@ -1,13 +1,19 @@
-//! The caller's places in line for sold-out stock.
+//! The caller's places in line: for sold-out stock, or in a draw.
 
+use firstcome_api_types::draw::EntryDrawBody;
 use firstcome_api_types::waitlist::{NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody};
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{WaitlistJoin, WaitlistLeave};
+use firstcome_domain::draw::tree::{self, Tree as _};
+use firstcome_domain::draw::{Draw, Lot, tree_of};
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::waitlist::WaitlistEntry;
-use firstcome_domain::waitlist::position::position;
-use firstcome_domain::{Action, Done, Outcome, View as _, WaitlistEntryId};
+use firstcome_domain::waitlist::position::{Ahead, ahead_in_draw, position};
+use firstcome_domain::{Action, Done, Outcome, SaleId, View, WaitlistEntryId};
+use firstcome_secrets::fairness::Statement;
 use firstcome_storage::query::ReadView;
 use uuid::Uuid;
 
@@ -29,7 +35,7 @@ const JOIN: Spec = Spec {
     path: "/v1/sales/{id}/waitlist-entries",
     operation: "join_sale_waitlist",
     tag: TAG,
-    summary: "Takes a place in line for a sold-out sale. When units come back, it becomes an unpaid order.",
+    summary: "Enters the draw of a sale before its opening, or takes a place in its line. When its turn comes, it becomes an unpaid order.",
     budget: Budget::Purchase,
     body: Some(schema_of::<NewWaitlistEntry>()),
     success: Success::One(schema_of::<WaitlistEntryBody>()),
@@ -47,6 +53,7 @@ const JOIN: Spec = Spec {
         Code::AlreadyHolding,
         Code::AlreadyWaiting,
         Code::LimitReached,
+        Code::AccessCodeInvalid,
         Code::NotSoldOut,
         Code::WaitlistFull,
         Code::IdInUse,
@@ -77,7 +84,7 @@ const GET: Spec = Spec {
     path: "/v1/waitlist-entries/{id}",
     operation: "get_waitlist_entry",
     tag: TAG,
-    summary: "Returns one of the caller's places with its position and address. Ended ones are kept for 30 days.",
+    summary: "Returns one of the caller's places with its position and address, and after a draw with its place and proof. Ended ones are kept for 30 days.",
     success: Success::One(schema_of::<WaitlistEntryBody>()),
     ..Spec::GET
 };
@@ -122,30 +129,99 @@ pub(crate) fn register(routes: Routes) -> Routes {
 
 async fn join(call: Call, target: Option<PoolId>) -> Result<ApiResponse, Problem> {
     let make = || {
-        let NewWaitlistEntry { quantity, address_id, address, address_later } = call.json()?;
+        let NewWaitlistEntry { quantity, address_id, address, address_later, access_code } =
+            call.json()?;
         let mut fields = Fields::default();
         check_quantity(&mut fields, "/quantity", quantity);
         let delivery = Delivery::clean(&call, address_id, address, &mut fields);
         let delivery = delivery.or_later(address_later, &mut fields);
         fields.finish()?;
         let target = target.ok_or_else(no_target)?;
+        let pass = call.pass(access_code.as_deref())?;
+        // Whatever this node knows of the sale: it may have got a draw just now.
+        let may_have_draw =
+            matches!(target, PoolId::Sale(_)) && call.app.node.read(View::level)? >= Level::SECOND;
+        let salt = may_have_draw.then(rand::random::<[u8; 32]>);
         let id = WaitlistEntryId::new(Uuid::now_v7().as_u128());
         let address = delivery.ship_to(&call, Customer::caller(&call)?)?;
-        Ok(Action::WaitlistJoin(WaitlistJoin { id, target, quantity, address }))
+        Ok(Action::WaitlistJoin(WaitlistJoin { id, target, quantity, address, pass, salt }))
     };
     let reply = call.propose_sealed(make).await?;
     let Outcome::Done(Done::WaitlistEntry { entry, position }) = &reply.outcome else {
         return Err(unexpected(&reply));
     };
-    let answer = call.wrote(&WaitlistEntryBody::of(entry, Some(*position)), &reply)?;
-    Ok(answer.located(format!("/v1/waitlist-entries/{}", entry.id)))
+    // It was decided, so the client must not take it for undone.
+    let shown = joined(&call, entry, *position).await.map_err(|_| Problem::outcome_unknown())?;
+    Ok(call.wrote(&shown, &reply)?.located(format!("/v1/waitlist-entries/{}", entry.id)))
+}
+
+/// An entry as it was when it joined, behind `position` others: the same for every replay.
+async fn joined(
+    call: &Call,
+    entry: &WaitlistEntry,
+    position: u32,
+) -> Result<WaitlistEntryBody, Problem> {
+    if let PoolId::Sale(sale) = entry.pool {
+        if let Some(lot) = entry.lot {
+            let receipt = receipt(call, sale, entry, lot)?;
+            return Ok(WaitlistEntryBody::in_draw(entry, None, Some(receipt)));
+        }
+        if position > POSITION_MAX && opened_with_draw(call, sale).await? {
+            let ahead = Ahead { at_most: position, is_exact: true };
+            return Ok(WaitlistEntryBody::in_draw(entry, Some(ahead), None));
+        }
+    }
+    Ok(WaitlistEntryBody::of(entry, Some(position)))
+}
+
+/// Whether a sale that is open has a draw. That is fixed from its opening on.
+async fn opened_with_draw(call: &Call, id: SaleId) -> Result<bool, Problem> {
+    let mut sale = call.read_applied(|view| view.get::<Sale>(id))?.value;
+    if !sale.as_ref().is_some_and(|sale| sale.opened) {
+        sale = call.read_current(|view| view.get::<Sale>(id)).await?.value;
+    }
+    Ok(sale.is_some_and(|sale| sale.extra.admission.draw.is_some()))
+}
+
+/// What an entry has in its draw from the start.
+fn receipt(
+    call: &Call,
+    sale: SaleId,
+    entry: &WaitlistEntry,
+    lot: Lot,
+) -> Result<EntryDrawBody, Problem> {
+    let (index, leaf) = (lot.index, tree::leaf(entry.id, &lot.salt));
+    let signature = call.ring()?.own.fairness.sign(&Statement::Entry { sale, index, leaf });
+    Ok(EntryDrawBody {
+        index,
+        leaf: hex::encode(leaf),
+        salt: hex::encode(lot.salt),
+        signature: hex::encode(signature),
+        place: None,
+        path: None,
+    })
 }
 
 /// An entry with its position as it is now.
-pub(crate) fn show(view: &ReadView, entry: &WaitlistEntry) -> WaitlistEntryBody {
+pub(crate) fn show(
+    call: &Call,
+    view: &ReadView,
+    entry: &WaitlistEntry,
+) -> Result<WaitlistEntryBody, Problem> {
     // One more tells whether there are more.
     let most = usize::try_from(POSITION_MAX).unwrap_or(usize::MAX).saturating_add(1);
-    WaitlistEntryBody::of(entry, position(view, entry, most))
+    let draw = if let PoolId::Sale(sale) = entry.pool { view.get::<Draw>(sale) } else { None };
+    let Some(draw) = draw else {
+        return Ok(WaitlistEntryBody::of(entry, position(view, entry, most)));
+    };
+    let place = entry.lot.and_then(|lot| Some(draw.shuffle()?.place_of(lot.index)));
+    let with_proof = |lot: Lot| {
+        let path = place.and_then(|_| tree_of(view, draw.sale).path(lot.index, draw.entries));
+        let path = path.map(|path| path.iter().map(hex::encode).collect());
+        receipt(call, draw.sale, entry, lot).map(|it| EntryDrawBody { place, path, ..it })
+    };
+    let ahead = ahead_in_draw(view, &draw, entry, place, most);
+    Ok(WaitlistEntryBody::in_draw(entry, ahead, entry.lot.map(with_proof).transpose()?))
 }
 
 /// Where the order of an entry would go now.
@@ -158,7 +234,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let (id, owner): (WaitlistEntryId, _) = (call.id()?, call.caller()?.id);
     let read = call.read(|view| {
         let entry = view.get::<WaitlistEntry>(id).filter(|entry| entry.customer == owner)?;
-        Some((show(view, &entry), address_of(view, &entry)))
+        Some((show(&call, view, &entry), address_of(view, &entry)))
     });
     let read = read.await?;
     let (shown, address) =
@@ -167,7 +243,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         Some(sealed) => Some(open_address(call.data_key(owner)?.as_ref(), sealed, id)?),
         None => None,
     };
-    call.shown(&shown.with_address(address), read.revision)
+    call.shown(&shown?.with_address(address), read.revision)
 }
 
 async fn leave(call: Call) -> Result<ApiResponse, Problem> {
@@ -183,10 +259,11 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let PageRequest { list, direction, after, limit } = call.page_of(list, &["status"])?;
     let read = call.read(|view| {
         let page = view.waitlist_entries(customer, ended, direction, after, limit);
-        let shown: Vec<_> = page.items.iter().map(|entry| show(view, entry)).collect();
+        let shown: Result<Vec<_>, _> =
+            page.items.iter().map(|entry| show(&call, view, entry)).collect();
         (shown, page.next)
     });
     let read = read.await?;
     let (items, next) = read.value;
-    call.page(&list, &items, next.as_ref(), read.revision)
+    call.page(&list, &items?, next.as_ref(), read.revision)
 }

@@ -1,0 +1,141 @@
+//! How a sale admits buyers: its opening, what counts as one person, and access codes.
+
+use std::borrow::Cow;
+
+use firstcome_domain::draw::Randomness;
+use firstcome_domain::kernel::identity::LimitBy;
+use firstcome_domain::sale::Sale;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::patch::not_null;
+use crate::{rfc3339, words};
+
+/// Who is served first when a sale opens. All but `mode` is `null` without a draw.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Opening)]
+pub struct OpeningBody {
+    #[schema(value_type = words::OpeningMode)]
+    pub mode: Cow<'static, str>,
+    #[schema(value_type = Option<words::DrawRandomness>)]
+    pub randomness: Option<Cow<'static, str>>,
+    /// From when buyers can enter; `null`: at once.
+    pub entries_open_at: Option<String>,
+    /// With `beacon`: the round that decides the order.
+    pub round: Option<u64>,
+    /// With `local`: the SHA-256 of the secret that decides the order, in hex.
+    #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
+    pub commitment: Option<String>,
+}
+
+impl Default for OpeningBody {
+    fn default() -> Self {
+        let mode = "first_come".into();
+        Self { mode, randomness: None, entries_open_at: None, round: None, commitment: None }
+    }
+}
+
+impl OpeningBody {
+    /// Shows the opening of a sale.
+    pub fn of(sale: &Sale) -> Self {
+        let Some(plan) = &sale.extra.admission.draw else { return Self::default() };
+        let (randomness, commitment) = match plan.randomness {
+            Randomness::Beacon(_) => ("beacon", None),
+            Randomness::Local { commitment } => ("local", Some(hex::encode(commitment))),
+        };
+        Self {
+            mode: "draw".into(),
+            randomness: Some(randomness.into()),
+            entries_open_at: plan.entries_open_at.map(rfc3339::format),
+            round: plan.round_for(sale.opens_at),
+            commitment,
+        }
+    }
+
+    /// Whether those who enter before the opening are drawn.
+    pub fn is_draw(&self) -> bool {
+        self.mode == "draw"
+    }
+}
+
+/// Who is served first when a sale opens.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewOpening {
+    /// `draw` switches `waitlist` on.
+    #[schema(value_type = words::OpeningMode)]
+    pub mode: OpeningMode,
+    /// Of a draw: a round of the drand beacon, or a secret of the cluster; default `local`.
+    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<words::DrawRandomness>, nullable = false)]
+    pub randomness: Option<RandomnessKind>,
+    /// Of a draw: from when buyers can enter, before `opens_at`; default: at once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub entries_open_at: Option<String>,
+}
+
+impl NewOpening {
+    /// A draw that buyers can enter at once.
+    pub const fn draw(randomness: RandomnessKind) -> Self {
+        Self { mode: OpeningMode::Draw, randomness: Some(randomness), entries_open_at: None }
+    }
+}
+
+/// Who is served first.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum OpeningMode {
+    #[default]
+    FirstCome,
+    Draw,
+}
+
+/// Where the randomness of a draw comes from.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RandomnessKind {
+    Beacon,
+    #[default]
+    Local,
+}
+
+/// Who may buy.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Access {
+    #[default]
+    Open,
+    Code,
+}
+
+/// What counts as one person.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Identity {
+    Account,
+    Mailbox,
+    Claim,
+}
+
+/// Reads a `limit_by`. The account counts whether it is listed or not.
+pub fn limit_by(identities: &[Identity]) -> LimitBy {
+    LimitBy {
+        mailbox: identities.contains(&Identity::Mailbox),
+        claim: identities.contains(&Identity::Claim),
+    }
+}
+
+/// Shows a `limit_by`.
+pub fn limit_by_words(limit_by: LimitBy) -> Vec<Cow<'static, str>> {
+    let all = [("account", true), ("mailbox", limit_by.mailbox), ("claim", limit_by.claim)];
+    all.into_iter().filter(|(_, counts)| *counts).map(|(word, _)| word.into()).collect()
+}
+
+pub(crate) fn account_only() -> Vec<Cow<'static, str>> {
+    limit_by_words(LimitBy::default())
+}
+
+pub(crate) const fn open() -> Cow<'static, str> {
+    Cow::Borrowed("open")
+}

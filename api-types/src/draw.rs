@@ -1,0 +1,177 @@
+//! Draws, their leaves, and the lines of a sale. Bytes are in hex.
+
+use std::borrow::Cow;
+
+use firstcome_domain::draw::{Chain, Draw, DrawLeaf, Randomness};
+use firstcome_domain::sale::Sale;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::admission::OpeningBody;
+use crate::stock::StockBody;
+use crate::{rfc3339, words};
+
+/// The draw of one line: with its leaves, all that is needed to recompute the order. Bytes are in
+/// hex, and `null` until they are known.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Draw)]
+pub struct DrawBody {
+    /// Always `draw`.
+    #[schema(example = "draw")]
+    pub object: Cow<'static, str>,
+    /// `sal_...`: the sale of the line, which is part of the seed.
+    pub sale_id: String,
+    #[schema(value_type = words::DrawState)]
+    pub state: Cow<'static, str>,
+    /// When the list is frozen.
+    pub opens_at: String,
+    /// Leaves, those of entries that were given up included.
+    pub entries: u32,
+    /// The RFC 9162 Merkle tree hash of the leaves.
+    #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
+    pub root: Option<String>,
+    /// With local randomness: its SHA-256.
+    #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
+    pub commitment: Option<String>,
+    /// The drand chain; `null` with local randomness.
+    pub beacon: Option<BeaconBody>,
+    /// The round of the beacon that decides the order.
+    pub round: Option<u64>,
+    /// The beacon's signature of that round.
+    #[schema(example = "9f86d081884c7d65")]
+    pub beacon_signature: Option<String>,
+    /// The SHA-256 of `beacon_signature`, or the local secret.
+    #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
+    pub randomness: Option<String>,
+    /// The Ed25519 key of the cluster, which signs roots and entries.
+    #[schema(example = "9f86d081884c7d65")]
+    pub public_key: String,
+    /// Of the frozen list: over `sale_id`, `entries`, `root`, `round` and `commitment`.
+    #[schema(example = "9f86d081884c7d65")]
+    pub signature: Option<String>,
+}
+
+impl DrawBody {
+    /// Shows the draw of a sale's line, with the signature of its root.
+    pub fn of(sale: &Sale, draw: &Draw, public_key: &[u8], signature: Option<&[u8]>) -> Self {
+        let OpeningBody { round, commitment, .. } = OpeningBody::of(sale);
+        let beacon = sale.extra.admission.draw.as_ref().and_then(|plan| match &plan.randomness {
+            Randomness::Beacon(chain) => Some(BeaconBody::of(chain)),
+            Randomness::Local { .. } => None,
+        });
+        Self {
+            object: "draw".into(),
+            sale_id: sale.id.to_string(),
+            state: draw.state().as_str().into(),
+            opens_at: rfc3339::format(sale.opens_at),
+            entries: draw.entries,
+            root: draw.root.map(hex::encode),
+            commitment,
+            beacon,
+            round,
+            beacon_signature: draw.beacon_signature.as_ref().map(hex::encode),
+            randomness: draw.randomness.map(hex::encode),
+            public_key: hex::encode(public_key),
+            signature: signature.map(hex::encode),
+        }
+    }
+}
+
+/// A drand chain, in the terms of its `/info`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Beacon)]
+pub struct BeaconBody {
+    /// The BLS key that signs its rounds.
+    #[schema(example = "9f86d081884c7d65")]
+    pub public_key: String,
+    /// When round 1 came, in seconds since 1970.
+    pub genesis_time: i64,
+    /// Seconds between two rounds.
+    pub period: u32,
+}
+
+impl BeaconBody {
+    /// Shows a chain.
+    pub fn of(chain: &Chain) -> Self {
+        Self {
+            public_key: hex::encode(&chain.public_key),
+            genesis_time: chain.genesis.get() / 1000,
+            period: chain.period_seconds,
+        }
+    }
+}
+
+/// One entry in the list of a draw.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DrawLeaf)]
+pub struct LeafBody {
+    /// From 0, in the order of the log.
+    pub index: u32,
+    /// The SHA-256 of the entry's id and its salt.
+    #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
+    pub leaf: String,
+}
+
+impl LeafBody {
+    /// Shows a leaf.
+    pub fn of(row: &DrawLeaf) -> Self {
+        Self { index: row.index, leaf: hex::encode(row.leaf) }
+    }
+}
+
+/// What an entry has in a draw: its owner's receipt. Bytes are in hex.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = EntryDraw)]
+pub struct EntryDrawBody {
+    /// Of its leaf.
+    pub index: u32,
+    /// The SHA-256 of the entry's id and `salt`.
+    #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
+    pub leaf: String,
+    /// Only the owner sees it.
+    #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
+    pub salt: String,
+    /// The cluster's, over the sale's id, `index` and `leaf`.
+    #[schema(example = "9f86d081884c7d65")]
+    pub signature: String,
+    /// 0 is served first; `null` until the draw.
+    pub place: Option<u32>,
+    /// The RFC 9162 inclusion proof, from the leaf up; `null` until the draw.
+    pub path: Option<Vec<String>>,
+}
+
+/// How the lines of a whole sale move. It is the same for every buyer.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = Line)]
+pub struct LineBody {
+    /// Always `line`.
+    #[schema(example = "line")]
+    pub object: Cow<'static, str>,
+    /// `sal_...`: the whole sale.
+    pub sale_id: String,
+    #[schema(value_type = words::SaleState)]
+    pub state: Cow<'static, str>,
+    /// The most entries that become orders in one second, over all lines; `null`: any number.
+    pub admit_per_second: Option<u32>,
+    /// One for each variant, or the sale's only one.
+    pub lines: Vec<LineStateBody>,
+}
+
+/// One line of a sale.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = LineState)]
+pub struct LineStateBody {
+    /// `sal_...`: what its entries name.
+    pub sale_id: String,
+    /// `null` without a draw.
+    #[schema(value_type = Option<words::DrawState>)]
+    pub draw: Option<Cow<'static, str>>,
+    /// The leaves of its draw; 0 without one.
+    pub entries: u32,
+    /// The first place of the draw that has not had its turn; 0 without a draw.
+    pub cursor: u32,
+    /// Entries in line, of the draw and later ones.
+    pub waiting: u32,
+    /// As far as the sale discloses it.
+    pub stock: StockBody,
+}

@@ -1,0 +1,71 @@
+//! Staff: the fields of a sale that say how it admits buyers.
+
+use firstcome_api_types::admission::{
+    Access, Identity, NewOpening, OpeningMode, RandomnessKind, limit_by,
+};
+use firstcome_domain::draw::{DrawPlan, Randomness};
+use firstcome_domain::sale::admission::{ADMIT_PER_SECOND, AdmissionChanges};
+use firstcome_domain::{Millis, SaleId};
+
+use crate::pipeline::call::Call;
+use crate::problem::Problem;
+use crate::request::fields::Fields;
+
+const ENTRIES_OPEN_AT: &str = "/opening/entries_open_at";
+
+/// The fields as they were sent: `None` is absent, and `Some(None)` is `null`.
+#[expect(clippy::option_option, reason = "null and absence differ in a PATCH")]
+pub(super) struct AdmissionFields {
+    pub(super) opening: Option<NewOpening>,
+    pub(super) admit_per_second: Option<Option<u32>>,
+    pub(super) limit_by: Option<Option<Vec<Identity>>>,
+    pub(super) access: Option<Access>,
+}
+
+impl AdmissionFields {
+    /// What they change in a whole sale. `opens_at` is that of the same request, if it has a valid one.
+    pub(super) fn check(
+        self,
+        call: &Call,
+        sale: SaleId,
+        opens_at: Option<Millis>,
+        fields: &mut Fields,
+    ) -> Result<AdmissionChanges, Problem> {
+        let draw = self.opening.map(|opening| draw(call, sale, &opening, opens_at, fields));
+        let fits = self.admit_per_second.flatten().is_none_or(|it| ADMIT_PER_SECOND.contains(&it));
+        fields.check(fits, "/admit_per_second", "out_of_range", "must be 1 to 100000");
+        Ok(AdmissionChanges {
+            draw: draw.transpose()?,
+            per_second: self.admit_per_second,
+            limit_by: self.limit_by.map(|identities| identities.as_deref().map(limit_by)),
+            needs_code: self.access.map(|access| access == Access::Code),
+        })
+    }
+}
+
+/// The draw of an opening, if it has one.
+fn draw(
+    call: &Call,
+    sale: SaleId,
+    opening: &NewOpening,
+    opens_at: Option<Millis>,
+    fields: &mut Fields,
+) -> Result<Option<Box<DrawPlan>>, Problem> {
+    if opening.mode == OpeningMode::FirstCome {
+        let detail = "is only for the mode draw";
+        fields.check(opening.randomness.is_none(), "/opening/randomness", "invalid", detail);
+        fields.check(opening.entries_open_at.is_none(), ENTRIES_OPEN_AT, "invalid", detail);
+        return Ok(None);
+    }
+    let entries_open_at =
+        opening.entries_open_at.as_ref().map(|at| fields.instant(ENTRIES_OPEN_AT, at));
+    let is_earlier = entries_open_at.zip(opens_at).is_none_or(|(from, until)| from < until);
+    fields.check(is_earlier, ENTRIES_OPEN_AT, "after_opening", "must be earlier than opens_at");
+    let randomness = match opening.randomness.unwrap_or_default() {
+        RandomnessKind::Beacon => Randomness::Beacon(call.app.options.beacon_chain.clone()),
+        RandomnessKind::Local => {
+            Randomness::Local { commitment: call.ring()?.own.fairness.commitment(sale) }
+        }
+    };
+    Ok(Some(Box::new(DrawPlan { randomness, entries_open_at })))
+}

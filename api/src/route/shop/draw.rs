@@ -1,0 +1,213 @@
+//! Public reads of a fair opening: a draw, its leaves, and how the lines of a sale move.
+
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+
+use axum::body::Body;
+use bytes::Bytes;
+use firstcome_api_types::draw::{DrawBody, LeafBody, LineBody, LineStateBody};
+use firstcome_api_types::sale::{SaleContext, phase, stock};
+use firstcome_api_types::words::phase_word;
+use firstcome_domain::draw::{Draw, DrawLeaf, Randomness};
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::sale::Sale;
+use firstcome_domain::{SaleId, View as _};
+use firstcome_secrets::fairness::Statement;
+use firstcome_storage::query::ReadView;
+use futures_util::{StreamExt as _, stream};
+
+use super::catalogue::{READ, is_staff, missing, visible};
+use super::image::unavailable;
+use crate::app::App;
+use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::pipeline::call::{Call, Read};
+use crate::problem::{Code, Problem};
+use crate::request::paging::ListName;
+use crate::request::query::wrong;
+use crate::response::success::ApiResponse;
+use crate::route::routes::Routes;
+
+/// Leaves of a page, and of a chunk of the file: about as many bytes as a chunk of a picture.
+const LEAVES_MAX: u32 = 1_000;
+/// A leaf in hex, and a line feed.
+const LINE_BYTES: u32 = 65;
+const TEXT: &str = "text/plain";
+
+const DRAW: Spec = Spec {
+    path: "/v1/sales/{id}/draw",
+    operation: "get_draw",
+    tag: "waitlists",
+    summary: "Returns the draw of a sale or of one variant: its state, root, randomness and signature. Once drawn, it never changes.",
+    success: Success::One(schema_of::<DrawBody>()),
+    codes: &[Code::FeatureUnavailable, Code::VariantRequired],
+    ..READ
+};
+const LEAVES: Spec = Spec {
+    path: "/v1/sales/{id}/draw/leaves",
+    operation: "list_draw_leaves",
+    summary: "Lists the leaves of a draw, oldest first.",
+    query: &[parameter("limit", Form::Whole(1, 1_000), "Maximum number of rows; default 1000.")],
+    success: Success::List(schema_of::<LeafBody>()),
+    ..DRAW
+};
+const LEAVES_FILE: Spec = Spec {
+    path: "/v1/sales/{id}/draw/leaves.txt",
+    operation: "download_draw_leaves",
+    summary: "Returns all leaves of a draw as one file: one in hex on each line, oldest first. Once frozen, it never changes.",
+    success: Success::Media(TEXT),
+    ..DRAW
+};
+const LINE: Spec = Spec {
+    path: "/v1/sales/{id}/line",
+    operation: "get_line",
+    summary: "Returns how the lines of a whole sale move, the same for every buyer. The ID of a variant's sale gives the whole sale.",
+    success: Success::One(schema_of::<LineBody>()),
+    codes: &[Code::FeatureUnavailable],
+    ..DRAW
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&DRAW, draw).with(&LEAVES, leaves).with(&LEAVES_FILE, file).with(&LINE, line)
+}
+
+/// Reads what belongs to the sale that the path names, if the caller may see that.
+async fn read_sale<R>(
+    call: &Call,
+    read: impl FnOnce(&ReadView, Arc<Sale>) -> Result<R, Problem>,
+) -> Result<Read<R>, Problem> {
+    let id: SaleId = call.id()?;
+    let found = call.read(|view| {
+        if view.level() < Level::SECOND {
+            return Err(unavailable());
+        }
+        let is_visible = |sale: &Arc<Sale>| visible(view, sale.product, is_staff(call)).is_some();
+        read(view, view.get::<Sale>(id).filter(is_visible).ok_or_else(|| missing("sale"))?)
+    });
+    let Read { value, revision } = found.await?;
+    Ok(Read { value: value.map_err(|problem| problem.at(revision))?, revision })
+}
+
+fn draw_of(view: &ReadView, sale: &Sale) -> Result<Arc<Draw>, Problem> {
+    if sale.is_parent() && sale.extra.admission.draw.is_some() {
+        let detail = "Each variant has its own draw: name the sale of one.";
+        return Err(Problem::new(Code::VariantRequired).detail(detail));
+    }
+    let none = || Problem::new(Code::NotFound).detail("This sale has no draw.");
+    view.get::<Draw>(sale.id).ok_or_else(none)
+}
+
+/// What the cluster signs about a list, once it is frozen.
+fn statement(sale: &Sale, draw: &Draw) -> Option<Statement> {
+    let plan = sale.extra.admission.draw.as_ref()?;
+    let (round, commitment) = match &plan.randomness {
+        Randomness::Beacon(chain) => (chain.round_for(sale.opens_at), [0; 32]),
+        Randomness::Local { commitment } => (0, *commitment),
+    };
+    Some(Statement::Root {
+        sale: sale.id,
+        entries: draw.entries,
+        root: draw.root?,
+        round,
+        commitment,
+    })
+}
+
+async fn draw(call: Call) -> Result<ApiResponse, Problem> {
+    let read = read_sale(&call, |view, sale| Ok((draw_of(view, &sale)?, sale))).await?;
+    let (draw, sale) = read.value;
+    let keyring = call.ring()?;
+    let keys = &keyring.own.fairness;
+    let signature = statement(&sale, &draw).map(|statement| keys.sign(&statement));
+    let shown = DrawBody::of(&sale, &draw, keys.public_key(), signature.as_deref());
+    let immutable_tag = draw.randomness.and(draw.root).map(hex::encode);
+    Ok(ApiResponse { immutable_tag, ..call.shown(&shown, read.revision)? })
+}
+
+/// The leaves with these indexes, which the draw must have.
+fn rows(view: &ReadView, sale: SaleId, indexes: Range<u32>) -> Vec<Arc<DrawLeaf>> {
+    view.rows::<DrawLeaf>((sale, indexes.start), indexes.len())
+}
+
+/// Even a frozen page is cached for a moment only: its cursor ends with the key that signed it.
+async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
+    let limit = call.query.typed("limit", "a number from 1 to 1000")?.unwrap_or(LEAVES_MAX);
+    if !(1..=LEAVES_MAX).contains(&limit) {
+        return Err(wrong("limit", "out_of_range", "must be a number from 1 to 1000"));
+    }
+    let list = ListName::new("draw leaves").filter("sale", Some(&call.path_id));
+    let first: Option<u64> = list.after(&call.app.keys, call.query.get("cursor"))?;
+    let first = u32::try_from(first.unwrap_or(0)).unwrap_or(u32::MAX);
+    let read = read_sale(&call, |view, sale| {
+        let entries = draw_of(view, &sale)?.entries;
+        let end = first.saturating_add(limit).min(entries);
+        Ok((rows(view, sale.id, first..end), (end < entries).then_some(u64::from(end))))
+    });
+    let read = read.await?;
+    let (rows, next) = read.value;
+    let items: Vec<_> = rows.iter().map(|row| LeafBody::of(row)).collect();
+    call.page(&list, &items, next.as_ref(), read.revision)
+}
+
+/// The leaves that were there when it was asked for. They never change, so no view stays open.
+async fn file(call: Call) -> Result<ApiResponse, Problem> {
+    let read = read_sale(&call, |view, sale| draw_of(view, &sale)).await?;
+    let Draw { sale, entries, root, .. } = *read.value;
+    let (app, place) = (Arc::clone(&call.app), call.app.streams.enter(call.caller, call.address)?);
+    let chunks = stream::iter(0..entries.div_ceil(LEAVES_MAX)).then(move |number| {
+        // The stream keeps its place until it is dropped.
+        let _ = &place;
+        let first = number * LEAVES_MAX;
+        chunk(Arc::clone(&app), sale, first..first.saturating_add(LEAVES_MAX).min(entries))
+    });
+    let file = ApiResponse::stream(call.route, TEXT, Body::from_stream(chunks));
+    let (stream_bytes, immutable_tag) = (entries.checked_mul(LINE_BYTES), root.map(hex::encode));
+    Ok(ApiResponse { stream_bytes, immutable_tag, ..file }.tagged(entries.into()).at(read.revision))
+}
+
+/// Reads lines of the file when the client is ready for them.
+async fn chunk(app: Arc<App>, sale: SaleId, indexes: Range<u32>) -> io::Result<Bytes> {
+    // A fast client must not keep the thread from buyers.
+    tokio::task::yield_now().await;
+    let read = || {
+        let rows = app.node.read(|view| rows(view, sale, indexes)).ok()?;
+        let mut text = Vec::with_capacity(rows.len() * LINE_BYTES as usize);
+        for row in rows {
+            let mut line = [b'\n'; LINE_BYTES as usize];
+            hex::encode_to_slice(row.leaf, line.first_chunk_mut::<64>()?).ok()?;
+            text.extend_from_slice(&line);
+        }
+        Some(Bytes::from(text))
+    };
+    let chunk = app.budgets.unsent_chunk(read).await;
+    chunk.ok_or_else(|| io::Error::other("the node has stopped, or is overloaded"))
+}
+
+async fn line(call: Call) -> Result<ApiResponse, Problem> {
+    let (now, staff) = (call.now(), is_staff(&call));
+    let read = read_sale(&call, |view, sale| {
+        let show = |id: SaleId| {
+            let (own, draw) = (view.get::<Sale>(id)?, view.get::<Draw>(id));
+            SaleContext::read(view, &own, now, staff, |context| LineStateBody {
+                sale_id: id.to_string(),
+                draw: draw.as_ref().map(|draw| draw.state().as_str().into()),
+                entries: draw.as_ref().map_or(0, |draw| draw.entries),
+                cursor: draw.as_ref().map_or(0, |draw| draw.cursor),
+                waiting: context.pool.waiting,
+                stock: stock(context),
+            })
+        };
+        let whole = view.get::<Sale>(sale.whole()).ok_or_else(|| missing("sale"))?;
+        let state = SaleContext::read(view, &whole, now, staff, phase);
+        Ok(LineBody {
+            object: "line".into(),
+            sale_id: whole.id.to_string(),
+            state: phase_word(state.ok_or_else(|| missing("sale"))?).into(),
+            admit_per_second: whole.extra.admission.per_second,
+            lines: whole.lines().filter_map(show).collect(),
+        })
+    });
+    let read = read.await?;
+    call.shown(&read.value, read.revision)
+}
