@@ -169,7 +169,7 @@ enum Command {
     Doctor(doctor::Args),
     /// List what needs an operator.
     Alarm(alarm::Args),
-    /// Compare the data of all nodes, or check that of a stopped one.
+    /// Check a draw, compare the data of all nodes, or check that of a stopped one.
     Verify(verify::Args),
     /// Show and finalize a rolling upgrade.
     Upgrade(upgrade::Args),

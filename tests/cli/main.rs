@@ -1,12 +1,16 @@
 //! The program as its users see it: arguments in, text and exit codes out.
 
 mod accounts;
+mod admission;
 mod archive;
 mod backup;
 mod backup_schedule;
+mod beacon;
+mod bench_draw;
 mod catalogue;
 mod command_line;
 mod deploy;
+mod draw;
 mod encryption;
 mod fault_build;
 mod faults;

@@ -2,8 +2,10 @@
 
 #![allow(dead_code, reason = "each target uses a part of it")]
 
+pub(crate) mod beacon;
 pub(crate) mod certs;
 pub(crate) mod cluster;
+pub(crate) mod draw;
 pub(crate) mod http;
 pub(crate) mod issuer;
 pub(crate) mod markers;

@@ -121,6 +121,12 @@ impl Remote {
         self.client_as(fresh_user(), role)
     }
 
+    /// A client without a token or a session, of this shop or else of `--url`.
+    pub(crate) fn anonymous_client(&self, shop: Option<String>) -> anyhow::Result<Client> {
+        let Some(shop) = shop else { return self.endpoint.client() };
+        Client::trusting(&self.endpoint.tls, &[shop], None, self.endpoint.timeout)
+    }
+
     /// A client for staff who give an idempotency key. Keys belong to their user, so a generated
     /// token has the same one each time.
     pub(crate) fn client_for_retries(&self) -> anyhow::Result<Client> {

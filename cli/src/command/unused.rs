@@ -11,12 +11,13 @@ type Flag = (&'static str, &'static str);
 const JSON: Flag = ("json", "--json");
 const QUIET: Flag = ("quiet", "--quiet");
 const LOCAL: Flag = ("local", "--local");
+const TOKEN: Flag = ("token", "--token");
 const KEY_FILE: Flag = ("key_file", "--key-file");
 const SUBJECT: Flag = ("subject", "--subject");
 const AS_ROLE: Flag = ("as_role", "--as");
 const CERTIFICATES: [Flag; 3] = [("ca", "--ca"), ("cert", "--cert"), ("cert_key", "--cert-key")];
 const REMOTE: [Flag; 6] =
-    [("url", "--url"), ("timeout", "--timeout"), ("token", "--token"), KEY_FILE, SUBJECT, AS_ROLE];
+    [("url", "--url"), ("timeout", "--timeout"), TOKEN, KEY_FILE, SUBJECT, AS_ROLE];
 
 /// A warning for each flag on the command line that does nothing.
 pub(crate) fn warnings(matches: &ArgMatches) -> Vec<String> {
@@ -38,6 +39,7 @@ pub(crate) fn warnings(matches: &ArgMatches) -> Vec<String> {
             unused(&REMOTE, &here);
             unused(&CERTIFICATES, &here);
         }
+        ["verify", "draw"] => unused(&[TOKEN, KEY_FILE, SUBJECT, AS_ROLE, QUIET], &here),
         ["bench"] if urls.is_none() => unused(&[KEY_FILE], "without --url"),
         _ => {
             if source("token").is_some() {

@@ -1,4 +1,19 @@
 //! `firstcome verify ...`: integrity checks; the exit code gives the result.
+//!
+//! The modules are those of `verify draw`:
+//!
+//! - `draw`: its arguments and its steps
+//! - `source`, `files`: a shop or saved files; `document`, `leaves`: what they hold
+//! - `check`: the checks; `report`, `order`: what is printed and written
+
+mod check;
+mod document;
+mod draw;
+mod files;
+mod leaves;
+mod order;
+mod report;
+mod source;
 
 use std::path::PathBuf;
 
@@ -17,8 +32,10 @@ use crate::parse;
 Examples:
   firstcome verify hash --url http://127.0.0.1:8081
   firstcome verify local --data-dir data/n1
+  firstcome verify draw https://shop.example/sales/sal_... --receipt entry.json
 
-Exit codes: 0 all is well, 1 a member could not be compared, 65 the data differs or is damaged.")]
+Exit codes: 0 all is well, 1 a member could not be compared, 65 the data differs or is damaged.
+Those of draw are in its own help.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -40,11 +57,14 @@ enum Verb {
         #[arg(long, value_name = "DIR", default_value = "data")]
         data_dir: PathBuf,
     },
+    /// Recompute the draw of a sale, and find your entry in it.
+    Draw(Box<draw::Args>),
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::Local { data_dir } => inspect::check(&Inspection::open(&data_dir)?, format.is_json()),
+        Verb::Draw(draw) => draw::run(*draw, &args.remote, format).await,
         Verb::Hash { revision } => {
             let client = args.remote.client(Role::Operator)?;
             let response = client.send(Request::get(&hash_path(revision))).await?;

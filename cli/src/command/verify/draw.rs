@@ -1,0 +1,112 @@
+//! `firstcome verify draw`: recomputes a draw from what the shop publishes. See docs/fairness.md.
+
+use std::path::PathBuf;
+
+use firstcome_domain::SaleId;
+use firstcome_input::code;
+
+use super::check::{Evidence, check};
+use super::document::{Document, Receipt};
+use super::report::{self, Verdict};
+use super::source::Source;
+use super::{files, order};
+use crate::client::Remote;
+use crate::exit::{Exit, ExitError};
+use crate::output::{self, Format};
+
+/// The length of a compressed point of G2.
+const BEACON_KEY_BYTES: usize = 96;
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+It needs no account, key or settings. docs/fairness.md says what a draw proves.
+
+Examples:
+  firstcome verify draw https://shop.example/sales/sal_... --receipt entry.json
+  firstcome verify draw https://shop.example/sales/sal_... --save before
+  firstcome verify draw https://shop.example/sales/sal_... --earlier before --save after
+  firstcome verify draw after --order order.csv
+
+Exit codes: 0 verified, 65 does not verify, 75 not drawn yet, 74 a file cannot be read or written,
+69 the shop cannot be reached, 1 the shop shows no such draw.")]
+pub(super) struct Args {
+    /// The address of the sale's page or of its API, its id (with --url), a directory that --save
+    /// wrote, or a draw document.
+    #[arg(value_name = "SALE")]
+    source: String,
+    /// The list of a draw document [default: leaves.txt beside it].
+    leaves: Option<PathBuf>,
+    /// The JSON of your entry: shows that it is in the list, and its place. May be repeated.
+    #[arg(long, value_name = "FILE")]
+    receipt: Vec<PathBuf>,
+    /// A draw document, or a directory of --save, from an earlier time: nothing that it says may
+    /// have changed. May be repeated.
+    #[arg(long, value_name = "FILE")]
+    earlier: Vec<PathBuf>,
+    /// Keep draw.json and leaves.txt in this directory, to check them without the shop.
+    #[arg(long, value_name = "DIR")]
+    save: Option<PathBuf>,
+    /// Write the whole order as CSV, if it verifies.
+    #[arg(long, value_name = "FILE")]
+    order: Option<PathBuf>,
+    /// Trust the drand chain with this public key, besides quicknet. Do not take it from the shop.
+    #[arg(long, value_name = "HEX", value_parser = beacon_key)]
+    beacon_key: Option<[u8; BEACON_KEY_BYTES]>,
+}
+
+pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::Result<Exit> {
+    let source = Source::of(&args.source, args.leaves.as_deref(), remote)?;
+    let receipts = args.receipt.iter().map(|file| files::receipt(file));
+    let receipts = receipts.collect::<anyhow::Result<Vec<Receipt>>>()?;
+    let earlier = args.earlier.iter().map(|path| files::documents(path));
+    let earlier = earlier.collect::<anyhow::Result<Vec<Vec<Document>>>>()?;
+
+    let documents = source.documents().await?;
+    for (file, receipt) in args.receipt.iter().zip(&receipts) {
+        require_among(&documents, &[receipt.sale], &format!("--receipt {}", file.display()))?;
+    }
+    for (path, saved) in args.earlier.iter().zip(&earlier) {
+        let sales: Vec<_> = saved.iter().map(|document| document.sale).collect();
+        require_among(&documents, &sales, &format!("--earlier {}", path.display()))?;
+    }
+    // Before the lists, which take longer and may fail: the signed root is what a witness needs.
+    if let Some(directory) = &args.save {
+        files::save_documents(directory, &documents)?;
+    }
+    let lists = source.lists(&documents).await?;
+    if let Some(directory) = &args.save {
+        files::save_lists(directory, &documents, &lists)?;
+    }
+
+    let evidence = Evidence {
+        receipts,
+        earlier: earlier.into_iter().flatten().collect(),
+        beacon_key: args.beacon_key.map(Vec::from),
+    };
+    let draws = documents.iter().zip(&lists);
+    let reports: Vec<_> = draws.map(|(draw, leaves)| check(draw, leaves, &evidence)).collect();
+    let verdict = Verdict::of(&reports);
+    match &args.order {
+        Some(file) if verdict == Verdict::Verified => order::write(file, &documents, &lists)?,
+        Some(file) => output::remark(format, &format!("{} is not written", file.display())),
+        None => {}
+    }
+    report::print(&reports, format);
+    Ok(verdict.exit())
+}
+
+/// Refuses a file that is about none of the draws: passing over it would look like having checked it.
+fn require_among(documents: &[Document], sales: &[SaleId], what: &str) -> Result<(), ExitError> {
+    if documents.iter().any(|document| sales.contains(&document.sale)) {
+        return Ok(());
+    }
+    let sales: Vec<_> = sales.iter().map(ToString::to_string).collect();
+    Err(ExitError::new(Exit::Usage, format!("{what} is of another sale: {}", sales.join(", "))))
+}
+
+fn beacon_key(text: &str) -> Result<[u8; BEACON_KEY_BYTES], &'static str> {
+    let mut key = [0; BEACON_KEY_BYTES];
+    hex::decode_to_slice(code::tidy(text).as_bytes(), &mut key)
+        .map_err(|_| "use the 192 hex digits of public_key in the chain's /info")?;
+    Ok(key)
+}

@@ -1,0 +1,160 @@
+//! Saved draws: `draw.json` and `leaves.txt` in a directory, or in a subdirectory for each variant.
+
+use std::fs::{self, File};
+use std::io::{self, BufRead as _, BufReader, BufWriter, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use firstcome_domain::draw::tree::Hash;
+use firstcome_input::text;
+use serde_json::Value;
+use tempfile::NamedTempFile;
+
+use super::document::{Document, Receipt};
+use super::leaves::Reader;
+use crate::exit::{Exit, ExitError};
+
+const DOCUMENT: &str = "draw.json";
+pub(super) const LEAVES: &str = "leaves.txt";
+const JSON_BYTES_MAX: usize = 1 << 20;
+/// Of a list that has to be decoded in one piece: 5 million leaves in UTF-16.
+const ENCODED_BYTES_MAX: u64 = 640 << 20;
+
+/// The draw documents that a path names: itself, or those in a directory.
+pub(super) fn document_paths(path: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    if !path.is_dir() {
+        return Ok(vec![path.to_owned()]);
+    }
+    if path.join(DOCUMENT).exists() {
+        return Ok(vec![path.join(DOCUMENT)]);
+    }
+    let inside = fs::read_dir(path).and_then(Iterator::collect::<io::Result<Vec<_>>>);
+    let inside = inside.with_context(|| cannot_read(path))?;
+    let mut found: Vec<_> = inside.iter().map(|entry| entry.path().join(DOCUMENT)).collect();
+    found.retain(|file| file.exists());
+    found.sort();
+    if found.is_empty() {
+        Err(unreadable(path, &format!("it has no {DOCUMENT}")))
+    } else {
+        Ok(found)
+    }
+}
+
+pub(super) fn documents(path: &Path) -> anyhow::Result<Vec<Document>> {
+    document_paths(path)?.iter().map(|file| document(file)).collect()
+}
+
+pub(super) fn document(file: &Path) -> anyhow::Result<Document> {
+    Document::read(json(file)?).map_err(|why| unreadable(file, &format!("not a draw: {why}")))
+}
+
+pub(super) fn receipt(file: &Path) -> anyhow::Result<Receipt> {
+    let receipt = Receipt::read(&json(file)?);
+    let receipt = receipt.map_err(|why| unreadable(file, &format!("not a receipt: {why}")))?;
+    receipt.ok_or_else(|| {
+        let message = format!(
+            "the entry in {} is in no draw; if you entered before the opening, use the receipt \
+             that you got then",
+            file.display()
+        );
+        ExitError::new(Exit::Usage, message).into()
+    })
+}
+
+/// Streams a list that is plain ASCII. One that was saved in another encoding is decoded first.
+pub(super) fn leaves(file: &Path, leaves_max: usize) -> anyhow::Result<Vec<Hash>> {
+    let read = || -> io::Result<Vec<Hash>> {
+        let (mut input, mut reader) = (BufReader::new(File::open(file)?), Reader::new(leaves_max));
+        let is_plain = input.fill_buf()?.iter().take(4).all(|byte| matches!(byte, 1..0x80));
+        if is_plain {
+            while let part @ [_, ..] = input.fill_buf()? {
+                reader.push(part)?;
+                let length = part.len();
+                input.consume(length);
+            }
+        } else {
+            let mut bytes = Vec::new();
+            if input.take(ENCODED_BYTES_MAX).read_to_end(&mut bytes)? as u64 == ENCODED_BYTES_MAX {
+                return Err(io::Error::other("it is too large for its encoding: save it as ASCII"));
+            }
+            reader.push(text::decode(&bytes).map_err(io::Error::other)?.as_bytes())?;
+        }
+        reader.finish()
+    };
+    read().with_context(|| cannot_read(file))
+}
+
+/// Never replaces a document with another one: the first may be the only proof of a change.
+pub(super) fn save_documents(directory: &Path, documents: &[Document]) -> anyhow::Result<()> {
+    let files: Vec<_> = folders(directory, documents).map(|it| it.join(DOCUMENT)).collect();
+    for (file, document) in files.iter().zip(documents) {
+        if file.exists() && json(file).ok().as_ref() != Some(&document.json) {
+            let message = format!(
+                "{} differs from the draw as it is now, and is kept: save to another directory, \
+                 and compare the two with --earlier",
+                file.display()
+            );
+            return Err(ExitError::new(Exit::Usage, message).into());
+        }
+    }
+    for (file, document) in files.iter().zip(documents).filter(|(file, _)| !file.exists()) {
+        write_whole(file, |out| writeln!(out, "{:#}", document.json))?;
+    }
+    Ok(())
+}
+
+/// Saves the lists that are frozen.
+pub(super) fn save_lists(
+    directory: &Path,
+    documents: &[Document],
+    lists: &[Vec<Hash>],
+) -> anyhow::Result<()> {
+    for ((folder, document), leaves) in folders(directory, documents).zip(documents).zip(lists) {
+        if document.root.is_some() {
+            write_whole(&folder.join(LEAVES), |out| {
+                leaves.iter().try_for_each(|leaf| writeln!(out, "{}", hex::encode(leaf)))
+            })?;
+        }
+    }
+    Ok(())
+}
+
+fn folders(directory: &Path, documents: &[Document]) -> impl Iterator<Item = PathBuf> {
+    documents.iter().map(move |document| match documents {
+        [_] => directory.to_owned(),
+        _ => directory.join(document.sale.to_string()),
+    })
+}
+
+/// Writes a file whole, or not at all.
+fn write_whole(
+    file: &Path,
+    content: impl FnOnce(&mut dyn io::Write) -> io::Result<()>,
+) -> anyhow::Result<()> {
+    let write = || -> io::Result<()> {
+        let folder = file.parent().unwrap_or(file);
+        fs::create_dir_all(folder)?;
+        let part = NamedTempFile::new_in(folder)?;
+        let mut out = BufWriter::new(part.as_file());
+        content(&mut out)?;
+        out.flush()?;
+        drop(out);
+        part.as_file().sync_all()?;
+        part.persist(file)?;
+        Ok(())
+    };
+    write().with_context(|| format!("cannot write {}", file.display()))
+}
+
+fn json(file: &Path) -> anyhow::Result<Value> {
+    let text = text::read_file(file, JSON_BYTES_MAX).with_context(|| cannot_read(file))?;
+    serde_json::from_str(&text).map_err(|why| unreadable(file, &format!("not JSON: {why}")))
+}
+
+fn unreadable(file: &Path, why: &str) -> anyhow::Error {
+    ExitError::new(Exit::Io, format!("{}: {why:.300}", cannot_read(file))).into()
+}
+
+fn cannot_read(file: &Path) -> String {
+    format!("cannot read {}", file.display())
+}

@@ -1,0 +1,125 @@
+//! The list of a draw: reading it as it arrives, and its tree.
+
+use std::io;
+
+use firstcome_domain::draw::tree::{Hash, leaf_hash, node_hash};
+use sha2::{Digest as _, Sha256};
+
+/// Leaves of all lines together, which take 32 bytes each: four times the longest waitlist.
+pub(super) const LEAVES_MAX: usize = 20_000_000;
+/// A leaf in hex, with room for blanks and its line end.
+const LINE_BYTES_MAX: usize = 80;
+
+/// Reads one leaf per line from parts that may end anywhere.
+pub(super) struct Reader {
+    leaves: Vec<Hash>,
+    line: Vec<u8>,
+    leaves_max: usize,
+    /// So that blank lines cannot go on for ever.
+    bytes_left: usize,
+}
+
+impl Reader {
+    pub(super) const fn new(leaves_max: usize) -> Self {
+        let bytes_left = (leaves_max + 1) * LINE_BYTES_MAX;
+        Self { leaves: Vec::new(), line: Vec::new(), leaves_max, bytes_left }
+    }
+
+    pub(super) fn push(&mut self, part: &[u8]) -> io::Result<()> {
+        self.bytes_left = self.bytes_left.checked_sub(part.len()).ok_or_else(too_long)?;
+        for (at, piece) in part.split(|byte| matches!(byte, b'\n' | b'\r')).enumerate() {
+            if at > 0 {
+                self.end_line()?;
+            }
+            if self.line.len() + piece.len() > LINE_BYTES_MAX {
+                return Err(self.no_leaf());
+            }
+            self.line.extend_from_slice(piece);
+        }
+        Ok(())
+    }
+
+    pub(super) fn finish(mut self) -> io::Result<Vec<Hash>> {
+        self.end_line()?;
+        Ok(self.leaves)
+    }
+
+    fn end_line(&mut self) -> io::Result<()> {
+        let digits = self.line.trim_ascii();
+        if !digits.is_empty() {
+            let mut leaf = Hash::default();
+            hex::decode_to_slice(digits, &mut leaf).map_err(|_| self.no_leaf())?;
+            if self.leaves.len() == self.leaves_max {
+                return Err(too_long());
+            }
+            self.leaves.push(leaf);
+        }
+        self.line.clear();
+        Ok(())
+    }
+
+    fn no_leaf(&self) -> io::Error {
+        let why = format!("leaf number {} is not a line of 64 hex digits", self.leaves.len() + 1);
+        io::Error::new(io::ErrorKind::InvalidData, why)
+    }
+}
+
+fn too_long() -> io::Error {
+    let why = format!("it is too long: the limit is {LEAVES_MAX} leaves in a sale");
+    io::Error::new(io::ErrorKind::FileTooLarge, why)
+}
+
+/// The Merkle tree hash, straight from its definition.
+pub(super) fn root(leaves: &[Hash]) -> Hash {
+    match leaves {
+        [] => Sha256::digest([]).into(),
+        [leaf] => leaf_hash(leaf),
+        _ => {
+            let (left, right) = leaves.split_at(1 << (leaves.len() - 1).ilog2());
+            node_hash(&root(left), &root(right))
+        }
+    }
+}
+
+/// The root that an inclusion proof leads to; `None` if its length does not fit the index.
+pub(super) fn climb(leaf: &Hash, index: u32, entries: u32, path: &[Hash]) -> Option<Hash> {
+    if entries <= 1 {
+        return (index < entries && path.is_empty()).then(|| leaf_hash(leaf));
+    }
+    let (sibling, below) = path.split_last()?;
+    let left = 1 << (entries - 1).ilog2();
+    Some(if index < left {
+        node_hash(&climb(leaf, index, left, below)?, sibling)
+    } else {
+        node_hash(sibling, &climb(leaf, index - left, entries - left, below)?)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(parts: &[&[u8]], leaves_max: usize) -> io::Result<Vec<Hash>> {
+        let mut reader = Reader::new(leaves_max);
+        parts.iter().try_for_each(|part| reader.push(part))?;
+        reader.finish()
+    }
+
+    #[test]
+    fn a_list_is_the_same_wherever_it_is_cut() {
+        let text = format!("{}\r\n\n {}", "0a".repeat(32), "FF".repeat(32));
+        for at in 0..text.len() {
+            let parts: [&[u8]; 2] = text.as_bytes().split_at(at).into();
+            assert_eq!(read(&parts, 2).unwrap(), [[0x0a; 32], [0xff; 32]], "{at}");
+        }
+    }
+
+    #[test]
+    fn a_list_that_never_ends_is_refused() {
+        let two = format!("{0}\n{0}\n", "00".repeat(32));
+        for text in [two, "\n".repeat(200)] {
+            let refusal = read(&[text.as_bytes()], 1).unwrap_err();
+            assert_eq!(refusal.kind(), io::ErrorKind::FileTooLarge);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! The whole order of a verified draw, as CSV.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Write as _};
+use std::path::Path;
+
+use anyhow::Context as _;
+use firstcome_domain::draw::tree::Hash;
+
+use super::document::Document;
+
+/// Writes one row for each entry, by line and place. Each list must be its document's.
+pub(super) fn write(
+    file: &Path,
+    documents: &[Document],
+    lists: &[Vec<Hash>],
+) -> anyhow::Result<()> {
+    let rows = || -> io::Result<()> {
+        let mut out = BufWriter::new(File::create(file)?);
+        writeln!(out, "sale_id,place,index,leaf")?;
+        for (document, leaves) in documents.iter().zip(lists) {
+            let places = document.shuffle().map(|shuffle| shuffle.places()).unwrap_or_default();
+            let mut order: Vec<_> = places.into_iter().zip(0_u32..).zip(leaves).collect();
+            order.sort_unstable_by_key(|((place, _), _)| *place);
+            let sale = document.sale.to_string();
+            for ((place, index), leaf) in order {
+                writeln!(out, "{sale},{place},{index},{}", hex::encode(leaf))?;
+            }
+        }
+        out.flush()
+    };
+    rows().with_context(|| format!("cannot write {}", file.display()))
+}

@@ -1,0 +1,176 @@
+//! Where a draw is read from: a shop, which is asked without a token, or files.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::Context as _;
+use firstcome_api_types::draw::LineBody;
+use firstcome_domain::SaleId;
+use firstcome_domain::draw::tree::Hash;
+use firstcome_input::{blank, code};
+
+use super::document::Document;
+use super::files;
+use super::leaves::{LEAVES_MAX, Reader};
+use crate::client::{Client, Remote, Request, Response};
+use crate::exit::{Exit, ExitError};
+
+/// A cache or a follower may still have a list from before the freeze. These are the waits after a
+/// short one, before it counts against the shop.
+const RETRY_PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
+
+pub(super) enum Source {
+    Shop(Box<Client>, SaleId),
+    /// Each document with its list.
+    Files(Vec<(PathBuf, PathBuf)>),
+}
+
+impl Source {
+    /// Reads the arguments. A path that exists is never taken for an address.
+    pub(super) fn of(text: &str, leaves: Option<&Path>, remote: &Remote) -> anyhow::Result<Self> {
+        let path = Path::new(text);
+        let usage = |message: &str| Err(ExitError::new(Exit::Usage, message).into());
+        let address = if path.exists() { None } else { address(text) };
+        if leaves.is_some() && (address.is_some() || path.is_dir()) {
+            return usage("a file of leaves goes only with the file of a draw document");
+        }
+        if let Some((shop, sale)) = address {
+            return Ok(Self::Shop(Box::new(remote.anonymous_client(shop)?), sale));
+        }
+        if text.contains("://") {
+            return usage("this is not the address of a sale: use https://SHOP/sales/sal_...");
+        }
+        let with_list = |document: PathBuf| {
+            let list =
+                leaves.map_or_else(|| document.with_file_name(files::LEAVES), Path::to_owned);
+            (document, list)
+        };
+        Ok(Self::Files(files::document_paths(path)?.into_iter().map(with_list).collect()))
+    }
+
+    /// The document of the sale, or one for each of its variants.
+    pub(super) async fn documents(&self) -> anyhow::Result<Vec<Document>> {
+        match self {
+            Self::Shop(client, sale) => fetch_documents(client, *sale).await,
+            Self::Files(pairs) => pairs.iter().map(|(file, _)| files::document(file)).collect(),
+        }
+    }
+
+    /// The list of each of these documents; empty for one that is not frozen.
+    pub(super) async fn lists(&self, documents: &[Document]) -> anyhow::Result<Vec<Vec<Hash>>> {
+        let (mut lists, mut room) = (Vec::new(), LEAVES_MAX);
+        for (at, document) in documents.iter().enumerate() {
+            let leaves = match self {
+                _ if document.root.is_none() => Vec::new(),
+                Self::Shop(client, _) => fetch_list(client, document, room).await?,
+                Self::Files(pairs) => files::leaves(&pairs[at].1, room)?,
+            };
+            room -= leaves.len();
+            lists.push(leaves);
+        }
+        Ok(lists)
+    }
+}
+
+/// The shop, unless the text is only an id, and the sale.
+fn address(text: &str) -> Option<(Option<String>, SaleId)> {
+    if let Ok(sale) = code::id(text).parse() {
+        return Some((None, sale));
+    }
+    let url = blank::trim(text).trim_matches(['<', '>', '"']).split(['?', '#']).next()?;
+    let (shop, rest) = url.rsplit_once("/sales/")?;
+    let sale = code::id(rest.split('/').next()?).parse().ok()?;
+    let shop = ["/v1/admin", "/v1", "/console"]
+        .iter()
+        .find_map(|it| shop.strip_suffix(it))
+        .unwrap_or(shop);
+    if shop.contains("://") {
+        return Some((Some(shop.to_owned()), sale));
+    }
+    // Browsers hide the scheme. A path that begins with a dot or a slash is a file that is missing.
+    let is_host = shop.starts_with(char::is_alphanumeric) && shop.split('/').next()?.contains('.');
+    is_host.then(|| (Some(format!("https://{shop}")), sale))
+}
+
+async fn fetch_documents(client: &Client, sale: SaleId) -> anyhow::Result<Vec<Document>> {
+    let response = client.send(Request::get(&format!("/v1/sales/{sale}/draw"))).await?;
+    if !response.has_code("variant_required") {
+        return Ok(vec![document_of(response, sale)?]);
+    }
+    let whole: LineBody = client.get(&format!("/v1/sales/{sale}/line")).await?;
+    let variants: Option<Vec<SaleId>> =
+        whole.lines.iter().map(|it| it.sale_id.parse().ok()).collect();
+    let variants = variants.filter(|variants| !variants.is_empty());
+    let mut documents = Vec::new();
+    for variant in
+        variants.ok_or_else(|| unreadable(sale, "the shop does not name its variants"))?
+    {
+        let response = client.send(Request::get(&format!("/v1/sales/{variant}/draw"))).await?;
+        documents.push(document_of(response, variant)?);
+    }
+    Ok(documents)
+}
+
+fn document_of(response: Response, sale: SaleId) -> Result<Document, ExitError> {
+    if response.status == http::StatusCode::NOT_FOUND {
+        let message = format!("the shop has no sale {sale}, or that sale has no draw");
+        return Err(ExitError::new(Exit::Refused, message));
+    }
+    if !response.status.is_success() {
+        return Err(response.refusal());
+    }
+    let document = Document::read(response.body).map_err(|why| unreadable(sale, &why))?;
+    if document.sale == sale {
+        Ok(document)
+    } else {
+        Err(unreadable(sale, &format!("the shop sent that of {}", document.sale)))
+    }
+}
+
+async fn fetch_list(
+    client: &Client,
+    document: &Document,
+    room: usize,
+) -> anyhow::Result<Vec<Hash>> {
+    let path = format!("/v1/sales/{}/draw/leaves.txt", document.sale);
+    let cannot = || format!("cannot read {}{path}", client.base());
+    let mut pauses = RETRY_PAUSES.into_iter();
+    loop {
+        let mut reader = Reader::new(room);
+        client.download(&path, |part| reader.push(part)).await.with_context(cannot)?;
+        let leaves = reader.finish().with_context(cannot)?;
+        match pauses.next() {
+            Some(pause) if leaves.len() < document.entries as usize => {
+                tokio::time::sleep(pause).await
+            }
+            _ => return Ok(leaves),
+        }
+    }
+}
+
+fn unreadable(sale: SaleId, why: &str) -> ExitError {
+    ExitError::new(Exit::Io, format!("cannot read the draw of {sale}: {why:.300}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_address_of_a_sale_names_its_shop() {
+        let sale = SaleId::new(7);
+        for (text, shop) in [
+            ("https://shop.example/sales/ID?variant=x#top", Some("https://shop.example")),
+            (" <http://127.0.0.1:7400/v1/sales/ID/draw>\n", Some("http://127.0.0.1:7400")),
+            ("https://shop.example/eu/v1/admin/sales/ID", Some("https://shop.example/eu")),
+            ("shop.example/sales/ID/", Some("https://shop.example")),
+            ("ID", None),
+        ] {
+            let found = address(&text.replace("ID", &sale.to_string()));
+            assert_eq!(found, Some((shop.map(str::to_owned), sale)), "{text}");
+        }
+        for text in ["draw.json", "./sales/ID", "saved/sales/ID", "https://shop.example/sales/"] {
+            assert_eq!(address(&text.replace("ID", &sale.to_string())), None, "{text}");
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! `verify draw`: on the example of docs/fairness.md, on forgeries of it, and on a real node.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::support::draw::{DrawShop, PAGE, example_file, verify};
+use crate::support::process::{code, stderr, stdout};
+
+/// Changes to the example's document that are signed with its key, as a cheating shop would.
+const FORGERIES: &str = include_str!("draw_forgeries.json");
+
+/// The three files of the example, and its document before the draw as `frozen.json`.
+struct Example(TempDir);
+
+impl Example {
+    fn new() -> Self {
+        let example = Self(tempfile::tempdir().expect("a directory"));
+        for name in ["draw.json", "leaves.txt", "receipt.json"] {
+            example.write(name, example_file(name));
+        }
+        example.write("frozen.json", example_file("draw.json"));
+        let frozen = json!({"state": "frozen", "randomness": null, "beacon_signature": null});
+        example.change("frozen.json", "", &frozen)
+    }
+
+    fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+        fs::write(self.0.path().join(name), content).expect("it is written");
+    }
+
+    /// Sets fields of the object at a JSON pointer.
+    fn change(self, name: &str, pointer: &str, fields: &Value) -> Self {
+        let text = fs::read(self.0.path().join(name)).expect("the file");
+        let mut json: Value = serde_json::from_slice(&text).expect("JSON");
+        for (field, value) in fields.as_object().expect("fields") {
+            json.pointer_mut(pointer).expect("the object")[field] = value.clone();
+        }
+        self.write(name, json.to_string());
+        self
+    }
+
+    fn with_leaves(self, change: impl FnOnce(&mut Vec<String>)) -> Self {
+        let mut leaves = example_file("leaves.txt").lines().map(str::to_owned).collect();
+        change(&mut leaves);
+        self.write("leaves.txt", leaves.join("\n"));
+        self
+    }
+
+    fn forged(self, name: &str) -> Self {
+        let forgeries: Value = serde_json::from_str(FORGERIES).expect("JSON");
+        self.change("draw.json", "", &forgeries[name])
+    }
+
+    #[track_caller]
+    fn exits(&self, exit: i32, arguments: &str) -> String {
+        exits(self.0.path(), exit, arguments)
+    }
+
+    /// The names of the checks that fail.
+    #[track_caller]
+    fn failed(&self, arguments: &str) -> Vec<String> {
+        let report = report(self.0.path(), 65, arguments);
+        let checks = report["draws"][0]["checks"].as_array().expect("checks").iter();
+        let failed = checks.filter(|check| check["ok"] == false);
+        failed.map(|check| check["name"].as_str().expect("a name").to_owned()).collect()
+    }
+}
+
+/// Returns all that the command printed.
+#[track_caller]
+fn exits(directory: &Path, exit: i32, arguments: &str) -> String {
+    let output = verify(directory, arguments);
+    let printed = stdout(&output) + &stderr(&output);
+    assert_eq!(code(&output), exit, "{arguments}: {printed}");
+    printed
+}
+
+#[track_caller]
+fn report(directory: &Path, exit: i32, arguments: &str) -> Value {
+    serde_json::from_str(&exits(directory, exit, &format!("{arguments} --json"))).expect("JSON")
+}
+
+#[test]
+fn the_example_of_the_docs_verifies_with_the_order_that_they_give() {
+    let example = Example::new();
+    let printed = example.exits(0, ". --receipt receipt.json --earlier frozen.json --order order");
+    assert!(printed.contains("came number 1 of 5 (place 0)"), "{printed}");
+    let order = fs::read_to_string(example.0.path().join("order")).expect("the order");
+    let indexes: Vec<_> = order.lines().filter_map(|row| row.split(',').nth(2)).collect();
+    assert_eq!(indexes, ["index", "2", "3", "1", "4", "0"]);
+    assert!(PAGE.contains("get the places 4, 2, 0, 1, 3."));
+    let seed = &report(example.0.path(), 0, "draw.json")["draws"][0]["seed"];
+    assert!(PAGE.contains(seed.as_str().expect("a seed")));
+    assert!(example.exits(75, "frozen.json --receipt receipt.json").contains("Not drawn yet"));
+
+    // What `>` writes in Windows PowerShell.
+    for name in ["draw.json", "leaves.txt", "receipt.json"] {
+        let text = format!("\u{feff}{}", example_file(name).replace('\n', "\r\n"));
+        example.write(name, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
+    }
+    example.exits(0, "draw.json leaves.txt --receipt receipt.json");
+}
+
+#[test]
+fn a_shop_that_cheats_and_signs_again_is_caught_by_a_receipt_or_a_witness() {
+    let dropped = Example::new().forged("dropped").with_leaves(|leaves| drop(leaves.remove(2)));
+    dropped.exits(0, ".");
+    let printed = dropped.exits(65, ". --receipt receipt.json --order order");
+    assert!(printed.contains("the entry was dropped") && !printed.contains(" came "), "{printed}");
+    assert!(!dropped.0.path().join("order").exists());
+
+    let added = Example::new().forged("added").with_leaves(|leaves| leaves.push("0".repeat(64)));
+    added.exits(0, ".");
+    assert!(added.exits(65, ". --earlier frozen.json").contains("(from 5 to 6), the list."));
+
+    let again = Example::new().forged("thrown_again");
+    again.exits(0, ".");
+    assert_eq!(again.failed(". --earlier frozen.json"), ["earlier"]);
+    again.write("first.json", example_file("draw.json"));
+    assert!(again.exits(65, ". --earlier first.json").contains("a second throw"));
+}
+
+#[test]
+fn each_change_fails_its_own_check() {
+    let (hash, forgeries) = ("ab".repeat(32), serde_json::from_str::<Value>(FORGERIES).unwrap());
+    let old = &forgeries["thrown_again"];
+    let old_round =
+        json!({"beacon_signature": old["beacon_signature"], "randomness": old["randomness"]});
+    let draws: [(&str, Value, &[&str]); 7] = [
+        ("", json!({"entries": u32::MAX}), &["list", "root_signature"]),
+        ("", json!({"public_key": hash}), &["root_signature"]),
+        ("", json!({"opens_at": "2023-08-23T15:59:18.001Z"}), &["round"]),
+        ("", json!({"round": u64::MAX}), &["root_signature", "round", "beacon"]),
+        ("", json!({"randomness": hash}), &["beacon"]),
+        ("", old_round, &["beacon"]),
+        ("/beacon", json!({"genesis_time": 1_692_803_368}), &["chain"]),
+    ];
+    for (pointer, fields, failed) in draws {
+        let example = Example::new().change("draw.json", pointer, &fields);
+        assert_eq!(example.failed("."), failed, "{fields}");
+    }
+    assert_eq!(Example::new().with_leaves(|leaves| leaves.swap(0, 1)).failed("."), ["list"]);
+    assert_eq!(
+        Example::new().with_leaves(|leaves| leaves.push(hash.clone())).failed("."),
+        ["list"]
+    );
+    for fields in [
+        json!({"salt": hash}),
+        json!({"index": u32::MAX}),
+        json!({"signature": hash.repeat(2)}),
+        json!({"place": 1}),
+        json!({"path": []}),
+        json!({"path": [hash, hash, hash]}),
+    ] {
+        let example = Example::new().change("receipt.json", "/draw", &fields);
+        assert_eq!(example.failed(". --receipt receipt.json"), ["receipt"], "{fields}");
+    }
+}
+
+#[test]
+fn a_file_that_cannot_be_read_is_named_and_accuses_nobody() {
+    let long = "a".repeat(2 << 20);
+    for name in ["draw.json", "leaves.txt", "receipt.json"] {
+        let cut = &example_file(name).as_bytes()[..100];
+        for content in [cut, b"\xff\x00\x01", b"<html>", long.as_bytes()] {
+            let example = Example::new();
+            example.write(name, content);
+            assert!(example.exits(74, ". --receipt receipt.json").contains(name));
+        }
+    }
+    for (pointer, fields) in [
+        ("", json!({"signature": null})),
+        ("", json!({"state": "frozen"})),
+        ("", json!({"root": "ab"})),
+        ("", json!({"commitment": "ab".repeat(32)})),
+        ("/beacon", json!({"period": 0})),
+        ("/beacon", json!({"genesis_time": i64::MIN})),
+    ] {
+        Example::new().change("draw.json", pointer, &fields).exits(74, ".");
+    }
+    for fields in [json!({"draw": null}), json!({"sale_id": format!("sal_{:026}", 1)})] {
+        Example::new().change("receipt.json", "", &fields).exits(64, ". --receipt receipt.json");
+    }
+}
+
+#[test]
+fn a_buyer_follows_real_draws_and_checks_them_again_without_the_shop() {
+    let mut shop = DrawShop::start();
+    shop.beacon.set_late(true);
+    let runner = shop.id("product create --name Shoe --price 9EUR --no-shipping");
+    for size in [41, 42] {
+        shop.id(&format!(
+            "product create --parent {runner} --option Size={size} --sku S{size} --stock 1"
+        ));
+    }
+    let sizes = "--variant S41=1 --variant S42=1 --opens-at +1h --opening draw";
+    let sizes = shop.json(&format!("sale create --product {runner} --title Drop {sizes}"));
+    let (parent, large) = (sizes["id"].as_str().unwrap(), &sizes["variants"][1]["sale_id"]);
+    let (public, large) = (shop.sale("beacon"), large.as_str().unwrap());
+    let receipts = [1, 2, 3].map(|buyer| shop.enter(large, buyer));
+    shop.keep("entered.json", &receipts[2]);
+    shop.enter(&public, 1);
+    let (home, page) = (shop.home().to_owned(), shop.page(parent));
+    exits(&home, 75, &format!("{page} --receipt entered.json --save early"));
+    exits(&home, 1, &shop.page(&format!("sal_{:026}", 1)));
+
+    shop.open();
+    shop.wait_until(large, "drawn");
+    let entry = shop.entry(&receipts[2], 3);
+    shop.keep("later.json", &entry);
+    assert!(exits(&home, 64, &format!("{page} --save early")).contains("is kept"));
+    let evidence = "--receipt entered.json --receipt later.json --earlier early";
+    let online = report(&home, 0, &format!("{page}?variant=x {evidence} --save late"));
+    let lines = online["draws"].as_array().unwrap();
+    assert_eq!(lines.iter().map(|line| &line["entries"]).collect::<Vec<_>>(), [0, 3]);
+    assert!(entry["draw"]["place"].is_number() && entry["draw"]["path"].is_array(), "{entry}");
+    assert_eq!(lines[1]["receipts"][0]["place"], entry["draw"]["place"]);
+    assert!(lines[1]["warnings"][0].as_str().unwrap().contains("trusts the shop"));
+
+    shop.wait_until(&public, "frozen");
+    let by_id = format!("{public} --url http://{}", shop.address);
+    let trusting = format!("{by_id} --beacon-key {}", shop.beacon.public_key());
+    exits(&home, 75, &format!("{trusting} --save frozen"));
+    shop.beacon.set_late(false);
+    shop.wait_until(&public, "drawn");
+    assert!(exits(&home, 65, &by_id).contains("NOT drand's quicknet"));
+    exits(&home, 65, &format!("{by_id} --beacon-key {}", "ab".repeat(96)));
+    assert!(exits(&home, 0, &format!("{trusting} --earlier frozen")).contains("NOT quicknet"));
+
+    shop.node = None;
+    let offline = report(&home, 0, &format!("late {evidence}"));
+    assert!(lines.iter().all(|line| offline["draws"].as_array().unwrap().contains(line)));
+    let file = home.join("late").join(large).join("draw.json");
+    let mut draw: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    draw["randomness"] = "ab".repeat(32).into();
+    fs::write(file, draw.to_string()).unwrap();
+    assert!(exits(&home, 65, "late").contains("not the secret that the shop committed to"));
+}
