@@ -1,5 +1,5 @@
-//! The shop and the console in chromium, on three nodes of the fault build. The steps are in `main.js`
-//! and `preorder.js`.
+//! The shop and the console in chromium, on three nodes of the fault build. The steps are in `main.js`,
+//! `preorder.js` and `draw.js`.
 
 #[path = "../support/mod.rs"]
 mod support;
@@ -19,6 +19,11 @@ fn buyers_and_staff_get_through_a_sale_whose_leader_dies() {
 #[test]
 fn a_pre_order_waits_60_days_and_is_shipped_and_refunded_in_part() {
     run("preorder");
+}
+
+#[test]
+fn a_buyer_enters_a_draw_gets_their_turn_and_checks_it() {
+    run("draw");
 }
 
 fn run(name: &str) {

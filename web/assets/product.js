@@ -1,4 +1,4 @@
-// The size picker, the gallery and the address form. shop.js calls this; the pages work without it.
+// The size picker, the access code, the gallery and the address form. shop.js calls this; the pages work without it.
 
 /** @typedef {{ available?: number, level?: string }} Stock */
 /** @typedef {{ sale_id: string, state: string, stock: Stock }} Variant */
@@ -16,6 +16,7 @@ export const chosenSize = () => sizes().find((size) => size.checked)?.value;
  * @param {string} [before] The size that was chosen in that part.
  */
 export function prepareProduct(before) {
+  keepCode();
   const wanted = before ?? chosenSize() ?? remembered();
   const size = sizes().find((size) => size.value === wanted);
   if (size) size.checked = true;
@@ -33,6 +34,23 @@ function keepSize() {
   // A reload must find the cached page, not the personal one.
   history.replaceState(history.state, "", location.pathname.replace(/\/ready$/, "") + (id ? `?variant=${id}` : ""));
   showSize();
+}
+
+// An access code leaves the page's address, so that reloads find the cached page. This tab remembers it.
+function keepCode() {
+  const input = document.querySelector(".offer [name=access_code]");
+  if (!(input instanceof HTMLInputElement)) return;
+  const key = `code:${input.form?.querySelector("[name=next]")?.getAttribute("value")}`;
+  try {
+    sessionStorage.setItem(key, (input.value ||= sessionStorage.getItem(key) ?? ""));
+    input.oninput = () => sessionStorage.setItem(key, input.value);
+  } catch {
+    // Storage is turned off.
+    return;
+  }
+  const address = new URL(location.href);
+  address.searchParams.delete("code");
+  history.replaceState(history.state, "", address);
 }
 
 /** @param {string} [id] The size to remember from now on. */

@@ -149,8 +149,9 @@ function takeOver(page) {
     const now = parts[at];
     if (!now || !part.isConnected || versions[at] === versionOf(now)) return;
     versions[at] = versionOf(now);
-    const focused = part.querySelector("a:focus");
+    const [focused, size] = [part.querySelector("a:focus"), chosenSize()];
     part.replaceWith(now);
+    if (now.matches(".offer")) prepareProduct(size);
     all("a", now).find((link) => link.href === focused?.href)?.focus({ preventScroll: true });
   });
   show();
@@ -248,7 +249,7 @@ addEventListener("submit", (event) => {
   const form = event.target;
   // A download leaves the page as it is.
   if (form.matches("[data-download]")) return;
-  if (form.matches(".buy") && !event.submitter?.hasAttribute("formaction")) {
+  if (form.matches(".buy[action='/orders']") && !event.submitter?.hasAttribute("formaction")) {
     event.preventDefault();
     if (!isSending) order(form);
   } else if (form.matches("[data-pending]") || form.querySelector("[type=password]")) {
@@ -260,6 +261,11 @@ addEventListener("submit", (event) => {
   setTimeout(() => all("button", form).forEach((button) => (button.disabled = true)));
 });
 addEventListener("click", ({ target }) => target.closest("[data-print]") && print());
+// The waiting room has replaced its content.
+addEventListener("replaced", () => {
+  show();
+  if (!isClockSet && document.querySelector("[data-until]")) keepClock();
+});
 addEventListener("popstate", ({ state }) => state === "swapped" && location.reload());
 // A page that the browser kept shows an old sale, and has the form of an old order.
 addEventListener("pageshow", ({ persisted }) => {

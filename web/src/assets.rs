@@ -14,10 +14,13 @@ use crate::favicon;
 
 const STYLE: &str = "text/css; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
-const FILES: [(&str, &str, &str); 9] = [
+const FILES: [(&str, &str, &str); 12] = [
     ("shop.css", STYLE, include_str!("../assets/shop.css")),
     ("shop.js", SCRIPT, include_str!("../assets/shop.js")),
     ("product.js", SCRIPT, include_str!("../assets/product.js")),
+    ("room.js", SCRIPT, include_str!("../assets/room.js")),
+    ("draw-check.js", SCRIPT, include_str!("../assets/draw-check.js")),
+    ("draw-proof.js", SCRIPT, include_str!("../assets/draw-proof.js")),
     ("checkout.js", SCRIPT, include_str!("../assets/checkout.js")),
     ("console.css", STYLE, include_str!("../assets/console.css")),
     ("profile.js", SCRIPT, include_str!("../assets/profile.js")),

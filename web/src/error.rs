@@ -17,6 +17,11 @@ pub(super) enum PageError {
 }
 
 impl PageError {
+    /// The code of a refusal.
+    pub(super) fn code(&self) -> Option<&str> {
+        if let Self::Refused(problem) = self { Some(&problem.code) } else { None }
+    }
+
     /// What an order would cost now, if it was refused because that is not what the page showed.
     pub(super) fn new_total(&self) -> Option<&MoneyBody> {
         match self {

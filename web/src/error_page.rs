@@ -40,6 +40,9 @@ impl PageError {
             Self::Refused(problem) if problem.code == "second_factor_missing" => {
                 return Page::Redirect("/console/second-factor".to_owned());
             }
+            Self::Refused(problem) if problem.wants_access_code() && v.home() == "/" => {
+                return store::access_code::ask_again(v, &problem);
+            }
             Self::Refused(problem) => problem,
         };
         let status = problem.status_code();
@@ -54,7 +57,7 @@ impl PageError {
                 @if problem.code == "limit_reached" && v.home() == "/" {
                     p { a.button href="/orders" { (text!(v, "common-my-orders")) } }
                 }
-                @if let Some(target) = problem.waitlist_target() { (store::waitlist_form(v, target)) }
+                @if let Some(target) = problem.waitlist_target() { (store::waitlist_form(v, target, false)) }
                 @if problem.retryable { (repeat_form(v)) }
                 p { a href=(v.next()) { (text!(v, "error-back")) } }
             }

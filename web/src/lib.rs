@@ -26,6 +26,7 @@ mod page;
 mod page_cache;
 mod problem;
 mod profile;
+mod provider_limit;
 mod response;
 mod retry_form;
 mod sealed_form;

@@ -39,6 +39,12 @@ impl Problem {
         self.errors.iter().any(|error| error.pointer.starts_with("/address"))
     }
 
+    /// Whether the access code is missing or invalid.
+    pub(super) fn wants_access_code(&self) -> bool {
+        self.code == "access_code_invalid"
+            || self.errors.iter().any(|error| error.pointer == "/access_code")
+    }
+
     /// Whether nothing happened, and other values in the form could succeed.
     pub(super) fn is_about_input(&self) -> bool {
         let is_password = matches!(self.code.as_str(), "login_refused" | "login_throttled");

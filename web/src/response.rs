@@ -65,7 +65,10 @@ fn add_security_headers(v: &Visit, headers: &mut HeaderMap) {
     headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(HTML_POLICY));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     // With no-referrer, browsers would not say where a form was.
-    headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("same-origin"));
+    // An access code, also one in the `next` of a login, stays out of the logs of later requests.
+    let has_code = v.uri().query().is_some_and(|it| it.contains("code=") || it.contains("code%3D"));
+    let referrer = if has_code { "strict-origin" } else { "same-origin" };
+    headers.insert(header::REFERRER_POLICY, HeaderValue::from_static(referrer));
     headers.insert("cross-origin-opener-policy", HeaderValue::from_static("same-origin"));
     v.set_cookies(headers);
 }

@@ -16,6 +16,17 @@ pub(super) fn with_variant(page: &str, variant: Option<&str>) -> String {
     variant.map_or_else(|| page.to_owned(), |id| format!("{page}?variant={}", encode(id)))
 }
 
+/// The same page with an access code filled in.
+pub(super) fn with_code(page: String, code: Option<&str>) -> String {
+    let Some(code) = code else { return page };
+    format!("{page}{}code={}", if page.contains('?') { '&' } else { '?' }, encode(code))
+}
+
+/// The waiting room of an entry.
+pub(super) fn place(id: &str) -> String {
+    format!("/places/{}", encode(id))
+}
+
 /// The page of an order.
 pub(super) fn order(id: &str) -> String {
     format!("/orders/{}", encode(id))

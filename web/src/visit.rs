@@ -29,6 +29,9 @@ const LONG_FORM_BYTES_MAX: usize = 96 * 1024;
 /// Forms are read before anybody knows who sends them, so only a few at a time may be long.
 static LONG_FORMS: Semaphore = Semaphore::const_new(64);
 
+/// The field of a form that has an access code.
+pub(super) const ACCESS_CODE: &str = "access_code";
+
 /// A request for a page.
 pub(super) struct Visit {
     api: Router,
@@ -126,7 +129,8 @@ impl Visit {
         let known = ["q", "cursor", "variant"];
         let known = known.map(|name| self.query_param(name).filter(|_| takes_query));
         let version = self.shop.details.version;
-        (self.method != Method::POST).then(|| (self.path().to_owned(), known, self.locale, version))
+        let is_shared = self.method != Method::POST && self.access_code().is_none();
+        is_shared.then(|| (self.path().to_owned(), known, self.locale, version))
     }
 
     /// What was entered in a field; empty if there is no such field.
@@ -165,6 +169,18 @@ impl Visit {
         Some(self.form_value("target")).filter(|id| self.form.contains_key(&price_field_of(id)))
     }
 
+    /// The access code in the form of this request, or in the link to a sale or product.
+    pub(super) fn access_code(&self) -> Option<String> {
+        let is_offer = ["/sales/", "/products/"].iter().any(|it| self.path().starts_with(it));
+        self.optional_form_value(ACCESS_CODE)
+            .or_else(|| is_offer.then(|| self.query_param("code"))?)
+    }
+
+    /// A page of an offer, with a chosen variant and the access code of this request.
+    pub(super) fn offer_url(&self, page: &str, variant: Option<&str>) -> String {
+        url::with_code(url::with_variant(page, variant), self.access_code().as_deref())
+    }
+
     /// The unread body of a form with a file, and its content type.
     pub(super) fn take_upload(&self) -> Option<(Body, &str)> {
         let media = self.headers.get(header::CONTENT_TYPE)?.to_str().ok()?;
@@ -197,8 +213,8 @@ impl Visit {
     pub(super) fn next(&self) -> String {
         let next = self.form.get("next").cloned().or_else(|| self.query_param("next"));
         let next = next.filter(|next| is_local_path(next));
-        // A size picker leads back to the size that was chosen.
-        url::with_variant(next.as_deref().unwrap_or_else(|| self.home()), self.chosen_variant())
+        // A form leads back to the size that was chosen, and the code that was typed.
+        self.offer_url(next.as_deref().unwrap_or_else(|| self.home()), self.chosen_variant())
     }
 }
 

@@ -2,7 +2,6 @@
 
 use firstcome_api_types::address::{AddressBody, AddressChange};
 use firstcome_api_types::list::List;
-use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::user::UserBody;
 use firstcome_api_types::variant::full_name;
@@ -12,7 +11,7 @@ use http::{Method, StatusCode};
 use maud::{Markup, html};
 use serde::de::IgnoredAny;
 
-use super::{address_form, buy, shipping};
+use super::{address_form, buy, load, shipping, waitlist};
 use crate::error::PageError;
 use crate::form::problem_alert;
 use crate::format::address_lines;
@@ -32,7 +31,12 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
     let places: List<WaitlistEntryBody> = v.get("/v1/me/waitlist-entries").await?;
     let mut rows = Vec::new();
     for place in &places.data {
-        rows.push(waitlist_row(v, place, &target_name(v, place).await.unwrap_or_default()));
+        let sale = match &place.sale_id {
+            Some(id) => load::sale(v, id).await.ok(),
+            None => None,
+        };
+        let name = target_name(v, place, sale.as_ref()).await.unwrap_or_default();
+        rows.push(waitlist_row(v, place, sale.as_ref(), &name));
     }
     let is_usable = |it: &AddressBody| it.is_default && v.shop.serves(buy::country_of(v, it));
     let lacks_address = !addresses.data.iter().any(is_usable);
@@ -86,29 +90,40 @@ pub(super) async fn export(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// The name of what a waitlist entry is for.
-async fn target_name(v: &Visit, place: &WaitlistEntryBody) -> Option<String> {
-    let (id, title) = match &place.sale_id {
-        Some(id) => {
-            let sale: SaleBody = v.get_local(&format!("/v1/sales/{id}")).await.ok()?;
-            (sale.product_id, Some(sale.title))
-        }
-        None => (place.product_id.clone()?, None),
-    };
-    let product: ProductBody = v.get_local(&format!("/v1/products/{id}")).await.ok()?;
-    Some(full_name(&title.unwrap_or(product.name), &product.options))
+async fn target_name(
+    v: &Visit,
+    place: &WaitlistEntryBody,
+    sale: Option<&SaleBody>,
+) -> Option<String> {
+    let id = sale.map(|sale| &sale.product_id).or(place.product_id.as_ref())?;
+    let product = load::product(v, id).await.ok()?;
+    Some(full_name(sale.map_or(&product.name, |sale| &sale.title), &product.options))
 }
 
-fn waitlist_row(v: &Visit, place: &WaitlistEntryBody, name: &str) -> Markup {
+fn waitlist_row(
+    v: &Visit,
+    place: &WaitlistEntryBody,
+    sale: Option<&SaleBody>,
+    name: &str,
+) -> Markup {
     let target = place.sale_id.as_ref().or(place.product_id.as_ref());
+    let page = if sale.is_some_and(waitlist::has_room) {
+        url::place(&place.id)
+    } else {
+        url::page_of(target.map_or("", String::as_str))
+    };
+    let has_draw = sale.is_some_and(|sale| sale.opening.is_draw());
     html! {
-        a href=(url::page_of(target.map_or("", String::as_str))) { span { (name) " × " (place.quantity) } }
+        a href=(page) { span { (name) " × " (place.quantity) } }
         @match (place.position, &place.order_id) {
             (Some(0), _) => span { (text!(v, "account-you-are-next")) },
             (Some(ahead), _) => span {
                 @if place.position_exact { (text!(v, "account-waitlist-ahead", count = ahead)) }
+                @else if has_draw { (text!(v, "room-account-ahead-at-most", count = ahead)) }
                 @else { (text!(v, "account-waitlist-ahead-at-least", count = ahead)) }
             },
             (None, Some(order)) => a href={ "/orders/" (order) } { (text!(v, "account-your-order")) },
+            (None, None) if place.status == "waiting" => span { (text!(v, "room-account-entered")) },
             (None, None) => span.hint { (text!(v, "account-waitlist-over")) },
         }
         @if place.status == "waiting" {

@@ -14,7 +14,7 @@ use maud::{Markup, html};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::shipping;
+use super::{access_code, shipping};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::money;
@@ -79,6 +79,7 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
         address: None,
         address_later,
         expected_total,
+        access_code: v.access_code(),
     };
     let current = async {
         let offer: Priced = v.get(&format!("/v1{}", url::page_of(target))).await?;
@@ -149,6 +150,7 @@ fn new_price_page(v: &Visit, quantity: u32, shown: &MoneyBody, subtotal: &MoneyB
             form.buy method="post" action="/orders" {
                 (hidden("target", target)) (hidden("next", &url::page_of(target))) (form::key())
                 (price_fields(&price, no_shipping)) (hidden("quantity", &quantity.to_string()))
+                (access_code::kept(v))
                 button.big data-buy { (text!(v, "buy-for", total = money(v, subtotal))) }
             }
             @if !no_shipping && !v.shop.details.shipping.is_empty() {

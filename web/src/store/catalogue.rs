@@ -96,6 +96,7 @@ fn sale_card(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Marku
             span.caption {
                 span.name { (sale.title) }
                 span.price { (Offer::of_sale(sale).price_text(v)) }
+                @if sale.opening.is_draw() { span.soon { (text!(v, "draw-badge")) } }
                 @match &*sale.state {
                     "scheduled" => span.soon {
                         (deadline(v, &sale.opens_at, &text!(v, "catalogue-opens-in", countdown = SLOT),

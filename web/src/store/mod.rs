@@ -1,15 +1,19 @@
 //! The storefront: the pages for buyers.
 
+pub(crate) mod access_code;
 mod account;
 pub(crate) mod address_form;
 mod buy;
 mod catalogue;
 mod checkout;
+mod draw_check;
 mod email_change;
 mod erasure;
 pub(crate) mod legal;
+mod load;
 mod order;
 mod product;
+mod room;
 mod shipping;
 mod terms;
 mod waitlist;
@@ -30,6 +34,9 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["sales", id]) => product::sale(v, id).await,
         (false, ["sales", id, "ready"]) => product::ready(v, id).await,
         (false, ["sales", id, "calendar.ics"]) => product::calendar::file(v, id).await,
+        (false, ["sales", id, "place"]) => room::find(v, id, "").await,
+        (false, ["sales", id, "place", "check"]) => room::find(v, id, "/check").await,
+        (false, ["sales", id, "draw"]) => draw_check::public(v, id).await,
         (false, ["products", id]) => product::product(v, id).await,
 
         (false, ["orders"]) => order::list(v).await,
@@ -45,6 +52,10 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["orders", id, step]) => steps::ask(v, id, Step::named(step)?).await,
         (true, ["orders", id, step]) => steps::take(v, id, Step::named(step)?).await,
         (true, ["places"]) => waitlist::join(v).await,
+        (false, ["places", id]) => room::show(v, id).await,
+        (false, ["places", id, "check"]) => draw_check::own(v, id).await,
+        (false, ["places", id, "receipt"]) => room::receipt(v, id).await,
+        (true, ["places", id, "change"]) => room::change(v, id).await,
         (true, ["places", id, "removal"]) => waitlist::leave(v, id).await,
         (false, ["wishlist"]) => wishlist::show(v).await,
         (true, ["wishlist"]) => wishlist::set_quantity(v).await,

@@ -5,8 +5,9 @@
 pub(super) mod calendar;
 mod checklist;
 mod costs;
+pub(super) mod draw;
 mod forms;
-mod gallery;
+pub(super) mod gallery;
 mod offer;
 
 use firstcome_api_types::address::AddressBody;
@@ -20,7 +21,7 @@ use maud::{Markup, html};
 
 use self::checklist::Buyer;
 pub(super) use self::offer::{Offer, is_sale_of, stock_text};
-use super::{buy, terms};
+use super::{buy, load, terms, waitlist};
 use crate::error::PageError;
 use crate::format::{countdown, time};
 use crate::page::{HtmlPage, Page, Preview};
@@ -48,40 +49,32 @@ pub(super) async fn current_sales(v: &Visit) -> Result<Vec<SaleBody>, PageError>
     Ok(sales)
 }
 
-async fn load_sale(v: &Visit, id: &str) -> Result<SaleBody, PageError> {
-    v.get_local(&format!("/v1/sales/{}", url::encode(id))).await
-}
-
-async fn load_product(v: &Visit, id: &str) -> Result<ProductBody, PageError> {
-    v.get_local(&format!("/v1/products/{}", url::encode(id))).await
-}
-
 /// A sale. That of one variant leads to the whole sale.
 pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let sale = load_sale(v, id).await?;
+    let sale = load::sale(v, id).await?;
     if let Some(parent) = &sale.parent_id {
-        return Ok(Page::Redirect(url::with_variant(&url::page_of(parent), Some(&sale.id))));
+        return Ok(Page::Redirect(v.offer_url(&url::page_of(parent), Some(&sale.id))));
     }
-    Ok(sale_page(v, &sale, &load_product(v, &sale.product_id).await?, None))
+    sale_page(v, &sale, &load::product(v, &sale.product_id).await?, None).await
 }
 
 /// A sale before its opening, for a buyer who is logged in: with what they still lack.
 pub(super) async fn ready(v: &Visit, id: &str) -> Result<Page, PageError> {
     let address: Option<AddressBody> = buy::default_address(v).await?;
-    let sale = load_sale(v, id).await?;
-    if sale.state != "scheduled" || sale.parent_id.is_some() {
+    let sale = load::sale(v, id).await?;
+    if sale.state != "scheduled" || sale.parent_id.is_some() || sale.opening.is_draw() {
         let chosen = v.query_param("variant");
-        return Ok(Page::Redirect(url::with_variant(&url::page_of(id), chosen.as_deref())));
+        return Ok(Page::Redirect(v.offer_url(&url::page_of(id), chosen.as_deref())));
     }
     let buyer = Buyer { country: address.map(|it| buy::country_of(v, &it).to_owned()) };
-    Ok(sale_page(v, &sale, &load_product(v, &sale.product_id).await?, Some(&buyer)))
+    sale_page(v, &sale, &load::product(v, &sale.product_id).await?, Some(&buyer)).await
 }
 
 /// A product. If only a sale has its units, this is the page of that sale.
 pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let mut product = load_product(v, id).await?;
+    let mut product = load::product(v, id).await?;
     if let Some(parent) = &product.parent_id {
-        return Ok(Page::Redirect(url::with_variant(&url::page_of(parent), Some(&product.id))));
+        return Ok(Page::Redirect(v.offer_url(&url::page_of(parent), Some(&product.id))));
     }
     let mut sales = product.sales.take().unwrap_or_default();
     let rank = |sale: &SaleBody| CURRENT.iter().position(|state| sale.state == *state);
@@ -91,7 +84,7 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let has_waitlist = product.waitlist && !product.sale_only;
     let first = sales.first().filter(|sale| rank(sale).is_some() || !has_waitlist);
     if let Some(sale) = first.filter(|_| !is_for_sale) {
-        return Ok(sale_page(v, sale, &product, None));
+        return sale_page(v, sale, &product, None).await;
     }
     if !product.variants.is_empty() {
         // A sale of one variant alone is not among those of its parent.
@@ -102,48 +95,61 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(product_page(v, &product, &sales))
 }
 
-fn sale_page(v: &Visit, sale: &SaleBody, product: &ProductBody, buyer: Option<&Buyer>) -> Page {
+async fn sale_page(
+    v: &Visit,
+    sale: &SaleBody,
+    product: &ProductBody,
+    buyer: Option<&Buyer>,
+) -> Result<Page, PageError> {
     let offer = Offer::of_sale(sale).choosing(v.query_param("variant").as_deref());
-    let is_early = sale.state == "scheduled";
+    let offer = offer.with_admission(v).await?;
+    let (is_early, is_draw) = (sale.state == "scheduled", sale.opening.is_draw());
     let country = buyer.and_then(|it| it.country.as_deref());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
+    let refresh = refresh_seconds(offer.entries_open_at.unwrap_or(&sale.opens_at));
+    // No instant matters in a draw, so its page needs no event stream: it follows its cached self.
     let panel = html! {
-        div.offer data-sale=(sale.id) data-state=(sale.state) data-opens-at=(sale.opens_at)
+        div.offer data-sale=[(!is_draw).then_some(&sale.id)] data-live=[is_draw.then(|| offer.version())]
+            data-state=(sale.state) data-opens-at=(sale.opens_at)
             data-left=(text!(v, "stock-left", count = "{}")) data-plenty=(text!(v, "stock-in-stock"))
             data-low=(text!(v, "stock-almost-gone")) data-none=(text!(v, "catalogue-sold-out")) {
             h1 { (sale.title) }
             @if sale.title != product.name { p.hint { (product.name) } }
             @if !product.options.is_empty() { p { (options_text(&product.options)) } }
             (costs::price(v, product, &offer))
-            @if is_early { (opening(v, sale)) }
-            p.standing hidden[is_early] {
+            @if offer.is_collecting() { (draw::timing(v, sale)) p { (text!(v, "draw-explained")) } }
+            @else if is_early { (opening(v, sale)) }
+            p.standing hidden[is_early] data-live[is_draw] data-every=[is_draw.then_some(refresh)] {
                 (state(v, if is_early { "open" } else { &sale.state }))
                 @if CURRENT.contains(&&*sale.state) {
-                    " " span.stock aria-live="polite" data-stock { (stock_text(v, &sale.stock)) }
+                    " " span.stock aria-live=[(!is_draw).then_some("polite")] data-stock { (stock_text(v, &sale.stock)) }
                 }
             }
             @if matches!(&*sale.state, "scheduled" | "open" | "sold_out") {
+                @if is_draw && !is_early && offer.must_wait() { p { (text!(v, "draw-entries-closed")) } }
                 (forms::all(v, product, &offer, country))
             }
+            @if is_draw || (!is_early && waitlist::has_room(sale)) { (draw::links(v, sale)) }
             (costs::section(v, product, &offer, country))
-            @if is_early { (checklist::section(v, product, &offer, buyer)) }
+            @if is_early && !is_draw { (checklist::section(v, product, &offer, buyer)) }
             @if let Some(closes_at) = sale.closes_at.as_ref().filter(|_| CURRENT.contains(&&*sale.state)) {
                 p.hint { (fill(&text!(v, "catalogue-closes-at", time = SLOT), &time(v, closes_at))) }
             }
         }
     };
-    let is_waiting = is_early || sale.state == "paused";
-    Page::Html(HtmlPage {
-        refresh_seconds: is_waiting.then(|| refresh_seconds(sale)),
-        refresh_to: Some(url::with_variant(v.path(), offer.chosen().map(|it| it.id))),
-        is_public: buyer.is_none(),
+    // A reload would empty the form of a draw.
+    let is_waiting = offer.is_early() || offer.entries_open_at.is_some() || sale.state == "paused";
+    Ok(Page::Html(HtmlPage {
+        refresh_seconds: is_waiting.then_some(refresh),
+        refresh_to: Some(v.offer_url(v.path(), offer.chosen().map(|it| it.id))),
+        is_public: buyer.is_none() && v.access_code().is_none(),
         ..page(v, &sale.title, &sale.id, product, &panel)
-    })
+    }))
 }
 
-fn refresh_seconds(sale: &SaleBody) -> u32 {
-    let opens_at = rfc3339::parse(&sale.opens_at).map_or(0, |at| at.get() / 1000);
-    let half = u32::try_from((opens_at - sealed_form::now()) / 2).unwrap_or(0);
+fn refresh_seconds(until: &str) -> u32 {
+    let until = rfc3339::parse(until).map_or(0, |at| at.get() / 1000);
+    let half = u32::try_from((until - sealed_form::now()) / 2).unwrap_or(0);
     half.clamp(REFRESH_SECONDS_MIN, REFRESH_SECONDS_MAX)
 }
 
@@ -203,7 +209,8 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
             } @else { p { (terms::of_product(v, product)) } }
         }
     };
-    Page::Html(HtmlPage { is_public: true, ..page(v, &product.name, &product.id, product, &panel) })
+    let is_public = v.access_code().is_none();
+    Page::Html(HtmlPage { is_public, ..page(v, &product.name, &product.id, product, &panel) })
 }
 
 fn page(v: &Visit, title: &str, id: &str, product: &ProductBody, panel: &Markup) -> HtmlPage {

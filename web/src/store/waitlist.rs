@@ -1,48 +1,109 @@
-//! Joining and leaving a waitlist.
+//! Joining and leaving a waitlist, which before its opening is a draw.
 
-use firstcome_api_types::waitlist::NewWaitlistEntry;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::waitlist::{NewWaitlistEntry, WaitlistEntryBody};
 use firstcome_i18n::text;
-use http::Method;
+use http::{Method, StatusCode};
 use maud::{Markup, html};
 use serde::de::IgnoredAny;
 
+use super::access_code;
 use super::buy::{ask_for_address, default_address, key, post_with_address, quantity, target};
 use crate::error::PageError;
-use crate::page::Page;
+use crate::form::hidden;
+use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{form, url};
 
+/// The field of a form that leads to a waiting room: `draw` before the opening, and `line` after it.
+pub(super) const ROOM_FIELD: &str = "room";
+
+/// Whether the line of a sale may wait beside free units, and so has a waiting room.
+pub(super) fn has_room(sale: &SaleBody) -> bool {
+    sale.opening.is_draw() || (sale.waitlist && sale.admit_per_second.is_some())
+}
+
 /// Joins a waitlist.
 pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
-    let path = format!("/v1{}/waitlist-entries", url::page_of(target(v)?));
-    let (quantity, address) = (quantity(v)?, default_address(v).await?);
+    let (target, room) = (target(v)?, v.form_value(ROOM_FIELD));
+    // A draw takes one entry per buyer anyway. With the key of a cached page, entering again after
+    // leaving would only repeat the first response.
+    let key = if room == "draw" { form::new_key() } else { key(v) };
+    let error = match enter(v, target, quantity(v)?, &key).await {
+        Ok(entry) if entry.draw.is_some() || !room.is_empty() => {
+            return Ok(Page::Redirect(url::place(&entry.id)));
+        }
+        Ok(_) => return Ok(Page::Redirect("/account#places".to_owned())),
+        Err(error) => error,
+    };
+    match error.code() {
+        Some("already_waiting") if !room.is_empty() => {
+            Ok(Page::Redirect(format!("{}/place?notice=already", url::page_of(target))))
+        }
+        Some("not_sold_out") if v.form().contains_key("price") => Ok(buy_instead(v)),
+        _ => ask_for_address(v, error),
+    }
+}
+
+/// Makes an entry, for the buyer's default address or one that follows.
+pub(super) async fn enter(
+    v: &Visit,
+    target: &str,
+    quantity: u32,
+    key: &str,
+) -> Result<WaitlistEntryBody, PageError> {
+    let path = format!("/v1{}/waitlist-entries", url::page_of(target));
+    let address = default_address(v).await?;
     let body = |address_id, address_later| NewWaitlistEntry {
         quantity,
         address_id,
         address: None,
         address_later,
+        access_code: v.access_code(),
     };
-    match post_with_address::<IgnoredAny, _>(v, &path, &key(v), address.as_ref(), body).await {
-        Err(error) => ask_for_address(v, error),
-        Ok(_) => Ok(Page::Redirect("/account#places".to_owned())),
-    }
+    post_with_address(v, &path, key, address.as_ref(), body).await
+}
+
+/// The line has ended since the page was shown. The same form can order, but only if the buyer says so.
+fn buy_instead(v: &Visit) -> Page {
+    let title = text!(v, "draw-units-free");
+    let body = html! {
+        section.notice data-code="not_sold_out" {
+            h1 { (title) }
+            p { (text!(v, "draw-units-free-hint")) }
+            form.buy method="post" action="/orders" {
+                @for (name, value) in v.form() { @if name != "key" { (hidden(name, value)) } }
+                (form::key())
+                button.big data-buy { (text!(v, "catalogue-buy-now")) }
+            }
+            p { a href=(v.next()) { (text!(v, "error-back")) } }
+        }
+    };
+    Page::Html(HtmlPage { status: StatusCode::CONFLICT, ..HtmlPage::new(title, body) })
 }
 
 /// Leaves a waitlist.
 pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let path = format!("/v1/waitlist-entries/{}", url::encode(id));
-    v.send::<IgnoredAny>(Method::DELETE, &path, None, &()).await?;
-    Ok(Page::Redirect("/account#places".to_owned()))
+    give_up(v, id).await?;
+    let has_next = v.form().contains_key("next");
+    Ok(Page::Redirect(if has_next { v.next() } else { "/account#places".to_owned() }))
 }
 
-/// The form that joins the waitlist of a sale or product.
-pub(crate) fn waitlist_form(v: &Visit, target: &str) -> Markup {
+pub(super) async fn give_up(v: &Visit, id: &str) -> Result<(), PageError> {
+    let path = format!("/v1/waitlist-entries/{}", url::encode(id));
+    v.send::<IgnoredAny>(Method::DELETE, &path, None, &()).await.map(drop)
+}
+
+/// The form that joins the waitlist of a sale or product. Unless it `asks_for_code`, it keeps that of
+/// this request.
+pub(crate) fn waitlist_form(v: &Visit, target: &str, asks_for_code: bool) -> Markup {
     html! {
         form method="post" action="/places" {
             input type="hidden" name="target" value=(target);
             input type="hidden" name="quantity" value="1";
             input type="hidden" name="next" value=(url::page_of(target));
             (form::key())
+            @if asks_for_code { (access_code::field(v)) } @else { (access_code::kept(v)) }
             button.big { (text!(v, "waitlist-join-waitlist")) }
             p.hint { (text!(v, "waitlist-hint")) }
         }

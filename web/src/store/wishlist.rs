@@ -155,6 +155,7 @@ pub(super) async fn buy_all(v: &Visit) -> Result<Page, PageError> {
         address: None,
         address_later,
         expected_total,
+        access_code: v.access_code(),
     };
     let current = async { Ok(total(&load(v).await?.data)) };
     let (path, key) = ("/v1/me/wishlist/orders", v.form_value("key"));

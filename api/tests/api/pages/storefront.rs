@@ -1,5 +1,6 @@
 //! The storefront of a shop with sizes, shipping fees, tax and a profile.
 
+mod draw;
 mod profile;
 mod shipping;
 mod sizes;

@@ -3,9 +3,9 @@
 use axum::body::Body;
 use firstcome_i18n::text;
 
-use super::load_sale;
 use crate::error::PageError;
 use crate::page::Page;
+use crate::store::load;
 use crate::url;
 use crate::visit::Visit;
 
@@ -14,7 +14,7 @@ const LINE_BYTES_MAX: usize = 75;
 
 /// The file. After a change of the sale, importing it again updates the event.
 pub(in crate::store) async fn file(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let sale = load_sale(v, id).await?;
+    let sale = load::sale(v, id).await?;
     let summary = escaped(&text!(v, "calendar-summary", title = &sale.title, shop = &v.shop.name));
     let link = v.shop.absolute(&url::page_of(&sale.id));
     let advice = text!(v, "calendar-description");

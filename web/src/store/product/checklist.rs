@@ -26,7 +26,7 @@ pub(super) fn section(
     buyer: Option<&Buyer>,
 ) -> Markup {
     let (page, chosen) = (url::page_of(offer.id), offer.chosen());
-    let ready = |variant: Option<&str>| url::with_variant(&format!("{page}/ready"), variant);
+    let ready = |variant: Option<&str>| v.offer_url(&format!("{page}/ready"), variant);
     let account =
         |variant: Option<&str>| format!("/account?next={}#address", url::encode(&ready(variant)));
     let link = |to: &dyn Fn(Option<&str>) -> String, label: String| {

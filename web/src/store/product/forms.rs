@@ -1,4 +1,5 @@
-//! The forms of a product page: buy, wait in line, or wish. With variants they share one size picker.
+//! The forms of a product page: buy, enter a draw, wait in line, or wish. With variants they share one
+//! size picker.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
@@ -7,9 +8,11 @@ use maud::{Markup, html};
 use super::costs;
 use super::offer::{Offer, Variant, stock_text};
 use crate::form::hidden;
-use crate::format::money;
-use crate::store::{buy, waitlist_form};
+use crate::format::{money, time};
+use crate::store::waitlist::{ROOM_FIELD, has_room, waitlist_form};
+use crate::store::{access_code, buy};
 use crate::visit::{Visit, price_field_of};
+use crate::words::{SLOT, fill};
 use crate::{form, url};
 
 /// The most units that a form offers.
@@ -18,8 +21,9 @@ const QUANTITY_MAX: u32 = 10;
 /// Whichever forms the offer has now. `country` is where a parcel would go.
 pub(super) fn all(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
     html! {
-        @if !offer.variants.is_empty() { (with_picker(v, product, offer, country)) }
-        @else if !offer.is_sold_out {
+        @if offer.is_collecting() { (draw_form(v, product, offer, country)) }
+        @else if !offer.variants.is_empty() { (with_picker(v, product, offer, country)) }
+        @else if !offer.must_wait() {
             form.buy method="post" action="/orders" {
                 (hidden("target", offer.id)) (order_fields(v, product, offer)) (buy_button(v, offer))
             }
@@ -28,7 +32,37 @@ pub(super) fn all(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: 
                 (hidden("next", &url::page_of(offer.id)))
                 button.big.quiet { (text!(v, "catalogue-add-to-wishlist")) }
             }
-        } @else if offer.has_waitlist { (waitlist_form(v, offer.id)) }
+        } @else if offer.sale.is_some_and(has_room) {
+            form.buy method="post" action="/places" {
+                (hidden("target", offer.id)) (order_fields(v, product, offer)) (join_button(v, offer))
+            }
+        } @else if offer.has_waitlist { (waitlist_form(v, offer.id, offer.needs_code())) }
+    }
+}
+
+fn draw_form(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
+    html! {
+        form.buy method="post" action="/places" {
+            @if offer.variants.is_empty() { (hidden("target", offer.id)) }
+            @else { (picker(v, product, offer, country)) }
+            (order_fields(v, product, offer))
+            button.big disabled[offer.entries_open_at.is_some()] { (text!(v, "draw-enter")) }
+            @if let Some(at) = offer.entries_open_at {
+                p { (fill(&text!(v, "draw-entries-open-at", time = SLOT), &time(v, at))) }
+            } @else { p.hint { (text!(v, "draw-enter-hint")) " " (text!(v, "room-leave-page")) } }
+        }
+    }
+}
+
+fn join_button(v: &Visit, offer: &Offer<'_>) -> Markup {
+    let (label, hint) = if offer.sale.is_some_and(has_room) {
+        (text!(v, "draw-join-back"), text!(v, "draw-join-back-hint"))
+    } else {
+        (text!(v, "waitlist-join-waitlist"), text!(v, "waitlist-hint"))
+    };
+    html! {
+        button.big formaction="/places" disabled[offer.is_early()] data-opens[offer.is_early()] { (label) }
+        p.hint { (hint) }
     }
 }
 
@@ -38,11 +72,15 @@ fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     html! {
         (hidden("next", &url::page_of(offer.id))) (form::key())
         (buy::price_fields(offer.price(), product.no_shipping))
+        @if offer.sale.is_some_and(has_room) {
+            (hidden(ROOM_FIELD, if offer.is_collecting() { "draw" } else { "line" }))
+        }
         @if most > 1 {
             label { (text!(v, "common-quantity"))
                 select name="quantity" { @for count in 1..=most { option value=(count) { (count) } } }
             }
         } @else { (hidden("quantity", "1")) }
+        @if offer.needs_code() { (access_code::field(v)) p.hint { (text!(v, "access-code-hint")) } }
     }
 }
 
@@ -55,28 +93,31 @@ fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// The stylesheet shows `.if-gone` in place of the buy button while a sold-out size is chosen.
+/// The stylesheet shows `.if-gone` in place of the buy button while a size is chosen that is sold out
+/// or kept for its line.
 fn with_picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
-    let is_early = offer.is_early();
+    let can_buy = !offer.must_wait();
     html! {
         form.buy method="post" action="/orders" {
-            fieldset #sizes.sizes {
-                legend { (offer.option_names()) }
-                @for variant in &offer.variants { (size(v, product, offer, variant, country)) }
-            }
+            (picker(v, product, offer, country))
             (order_fields(v, product, offer))
-            @if !offer.is_sold_out { (buy_button(v, offer)) }
-            div.if-gone[!offer.is_sold_out] {
-                @if offer.has_waitlist {
-                    button.big formaction="/places" disabled[is_early] data-opens[is_early] {
-                        (text!(v, "waitlist-join-waitlist"))
-                    }
-                    p.hint { (text!(v, "waitlist-hint")) }
-                } @else if !offer.is_sold_out {
-                    p.button.big.unavailable { (text!(v, "catalogue-choice-unavailable")) }
-                }
+            @if can_buy { (buy_button(v, offer)) }
+            div.if-gone[can_buy] {
+                @if offer.has_waitlist { (join_button(v, offer)) }
+                @else if can_buy { p.button.big.unavailable { (text!(v, "catalogue-choice-unavailable")) } }
             }
-            button.big.quiet formaction="/wishlist" { (text!(v, "catalogue-add-to-wishlist")) }
+            button.big.quiet formaction="/wishlist" formnovalidate[offer.needs_code()] {
+                (text!(v, "catalogue-add-to-wishlist"))
+            }
+        }
+    }
+}
+
+fn picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
+    html! {
+        fieldset #sizes.sizes {
+            legend { (offer.option_names()) }
+            @for variant in &offer.variants { (size(v, product, offer, variant, country)) }
         }
     }
 }
@@ -94,17 +135,17 @@ fn size(
     html! {
         label.size {
             input type="radio" name="target" value=(variant.id) required checked[is_chosen]
-                data-gone[variant.is_gone] data-costs=[costs];
+                data-gone[variant.is_gone] data-queued[offer.is_queued(variant.id)] data-costs=[costs];
             span { (variant.label()) } " "
             @if has_own_price { small { (money(v, variant.price)) } " " }
-            small data-stock=(variant.id) data-live[offer.sale.is_none()] {
+            small data-stock=(variant.id) data-live[offer.sale.is_none_or(|sale| sale.opening.is_draw())] {
                 @if !variant.is_gone { (stock_text(v, variant.stock)) }
                 @else if variant.is_in_sale { (text!(v, "catalogue-in-the-sale")) }
                 @else { (text!(v, "catalogue-sold-out")) }
             }
             // Without script the page reloads until the opening, so the choice must be in its URL.
             @if offer.is_early() {
-                noscript { a href=(url::with_variant(v.path(), Some(variant.id))) aria-label=(variant.label()) {} }
+                noscript { a href=(v.offer_url(v.path(), Some(variant.id))) aria-label=(variant.label()) {} }
             }
         }
         (hidden(&price_field_of(variant.id), &variant.price.amount.to_string()))

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use crate::visit::Visit;
 
-pub(super) fn of(v: &Visit, product: &ProductBody) -> Markup {
+pub(in crate::store) fn of(v: &Visit, product: &ProductBody) -> Markup {
     let uploaded = product.images.iter().map(|it| (it.url.as_str(), it.alt.as_deref()));
     let mut pictures: Vec<_> = uploaded.collect();
     if pictures.is_empty() {

@@ -6,8 +6,11 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::stock::StockBody;
 use firstcome_api_types::variant::Options;
 use firstcome_i18n::text;
+use xxhash_rust::xxh3::xxh3_64;
 
+use crate::error::PageError;
 use crate::format::money;
+use crate::store::{load, waitlist};
 use crate::visit::Visit;
 
 /// A sale, or the general stock of a product.
@@ -18,6 +21,10 @@ pub(in crate::store) struct Offer<'a> {
     pub(super) variants: Vec<Variant<'a>>,
     pub(super) is_sold_out: bool,
     pub(super) has_waitlist: bool,
+    /// Of a draw that takes no entries yet: from when it does.
+    pub(super) entries_open_at: Option<&'a str>,
+    /// The sales whose free units are kept for their line.
+    queued: Vec<String>,
     own_price: &'a MoneyBody,
     chosen: Option<usize>,
 }
@@ -55,6 +62,8 @@ impl<'a> Offer<'a> {
             has_waitlist: sale.waitlist,
             own_price: &sale.price,
             chosen: None,
+            entries_open_at: None,
+            queued: Vec::new(),
         }
     }
 
@@ -82,6 +91,8 @@ impl<'a> Offer<'a> {
             has_waitlist: product.waitlist,
             own_price: &product.price,
             chosen: None,
+            entries_open_at: None,
+            queued: Vec::new(),
         }
     }
 
@@ -97,8 +108,54 @@ impl<'a> Offer<'a> {
         self.variants.get(self.chosen?)
     }
 
+    /// Reads what a draw or a pace means for somebody who comes now.
+    pub(super) async fn with_admission(mut self, v: &Visit) -> Result<Self, PageError> {
+        let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
+        if matches!(&*sale.state, "open" | "sold_out") {
+            let lines = load::lines(v, sale).await?.lines.into_iter();
+            let queued = lines
+                .filter(|it| it.waiting > 0 || it.draw.as_ref().is_some_and(|it| it != "drawn"));
+            self.queued = queued.map(|it| it.sale_id).collect();
+        } else if let Some(at) = sale.opening.entries_open_at.as_deref()
+            && load::ms_until(v, at).await? > 0
+        {
+            self.entries_open_at = Some(at);
+        }
+        Ok(self)
+    }
+
+    /// Whether buyers wait for the opening, to press a button then.
     pub(super) fn is_early(&self) -> bool {
-        self.sale.is_some_and(|sale| sale.state == "scheduled")
+        self.sale.is_some_and(|sale| sale.state == "scheduled" && !sale.opening.is_draw())
+    }
+
+    /// Whether buyers enter a draw.
+    pub(super) fn is_collecting(&self) -> bool {
+        self.sale.is_some_and(|sale| sale.state == "scheduled" && sale.opening.is_draw())
+    }
+
+    pub(super) fn needs_code(&self) -> bool {
+        self.sale.is_some_and(|sale| sale.access == "code")
+    }
+
+    /// Whether the free units of this sale, or of this variant of it, are kept for its line.
+    pub(super) fn is_queued(&self, id: &str) -> bool {
+        self.queued.iter().any(|it| it == id)
+    }
+
+    /// Whether an order would be refused, whatever the size.
+    pub(super) fn must_wait(&self) -> bool {
+        let is_taken = |it: &Variant<'_>| it.is_gone || self.is_queued(it.id);
+        let are_taken = !self.queued.is_empty() && self.variants.iter().all(is_taken);
+        self.is_sold_out || are_taken
+    }
+
+    /// Changes when the forms of a sale do. The script replaces them only then.
+    pub(super) fn version(&self) -> String {
+        let sale = self.sale.map(|sale| (&sale.state, &sale.opens_at, &sale.access, &sale.price));
+        let sizes: Vec<_> = self.variants.iter().map(|it| (it.id, it.is_gone)).collect();
+        let parts = format!("{:?}", (sale, sizes, self.entries_open_at, &self.queued));
+        format!("{:x}", xxh3_64(parts.as_bytes()))
     }
 
     /// The names of the options, such as `Size`.

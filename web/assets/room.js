@@ -1,0 +1,147 @@
+// The waiting room. It follows the one response that a whole sale shares and any cache may keep, and
+// asks for the buyer's own page only when the draw has happened or their turn may have come.
+
+/** @typedef {{ available?: number, held?: number, level?: string, state?: string, revision: number }} Stock */
+/** @typedef {{ sale_id: string, draw: string | null, entries: number, cursor: number, waiting: number, stock: Stock }} Line */
+
+const TIMEOUT_MS = 10_000;
+/** The speed of the line is measured over this long, and shown after a sixth of it. */
+const WINDOW_MS = 60_000;
+/** After the draw, a crowd asks for its places at about this rate, within a minute. */
+const PAGES_PER_SECOND = 500;
+
+/** @type {(selector: string) => HTMLElement[]} */
+const all = (selector) => [...document.querySelectorAll(`#room ${selector}`)].filter((it) => it instanceof HTMLElement);
+/** @type {(value: number, least: number, most: number) => number} */
+const clamp = (value, least, most) => Math.min(Math.max(value, least), most);
+/** @param {number} count */
+const number = (count) => count.toLocaleString(document.documentElement.lang);
+/** @param {number} ms */
+const pause = (ms) => new Promise((done) => setTimeout(done, ms));
+
+/** @type {(selector: string, text: (data: DOMStringMap) => string | undefined) => void} */
+const write = (selector, text) => all(selector).forEach((part) => (part.textContent = text(part.dataset) ?? ""));
+/** @type {(name: string, isShown: boolean) => void} */
+const toggle = (name, isShown) => all(`[data-when=${name}]`).forEach((part) => (part.hidden = !isShown));
+
+/** When the buyer's own page was last read. */
+let readAt = performance.now();
+/** @type {{ at: number, cursor: number, waiting: number }[]} */
+let samples = [];
+
+/** @param {Stock} stock Every sale discloses that nothing is left. */
+const available = (stock) => stock.available ?? (stock.level === "none" || stock.state === "sold_out" ? 0 : undefined);
+
+/**
+ * The buyer's place, while the cursor has yet to reach it.
+ * @param {DOMStringMap} entry
+ */
+const placeAhead = (entry) => (entry.place === undefined || all("[data-passed]").length ? undefined : Number(entry.place));
+
+/**
+ * The most people that can be ahead. That never grows.
+ * @type {(entry: DOMStringMap, line: Line) => number}
+ */
+function ahead(entry, line) {
+  const known = Number(all("[data-ahead]")[0]?.dataset.ahead ?? 0);
+  const place = placeAhead(entry) ?? Infinity;
+  return Math.max(0, Math.min(known, line.waiting - 1, place - line.cursor));
+}
+
+/** @type {(entry: DOMStringMap, state: string, line: Line) => void} */
+function show(entry, state, line) {
+  const [units, people] = [available(line.stock), ahead(entry, line)];
+  toggle("paused", state === "paused" || state === "discontinued");
+  toggle("collecting", line.draw === "collecting");
+  toggle("closed-list", line.draw !== "collecting");
+  toggle("frozen", "undrawn" in entry ? line.draw !== "collecting" : line.draw === "frozen");
+  toggle("short", units !== undefined && people > units);
+  toggle("close", people === units);
+  toggle("good", units !== undefined && people < units);
+  write("[data-entries]", () => number(line.entries));
+  write("[data-units]", (texts) => (units === undefined ? texts[line.stock.level ?? "units"] : number(units)));
+  write("[data-held]", () => number(line.stock.held ?? 0));
+  for (const part of all("[data-ahead]").filter((it) => people < Number(it.dataset.ahead))) {
+    part.dataset.ahead = `${people}`;
+    part.textContent = people > 0 ? `${part.dataset.atMost}`.replace("{}", number(people)) : "0";
+  }
+  showSpeed(line);
+}
+
+/** @param {Line} line */
+function showSpeed({ draw, cursor, waiting }) {
+  if (draw === "collecting" || draw === "frozen") return;
+  const at = performance.now();
+  samples = [...samples.filter((it) => at - it.at <= WINDOW_MS), { at, cursor, waiting }];
+  const [first] = samples;
+  if (at - first.at < WINDOW_MS / 6) return;
+  const moved = Math.max(cursor - first.cursor, first.waiting - waiting);
+  const perMinute = Math.round((moved * 60_000) / (at - first.at));
+  write("[data-speed]", (texts) => (perMinute > 0 ? texts.speed?.replace("{}", number(perMinute)) : texts.still));
+}
+
+/**
+ * Whether the buyer's own page may have changed.
+ * @type {(entry: DOMStringMap, state: string, line: Line) => boolean}
+ */
+function isDue(entry, state, line) {
+  if (state === "closed") return true;
+  if ("undrawn" in entry) return line.draw === "drawn";
+  const place = placeAhead(entry);
+  if (place !== undefined) return line.cursor > place;
+  // The cursor says nothing about an entry that it has passed, or that came late. Such an entry asks
+  // only if the line has changed, and the less often the further back it is.
+  const hasChanged = line.stock.revision > Number(all("[data-revision]")[0]?.dataset.revision);
+  const mayBeServed = line.waiting === 0 || performance.now() - readAt > clamp(ahead(entry, line), 5, 300) * 1000;
+  return hasChanged && mayBeServed;
+}
+
+async function readOwnPage() {
+  const answer = await fetch(location.pathname, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+  // The session has ended, or the entry is gone.
+  if (answer.redirected || answer.status === 404) return location.reload();
+  const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+  const room = page.querySelector("#room");
+  if (!room) throw new Error(answer.statusText);
+  document.querySelector("#room")?.replaceWith(room);
+  readAt = performance.now();
+  if (document.title !== page.title) document.querySelector("main")?.focus({ preventScroll: true });
+  document.title = page.title;
+  dispatchEvent(new Event("replaced"));
+}
+
+/** @param {DOMStringMap} entry */
+async function step(entry) {
+  const answer = await fetch(`${entry.follow}`, { credentials: "omit", signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (!answer.ok) throw new Error(answer.statusText);
+  /** @type {{ state: string, lines: Line[] }} */
+  const { state, lines } = await answer.json();
+  const line = lines.find((it) => it.sale_id === entry.line);
+  if (!line) return;
+  show(entry, state, line);
+  if (!isDue(entry, state, line)) return;
+  // Everybody sees the draw, and the end of the sale, at the same instant.
+  const isCrowd = "undrawn" in entry || state === "closed";
+  if (isCrowd) await pause(Math.random() * Math.min(line.waiting / PAGES_PER_SECOND, 60) * 1000);
+  await readOwnPage();
+}
+
+/**
+ * The time until the next look: longer far from the opening, in a hidden tab, and after failures.
+ * @type {(entry: DOMStringMap, failures: number) => number}
+ */
+function interval(entry, failures) {
+  const early = "undrawn" in entry ? (Date.parse(`${entry.opensAt}`) - Date.now()) / 100 : 0;
+  const usual = Math.max(clamp(early, 2000, 20_000), document.hidden ? 10_000 : 0);
+  return Math.min(usual * 2 ** failures, 40_000) * (1 + Math.random());
+}
+
+async function follow() {
+  for (let failures = 0, entry; (entry = all("[data-follow]")[0]?.dataset); ) {
+    await pause(interval(entry, failures));
+    failures = await step(entry).then(() => 0, () => failures + 1);
+    document.querySelector("#offline")?.toggleAttribute("hidden", failures < 2);
+  }
+}
+
+follow();

@@ -1,0 +1,42 @@
+//! Access codes in forms. A page with a code in it is never cached, and sends no `Referer` with it.
+
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use crate::form::{self, hidden};
+use crate::page::{HtmlPage, Page};
+use crate::problem::Problem;
+use crate::visit::{ACCESS_CODE, Visit};
+
+/// The field, with the code of the link or of the refused form.
+pub(super) fn field(v: &Visit) -> Markup {
+    let code = v.access_code().unwrap_or_default();
+    form::field(v, &text!(v, "access-code-label"), ACCESS_CODE, "text", &code, "one-time-code")
+}
+
+/// Carries the code of this request into the form that follows it.
+pub(super) fn kept(v: &Visit) -> Markup {
+    html! { @if let Some(code) = v.access_code() { (hidden(ACCESS_CODE, &code)) } }
+}
+
+/// Asks for the code, and then sends the refused form again. A refusal is remembered under its key,
+/// so the key is new.
+pub(crate) fn ask_again(v: &Visit, problem: &Problem) -> Page {
+    let was_typed = v.access_code().is_some();
+    let title =
+        if was_typed { text!(v, "access-code-refused") } else { text!(v, "access-code-missing") };
+    let others = v.form().iter().filter(|(name, _)| !["key", ACCESS_CODE].contains(&name.as_str()));
+    let body = html! {
+        section.notice data-code=(problem.code) {
+            h1 { (title) }
+            @if was_typed { p { (text!(v, "access-code-refused-hint")) } }
+            form method="post" action=(v.path()) {
+                @for (name, value) in others { (hidden(name, value)) }
+                (form::key()) (field(v))
+                button.big { (text!(v, "common-try-again")) }
+            }
+            p { a href=(v.next()) { (text!(v, "error-back")) } }
+        }
+    };
+    Page::Html(HtmlPage { status: problem.status_code(), ..HtmlPage::new(title, body) })
+}

@@ -1,0 +1,200 @@
+//! The page on which anybody checks a draw. It has the words; `draw-check.js` fetches the draw, does
+//! the arithmetic and marks each step. `docs/fairness.md` has the formats.
+
+use firstcome_api_types::draw::{BeaconBody, DrawBody};
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::variant::{full_name, options_text};
+use firstcome_i18n::text;
+use firstcome_services::beacon::quicknet;
+use maud::{Markup, html};
+
+use super::load;
+use super::room::Entry;
+use crate::error::PageError;
+use crate::page::Page;
+use crate::visit::Visit;
+use crate::words::{SLOT, fill};
+use crate::{assets, url};
+
+/// Where drand publishes the rounds of quicknet.
+const QUICKNET_ROUNDS: &str =
+    "https://api.drand.sh/52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971/public";
+
+/// The check of one line, for everyone. A sale over variants lists its lines.
+pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let sale = load::whole_sale(v, id).await?;
+    if !sale.opening.is_draw() {
+        return Err(PageError::NotFound);
+    }
+    let line = load::sale(v, id).await?.id;
+    let content = if line == sale.id && !sale.variants.is_empty() {
+        html! {
+            p { (text!(v, "check-choose")) }
+            ul.rows { @for it in &sale.variants {
+                li { a href={ (url::page_of(&it.sale_id)) "/draw" } { span { (options_text(&it.options)) } } }
+            } }
+        }
+    } else {
+        checks(v, &v.get_local(&format!("/v1/sales/{line}/draw")).await?, None)
+    };
+    Ok(Page::public(text!(v, "room-check"), frame(v, &sale, &line, &content)))
+}
+
+/// The same with the buyer's own entry.
+pub(super) async fn own(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let entry = Entry::load(v, id).await?;
+    if entry.body.draw.is_none() {
+        return Ok(Page::Redirect(format!("{}/draw", url::page_of(&entry.line))));
+    }
+    let draw: DrawBody = v.get_local(&format!("/v1/sales/{}/draw", entry.line)).await?;
+    let content = checks(v, &draw, Some(&entry));
+    Ok(Page::private(text!(v, "room-check"), frame(v, &entry.sale, &entry.line, &content)))
+}
+
+fn frame(v: &Visit, sale: &SaleBody, line: &str, content: &Markup) -> Markup {
+    let variant = sale.variants.iter().find(|it| it.sale_id == line);
+    let name = variant.map_or_else(|| sale.title.clone(), |it| full_name(&sale.title, &it.options));
+    html! {
+        div.column {
+            p.subject { a href=(url::page_of(line)) { (name) } }
+            h1 { (text!(v, "room-check")) }
+            p { (text!(v, "check-intro")) }
+            (content)
+        }
+    }
+}
+
+fn checks(v: &Visit, draw: &DrawBody, entry: Option<&Entry>) -> Markup {
+    html! {
+        div #check data-line=(draw.sale_id) data-receipt=[entry.and_then(Entry::receipt)]
+            data-passed=(text!(v, "check-passed")) data-failed=(text!(v, "check-failed"))
+            data-skipped=(text!(v, "check-skipped")) data-running=(text!(v, "check-running"))
+            data-unsupported=(text!(v, "check-unsupported")) {
+            noscript { p.waiting { (text!(v, "check-needs-script")) } }
+            div role="status" {
+                p.won data-verdict="passed" hidden { (text!(v, "check-all-passed")) }
+                p.waiting data-verdict="partial" hidden { (text!(v, "check-some-passed")) }
+                p.waiting data-verdict="early" hidden { (text!(v, "check-early")) }
+                p.refused data-verdict="failed" hidden { (text!(v, "check-some-failed")) }
+                p.refused data-verdict="no-crypto" hidden { (text!(v, "check-needs-crypto")) }
+                p.refused data-verdict="unreachable" hidden { (text!(v, "check-unreachable")) }
+            }
+            @if draw.round.is_none() { p.waiting { (text!(v, "check-limit-local")) } }
+            @else if !is_quicknet(draw) { p.refused { (text!(v, "check-limit-other-chain")) } }
+            (draw_steps(v, draw))
+            (entry_steps(v, draw, entry))
+        }
+        (limits(v, draw, entry.is_some()))
+        (numbers(v, draw))
+        script type="module" src=(assets::path("draw-check.js")) {}
+    }
+}
+
+/// A shop that brings its own chain could know every round in advance.
+fn is_quicknet(draw: &DrawBody) -> bool {
+    draw.beacon == Some(BeaconBody::of(&quicknet()))
+}
+
+fn draw_steps(v: &Visit, draw: &DrawBody) -> Markup {
+    let run = text!(v, "check-list-run", count = "{count}", megabytes = "{megabytes}");
+    let list =
+        html! { (text!(v, "check-list-how")) button.quiet type="button" data-run=(run) hidden {} };
+    html! {
+        h2 { (text!(v, "check-draw-heading")) }
+        ul.checks {
+            (step(v, "signature", &text!(v, "check-signature"), &text!(v, "check-signature-how")))
+            (step(v, "list", &text!(v, "check-list"), &list))
+            @if let Some(round) = draw.round {
+                (step(v, "round", &text!(v, "check-round"), &text!(v, "check-round-how", round = round.to_string())))
+                (step(v, "randomness", &text!(v, "check-randomness"), &text!(v, "check-randomness-how")))
+            } @else {
+                (step(v, "commitment", &text!(v, "check-commitment"), &text!(v, "check-commitment-how")))
+            }
+        }
+    }
+}
+
+fn entry_steps(v: &Visit, draw: &DrawBody, entry: Option<&Entry>) -> Markup {
+    let place = html! {
+        (text!(v, "check-place-how")) " " strong data-found=(text!(v, "check-place-found", place = "{}")) {}
+    };
+    html! {
+        h2 { (text!(v, "check-entry-heading")) }
+        @if entry.is_none() {
+            p { a href={ (url::page_of(&draw.sale_id)) "/place/check" } { (text!(v, "check-own-entry")) } }
+            label data-scripted hidden {
+                (text!(v, "check-receipt-file"))
+                input type="file" accept=".json,application/json";
+                small.error role="alert" hidden { (text!(v, "check-receipt-invalid")) }
+            }
+        }
+        ul #own.checks hidden[entry.is_none()] {
+            (step(v, "leaf", &text!(v, "check-leaf"), &text!(v, "check-leaf-how")))
+            (step(v, "receipt", &text!(v, "check-receipt"), &text!(v, "check-receipt-how")))
+            (step(v, "included", &text!(v, "check-included"), &text!(v, "check-included-how")))
+            (step(v, "place", &text!(v, "check-place"), &place))
+        }
+        @if let Some(entry) = entry {
+            p { a href={ (url::place(&entry.body.id)) "/receipt" } { (text!(v, "room-receipt")) } }
+        }
+    }
+}
+
+fn step(v: &Visit, name: &str, claim: &str, how: &impl maud::Render) -> Markup {
+    html! {
+        li data-step=(name) data-result="skipped" {
+            span.name { (claim) } " "
+            span.state { (text!(v, "check-skipped")) }
+            span.term { (how) }
+        }
+    }
+}
+
+/// What no browser checks, and the command that checks more.
+fn limits(v: &Visit, draw: &DrawBody, has_receipt: bool) -> Markup {
+    let origin = v.shop.absolute("").unwrap_or_else(|| "https://SHOP".to_owned());
+    html! {
+        h2 { (text!(v, "check-limits-heading")) }
+        ul.limits {
+            @if let Some(round) = draw.round {
+                li {
+                    (text!(v, "check-limit-beacon")) " "
+                    @if is_quicknet(draw) {
+                        @let label = text!(v, "check-limit-drand", round = round.to_string());
+                        @let link = html! { a href={ (QUICKNET_ROUNDS) "/" (round) } rel="noreferrer" { (label) } };
+                        (fill(&text!(v, "check-limit-compare", section = text!(v, "check-data-heading"), link = SLOT), &link))
+                    }
+                }
+                li { (text!(v, "check-limit-witness")) }
+            }
+            li { (text!(v, "check-limit-people")) }
+            li { (text!(v, "check-limit-script")) }
+        }
+        pre.command {
+            "firstcome verify draw " span data-origin { (origin) } (url::page_of(&draw.sale_id))
+            @if has_receipt { " --receipt receipt.json" }
+        }
+    }
+}
+
+fn numbers(v: &Visit, draw: &DrawBody) -> Markup {
+    let rows = [
+        (text!(v, "check-data-root"), draw.root.as_ref()),
+        (text!(v, "check-data-commitment"), draw.commitment.as_ref()),
+        (text!(v, "check-data-beacon"), draw.beacon_signature.as_ref()),
+        (text!(v, "check-data-randomness"), draw.randomness.as_ref()),
+        (text!(v, "check-data-key"), Some(&draw.public_key)),
+    ];
+    let path = format!("/v1/sales/{}/draw", draw.sale_id);
+    html! {
+        h2 { (text!(v, "check-data-heading")) }
+        dl.hashes {
+            dt { (text!(v, "room-entries")) } dd { (v.locale.amount(draw.entries.into(), 0)) }
+            @for (label, value) in rows { @if let Some(value) = value { dt { (label) } dd { code { (value) } } } }
+        }
+        p.links {
+            a href=(path) download="draw.json" { (text!(v, "check-file-draw")) } " "
+            a href={ (path) "/leaves.txt" } download="leaves.txt" { (text!(v, "check-file-leaves")) }
+        }
+    }
+}

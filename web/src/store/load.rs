@@ -1,0 +1,46 @@
+//! Reads sales, products and lines, for the pages that show them.
+
+use firstcome_api_types::draw::LineBody;
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::time::TimeBody;
+use serde::de::DeserializeOwned;
+
+use crate::error::PageError;
+use crate::url;
+use crate::visit::Visit;
+
+pub(super) async fn sale(v: &Visit, id: &str) -> Result<SaleBody, PageError> {
+    v.get_local(&format!("/v1/sales/{}", url::encode(id))).await
+}
+
+/// The sale with this id, or its parent if it is that of a variant.
+pub(super) async fn whole_sale(v: &Visit, id: &str) -> Result<SaleBody, PageError> {
+    let found = sale(v, id).await?;
+    match &found.parent_id {
+        Some(parent) => sale(v, parent).await,
+        None => Ok(found),
+    }
+}
+
+pub(super) async fn product(v: &Visit, id: &str) -> Result<ProductBody, PageError> {
+    v.get_local(&format!("/v1/products/{}", url::encode(id))).await
+}
+
+/// The lines of a whole sale.
+pub(super) async fn lines(v: &Visit, sale: &SaleBody) -> Result<LineBody, PageError> {
+    v.get_local(&format!("/v1/sales/{}/line", sale.id)).await
+}
+
+/// Reads something public as the buyer, from this node. A busy node turns anonymous reads away first.
+pub(super) async fn as_buyer<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<T, PageError> {
+    v.get(&format!("{path}?consistency=local")).await
+}
+
+/// The milliseconds until an instant by the cluster's clock; negative once it has passed.
+pub(super) async fn ms_until(v: &Visit, at: &str) -> Result<i64, PageError> {
+    let TimeBody { now, .. } = v.get_local("/v1/time").await?;
+    let ms = |text: &str| rfc3339::parse(text).map_or(0, firstcome_domain::Millis::get);
+    Ok(ms(at) - ms(&now))
+}

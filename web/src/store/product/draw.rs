@@ -1,0 +1,36 @@
+//! What the page of a sale says about its draw.
+
+use firstcome_api_types::sale::SaleBody;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use crate::format::{countdown, time};
+use crate::url;
+use crate::visit::Visit;
+use crate::words::{SLOT, fill};
+
+/// When the draw is. The script adds the countdown, and the time where the buyer is if that differs.
+pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Markup {
+    html! {
+        div.timing {
+            p data-scripted hidden {
+                (fill(&text!(v, "draw-in", countdown = SLOT), &countdown(v, &sale.opens_at)))
+                br; (time(v, &sale.opens_at))
+            }
+            noscript { p { (fill(&text!(v, "draw-at", time = SLOT), &time(v, &sale.opens_at))) } }
+            p.hint hidden data-local=(text!(v, "catalogue-your-time", time = "{}"))
+                data-at=(sale.opens_at) data-zone=(v.shop.zone.name()) {}
+        }
+    }
+}
+
+/// The cached page does not know who has entered, so it links to one that does.
+pub(super) fn links(v: &Visit, sale: &SaleBody) -> Markup {
+    let page = url::page_of(&sale.id);
+    html! {
+        p.links {
+            a href={ (page) "/place" } { (text!(v, "draw-own-place")) } " "
+            @if sale.opening.is_draw() { a href={ (page) "/draw" } { (text!(v, "room-check")) } }
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! The waiting room: the page of one entry in a sale with a draw or a pace.
+//!
+//! It reads the entry once. `room.js` then follows the response that the whole sale shares, and asks
+//! for this page again only when the draw has happened or the buyer's turn may have come.
+
+mod ended;
+mod entry;
+mod standing;
+mod waiting;
+
+use firstcome_api_types::list::List;
+use firstcome_api_types::waitlist::WaitlistEntryBody;
+use firstcome_i18n::text;
+use http::StatusCode;
+use maud::{Markup, html};
+
+pub(super) use self::entry::{Entry, receipt};
+use super::product::gallery;
+use super::{buy, load, waitlist};
+use crate::error::PageError;
+use crate::page::{HtmlPage, Page};
+use crate::visit::Visit;
+use crate::{assets, form, url};
+
+/// Without script, the page of an entry that waits is loaded again.
+const REFRESH_SECONDS: u32 = 30;
+/// A change of size leaves one list and enters another, which must not straddle the opening.
+const CHANGE_UNTIL_MS: i64 = 10_000;
+
+/// Shows an entry.
+pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let entry = Entry::load(v, id).await?;
+    let product = load::as_buyer(v, &format!("/v1/products/{}", entry.sale.product_id)).await?;
+    let is_waiting = entry.is_waiting();
+    let (title, content) =
+        if is_waiting { waiting::view(v, &entry).await? } else { ended::view(v, &entry).await? };
+    let body = html! {
+        article.product.room {
+            (gallery::of(v, &product))
+            div #room.offer {
+                p.subject { a href=(entry.sale_page()) { (entry.name()) } " × " (entry.body.quantity) }
+                (notice(v))
+                (content)
+                @if entry.body.draw.is_some() {
+                    p.links {
+                        a href={ (url::place(id)) "/check" } { (text!(v, "room-check")) } " "
+                        a href={ (url::place(id)) "/receipt" } { (text!(v, "room-receipt")) }
+                    }
+                }
+            }
+        }
+        @if is_waiting { script type="module" src=(assets::path("room.js")) {} }
+    };
+    Ok(Page::Html(HtmlPage {
+        refresh_seconds: is_waiting.then_some(REFRESH_SECONDS),
+        refresh_to: Some(url::place(id)),
+        ..HtmlPage::new(title, body)
+    }))
+}
+
+/// Why the form that led here changed nothing.
+fn notice(v: &Visit) -> Markup {
+    let text = match v.query_param("notice").as_deref() {
+        Some("already") => text!(v, "error-already-waiting"),
+        Some("late") => text!(v, "room-change-too-late"),
+        Some("refused") => text!(v, "room-change-refused"),
+        _ => return html! {},
+    };
+    html! { p.waiting role="alert" { (text) } }
+}
+
+/// Leads from a sale to the buyer's entry in it, or with `/check` as `rest` to the check of that.
+pub(super) async fn find(v: &Visit, id: &str, rest: &str) -> Result<Page, PageError> {
+    let sale = load::whole_sale(v, id).await?;
+    let is_own = |entry: &WaitlistEntryBody| {
+        let line = entry.sale_id.as_ref();
+        line == Some(&sale.id) || sale.variants.iter().any(|it| line == Some(&it.sale_id))
+    };
+    for status in ["waiting", "ended"] {
+        let path = format!("/v1/me/waitlist-entries?limit=100&status={status}");
+        let entries: List<WaitlistEntryBody> = v.get(&path).await?;
+        // One that was given up for another size matters least.
+        let own = entries.data.into_iter().filter(is_own).min_by_key(|it| it.status == "left");
+        if let Some(entry) = own {
+            let notice = v.query_string(&["notice"]).replacen('&', "?", 1);
+            return Ok(Page::Redirect(format!("{}{rest}{notice}", url::place(&entry.id))));
+        }
+    }
+    let title = text!(v, "draw-no-entry");
+    let body = html! {
+        section.notice {
+            h1 { (title) }
+            p { (text!(v, "draw-no-entry-hint")) }
+            p { a.button href=(url::page_of(&sale.id)) { (text!(v, "draw-to-sale")) } }
+        }
+    };
+    Ok(Page::Html(HtmlPage { status: StatusCode::NOT_FOUND, ..HtmlPage::new(title, body) }))
+}
+
+/// Moves an entry to the draw of another size. If that refuses it, it goes back to its own, where it
+/// has the same leaf as before. Sent again, the form finishes what is left to do.
+pub(super) async fn change(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let (entry, target) = (Entry::load(v, id).await?, buy::target(v)?);
+    let back = |notice: &str| Ok(Page::Redirect(format!("{}{notice}", url::place(id))));
+    if target == entry.line {
+        return back("");
+    }
+    if !entry.can_change() || entry.sale.variants.iter().all(|it| it.sale_id != target) {
+        return back("?notice=refused");
+    }
+    if entry.is_waiting() {
+        let is_late = load::ms_until(v, &entry.sale.opens_at).await? < CHANGE_UNTIL_MS;
+        if is_late || entry.sale.state != "scheduled" {
+            return back("?notice=late");
+        }
+        waitlist::give_up(v, id).await?;
+    }
+    let quantity = entry.body.quantity;
+    match waitlist::enter(v, target, quantity, &form::new_key()).await {
+        Ok(new) => Ok(Page::Redirect(url::place(&new.id))),
+        Err(error) if error.code() == Some("already_waiting") => find(v, target, "").await,
+        Err(PageError::Refused(problem)) if problem.status < 500 && !problem.retryable => {
+            match waitlist::enter(v, &entry.line, quantity, &form::new_key()).await {
+                Ok(old) => Ok(Page::Redirect(format!("{}?notice=refused", url::place(&old.id)))),
+                // The page says that the place is gone.
+                Err(_) => back(""),
+            }
+        }
+        Err(error) => Err(error),
+    }
+}

@@ -1,0 +1,102 @@
+//! The numbers of the waiting room. `room.js` keeps them up to date by the same rules.
+
+use std::cmp::Ordering;
+
+use firstcome_api_types::draw::LineStateBody;
+use firstcome_api_types::stock::StockBody;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::entry::Entry;
+use crate::visit::Visit;
+
+/// A count as the language writes it.
+pub(super) fn number(v: &Visit, count: impl Into<u64>) -> String {
+    v.locale.amount(i64::try_from(count.into()).unwrap_or(i64::MAX), 0)
+}
+
+/// How many have entered, and for how many units.
+pub(super) fn before_draw(v: &Visit, line: &LineStateBody) -> Markup {
+    html! {
+        dl.facts {
+            div { dt { (text!(v, "room-entries")) } dd data-entries { (number(v, line.entries)) } }
+            (units(v, &line.stock))
+        }
+    }
+}
+
+/// Who is ahead, what is left, how fast it goes, and what that means.
+pub(super) fn in_line(
+    v: &Visit,
+    entry: &Entry,
+    line: &LineStateBody,
+    per_second: Option<u32>,
+) -> Markup {
+    let (body, has_draw) = (&entry.body, entry.sale.opening.is_draw());
+    // Without a draw, a position that is not exact is a lower bound.
+    let position = body.position.filter(|_| body.position_exact || has_draw);
+    let ahead = position.unwrap_or_else(|| line.waiting.saturating_sub(1));
+    let place = body.draw.as_ref().and_then(|draw| draw.place);
+    let was_passed = place.is_some_and(|place| place < line.cursor);
+    let outlook = available(&line.stock).map(|units| u64::from(ahead).cmp(&units));
+    let outlooks = [
+        (Ordering::Greater, "short", text!(v, "room-outlook-short")),
+        (Ordering::Equal, "close", text!(v, "room-outlook-close")),
+        (Ordering::Less, "good", text!(v, "room-outlook-good")),
+    ];
+    html! {
+        @if has_draw && place.is_none() { p { (text!(v, "room-late")) } }
+        @if was_passed { p { (text!(v, "room-passed")) } }
+        dl.facts data-passed[was_passed] data-revision=(line.stock.revision) {
+            div {
+                dt { (text!(v, "room-ahead")) }
+                dd data-ahead=(ahead) data-at-most=(text!(v, "room-at-most", count = "{}")) {
+                    @if body.position_exact { (number(v, ahead)) }
+                    @else { (text!(v, "room-at-most", count = number(v, ahead))) }
+                }
+            }
+            (units(v, &line.stock))
+            @if let Some(numbers) = line.stock.numbers {
+                div { dt { (text!(v, "room-held")) } dd data-held { (number(v, numbers.held)) } }
+            }
+            div {
+                dt { (text!(v, "room-speed")) }
+                dd data-speed=(text!(v, "room-speed-measured", count = "{}")) data-still=(text!(v, "room-speed-still")) {
+                    @if let Some(most) = per_second { (text!(v, "room-speed-paced", count = number(v, most))) }
+                    @else { (text!(v, "room-speed-unpaced")) }
+                }
+            }
+        }
+        div role="status" {
+            @for (order, name, text) in outlooks {
+                p data-when=(name) hidden[outlook != Some(order)] { strong { (text) } }
+            }
+        }
+    }
+}
+
+/// The units that are left, as far as the sale discloses them.
+fn units(v: &Visit, stock: &StockBody) -> Markup {
+    let (plenty, low) = (text!(v, "stock-in-stock"), text!(v, "stock-almost-gone"));
+    let unknown = text!(v, "room-units-hidden");
+    html! {
+        div {
+            dt { (text!(v, "room-units")) }
+            dd data-units=(unknown) data-plenty=(plenty) data-low=(low) {
+                @match (available(stock), stock.level.as_deref()) {
+                    (Some(units), _) => (number(v, units)),
+                    (None, Some("low")) => (low),
+                    (None, Some(_)) => (plenty),
+                    (None, None) => (unknown),
+                }
+            }
+        }
+    }
+}
+
+/// Every sale discloses that nothing is left.
+fn available(stock: &StockBody) -> Option<u64> {
+    let is_empty =
+        stock.level.as_deref() == Some("none") || stock.state.as_deref() == Some("sold_out");
+    stock.numbers.map(|it| it.available).or_else(|| is_empty.then_some(0))
+}

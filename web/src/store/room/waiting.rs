@@ -1,0 +1,101 @@
+//! An entry that waits: for the draw, or in line. The script shows the parts that are hidden here when
+//! their time comes.
+
+use firstcome_api_types::draw::LineBody;
+use firstcome_api_types::variant::options_text;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::entry::Entry;
+use super::standing::{self, number};
+use crate::error::PageError;
+use crate::form::{self, hidden};
+use crate::format::money;
+use crate::store::load;
+use crate::store::product::draw::timing;
+use crate::url;
+use crate::visit::Visit;
+
+/// The title, and the content with its heading.
+pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), PageError> {
+    let path = format!("/v1/sales/{}/line", entry.sale.id);
+    let lines: LineBody = load::as_buyer(v, &path).await?;
+    let line = lines.lines.iter().find(|it| it.sale_id == entry.line).ok_or(PageError::NotFound)?;
+    let place = entry.body.draw.as_ref().and_then(|draw| draw.place);
+    let is_undrawn = entry.body.draw.is_some() && place.is_none();
+    let is_collecting = is_undrawn && line.draw.as_deref() == Some("collecting");
+    let title = if is_undrawn { text!(v, "room-entered") } else { text!(v, "room-in-line") };
+    let has_beacon = entry.sale.opening.randomness.as_deref() == Some("beacon");
+    let is_frozen =
+        if is_undrawn { !is_collecting } else { line.draw.as_deref() == Some("frozen") };
+    let content = html! {
+        div data-follow={ (path) "?consistency=local" } data-line=(entry.line)
+            data-undrawn[is_undrawn] data-opens-at=(entry.sale.opens_at) data-place=[place] {
+            h1 { (title) }
+            p.waiting data-when="paused" hidden[!matches!(&*lines.state, "paused" | "discontinued")] {
+                (text!(v, "room-paused"))
+            }
+            @if is_collecting { div data-when="collecting" { (timing(v, &entry.sale)) } }
+            @if entry.sale.opening.is_draw() {
+                div.waiting data-when="frozen" hidden[!is_frozen] {
+                    p { strong { (text!(v, "room-frozen")) } }
+                    p {
+                        @if has_beacon { (text!(v, "room-frozen-beacon")) }
+                        @else { (text!(v, "room-frozen-local")) }
+                    }
+                }
+            }
+            @if let Some(place) = place {
+                p.place {
+                    (text!(v, "room-place")) br;
+                    strong { (number(v, place.saturating_add(1))) } " "
+                    (text!(v, "room-place-of", count = number(v, line.entries)))
+                }
+            }
+            @if is_undrawn { (standing::before_draw(v, line)) }
+            @else { (standing::in_line(v, entry, line, lines.admit_per_second)) }
+            p.won { (text!(v, "room-leave-page")) }
+            @if is_collecting { div data-when="collecting" { (early_steps(v, entry)) } }
+            details data-when="closed-list" hidden[is_collecting] {
+                summary { (text!(v, "room-leave-line")) }
+                p { (text!(v, "room-leave-final")) }
+                (leave_form(entry, &text!(v, "room-leave-confirm")))
+            }
+        }
+    };
+    Ok((title, content))
+}
+
+/// Before the opening, a buyer can change their mind at no cost.
+fn early_steps(v: &Visit, entry: &Entry) -> Markup {
+    let (page, variants) = (url::place(&entry.body.id), &entry.sale.variants);
+    html! {
+        @if entry.can_change() {
+            details {
+                summary { (text!(v, "room-change")) }
+                form.search method="post" action={ (page) "/change" } {
+                    (hidden("next", &page)) (form::key())
+                    select name="target" aria-label=(text!(v, "room-change")) {
+                        @for it in variants.iter().filter(|it| it.state != "discontinued") {
+                            option value=(it.sale_id) selected[it.sale_id == entry.line] {
+                                (options_text(&it.options)) " · " (money(v, &it.price))
+                            }
+                        }
+                    }
+                    button.quiet { (text!(v, "room-change-save")) }
+                }
+            }
+        } @else if variants.len() > 1 { p.hint { (text!(v, "room-change-with-code")) } }
+        (leave_form(entry, &text!(v, "room-leave-draw")))
+    }
+}
+
+fn leave_form(entry: &Entry, label: &str) -> Markup {
+    let page = url::place(&entry.body.id);
+    html! {
+        form method="post" action={ (page) "/removal" } {
+            (hidden("next", &page))
+            button.quiet { (label) }
+        }
+    }
+}
