@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use firstcome_domain::View;
+use firstcome_domain::kernel::identity::Digest;
 use firstcome_domain::user::{Account, User, by_email};
 use firstcome_domain::value::{EmailIndex, Language, Sealed};
 use hmac::Mac as _;
@@ -35,6 +36,11 @@ pub fn email_indexes(
         }
         (*number, EmailIndex(mac.finalize().into_bytes().into()))
     })
+}
+
+/// The keyed hash that all addresses of one inbox share. Its key never rotates.
+pub fn mailbox(own: &ClusterKeys, email: &EmailAddress) -> Digest {
+    own.fairness.digest("mailbox", &[email.mailbox().as_bytes()])
 }
 
 /// The user with an address. All hashes are looked at in one view, as the account may be moving from

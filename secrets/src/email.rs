@@ -94,6 +94,19 @@ impl EmailAddress {
         self.0.split_once('@').map_or("", |(local, _)| local)
     }
 
+    /// What all addresses of one inbox have in common: no `+tag`, and at Gmail no dots. Only for
+    /// counting people: another provider may deliver it to somebody else.
+    pub(crate) fn mailbox(&self) -> Zeroizing<String> {
+        let (local, domain) = self.0.split_once('@').unwrap_or_default();
+        // A plus at the start is part of the name, as in a phone number.
+        let tag = local.match_indices('+').map(|(at, _)| at).find(|at| *at > 0);
+        let name = &local[..tag.unwrap_or(local.len())];
+        Zeroizing::new(match domain {
+            "gmail.com" | "googlemail.com" => format!("{}@gmail.com", name.replace('.', "")),
+            _ => format!("{name}@{domain}"),
+        })
+    }
+
     /// As staff see it: `h***@e***.com`.
     pub fn mask(&self) -> String {
         let (local, domain) = self.0.split_once('@').unwrap_or_default();
@@ -177,6 +190,20 @@ mod tests {
             ("ann@r3---sn.example", "ann@r3---sn.example"),
         ] {
             assert_eq!(parsed(typed), address, "{typed:?}");
+        }
+    }
+
+    #[test]
+    fn a_mailbox_has_no_tag_and_only_at_gmail_no_dots() {
+        for (typed, mailbox) in [
+            ("Ann.Lee+a+b.c@GoogleMail.com", "annlee@gmail.com"),
+            ("a.n.n.lee+@gmail.com", "annlee@gmail.com"),
+            ("ann.lee+2@example.com", "ann.lee@example.com"),
+            ("ann.lee@gmail.com.example", "ann.lee@gmail.com.example"),
+            ("ann-lee@example.com", "ann-lee@example.com"),
+            ("+4917+2@example.com", "+4917@example.com"),
+        ] {
+            assert_eq!(*EmailAddress::parse(typed).unwrap().mailbox(), mailbox);
         }
     }
 

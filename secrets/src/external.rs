@@ -1,12 +1,19 @@
 //! The identity of a user who logs in at the shop's own token issuer.
 
+use std::fmt;
+
 use firstcome_domain::UserId;
+use firstcome_domain::kernel::identity::Digest;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use uuid::Builder;
 
+use crate::fairness::FairnessKeys;
+
 /// What the hash of a user id begins with.
 const USER_ID_LABEL: &[u8] = b"firstcome.external.v1";
+/// The same for an identity claim.
+const CLAIM_LABEL: &[u8] = b"firstcome.claim.v1";
 
 /// A user of a shop's own issuer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -15,6 +22,30 @@ pub struct External {
     pub id: UserId,
     /// When the token was made, in seconds since 1970.
     pub issued_at: u64,
+    /// The person behind the account, if the token says.
+    pub claim: Option<IdentityClaim>,
+}
+
+/// The value of an issuer's `identity_claim`, hashed without a key: for memory only.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct IdentityClaim([u8; 16]);
+
+impl fmt::Debug for IdentityClaim {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("[redacted]")
+    }
+}
+
+impl IdentityClaim {
+    /// Equal values of two issuers are two people.
+    pub fn new(issuer: &str, value: &str) -> Self {
+        Self(hash(CLAIM_LABEL, issuer, value))
+    }
+
+    /// The keyed hash that may be stored.
+    pub fn digest(self, keys: &FairnessKeys) -> Digest {
+        keys.digest("claim", &[&self.0])
+    }
 }
 
 /// How a shop's own user is called there. Stored sealed.
@@ -36,14 +67,15 @@ impl ExternalName {
 /// The id of a shop's user: SHA-256 over label, issuer and subject, each of the two after its
 /// length in 8 bytes, big-endian; the first 16 bytes, with version 8 and variant of a UUID.
 pub fn user_id(issuer: &str, subject: &str) -> UserId {
-    let mut hash = Sha256::new_with_prefix(USER_ID_LABEL);
-    for part in [issuer, subject] {
+    let id = hash(USER_ID_LABEL, issuer, subject);
+    UserId::new(Builder::from_custom_bytes(id).into_uuid().as_u128())
+}
+
+fn hash(label: &[u8], issuer: &str, value: &str) -> [u8; 16] {
+    let mut hash = Sha256::new_with_prefix(label);
+    for part in [issuer, value] {
         hash.update(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
         hash.update(part);
     }
-    let mut id = [0; 16];
-    for (byte, hashed) in id.iter_mut().zip(hash.finalize()) {
-        *byte = hashed;
-    }
-    UserId::new(Builder::from_custom_bytes(id).into_uuid().as_u128())
+    hash.finalize().first_chunk().copied().unwrap_or_default()
 }

@@ -7,9 +7,11 @@
 //!
 //! Not here: HTTP statuses, or who may do what.
 
+pub mod access_code;
 pub mod account;
 pub mod email;
 pub mod external;
+pub mod fairness;
 pub mod invalid;
 pub mod keyring;
 pub mod keys;
@@ -17,3 +19,4 @@ pub mod password;
 pub mod seal;
 pub mod second_factor;
 pub mod token;
+mod typed_code;

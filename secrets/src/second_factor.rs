@@ -14,13 +14,12 @@ use zeroize::Zeroizing;
 
 use crate::keys::random_key;
 use crate::seal::{AccountField, DataKey, SealError};
+use crate::typed_code::{normalize, spell};
 
 /// 160 bits, as RFC 4226 recommends.
 const SECRET_BYTES: usize = 20;
 /// Keeps the QR code small enough to scan from a screen.
 const ISSUER_CHARS_MAX: usize = 40;
-/// Crockford's base 32, which has no `i`, `l`, `o` or `u`.
-const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 /// 60 bits.
 const RECOVERY_CHARS: usize = 12;
 
@@ -80,10 +79,9 @@ impl RecoveryCodes {
     pub fn draw(key: &DataKey) -> Result<Self, SealError> {
         let mut codes = Self { texts: Vec::new(), macs: Vec::new() };
         for _ in 0..RECOVERY_CODES {
-            let letter = |byte: &u8| char::from(ALPHABET[usize::from(byte % 32)]);
-            let code: String = random()?[..RECOVERY_CHARS].iter().map(letter).collect();
-            codes.macs.push(key.recovery_mac(&code));
-            codes.texts.push(format!("{}-{}-{}", &code[..4], &code[4..8], &code[8..]));
+            let code = spell(&random()?[..RECOVERY_CHARS]);
+            codes.macs.push(key.recovery_mac(&normalize(&code)));
+            codes.texts.push(code);
         }
         Ok(codes)
     }
@@ -105,16 +103,6 @@ pub fn check(
         step.map(|step| CheckedCode::App { secret: factor.begun.revision, step })
     };
     Ok(code.filter(|code| factor.accepts(*code)).unwrap_or(CheckedCode::Wrong))
-}
-
-/// Also reads letters that look like digits as those digits.
-fn normalize(typed: &str) -> String {
-    let plain = |c: char| match c.to_ascii_lowercase() {
-        'o' => '0',
-        'i' | 'l' => '1',
-        other => other,
-    };
-    firstcome_input::code::ungrouped(typed).chars().map(plain).collect()
 }
 
 fn random() -> Result<Zeroizing<[u8; 32]>, SealError> {

@@ -1,0 +1,41 @@
+//! Access codes as people see them: 16 characters in groups of four, which makes 80 bits.
+//!
+//! The codes of a request follow from its batch and a key of the cluster. So a node can show them again
+//! to a repeat of that request, while the log and the rows have only keyed hashes.
+
+use firstcome_domain::kernel::identity::Digest;
+
+use crate::fairness::FairnessKeys;
+use crate::typed_code::{normalize, spell};
+
+/// The first `count` codes of a batch.
+pub fn codes(keys: &FairnessKeys, batch: [u8; 16], count: u32) -> impl Iterator<Item = String> {
+    (0..count).map(move |index| {
+        let bits = keys.digest("access_code.text", &[&batch, &index.to_be_bytes()]);
+        spell(&bits).to_ascii_uppercase()
+    })
+}
+
+/// The hash of a code, however it was typed; `None` for a blank one.
+pub fn hash(keys: &FairnessKeys, typed: &str) -> Option<Digest> {
+    let code = normalize(typed);
+    (!code.is_empty()).then(|| keys.digest("access_code", &[code.as_bytes()]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::keys::mac;
+
+    #[test]
+    fn codes_depend_on_key_and_batch_and_forgive_typing() {
+        let [keys, others] = [1, 2].map(|key| FairnessKeys::new(mac(&[key; 32])).unwrap());
+        let first = |keys, batch| codes(keys, [batch; 16], 1).next().unwrap();
+        assert_eq!(first(&keys, 1), first(&keys, 1));
+        assert_ne!(first(&keys, 1), first(&keys, 2));
+        assert_ne!(first(&keys, 1), first(&others, 1));
+        assert_eq!(hash(&keys, " 7k3o q9xI\u{2011}2hrl\n"), hash(&keys, "7K30-Q9X1-2HR1"));
+        assert_ne!(hash(&keys, "7K30-Q9X1-2HR2"), hash(&keys, "7K30-Q9X1-2HR1"));
+        assert_eq!(hash(&keys, " \u{a0}"), None);
+    }
+}

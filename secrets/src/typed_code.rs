@@ -1,0 +1,22 @@
+//! Codes that people copy by hand: Crockford's base 32, in groups of four.
+
+/// It has no `i`, `l`, `o` or `u`.
+const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+const GROUP_CHARS: usize = 4;
+
+/// A code with one character, and so five bits, for each byte.
+pub(crate) fn spell(bytes: &[u8]) -> String {
+    let letter = |byte: &u8| char::from(ALPHABET[usize::from(byte % 32)]);
+    let groups = bytes.chunks(GROUP_CHARS).map(|group| group.iter().map(letter).collect());
+    groups.collect::<Vec<String>>().join("-")
+}
+
+/// A code in lower case and without groups. Letters that look like digits become those digits.
+pub(crate) fn normalize(typed: &str) -> String {
+    let plain = |c: char| match c.to_ascii_lowercase() {
+        'o' => '0',
+        'i' | 'l' => '1',
+        other => other,
+    };
+    firstcome_input::code::ungrouped(typed).chars().map(plain).collect()
+}
