@@ -117,4 +117,8 @@ pub struct NewWishlistOrder {
     /// The total the buyer saw. If it differs, the order is refused with `price_changed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected_total: Option<MoneyBody>,
+    /// For a sale with `access: code`. Case, blanks and dashes do not matter.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "7K3M-Q9XD-2HRT-B8WN")]
+    pub access_code: Option<String>,
 }

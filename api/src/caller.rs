@@ -5,6 +5,7 @@
 
 use firstcome_domain::command::Scopes;
 use firstcome_domain::{Actor, ApiKeyId, Permission, Role, SessionId, UserId};
+use firstcome_secrets::external::IdentityClaim;
 
 /// The caller, as the token and the rows name them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -17,6 +18,8 @@ pub(crate) struct Caller {
     pub(crate) session: Option<SessionId>,
     /// The API key with which a program asks for them.
     pub(crate) key: Option<KeyGrant>,
+    /// The person behind a shop's own user, if their token says.
+    pub(crate) claim: Option<IdentityClaim>,
     /// A shop's own user whose name there is not kept yet.
     pub(crate) is_new: bool,
     /// Staff who act as a customer until they have set up a second factor.
@@ -33,7 +36,15 @@ pub(crate) struct KeyGrant {
 impl Caller {
     /// A user with a role, by a token without a session.
     pub(crate) const fn new(id: UserId, role: Role) -> Self {
-        Self { id, role, session: None, key: None, is_new: false, lacks_second_factor: false }
+        Self {
+            id,
+            role,
+            session: None,
+            key: None,
+            claim: None,
+            is_new: false,
+            lacks_second_factor: false,
+        }
     }
 
     /// Whether they have a permission.

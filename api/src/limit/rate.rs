@@ -82,6 +82,10 @@ pub struct RateLimits {
     pub auth_account: Option<Rate>,
     /// Mails with a code or a link, per address.
     pub verification_ip: Option<Rate>,
+    /// Wrong access codes, per address.
+    pub access_code_ip: Option<Rate>,
+    /// The same, per account, also for clients on this machine.
+    pub access_code_account: Option<Rate>,
     /// Whether clients on this machine are limited too.
     pub loopback: bool,
     /// Whether requests from this machine that look like a bare proxy's count as strangers'.
@@ -106,6 +110,8 @@ impl Default for RateLimits {
             auth_ip: Some(Rate::new(10, Duration::from_mins(1))),
             auth_account: Some(Rate::new(5, Duration::from_mins(1))),
             verification_ip: Some(Rate::new(20, Duration::from_hours(1))),
+            access_code_ip: Some(Rate::new(60, Duration::from_mins(10))),
+            access_code_account: Some(Rate::new(10, Duration::from_mins(10))),
             loopback: false,
             detect_proxies: true,
             trusted_proxies: Vec::new(),
@@ -115,7 +121,7 @@ impl Default for RateLimits {
 
 /// Whom a limit counts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-enum Client {
+pub(super) enum Client {
     /// Of a [`network`].
     Address(IpAddr),
     Account(UserId),
@@ -126,7 +132,7 @@ enum Client {
 }
 
 impl Client {
-    fn at(address: IpAddr) -> Self {
+    pub(super) fn at(address: IpAddr) -> Self {
         Self::Address(network(address))
     }
 
@@ -207,7 +213,7 @@ impl StateStore for Buckets {
 }
 
 /// One limit.
-struct Limit {
+pub(super) struct Limit {
     limiter: RateLimiter<Client, Buckets, DefaultClock, StateInformationMiddleware>,
     /// Those of the limiter, which has no way to give a request back.
     buckets: Buckets,
@@ -228,14 +234,14 @@ impl Limit {
     }
 
     /// Takes back a request that was counted.
-    fn refund(&self, client: Client) {
+    pub(super) fn refund(&self, client: Client) {
         if let Some(full_at) = self.buckets.kept.lock().full_at.get_mut(&client) {
             *full_at = full_at.saturating_sub((self.rate.per / self.rate.requests.get()).into());
         }
     }
 
     /// Counts a request.
-    fn check(&self, client: Client) -> Checked<'_> {
+    pub(super) fn check(&self, client: Client) -> Checked<'_> {
         match self.limiter.check_key(&client) {
             Ok(state) => {
                 let left = state.remaining_burst_capacity();
@@ -267,6 +273,11 @@ impl Checked<'_> {
         whole.saturating_add(u32::from(self.wait.subsec_nanos() > 0))
     }
 
+    /// Whether the client's bucket was full before this request.
+    pub(super) const fn is_first(&self) -> bool {
+        !self.is_over && self.left + 1 == self.limit.rate.requests.get()
+    }
+
     /// The refusal, if the request is one too many.
     pub(crate) fn refusal(&self) -> Option<Problem> {
         let problem = || Problem::new(Code::RateLimited).retry_after(self.seconds().max(1));
@@ -296,6 +307,8 @@ pub(crate) struct Limits {
     auth_ip: Option<Limit>,
     auth_account: Option<Limit>,
     verification_ip: Option<Limit>,
+    pub(super) access_code_ip: Option<Limit>,
+    pub(super) access_code_account: Option<Limit>,
 }
 
 impl Limits {
@@ -315,6 +328,8 @@ impl Limits {
             auth_ip: limit("auth-ip", limits.auth_ip),
             auth_account: limit("auth-account", limits.auth_account),
             verification_ip: limit("verification-ip", limits.verification_ip),
+            access_code_ip: limit("access-code-ip", limits.access_code_ip),
+            access_code_account: limit("access-code-account", limits.access_code_account),
         }
     }
 

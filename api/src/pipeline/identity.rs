@@ -58,7 +58,7 @@ pub(crate) async fn caller(
 }
 
 /// A user of a shop's own issuer. Blocking one ends the tokens from before.
-fn of_issuer(app: &App, External { id, issued_at }: External) -> Result<Caller, Problem> {
+fn of_issuer(app: &App, External { id, issued_at, claim }: External) -> Result<Caller, Problem> {
     let user = user(app, id)?;
     let since = user.as_ref().and_then(|user| user.epoch_at);
     let issued_ms = i64::try_from(issued_at).unwrap_or(i64::MAX).saturating_mul(1_000);
@@ -66,7 +66,7 @@ fn of_issuer(app: &App, External { id, issued_at }: External) -> Result<Caller, 
         return Err(Problem::new(Code::TokenRevoked));
     }
     let is_new = user.is_none_or(|user| user.external.is_none());
-    Ok(Caller { is_new, ..Caller::new(id, Role::Customer) })
+    Ok(Caller { claim, is_new, ..Caller::new(id, Role::Customer) })
 }
 
 /// Refuses to look at rows that may say of a closed session or a revoked key that it is open.

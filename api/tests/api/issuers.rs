@@ -15,6 +15,11 @@ const SECRET_TEXT: &str = "dGhpcnR5LXR3byBieXRlcyB0aGF0IHdlIGFsbCBrbm93";
 
 /// A node that takes tokens of `shop`.
 async fn site() -> Site {
+    Site::with_issuers(issuers()).await
+}
+
+/// `shop`, whose identity claim is `person`.
+pub(crate) fn issuers() -> Issuers {
     // A temporary file is readable by its owner alone.
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), SECRET_TEXT).unwrap();
@@ -24,19 +29,20 @@ async fn site() -> Site {
         algorithms: vec![IssuerAlgorithm::Hs256],
         keys: KeySource::SecretFile(file.path().to_owned()),
         subject_claim: "sub".to_owned(),
+        identity_claim: Some("person".to_owned()),
     };
-    Site::with_issuers(Issuers::load(&[options]).unwrap()).await
+    Issuers::load(&[options]).unwrap()
 }
 
 fn now() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs()
 }
 
-fn claims(user: &str) -> Value {
+pub(crate) fn claims(user: &str) -> Value {
     json!({ "iss": "shop", "aud": "firstcome", "sub": user, "exp": now() + 600 })
 }
 
-fn token_of(claims: &Value) -> String {
+pub(crate) fn token_of(claims: &Value) -> String {
     fuzz::signed(SECRET, br#"{"alg":"HS256"}"#, claims.to_string().as_bytes())
 }
 

@@ -9,7 +9,7 @@ use super::keys;
 use super::value::{one_of, quote};
 
 /// Every key of an entry.
-const KEYS: [&str; 10] = [
+const KEYS: [&str; 11] = [
     "issuer",
     "audience",
     "cognito_clients",
@@ -19,6 +19,7 @@ const KEYS: [&str; 10] = [
     "jwks_url",
     "secret_file",
     "subject_claim",
+    "identity_claim",
     "jwks_private",
 ];
 /// Each is looked at for a token of an issuer.
@@ -54,6 +55,7 @@ struct Entry {
     jwks_url: Option<JwksUrl>,
     secret_file: Option<String>,
     subject_claim: Option<String>,
+    identity_claim: Option<String>,
     jwks_private: Option<bool>,
 }
 
@@ -93,6 +95,7 @@ impl Entry {
             "jwks_url" => self.jwks_url = Some(url(text(value)?)?),
             "secret_file" => self.secret_file = Some(text(value)?.to_owned()),
             "subject_claim" => self.subject_claim = Some(claim(text(value)?)?),
+            "identity_claim" => self.identity_claim = Some(claim(text(value)?)?),
             "jwks_private" => {
                 let DeValue::Boolean(flag) = value else {
                     return Err("expected true or false without quotes".to_owned());
@@ -144,7 +147,14 @@ impl Entry {
             );
         }
         let subject_claim = self.subject_claim.unwrap_or_else(|| "sub".to_owned());
-        Ok(IssuerOptions { issuer, audience, algorithms, keys, subject_claim })
+        let identity_claim = self.identity_claim;
+        if identity_claim.as_ref() == Some(&subject_claim) {
+            return Err(format!(
+                "identity_claim: {subject_claim:?} names the account, which always counts; use a \
+                 claim that all accounts of one person share"
+            ));
+        }
+        Ok(IssuerOptions { issuer, audience, algorithms, keys, subject_claim, identity_claim })
     }
 }
 
@@ -237,8 +247,10 @@ pub(super) fn show(issuer: &IssuerOptions) -> String {
         Audience::CognitoClients(clients) => format!("cognito_clients = [{}]", list(clients)),
         Audience::ClerkOrigins(origins) => format!("clerk_origins = [{}]", list(origins)),
     };
+    let identity = issuer.identity_claim.as_deref().map(quote);
+    let identity = identity.map(|name| format!(", identity_claim = {name}")).unwrap_or_default();
     format!(
-        "{{ issuer = {}, {audience}, algorithms = [{}], {keys}, subject_claim = {} }}",
+        "{{ issuer = {}, {audience}, algorithms = [{}], {keys}, subject_claim = {}{identity} }}",
         quote(&issuer.issuer),
         algorithms.join(", "),
         quote(&issuer.subject_claim)

@@ -77,6 +77,7 @@ fn issuers() -> &'static Issuers {
             algorithms: vec![IssuerAlgorithm::Hs256],
             keys: KeySource::SecretFile(file.path().to_owned()),
             subject_claim: "sub".to_owned(),
+            identity_claim: Some("person".to_owned()),
         };
         let all = [
             (ISSUER, Audience::Named(AUDIENCE.to_owned())),

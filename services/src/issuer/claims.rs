@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use firstcome_secrets::external::IdentityClaim;
 use firstcome_secrets::token::access::LEEWAY_SECONDS;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Deserializer};
@@ -162,6 +163,17 @@ impl Claims {
         seconds
             .map(Some)
             .ok_or(Refusal::Invalid("exp, nbf and iat must be numbers: seconds since 1970."))
+    }
+
+    /// The person behind the account: text or a number. What else an issuer writes for somebody it has
+    /// not checked, such as `null`, `false` or `""`, must not make them all one person.
+    pub(super) fn identity(&self, options: &IssuerOptions) -> Option<IdentityClaim> {
+        let claim = |value: &str| IdentityClaim::new(&options.issuer, value);
+        match self.0.get(options.identity_claim.as_ref()?)? {
+            Value::String(text) if !text.trim().is_empty() => Some(claim(text)),
+            Value::Number(number) => Some(claim(&number.to_string())),
+            _ => None,
+        }
     }
 
     /// The id of the user in the shop.

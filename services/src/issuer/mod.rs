@@ -145,7 +145,8 @@ impl Issuers {
         let issuer = issuer.ok_or(Refusal::Invalid("The iss of the token is not configured."))?;
         issuer.check_signature(&header, token, (message, signature))?;
         let (subject, issued_at) = claims.check(&issuer.options, now)?;
-        Ok(External { id: user_id(&issuer.options.issuer, subject), issued_at })
+        let claim = claims.identity(&issuer.options);
+        Ok(External { id: user_id(&issuer.options.issuer, subject), issued_at, claim })
     }
 
     /// Whom a token names that was verified when its request came in.

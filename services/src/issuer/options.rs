@@ -20,6 +20,8 @@ pub struct IssuerOptions {
     pub keys: KeySource,
     /// The claim that names the user, usually `sub`.
     pub subject_claim: String,
+    /// The claim that is the same for all accounts of one person, for `limit_by`.
+    pub identity_claim: Option<String>,
 }
 
 /// How a token shows that it is meant for this cluster. An issuer also signs tokens for others.

@@ -26,6 +26,7 @@ fn options(issuer: &str, algorithms: &[IssuerAlgorithm], keys: KeySource) -> Iss
         algorithms: algorithms.to_vec(),
         keys,
         subject_claim: "sub".to_owned(),
+        identity_claim: None,
     }
 }
 
@@ -375,6 +376,22 @@ fn another_claim_can_name_the_user() {
     assert_eq!(issuers.verify(&token, NOW).unwrap().id, user_id(SHOP, "bob"));
     let only_sub = sign(IssuerAlgorithm::EdDsa, &head, &claims());
     refused(issuers.verify(&only_sub, NOW), "names the user");
+}
+
+#[test]
+fn an_identity_claim_counts_only_where_it_is_configured_and_for_its_issuer() {
+    let algorithm = IssuerAlgorithm::EdDsa;
+    let token = sign(algorithm, &header(algorithm), &with(claims(), "ci", json!("x")));
+    assert_eq!(issuers().verify(&token, NOW).unwrap().claim, None);
+    let mut issuer = of_shop(&all_keys());
+    issuer.options.identity_claim = Some("ci".to_owned());
+    let issuers = Issuers { issuers: vec![Arc::new(issuer)], client: None };
+    let of = |issuer| Some(firstcome_secrets::external::IdentityClaim::new(issuer, "x"));
+    assert_ne!(of(SHOP), of(TILL));
+    // The second time, its signature is known.
+    for _ in 0..2 {
+        assert_eq!(issuers.verify(&token, NOW).unwrap().claim, of(SHOP));
+    }
 }
 
 #[test]

@@ -15,6 +15,7 @@ use firstcome_domain::command::{
     UserSignUp,
 };
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::User;
 use firstcome_domain::value::EmailIndex;
@@ -43,7 +44,7 @@ use crate::response::user::user_body;
 use crate::route::account::TAG;
 use crate::route::account::code::{CodeScope, sealed_letter};
 use crate::route::account::credentials::{
-    NewAccount, email_index, limited, new_password_hash, read_email, ring, seal_password,
+    NewAccount, email_index, limited, new_password_hash, read_email, seal_password,
 };
 use crate::route::account::login::log_in;
 use crate::route::account::tokens::{decided_session, tokens_of};
@@ -227,8 +228,8 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
         let proof = hash_of(&verification_token);
         // Hashing and the log are not for strangers. A repeat has used its proof, but has a receipt.
         let code = EmailCode::key_of((CodePurpose::SignUp, index));
-        let Read { value: code, revision } =
-            call.read_current(|rows| rows.get::<EmailCode>(code)).await?;
+        let Read { value: (code, level), revision } =
+            call.read_current(|rows| (rows.get::<EmailCode>(code), rows.level())).await?;
         let is_proven = code.is_some_and(|code| code.proves(&proof, call.now()));
         if !is_proven && !call.is_repeat(&index.0)? {
             return Err(Problem::new(Code::EmailUnverified).at(revision));
@@ -247,7 +248,11 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
             })
         });
         let address = address.transpose()?;
-        let ask = UserSignUp { id, data_key: key.wrapped, account, proof, address, terms_version };
+        // Before finalize there is no room for it; the leader fills it in afterwards.
+        let ring = call.ring()?;
+        let mailbox = (level >= Level::SECOND).then(|| account::mailbox(&ring.own, &email));
+        let data_key = key.wrapped;
+        let ask = UserSignUp { id, data_key, account, proof, address, terms_version, mailbox };
         let reply = call.propose_as(Actor::Anyone, &index.0, Action::UserSignUp(ask)).await?;
         let user = call.decided_user(&reply).await?;
         let answer = call.wrote(&user_body(keys, &user)?, &reply)?;
@@ -258,7 +263,7 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn refresh(call: Call) -> Result<ApiResponse, Problem> {
     let RefreshRequest { refresh_token } = call.json()?;
-    let ring = ring(&call)?;
+    let ring = call.ring()?;
     let invalid = || Problem::new(Code::TokenInvalid).detail("This is not a refresh token.");
     let is_ours =
         |token: &RefreshToken<'_>| ring.own.refresh.all().any(|(_, mac)| token.verify(mac.clone()));
@@ -295,7 +300,7 @@ async fn reset(call: Call) -> Result<ApiResponse, Problem> {
     let EmailRequest { email } = call.json()?;
     let (email, index) = read_email(&call, &email).await?;
     let work = async {
-        let keys = ring(&call)?;
+        let keys = call.ring()?;
         let user = call.read_current(|rows| account::find(rows, &keys.own, &email)).await?.value;
         // Without an account no mail is sent; the rest must look the same.
         let index = user

@@ -11,7 +11,6 @@ use firstcome_secrets::token::one_time::OneTimeCode;
 use firstcome_services::mail::{Letter, Template};
 use uuid::Uuid;
 
-use super::credentials::ring;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 
@@ -42,7 +41,7 @@ impl CodeScope {
     /// A new code, and its MAC.
     pub(super) fn draw(&self, call: &Call) -> Result<(OneTimeCode, [u8; 32]), Problem> {
         let code = OneTimeCode::draw().map_err(|_| Problem::new(Code::Internal))?;
-        let mac = self.mac(&ring(call)?.own.code.active.1, &code);
+        let mac = self.mac(&call.ring()?.own.code.active.1, &code);
         Ok((code, mac))
     }
 
@@ -53,7 +52,7 @@ impl CodeScope {
         call: &Call,
         code: &OneTimeCode,
     ) -> Result<[u8; 32], Problem> {
-        let ring = ring(call)?;
+        let ring = call.ring()?;
         let mac = |(_, key): &(u32, Mac)| self.mac(key, code);
         let newest = mac(&ring.own.code.active);
         if !ring.own.code.is_changing() {

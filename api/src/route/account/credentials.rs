@@ -1,7 +1,5 @@
 //! Checks what a person types to sign up, to log in or to change a password.
 
-use std::sync::Arc;
-
 use firstcome_api_types::password::Password;
 use firstcome_domain::command::LoginFail;
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
@@ -12,7 +10,6 @@ use firstcome_domain::{Action, Actor, View as _};
 use firstcome_secrets::account::{Profile, UnlockedAccount, email_indexes};
 use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::invalid::Invalid;
-use firstcome_secrets::keys::LoadedKeyring;
 use firstcome_secrets::password;
 use firstcome_secrets::seal::{AccountField, DataKey};
 
@@ -63,11 +60,6 @@ async fn indexed(
     let email = read.map_err(|it| Problem::field("/email", it.code, it.detail))?;
     let index = email_index(call, &email).await?;
     Ok((email, index))
-}
-
-/// The cluster's own keys. The pipeline has seen to it that they are known before a write comes here.
-pub(super) fn ring(call: &Call) -> Result<Arc<LoadedKeyring>, Problem> {
-    call.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))
 }
 
 /// The hash under which rows about an address are: its account, or else a code that was sent to it.

@@ -6,7 +6,7 @@ use firstcome_api_types::user::UserBody;
 use firstcome_domain::Action;
 use firstcome_domain::command::{EmailChangeConfirm, EmailChangeRequest};
 use firstcome_domain::value::EmailIndex;
-use firstcome_secrets::account::seal_email;
+use firstcome_secrets::account::{mailbox, seal_email};
 use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::token::one_time::OneTimeCode;
 use firstcome_services::mail::Template;
@@ -108,6 +108,16 @@ async fn change(
     let (effect, letter) =
         sealed_letter(call, &opened.email()?, opened.account.language, Template::EmailChanged)?;
     let if_version = user.row.version;
-    let ask = EmailChangeConfirm { if_version, mac, email_index, email_key, email, effect, letter };
+    let mailbox = mailbox(&call.ring()?.own, address);
+    let ask = EmailChangeConfirm {
+        if_version,
+        mac,
+        email_index,
+        email_key,
+        email,
+        mailbox,
+        effect,
+        letter,
+    };
     Ok(Action::EmailChangeConfirm(ask))
 }

@@ -11,7 +11,7 @@ use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::token::device;
 use uuid::Uuid;
 
-use super::credentials::{lookup_email, refund, ring, verify_password};
+use super::credentials::{lookup_email, refund, verify_password};
 use super::second_factor::{checked, require_level};
 use super::tokens::{decided_session, tokens_of};
 use crate::openapi::spec::KeyRule;
@@ -29,7 +29,7 @@ pub(super) async fn log_in(mut call: Call) -> Result<ApiResponse, Problem> {
     if body.code.is_some() {
         require_level(&call).await?;
     }
-    let from = (email, device::read(&ring(&call)?.own, email, body.device_token.as_deref()));
+    let from = (email, device::read(&call.ring()?.own, email, body.device_token.as_deref()));
     call.limit_email(from.0, from.1)?;
     let opened = open(&mut call, &address, from, body).await;
     opened.inspect_err(|problem| refund(&call, from, problem))
@@ -41,7 +41,7 @@ async fn open(
     (email, device): (EmailIndex, Device),
     LoginRequest { password, code, .. }: LoginRequest,
 ) -> Result<ApiResponse, Problem> {
-    let keys = ring(call)?;
+    let keys = call.ring()?;
     // Checked before the password, or its refusal would tell that the password is right.
     let key = code.as_ref().map(|_| idempotency::header(&call.headers, KeyRule::Accepted));
     let key = key.transpose()?.flatten();
@@ -58,7 +58,7 @@ async fn open(
         id: SessionId::new(Uuid::now_v7().as_u128()),
         user: user.id,
         password_version: opened.account.password_version,
-        refresh_key: ring(call)?.own.refresh.active.0,
+        refresh_key: call.ring()?.own.refresh.active.0,
         rehashed,
         device,
     };

@@ -12,7 +12,6 @@ use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::account::TAG;
-use crate::route::account::credentials::ring;
 use crate::route::routes::Routes;
 
 const PROVE: Spec = Spec {
@@ -45,7 +44,7 @@ async fn prove(call: Call) -> Result<ApiResponse, Problem> {
         return Err(Problem::field("/nonce", "invalid", "must be 1 to 64 characters"));
     }
     let challenge = Challenge { address: call.app.node.api_address(), nonce: &nonce };
-    let ring = ring(&call)?;
+    let ring = call.ring()?;
     let keys = ring.own.refresh.all();
     let proofs = keys.map(|(_, key)| challenge.prove(key.clone(), &session_id, generation));
     ApiResponse::json(call.route, &NodeProofBody { proofs: proofs.collect() })

@@ -8,7 +8,6 @@ use firstcome_raft::Reply;
 use firstcome_secrets::token::access::{SessionClaim, Validity};
 use firstcome_secrets::token::refresh::refresh_token;
 
-use super::credentials::ring;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 
@@ -32,7 +31,7 @@ pub(super) fn tokens_of(call: &Call, session: &Session) -> Result<TokensBody, Pr
     };
     let access_token = call.app.keys.mint_for(&claim);
     // Renewing a session does not change the key that its tokens are made with.
-    let refresh = ring(call)?.own.refresh.get(session.refresh_key).cloned();
+    let refresh = call.ring()?.own.refresh.get(session.refresh_key).cloned();
     let refresh = refresh.ok_or_else(|| Problem::new(Code::NotReady))?;
     Ok(TokensBody {
         access_token: access_token.ok_or_else(|| Problem::new(Code::NotReady))?,

@@ -193,8 +193,17 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
         let (id, subject) = (body.customer_id.as_deref(), body.external_subject.as_deref());
         let customer =
             Customer::named(&call, ("customer_id", id), body.issuer.as_deref(), subject)?;
-        let NewOrderFor { lines, address_id, address, address_later, expected_total, .. } = body;
-        let order = NewOrder { lines, address_id, address, address_later, expected_total };
+        let NewOrderFor {
+            lines,
+            address_id,
+            address,
+            address_later,
+            expected_total,
+            access_code,
+            ..
+        } = body;
+        let order =
+            NewOrder { lines, address_id, address, address_later, expected_total, access_code };
         let customer_id = customer.id;
         let order = order_command(order, &call, customer)?;
         Ok(Action::OrderCreateFor(OrderCreateFor { customer: customer_id, order }))

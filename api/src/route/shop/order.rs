@@ -56,6 +56,7 @@ pub(crate) const CREATE: Spec = Spec {
         Code::AlreadyHolding,
         Code::TooManyPendingOrders,
         Code::LimitReached,
+        Code::AccessCodeInvalid,
         Code::SoldOut,
         Code::IdInUse,
         Code::FeatureUnavailable,
@@ -180,8 +181,9 @@ pub(crate) fn order_command(
     // Text that is not an id of its kind names no target either.
     let lines = wanted.into_iter().collect::<Option<Vec<_>>>();
     let lines = lines.ok_or_else(no_target)?;
+    let pass = call.pass_of(customer.id, body.access_code.as_deref())?;
     let address = delivery.ship_to(call, customer)?;
-    Ok(OrderCreate { id: fresh_id(), lines, address, expected_total })
+    Ok(OrderCreate { id: fresh_id(), lines, address, expected_total, pass })
 }
 
 /// Records a quantity that no line may have.

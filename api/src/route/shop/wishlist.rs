@@ -148,7 +148,7 @@ async fn take_off(call: Call, action: Action) -> Result<ApiResponse, Problem> {
 
 async fn order(call: Call) -> Result<ApiResponse, Problem> {
     let make = || {
-        let NewWishlistOrder { address_id, address, address_later, expected_total } =
+        let NewWishlistOrder { address_id, address, address_later, expected_total, access_code } =
             call.json()?;
         let mut fields = Fields::default();
         let delivery = Delivery::clean(&call, address_id, address, &mut fields);
@@ -157,7 +157,8 @@ async fn order(call: Call) -> Result<ApiResponse, Problem> {
             expected_total.and_then(|total| fields.total("/expected_total", &total));
         fields.finish()?;
         let address = delivery.ship_to(&call, Customer::caller(&call)?)?;
-        Ok(Action::WishlistOrder(WishlistOrder { id: fresh_id(), address, expected_total }))
+        let pass = call.pass(access_code.as_deref())?;
+        Ok(Action::WishlistOrder(WishlistOrder { id: fresh_id(), address, expected_total, pass }))
     };
     order::answer(&call, &call.propose_sealed(make).await?, "/v1/orders")
 }

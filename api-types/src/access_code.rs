@@ -1,0 +1,39 @@
+//! Access codes of a presale.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// How many codes to make.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "count": 100, "uses": 1 }))]
+pub struct NewAccessCodes {
+    #[schema(minimum = 1, maximum = 10_000)]
+    pub count: u32,
+    /// How many orders and waitlist entries each code is good for.
+    #[serde(default = "once")]
+    #[schema(minimum = 1, maximum = 1_000_000, default = 1)]
+    pub uses: u32,
+}
+
+const fn once() -> u32 {
+    1
+}
+
+/// New access codes. Only their hashes are stored, so no other request shows them.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = AccessCodes)]
+pub struct AccessCodesBody {
+    /// Always `access_codes`.
+    #[schema(example = "access_codes")]
+    pub object: Cow<'static, str>,
+    /// `sal_...`
+    pub sale_id: String,
+    /// How many orders and waitlist entries each code is good for.
+    #[schema(example = 1)]
+    pub uses: u32,
+    #[schema(example = json!(["7K3M-Q9XD-2HRT-B8WN"]))]
+    pub codes: Vec<String>,
+}

@@ -1,0 +1,50 @@
+//! The rate limit on wrong access codes, by account and by address.
+//!
+//! Past a limit a right code is refused too, or else the response would still tell right from wrong.
+//! There is one exception, because a stranger can use up the limit of a campus or a mobile network: an
+//! account without a recent wrong code gets one try from any address.
+
+use std::net::IpAddr;
+
+use firstcome_domain::UserId;
+
+use crate::limit::rate::{Checked, Client, Limit, Limits};
+use crate::problem::Problem;
+
+impl Limits {
+    /// Admits a code, and counts it unless it is right.
+    pub(crate) fn check_access_code(
+        &self,
+        user: UserId,
+        address: Option<IpAddr>,
+        is_right: bool,
+    ) -> Result<(), Problem> {
+        let account = self.access_code_account.as_ref().map(|limit| (limit, Client::Account(user)));
+        let address = self.access_code_ip.as_ref().zip(address.map(Client::at));
+        let own = count(account)?;
+        let is_first = own.is_some_and(|own| own.is_first());
+        if is_first && is_right {
+            refund(account);
+            return Ok(());
+        }
+        let shared = count(address).map(drop);
+        match shared {
+            Ok(()) if is_right => [account, address].into_iter().for_each(refund),
+            // It learns nothing of its code, so it has not had a try.
+            Err(_) if !is_first => refund(account),
+            _ => {}
+        }
+        shared
+    }
+}
+
+fn count(bucket: Option<(&Limit, Client)>) -> Result<Option<Checked<'_>>, Problem> {
+    let checked = bucket.map(|(limit, client)| limit.check(client));
+    checked.as_ref().and_then(Checked::refusal).map_or(Ok(checked), Err)
+}
+
+fn refund(bucket: Option<(&Limit, Client)>) {
+    if let Some((limit, client)) = bucket {
+        limit.refund(client);
+    }
+}

@@ -1,0 +1,53 @@
+//! What a buyer shows with an order or an entry: an access code, and the identity claim of their token.
+
+use std::sync::Arc;
+
+use firstcome_domain::access_code::AccessCode;
+use firstcome_domain::kernel::identity::{Digest, Pass};
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::{UserId, View};
+use firstcome_secrets::access_code;
+use firstcome_secrets::keys::LoadedKeyring;
+
+use super::Call;
+use crate::problem::{Code, Problem};
+
+impl Call {
+    /// The caller's pass. It refuses those who sent too many wrong codes.
+    pub(crate) fn pass(&self, access_code: Option<&str>) -> Result<Pass, Problem> {
+        self.pass_of(self.caller()?.id, access_code)
+    }
+
+    /// The pass of a customer, who is not the caller if staff order for them.
+    pub(crate) fn pass_of(&self, customer: UserId, code: Option<&str>) -> Result<Pass, Problem> {
+        let caller = self.caller()?;
+        let claim = caller.claim.filter(|_| caller.id == customer);
+        if claim.is_none() && code.is_none() {
+            return Ok(Pass::default());
+        }
+        let ring = self.ring()?;
+        let keys = &ring.own.fairness;
+        let access_code = code.and_then(|typed| access_code::hash(keys, typed));
+        if let Some(hash) = access_code {
+            self.limit_guesses(customer, hash)?;
+        }
+        // Nobody asked to send a claim, so it must not make an order fail before finalize.
+        let is_kept = self.app.node.read(View::level)? >= Level::SECOND;
+        let claim = claim.filter(|_| is_kept).map(|claim| claim.digest(keys));
+        Ok(Pass { access_code, claim })
+    }
+
+    /// The cluster's own keys. The pipeline has seen to it that they are known before a write comes
+    /// here.
+    pub(crate) fn ring(&self) -> Result<Arc<LoadedKeyring>, Problem> {
+        self.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))
+    }
+
+    /// Counts before proposing, so that guesses in parallel get no further than guesses in a row. The
+    /// rules still judge the code: this node may not have applied it yet.
+    fn limit_guesses(&self, customer: UserId, hash: Digest) -> Result<(), Problem> {
+        let exists = self.app.node.read(|rows| rows.get::<AccessCode>(hash).is_some())?;
+        let address = self.address.filter(|address| !address.is_shared).map(|address| address.ip);
+        self.app.limits.check_access_code(customer, address, exists)
+    }
+}

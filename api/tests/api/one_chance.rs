@@ -1,0 +1,267 @@
+//! One chance per person: `limit_by` with mailboxes, and with the claims of a shop's own tokens.
+
+use std::sync::Arc;
+
+use firstcome_api::ApiOptions;
+use firstcome_domain::command::AdminBootstrap;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::user::User;
+use firstcome_domain::value::EmailIndex;
+use firstcome_domain::{Action, Actor, Command, Outcome, Role, UserId, View as _};
+use firstcome_secrets::keyring::KeyLoader;
+use firstcome_services::mailboxes::fill_mailboxes;
+use serde_json::{Value, json};
+
+use crate::accounts::{PASSWORD, admin, code, signed_up};
+use crate::buying::settle;
+use crate::clock::advance;
+use crate::issuers::{claims, issuers, token_of};
+use crate::site::{Reply, Site, path};
+use crate::support::shop::eventually;
+
+async fn start_at(level: Level) -> Site {
+    let issuers = Arc::new(issuers());
+    Site::start_at(level, ApiOptions { issuers, test_clock: true, ..ApiOptions::default() }).await
+}
+
+fn id_of(text: &Value) -> UserId {
+    text.as_str().unwrap().parse().unwrap()
+}
+
+/// The token of a new account.
+async fn account(site: &Site, email: &str) -> String {
+    site.customer(id_of(&signed_up(site, email).await["id"]).get())
+}
+
+/// The token of a shop's own user.
+fn external(user: &str, person: Value) -> String {
+    let mut claims = claims(user);
+    claims["person"] = person;
+    token_of(&claims)
+}
+
+/// A sale with plenty of units and a limit of one.
+async fn sale(site: &Site, mut more: Value) -> Value {
+    (more["units"], more["per_customer_limit"]) = (json!(20), json!(1));
+    site.sale_of(&site.product("Cap", 20).await, more).await
+}
+
+async fn limited_by(site: &Site, identity: &str) -> Value {
+    sale(site, json!({ "limit_by": [identity] })).await
+}
+
+async fn draw(site: &Site, identity: &str) -> Value {
+    let (opening, opens_at) = (json!({ "mode": "draw" }), site.instant(3_600_000));
+    sale(site, json!({ "opening": opening, "opens_at": opens_at, "limit_by": [identity] })).await
+}
+
+pub(crate) fn fresh_key() -> String {
+    uuid::Uuid::now_v7().to_string()
+}
+
+async fn order(site: &Site, token: &str, sale: &Value) -> Reply {
+    let body = json!({ "lines": [{ "sale_id": sale["id"], "quantity": 1 }] });
+    site.post("/v1/orders").token(token).key(&fresh_key()).json(&body).send().await
+}
+
+pub(crate) async fn cancel(site: &Site, token: &str, order: &Value) {
+    let ask = site.post(&path(order, "/v1/orders", "/cancellations"));
+    ask.token(token).key(&fresh_key()).send().await.is(201);
+}
+
+async fn enter(site: &Site, token: &str, sale: &Value) -> Reply {
+    let ask = site.post(&path(sale, "/v1/sales", "/waitlist-entries"));
+    ask.token(token).json(&json!({ "quantity": 1 })).send().await
+}
+
+pub(crate) async fn leave(site: &Site, token: &str, entry: &Value) {
+    let ask = site.ask("DELETE", &path(entry, "/v1/waitlist-entries", ""));
+    assert_eq!(ask.token(token).send().await.status, 204);
+}
+
+async fn erase(site: &Site, id: &Value) {
+    let (user, admin) = (format!("/v1/admin/users/{}", id_of(id)), site.admin());
+    let shown = site.get(&user).token(&admin).send().await;
+    let ask = site.ask("DELETE", &user).token(&admin);
+    let erased = ask.header("if-match", shown.header("etag").unwrap()).send().await;
+    assert_eq!(erased.status, 204, "{}", String::from_utf8_lossy(&erased.body));
+}
+
+async fn move_to(site: &Site, token: &str, email: &str) {
+    let body = json!({ "email": email, "current_password": PASSWORD });
+    site.post("/v1/me/email-changes").token(token).json(&body).send().await.is(202);
+    let body = json!({ "email": email, "code": code(site, email, 1).await });
+    site.post("/v1/me/email-changes/confirm").token(token).json(&body).send().await.is(200);
+}
+
+/// `limit_reached`, and no word of another account or its order.
+#[track_caller]
+fn assert_refused(reply: &Reply) {
+    let problem = reply.is_problem(409, "limit_reached");
+    assert_eq!((&problem["limit"], &problem["used"]), (&json!(1), &json!(0)), "{problem}");
+    for foreign in ["usr_", "ord_", "@", "pay_by", "entry_id"] {
+        assert!(!problem.to_string().contains(foreign), "{problem}");
+    }
+}
+
+#[tokio::test]
+async fn four_spellings_of_a_mailbox_buy_one_unit_where_the_sale_or_the_setting_says_so() {
+    let site = start_at(Level::KNOWN).await;
+    let ann = account(&site, "annlee@gmail.com").await;
+    let own = limited_by(&site, "mailbox").await;
+    order(&site, &ann, &own).await.is(201);
+    let mut alias = String::new();
+    for email in ["annlee+2@gmail.com", "ann.lee@gmail.com", "annlee@googlemail.com"] {
+        alias = account(&site, email).await;
+        // Not `already_holding`, although the first order is unpaid.
+        assert_refused(&order(&site, &alias, &own).await);
+        assert_eq!(site.get("/v1/me").token(&alias).send().await.is(200)["email"], email);
+    }
+    order(&site, &account(&site, "annlee@example.com").await, &own).await.is(201);
+    // Those without a mailbox are not one person.
+    for user in [1, 2] {
+        order(&site, &site.customer(user), &own).await.is(201);
+    }
+
+    let both = async |sale: Value| {
+        order(&site, &ann, &sale).await.is(201);
+        order(&site, &alias, &sale).await
+    };
+    both(sale(&site, json!({})).await).await.is(201);
+    let settings = site.get("/v1/admin/settings").token(&site.admin()).send().await;
+    let change = site.ask("PATCH", "/v1/admin/settings").token(&site.admin());
+    let change = change.header("if-match", settings.header("etag").unwrap());
+    change.json(&json!({ "limit_by": ["account", "mailbox"] })).send().await.is(200);
+    assert_refused(&both(sale(&site, json!({})).await).await);
+    both(limited_by(&site, "account").await).await.is(201);
+}
+
+#[tokio::test]
+async fn a_purchase_outlasts_the_erasure_of_its_buyer() {
+    let site = start_at(Level::KNOWN).await;
+    let (sale, ann) = (limited_by(&site, "mailbox").await, account(&site, "ann@example.com").await);
+    let bought = order(&site, &ann, &sale).await.is(201);
+    settle(&site, &bought).await;
+    let step = |list, step, token: &str| site.post(&path(&bought, list, step)).token(token).send();
+    step("/v1/admin/orders", "/deliveries", &site.operator()).await.is(201);
+    step("/v1/orders", "/receptions", &ann).await.is(201);
+    erase(&site, &bought["customer_id"]).await;
+    // An address gets one code a minute.
+    advance(&site, 120).await;
+    assert_refused(&order(&site, &account(&site, "ann@example.com").await, &sale).await);
+}
+
+#[tokio::test]
+async fn units_stay_with_the_mailbox_that_was_charged_and_go_back_to_it() {
+    let site = start_at(Level::KNOWN).await;
+    let sale = limited_by(&site, "mailbox").await;
+    let ann = account(&site, "old@example.com").await;
+    let old = account(&site, "old+2@example.com").await;
+    let new = account(&site, "new@example.com").await;
+    let held = order(&site, &ann, &sale).await.is(201);
+    order(&site, &new, &sale).await.is(201);
+    move_to(&site, &ann, "new+2@example.com").await;
+    assert_refused(&order(&site, &old, &sale).await);
+
+    cancel(&site, &ann, &held).await;
+    // Her new mailbox has its unit, and got none back.
+    assert_refused(&order(&site, &ann, &sale).await);
+    order(&site, &old, &sale).await.is(201);
+}
+
+#[tokio::test]
+async fn a_mailbox_enters_a_draw_once_whatever_becomes_of_its_account() {
+    let site = start_at(Level::KNOWN).await;
+    let sale = draw(&site, "mailbox").await;
+    let ann = account(&site, "ann@example.com").await;
+    let alias = account(&site, "ann+2@example.com").await;
+    let entry = enter(&site, &ann, &sale).await.is(201);
+    assert_refused(&enter(&site, &alias, &sale).await);
+    move_to(&site, &ann, "elsewhere@example.com").await;
+    assert_refused(&enter(&site, &alias, &sale).await);
+    leave(&site, &ann, &entry).await;
+    assert_refused(&enter(&site, &alias, &sale).await);
+    assert_eq!(enter(&site, &ann, &sale).await.is(201)["draw"]["index"], 0);
+    erase(&site, &site.get("/v1/me").token(&ann).send().await.is(200)["id"]).await;
+    assert_refused(&enter(&site, &alias, &sale).await);
+    let next = enter(&site, &site.customer(1), &sale).await.is(201);
+    assert_eq!(next["draw"]["index"], 1, "the refusals left no leaf");
+}
+
+#[tokio::test]
+async fn accounts_with_one_claim_are_one_person() {
+    let site = start_at(Level::KNOWN).await;
+    let sale = limited_by(&site, "claim").await;
+    let (ann, alias) = (external("ann", json!("4711")), external("alias", json!(4711)));
+    let held = order(&site, &ann, &sale).await.is(201);
+    assert_refused(&order(&site, &alias, &sale).await);
+    order(&site, &external("bo", json!("4712")), &sale).await.is(201);
+    for (at, unchecked) in [json!(null), json!(""), json!(false)].into_iter().enumerate() {
+        for user in [format!("a{at}"), format!("b{at}")] {
+            order(&site, &external(&user, unchecked.clone()), &sale).await.is(201);
+        }
+    }
+    cancel(&site, &ann, &held).await;
+    order(&site, &alias, &sale).await.is(201);
+    // The account keeps its claim: for a token without it, and for orders by staff.
+    assert_refused(&order(&site, &token_of(&claims("ann")), &sale).await);
+    let lines = json!([{ "sale_id": sale["id"], "quantity": 1 }]);
+    let ask = site.post("/v1/admin/orders").token(&site.admin()).key("k");
+    assert_refused(&ask.json(&json!({ "external_subject": "ann", "lines": lines })).send().await);
+
+    let draw = draw(&site, "claim").await;
+    enter(&site, &ann, &draw).await.is(201);
+    assert_refused(&enter(&site, &alias, &draw).await);
+}
+
+fn row(site: &Site, id: UserId) -> Arc<User> {
+    site.node.read(|rows| rows.get::<User>(id)).unwrap().unwrap()
+}
+
+/// Runs the leader's worker until these users have their mailbox.
+async fn fill(site: &Site, users: &[UserId]) {
+    let worker = fill_mailboxes(site.node.clone(), KeyLoader::new(site.node.clone(), &site.keys));
+    let filled = eventually(async || {
+        let lacking = users.iter().find(|id| row(site, **id).lacks_mailbox());
+        lacking.map_or(Ok(()), |id| Err(format!("no mailbox for {id}")))
+    });
+    tokio::select! {
+        () = worker => panic!("the worker ended"),
+        () = filled => {}
+    }
+}
+
+#[tokio::test]
+async fn accounts_of_level_1_get_their_mailbox_although_one_is_damaged() {
+    let site = start_at(Level::FIRST).await;
+    let ann = id_of(&signed_up(&site, "ann@example.com").await["id"]);
+    let before = row(&site, ann);
+    // A claim is left out at level 1.
+    order(&site, &external("bo", json!("4711")), &sale(&site, json!({})).await).await.is(201);
+    // The first of all users has a key and an address that were sealed for another.
+    let (id, mut copied) = (UserId::new(1), before.account.clone().unwrap());
+    copied.email_index = EmailIndex([7; 32]);
+    let data_key = before.data_key.clone().unwrap();
+    let action = Action::AdminBootstrap(AdminBootstrap { id, data_key, account: copied });
+    let actor = Actor::User { id, role: Role::Admin };
+    let made = site.node.propose(Command { actor, receipt: None, newcomer: None, action }).await;
+    assert!(matches!(made.unwrap().outcome, Outcome::Done(_)));
+
+    site.post("/v1/cluster/upgrade/finalizations").token(&site.admin()).send().await.is(201);
+    fill(&site, &[ann]).await;
+    assert!(row(&site, id).lacks_mailbox());
+    assert_eq!(row(&site, ann).row.version, before.row.version);
+    let sale = limited_by(&site, "mailbox").await;
+    order(&site, &account(&site, "ann+2@example.com").await, &sale).await.is(201);
+    assert_refused(&order(&site, &site.customer(ann.get()), &sale).await);
+}
+
+#[tokio::test]
+async fn the_first_admin_gets_a_mailbox_too() {
+    let site = start_at(Level::KNOWN).await;
+    let root = id_of(&admin(&site).await["user_id"]);
+    fill(&site, &[root]).await;
+    let sale = limited_by(&site, "mailbox").await;
+    order(&site, &site.customer(root.get()), &sale).await.is(201);
+    assert_refused(&order(&site, &account(&site, "root+2@example.com").await, &sale).await);
+}
