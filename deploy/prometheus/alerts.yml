@@ -119,6 +119,14 @@ groups:
           description: firstcome doctor names the cause. Codes expire after 10 minutes; notices wait.
           runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/runbook/mail-held.md
 
+      - alert: FirstcomeDrawLate
+        expr: max(firstcome_alarm{name="draw_late"}) == 1
+        labels: {severity: page}
+        annotations:
+          summary: A sale has opened, but its draw waits for the beacon, so nobody can buy from it.
+          description: The leader's log says why each relay fails. Let it reach one of beacon.relays, and the sale is drawn by itself.
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/runbook/draw-late.md
+
       - alert: FirstcomePaymentReview
         expr: max(firstcome_alarm{name="payment_review"}) == 1
         labels: {severity: ticket}

@@ -60,6 +60,7 @@ settings() {
   cat <<END
 node.production = true
 payments.sandbox = false
+beacon.relays = ""
 mail.transport = "smtp"
 mail.from = "Shop <shop@example.com>"
 mail.smtp.host = "$LOOPBACK"

@@ -13,7 +13,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 
-use crate::{mail, payment};
+use crate::{draws, mail, payment};
 
 /// How long before its end a certificate raises an alarm: 14 days.
 const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
@@ -77,6 +77,11 @@ const CHECKS: &[Check] = &[
                 .then(|| format!("no response at {}{}", member.peer, why.unwrap_or_default()))
         }),
         remedy: "Start it, or replace it if its disk is lost: docs/runbook/node-down.md",
+    },
+    Check {
+        name: "draw_late",
+        test: Test::Rows(draws::late),
+        remedy: "Let the leader reach one of beacon.relays; its log says what fails: docs/runbook/draw-late.md",
     },
     Check {
         name: "mail_held",

@@ -1,6 +1,5 @@
 //! The list of a node's workers, and what they share with the API.
 
-use crate::sale_feed::SaleFeed;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -11,14 +10,18 @@ use firstcome_secrets::keys::Keys;
 use crate::alarm::log_alarms;
 use crate::audit_head::log_audit_head;
 use crate::backup::Backups;
+use crate::beacon::Beacon;
 use crate::certificate::Certificates;
 use crate::countries::fill_countries;
+use crate::draws::DrawWorker;
 use crate::issuer::Issuers;
 use crate::key_rotation::KeyRotation;
 use crate::load_shedding::LoadShedder;
 use crate::mail::{MailWorker, Mailer};
+use crate::mailboxes::fill_mailboxes;
 use crate::order_archive::archive_orders;
 use crate::payment::{PaymentWorker, Providers, Reconciler};
+use crate::sale_feed::SaleFeed;
 use crate::webhook::{WebhookSender, WebhookWorker};
 use crate::workers::Workers;
 
@@ -27,6 +30,8 @@ use crate::workers::Workers;
 pub struct Services {
     /// Makes scheduled backups.
     pub backups: Arc<Backups>,
+    /// Fetches public randomness for draws.
+    pub beacon: Arc<Beacon>,
     /// The certificates of the API and of the peer protocol.
     pub certificates: Arc<Certificates>,
     /// Whose tokens make their bearers customers.
@@ -66,11 +71,14 @@ impl Services {
         workers.spawn("payments", async move { payments.run().await });
         let webhooks = WebhookWorker::new(node.clone(), keys, webhooks);
         workers.spawn("webhooks", async move { webhooks.run().await });
+        workers.spawn("draws", DrawWorker::new(node.clone(), keys, self.beacon).run());
         let rotation = KeyRotation::new(node.clone(), keys);
         workers.spawn("key rotation", async move { rotation.run().await });
         workers.spawn("order archive", archive_orders(node.clone()));
         workers
             .spawn("countries", fill_countries(node.clone(), KeyLoader::new(node.clone(), keys)));
+        workers
+            .spawn("mailboxes", fill_mailboxes(node.clone(), KeyLoader::new(node.clone(), keys)));
         workers.spawn("alarms", log_alarms(node.clone()));
         workers.spawn("audit head", log_audit_head(node.clone()));
         let watched = node.clone();

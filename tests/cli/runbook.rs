@@ -32,6 +32,7 @@ pages! {
     leader_changes,
     damaged_data,
     clock_skew,
+    draw_late,
     restart_loop,
     wrong_data,
     maintenance,

@@ -3,6 +3,7 @@
 mod bucket;
 mod curl;
 mod deploy;
+mod drand;
 mod first_drop;
 mod first_hour;
 mod going_live;
@@ -12,6 +13,7 @@ mod prometheus;
 mod proxies;
 mod runbook;
 mod scenarios;
+mod second_verifier;
 #[path = "../support/mod.rs"]
 mod support;
 mod tokens;

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::country::Country;
+use firstcome_domain::draw::Chain;
 use firstcome_secrets::password::pool::PasswordPool;
 use firstcome_services::backup::Backups;
+use firstcome_services::beacon;
 use firstcome_services::certificate::Certificates;
 use firstcome_services::issuer::Issuers;
 use firstcome_services::load_shedding::LoadShedder;
@@ -78,6 +80,8 @@ pub struct ApiOptions {
     pub mail: MailOptions,
     /// What tells webhooks of events on this node.
     pub webhooks: Arc<WebhookSender>,
+    /// The chain that new draws with a beacon name.
+    pub beacon_chain: Chain,
     /// What makes backups on this node.
     pub backups: Arc<Backups>,
     /// What sends mail on this node, for its state to be shown.
@@ -121,6 +125,7 @@ impl Default for ApiOptions {
             country: Country::default(),
             mail: MailOptions::default(),
             webhooks: Arc::default(),
+            beacon_chain: beacon::quicknet(),
             backups: Arc::default(),
             mailer: None,
         }

@@ -81,6 +81,7 @@ impl Config {
         let settings = &self.settings;
         let wrong = settings.contradiction().or_else(|| settings.mail().contradiction());
         let wrong = wrong.or_else(|| settings.payments().contradiction());
+        let wrong = wrong.or_else(|| settings.beacon().contradiction());
         let Some((key, wrong)) = wrong.or_else(|| listeners::contradiction(settings)) else {
             return Ok(());
         };

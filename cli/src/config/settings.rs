@@ -11,6 +11,7 @@ use firstcome_api::{ApiOptions, Consistency, Origins, RateLimits};
 use firstcome_api_types::country::Country;
 use firstcome_raft::{ArchiveOptions, Options};
 use firstcome_services::backup::BackupOptions;
+use firstcome_services::beacon::BeaconOptions;
 use firstcome_services::certificate::TlsFiles;
 use firstcome_services::issuer::IssuerOptions;
 use firstcome_services::mail::MailOptions;
@@ -91,6 +92,7 @@ pub struct Settings {
     payments: PaymentOptions,
     mail: MailOptions,
     webhook_networks: Vec<IpNet>,
+    beacon: BeaconOptions,
     limits: RateLimits,
     log_level: String,
     slow_request: Duration,
@@ -198,6 +200,11 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "payments.stripe.rate" => Count(payments.stripe.limits.rate, 0);
     "payments.stripe.total_rate" => Count(payments.stripe.limits.total_rate, 0);
     "webhooks.private_networks" => Networks(webhook_networks);
+    "beacon.relays" => Parsed(beacon.relays);
+    "beacon.chain_hash" => Parsed(beacon.chain_hash);
+    "beacon.public_key" => Parsed(beacon.public_key);
+    "beacon.genesis_time" => Count(beacon.genesis_time, 1);
+    "beacon.period" => Span(beacon.period, Duration::from_secs(1));
     "mail.transport" => Parsed(mail.transport);
     "mail.from" => Parsed(mail.from);
     "mail.shop_name" => Parsed(mail.shop_name);
@@ -221,6 +228,8 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "limits.auth_ip" => Rate(limits.auth_ip);
     "limits.auth_account" => Rate(limits.auth_account);
     "limits.verification_ip" => Rate(limits.verification_ip);
+    "limits.access_code_ip" => Rate(limits.access_code_ip);
+    "limits.access_code_account" => Rate(limits.access_code_account);
     "limits.loopback" => Flag(limits.loopback);
     "limits.detect_proxies" => Flag(limits.detect_proxies);
     "limits.trusted_proxies" => Networks(limits.trusted_proxies);
@@ -293,6 +302,7 @@ impl Default for Settings {
             archive: node.archive,
             mail: MailOptions::default(),
             webhook_networks: Vec::new(),
+            beacon: BeaconOptions::default(),
             limits: RateLimits::default(),
             log_level: "info".to_owned(),
             slow_request: ApiOptions::default().slow_request,
@@ -448,6 +458,11 @@ impl Settings {
     /// `webhooks.private_networks`
     pub fn webhook_networks(&self) -> &[IpNet] {
         &self.webhook_networks
+    }
+
+    /// `beacon`
+    pub const fn beacon(&self) -> &BeaconOptions {
+        &self.beacon
     }
 
     /// `limits`

@@ -8,6 +8,7 @@ use firstcome_raft::{Options, Peer};
 use firstcome_secrets::keys::MasterKey;
 use firstcome_services::Services;
 use firstcome_services::backup::Backups;
+use firstcome_services::beacon::Beacon;
 use firstcome_services::certificate::Certificates;
 use firstcome_services::issuer::Issuers;
 use firstcome_services::mail::Mailer;
@@ -35,6 +36,7 @@ pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {
         webhooks: Arc::new(WebhookSender::new(settings.webhook_networks().to_vec())),
         certificates: Arc::new(certificates.map_err(ExitError::config)?),
         backups: Arc::new(Backups::new(settings.backups()).map_err(ExitError::config)?),
+        beacon: Arc::new(Beacon::new(settings.beacon().clone())),
         sale_feed: Arc::default(),
         shedder: Arc::default(),
     })
@@ -67,6 +69,7 @@ pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) 
         payment_options: settings.payments().clone(),
         setup_url: settings.setup_url().map(|url| url.to_string()),
         webhooks: Arc::clone(&services.webhooks),
+        beacon_chain: settings.beacon().chain(),
         backups: Arc::clone(&services.backups),
         sale_feed: Arc::clone(&services.sale_feed),
         shedder: Arc::clone(&services.shedder),

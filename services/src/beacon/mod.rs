@@ -1,0 +1,114 @@
+//! The client of a drand beacon: public randomness that nobody knows before its time.
+//!
+//! Relays are not trusted. All are asked at once, each at its own pace, and the first signature that
+//! verifies under the sale's key counts. So a relay that lies or hangs delays nothing while another works.
+
+mod chain;
+mod options;
+mod relay;
+
+use std::collections::BTreeMap;
+use std::future::pending;
+use std::sync::{Arc, LazyLock, Weak};
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use parking_lot::Mutex;
+use tokio::sync::OnceCell;
+use tokio::time::Instant;
+use tokio_rustls::TlsConnector;
+
+pub use self::chain::{quicknet, verify};
+pub use self::options::{BeaconOptions, ChainHash, ChainKey, Relays};
+use self::relay::RelayError;
+use crate::outbound::{self, WebUrl};
+
+/// A round needs a moment to reach the relays. Until then, a failure is not worth a log line.
+const GRACE: Duration = Duration::from_secs(3);
+/// The shortest time between two log lines about one relay and round.
+const LOG_PERIOD: Duration = Duration::from_mins(1);
+/// The pause after a failed request is a tenth of the wait so far, within these bounds.
+const PAUSE_MIN: Duration = Duration::from_millis(200);
+const PAUSE_MAX: Duration = Duration::from_secs(5);
+
+/// The fetch of one round, shared by the sales that wait for it.
+type Fetch = OnceCell<Vec<u8>>;
+/// A public key and a round.
+type RoundKey = (Vec<u8>, u64);
+
+/// Fetches the rounds of a chain.
+pub struct Beacon {
+    options: BeaconOptions,
+    /// Most shops never need it.
+    tls: LazyLock<Option<TlsConnector>>,
+    fetches: Mutex<BTreeMap<RoundKey, Weak<Fetch>>>,
+}
+
+impl std::fmt::Debug for Beacon {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Beacon")
+    }
+}
+
+impl Beacon {
+    /// A client of these relays. It contacts none until a round is wanted.
+    pub fn new(options: BeaconOptions) -> Self {
+        Self { options, tls: LazyLock::new(outbound::tls), fetches: Mutex::default() }
+    }
+
+    /// A client that never sends a request, and so never gets a round.
+    pub fn without_relays() -> Self {
+        Self::new(BeaconOptions { relays: Relays(Vec::new()), ..BeaconOptions::default() })
+    }
+
+    /// The verified signature of a round that is due, however long that takes. Cancel safe.
+    pub async fn signature(&self, public_key: &[u8], round: u64) -> Vec<u8> {
+        let fetch = self.shared_fetch(public_key, round);
+        fetch.get_or_init(|| self.race(public_key, round)).await.clone()
+    }
+
+    fn shared_fetch(&self, public_key: &[u8], round: u64) -> Arc<Fetch> {
+        let mut fetches = self.fetches.lock();
+        fetches.retain(|_, fetch| fetch.strong_count() > 0);
+        let known = fetches.entry((public_key.to_vec(), round)).or_default();
+        let fetch = known.upgrade().unwrap_or_default();
+        *known = Arc::downgrade(&fetch);
+        fetch
+    }
+
+    async fn race(&self, public_key: &[u8], round: u64) -> Vec<u8> {
+        if public_key != self.options.public_key.0 {
+            let public_key = hex::encode(public_key);
+            tracing::warn!(round, public_key, "a draw names another chain than beacon.public_key");
+        }
+        let relays = self.options.relays.0.iter();
+        let mut polls: FuturesUnordered<_> =
+            relays.map(|relay| self.poll(relay, public_key, round)).collect();
+        if let Some(signature) = polls.next().await {
+            return signature;
+        }
+        tracing::warn!(round, "a draw waits for the beacon, but beacon.relays is empty");
+        pending().await
+    }
+
+    /// Asks one relay until it has the round.
+    async fn poll(&self, relay: &WebUrl, public_key: &[u8], round: u64) -> Vec<u8> {
+        let url = relay.with_path(&format!("/{}/public/{round}", self.options.chain_hash));
+        let tls = if url.is_encrypted { self.tls.as_ref() } else { None };
+        let began = Instant::now();
+        let mut logged: Option<Instant> = None;
+        loop {
+            let error = match relay::fetch(&url, tls, public_key, round).await {
+                Ok(signature) => return signature,
+                Err(error) => error,
+            };
+            let is_notable = matches!(error, RelayError::Forged) || began.elapsed() >= GRACE;
+            if is_notable && logged.is_none_or(|at| at.elapsed() >= LOG_PERIOD) {
+                logged = Some(Instant::now());
+                tracing::warn!(%relay, round, %error, "a relay did not deliver the round");
+            }
+            tokio::time::sleep((began.elapsed() / 10).clamp(PAUSE_MIN, PAUSE_MAX)).await;
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! One request to one relay, in version 1 of drand's HTTP API, which all relays have.
+
+use std::time::Duration;
+
+use http::{Request, StatusCode};
+use http_body_util::{BodyExt as _, Full, Limited};
+use serde::Deserialize;
+use tokio_rustls::TlsConnector;
+
+use super::chain::verify;
+use crate::outbound::{ConnectError, Connection, WebUrl};
+
+/// The whole exchange. A relay may hold the request until the round is there.
+const REQUEST_TIME: Duration = Duration::from_secs(5);
+/// A round has about 200 bytes.
+const BODY_BYTES_MAX: usize = 4 << 10;
+
+/// Why a relay gave no round.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum RelayError {
+    #[error("no response within {REQUEST_TIME:?}")]
+    Timeout,
+    #[error(transparent)]
+    Connect(#[from] ConnectError),
+    #[error("the status is {0}")]
+    Status(StatusCode),
+    #[error("the response is not a drand round")]
+    Malformed,
+    #[error("the signature does not verify")]
+    Forged,
+}
+
+/// The number and the randomness beside it are not read: only the signature proves anything.
+#[derive(Deserialize)]
+struct Round {
+    signature: String,
+}
+
+/// Fetches the signature at `url`, and verifies it as that of `round`.
+pub(super) async fn fetch(
+    url: &WebUrl,
+    tls: Option<&TlsConnector>,
+    public_key: &[u8],
+    round: u64,
+) -> Result<Vec<u8>, RelayError> {
+    let signature = tokio::time::timeout(REQUEST_TIME, exchange(url, tls)).await;
+    let signature = signature.map_err(|_| RelayError::Timeout)??;
+    if verify(public_key, round, &signature) { Ok(signature) } else { Err(RelayError::Forged) }
+}
+
+async fn exchange(url: &WebUrl, tls: Option<&TlsConnector>) -> Result<Vec<u8>, RelayError> {
+    // Only the operator names relays, and may have one in a private network.
+    let mut connection = Connection::open(url, tls, |_| true).await?;
+    let response = connection.send(url, Request::new(Full::default())).await?;
+    if response.status() != StatusCode::OK {
+        return Err(RelayError::Status(response.status()));
+    }
+    let body = Limited::new(response.into_body(), BODY_BYTES_MAX).collect().await.ok();
+    let round = body.and_then(|body| serde_json::from_slice::<Round>(&body.to_bytes()).ok());
+    round.and_then(|round| hex::decode(round.signature).ok()).ok_or(RelayError::Malformed)
+}

@@ -1,0 +1,161 @@
+//! The leader brings each frozen draw its randomness: the cluster's secret, or a round of the beacon.
+//!
+//! A sale is taken up only once its freeze is committed, so the secret never enters the log while the
+//! list can change. Each sale has its own task, and waits for no other. The randomness of a sale is
+//! fixed in advance, so a second leader can only propose the same again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_domain::draw::Randomness;
+use firstcome_domain::draw::command::DrawThrow;
+use firstcome_domain::draw::row::DrawsAwaited;
+use firstcome_domain::restore::Restored;
+use firstcome_domain::sale::Sale;
+use firstcome_domain::{Action, Actor, Command, Millis, Outcome, SaleId, View as _};
+use firstcome_raft::Node;
+use firstcome_secrets::keyring::KeyLoader;
+use firstcome_secrets::keys::Keys;
+use firstcome_storage::query::ReadView;
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::sleep;
+
+use crate::after_restore::runs_effects;
+use crate::beacon::Beacon;
+
+/// How often the rows and the clock are read while a draw waits.
+const PERIOD: Duration = Duration::from_millis(20);
+/// The pause before a throw is proposed again doubles from the first to the second.
+const RETRY_MIN: Duration = Duration::from_millis(100);
+const RETRY_MAX: Duration = Duration::from_secs(30);
+/// A draw that is this late raises an alarm: more than three rounds of quicknet.
+const ALARM_AFTER_MS: i64 = 10_000;
+
+/// Draws sales while its node leads.
+pub struct DrawWorker {
+    node: Node,
+    keyring: KeyLoader,
+    beacon: Arc<Beacon>,
+}
+
+impl std::fmt::Debug for DrawWorker {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("DrawWorker")
+    }
+}
+
+/// A whole sale that waits for its randomness.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Awaited {
+    /// When the randomness is there.
+    due: Millis,
+    sale: SaleId,
+    /// The key and the round of its beacon.
+    beacon: Option<(Vec<u8>, u64)>,
+}
+
+impl DrawWorker {
+    /// The worker of a node that gets rounds from this beacon.
+    pub fn new(node: Node, keys: &Keys, beacon: Arc<Beacon>) -> Self {
+        let keyring = KeyLoader::new(node.clone(), keys);
+        Self { node, keyring, beacon }
+    }
+
+    /// Draws for as long as the node runs. Never returns.
+    pub async fn run(self) {
+        let worker = Arc::new(self);
+        let node = &worker.node;
+        let mut tasks = JoinSet::new();
+        let mut running = BTreeMap::<Awaited, AbortHandle>::new();
+        loop {
+            node.pause(PERIOD, |rows| !awaited(rows, node.log_time()).is_empty()).await;
+            let mut wanted = BTreeSet::new();
+            if runs_effects(node) {
+                wanted = node.read(|rows| awaited(rows, node.log_time())).unwrap_or_default();
+            }
+            running.retain(|draw, task| {
+                let stays = wanted.remove(draw);
+                if !stays {
+                    task.abort();
+                }
+                stays
+            });
+            for draw in wanted {
+                running.insert(draw.clone(), tasks.spawn(Arc::clone(&worker).throw(draw)));
+            }
+            while let Some(ended) = tasks.try_join_next() {
+                assert!(ended.is_err_and(|error| error.is_cancelled()), "a draw's task failed");
+            }
+        }
+    }
+
+    /// Proposes the randomness until the task is stopped, which it is once the rows have it.
+    async fn throw(self: Arc<Self>, draw: Awaited) {
+        while self.node.log_time() < draw.due {
+            sleep(PERIOD).await;
+        }
+        let (round, proof) = match &draw.beacon {
+            Some((key, round)) => (Some(*round), self.beacon.signature(key, *round).await),
+            None => (None, self.secret(draw.sale).await),
+        };
+        let (sale, mut pause) = (draw.sale, RETRY_MIN);
+        loop {
+            let action = Action::DrawThrow(DrawThrow { sale, round, proof: proof.clone() });
+            let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+            match self.node.propose(command).await.map(|reply| reply.outcome) {
+                Ok(Outcome::Done(_)) => tracing::debug!(%sale, round, "a sale is drawn"),
+                other => tracing::warn!(%sale, ?other, "a sale was not drawn"),
+            }
+            sleep(pause).await;
+            pause = (pause * 2).min(RETRY_MAX);
+        }
+    }
+
+    async fn secret(&self, sale: SaleId) -> Vec<u8> {
+        loop {
+            let ring = self.keyring.follow().ok().and_then(|_| self.keyring.keys().ring());
+            if let Some(ring) = ring {
+                return ring.own.fairness.draw_secret(sale).to_vec();
+            }
+            sleep(RETRY_MIN).await;
+        }
+    }
+}
+
+/// The sales that wait, the longest first. One that is closed no longer waits for a beacon: that is
+/// the way out if the beacon is gone for good.
+fn awaited(rows: &ReadView, now: Millis) -> BTreeSet<Awaited> {
+    let lines = rows.scan::<DrawsAwaited>(SaleId::new(0), SaleId::new(u128::MAX), usize::MAX);
+    let of_line = |id: SaleId| {
+        let sale = rows.get::<Sale>(rows.get::<Sale>(id)?.extra.parent.unwrap_or(id))?;
+        let (due, beacon) = match &sale.extra.admission.draw.as_ref()?.randomness {
+            Randomness::Local { .. } => (sale.opens_at, None),
+            Randomness::Beacon(_) if sale.is_over(now) => return None,
+            Randomness::Beacon(chain) => {
+                let round = chain.round_for(sale.opens_at);
+                (chain.time_of(round), Some((chain.public_key.clone(), round)))
+            }
+        };
+        Some(Awaited { due, sale: sale.id, beacon })
+    };
+    lines.into_iter().filter_map(of_line).collect()
+}
+
+/// The alarm: a sale should have been drawn by now. After a restore, draws wait on purpose.
+pub(crate) fn late(rows: &ReadView, now: Millis) -> Option<String> {
+    let mut late = awaited(rows, now);
+    late.retain(|draw| draw.due.plus(ALARM_AFTER_MS) <= now);
+    let Awaited { due, sale, beacon } =
+        late.pop_first().filter(|_| rows.get::<Restored>(()).is_none())?;
+    let seconds = (now.get() - due.get()) / 1000;
+    let what = beacon.map_or_else(
+        || "its local randomness".to_owned(),
+        |(_, round)| format!("round {round} of the beacon"),
+    );
+    let more = match late.len() {
+        0 => String::new(),
+        more => format!(", and {more} more"),
+    };
+    Some(format!("{sale} has waited {seconds} s for {what}{more}"))
+}

@@ -1,0 +1,163 @@
+//! A drand chain with a key of its own, and relays on loopback that follow drand's HTTP API.
+
+use std::io::{self, BufRead as _, BufReader, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use blst::min_sig::{SecretKey, Signature};
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+
+const TAG: &[u8] = b"BLS_SIG_BLS12381G1_XMD:SHA-256_SSWU_RO_NUL_";
+
+/// What a relay does when it is asked for a round.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Relay {
+    Honest,
+    /// Sends the signature of the round before.
+    Lying,
+    /// Sends the right point in its other encoding, which has another hash.
+    Uncompressed,
+    /// Sends the right round behind a megabyte of blanks.
+    Bloated,
+    /// Never responds.
+    Silent,
+}
+
+/// A chain with a round every second. Its relays live as long as the process.
+pub(crate) struct Beacon {
+    key: SecretKey,
+    pub(crate) genesis_time: u64,
+    /// While it is set, honest relays have no rounds.
+    is_late: AtomicBool,
+    /// How far its clock is ahead.
+    ahead_seconds: AtomicU64,
+    /// Requests for a round that was not due.
+    early: AtomicUsize,
+}
+
+impl Beacon {
+    pub(crate) fn new() -> Arc<Self> {
+        Arc::new(Self {
+            key: SecretKey::key_gen(&[7; 32], &[]).expect("a key"),
+            genesis_time: now_seconds() - 1000,
+            is_late: AtomicBool::new(false),
+            ahead_seconds: AtomicU64::new(0),
+            early: AtomicUsize::new(0),
+        })
+    }
+
+    /// Starts a relay; returns its URL.
+    pub(crate) fn relay(self: &Arc<Self>, relay: Relay) -> String {
+        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+        let url = format!("http://{}", listener.local_addr().expect("its address"));
+        let beacon = Arc::clone(self);
+        std::thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                let beacon = Arc::clone(&beacon);
+                // An error means that the client has left.
+                std::thread::spawn(move || drop(beacon.serve(relay, &stream)));
+            }
+        });
+        url
+    }
+
+    /// The arguments of `serve` for this chain and these relays.
+    pub(crate) fn arguments(&self, relays: &[String]) -> Vec<String> {
+        vec![
+            format!("--set=beacon.relays={}", relays.join(",")),
+            format!("--set=beacon.chain_hash={}", self.hash()),
+            format!("--set=beacon.public_key={}", self.public_key()),
+            format!("--set=beacon.genesis_time={}", self.genesis_time),
+            "--set=beacon.period=1s".to_owned(),
+        ]
+    }
+
+    /// Moves its clock. Call it before you move the test clock of the nodes as far.
+    pub(crate) fn advance(&self, seconds: u64) {
+        self.ahead_seconds.fetch_add(seconds, Ordering::SeqCst);
+    }
+
+    pub(crate) fn set_late(&self, is_late: bool) {
+        self.is_late.store(is_late, Ordering::SeqCst);
+    }
+
+    pub(crate) fn early_requests(&self) -> usize {
+        self.early.load(Ordering::SeqCst)
+    }
+
+    /// In hex.
+    pub(crate) fn public_key(&self) -> String {
+        hex::encode(self.key.sk_to_pk().compress())
+    }
+
+    /// What relays call it, in hex.
+    pub(crate) fn hash(&self) -> String {
+        hex::encode(Sha256::digest(self.public_key()))
+    }
+
+    /// A round as an honest relay sends it: `round`, `randomness` and `signature`.
+    pub(crate) fn round(&self, round: u64) -> Value {
+        body(round, &self.sign(round).compress())
+    }
+
+    fn sign(&self, round: u64) -> Signature {
+        self.key.sign(&Sha256::digest(round.to_be_bytes()), TAG, &[])
+    }
+
+    fn serve(&self, relay: Relay, mut stream: &TcpStream) -> io::Result<()> {
+        let lines = BufReader::new(stream).lines().map_while(Result::ok);
+        let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+        if relay == Relay::Silent {
+            return io::copy(&mut stream, &mut io::sink()).map(drop);
+        }
+        let path = head.first().and_then(|line| line.split([' ', '?']).nth(1));
+        let found = path.and_then(|path| self.get(relay, path));
+        let (status, body) = found.map_or(("404 Not Found", String::new()), |it| ("200 OK", it));
+        let head =
+            format!("HTTP/1.1 {status}\r\nconnection: close\r\ncontent-type: application/json");
+        stream
+            .write_all(format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len()).as_bytes())
+    }
+
+    fn get(&self, relay: Relay, path: &str) -> Option<String> {
+        let now = now_seconds() + self.ahead_seconds.load(Ordering::SeqCst);
+        let latest = now - self.genesis_time + 1;
+        let round = match path.strip_prefix(&format!("/{}/", self.hash()))? {
+            "info" => return Some(self.info().to_string()),
+            "public/latest" => latest,
+            other => other.strip_prefix("public/")?.parse().ok()?,
+        };
+        if round > latest {
+            self.early.fetch_add(1, Ordering::SeqCst);
+            return None;
+        }
+        match relay {
+            Relay::Lying => Some(body(round, &self.sign(round - 1).compress()).to_string()),
+            Relay::Uncompressed => Some(body(round, &self.sign(round).serialize()).to_string()),
+            Relay::Bloated => Some(format!("{}{}", " ".repeat(1 << 20), self.round(round))),
+            Relay::Honest | Relay::Silent => {
+                (!self.is_late.load(Ordering::SeqCst)).then(|| self.round(round).to_string())
+            }
+        }
+    }
+
+    fn info(&self) -> Value {
+        json!({
+            "public_key": self.public_key(), "period": 1, "genesis_time": self.genesis_time,
+            "hash": self.hash(), "groupHash": self.hash(),
+            "schemeID": "bls-unchained-g1-rfc9380", "metadata": { "beaconID": "test" },
+        })
+    }
+}
+
+fn body(round: u64, signature: &[u8]) -> Value {
+    let randomness = hex::encode(Sha256::digest(signature));
+    json!({ "round": round, "randomness": randomness, "signature": hex::encode(signature) })
+}
+
+fn now_seconds() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).expect("a clock").as_secs()
+}
