@@ -27,7 +27,7 @@ impl Place {
         let parts = || pointer.split('/').skip(1);
         let words: Vec<_> = parts().filter(|part| part.parse::<u16>().is_err()).collect();
         let field = match words[..] {
-            [outer @ ("seller" | "pages"), inner, ..] => format!("{outer}.{inner}"),
+            [outer @ ("seller" | "pages" | "opening"), inner, ..] => format!("{outer}.{inner}"),
             [outer, inner, ..] if CONTAINERS.contains(&outer) => inner.to_owned(),
             ["new_password"] => "password".to_owned(),
             ["variants", ..] => return Self { field: "units".to_owned(), row: None },
@@ -124,6 +124,8 @@ fn by_code(locale: Locale, code: &str) -> String {
         "shortened" => text!(locale, "field-tracking-shortened"),
         "not_a_tracking_number" => text!(locale, "field-tracking"),
         "needs_allow_past" => text!(locale, "field-sale-times"),
+        "after_opening" => text!(locale, "console-admission-entries-late"),
+        "needed_by_draw" => text!(locale, "console-admission-waitlist-needed"),
         "duplicate" => text!(locale, "field-duplicate"),
         "inherited" => text!(locale, "field-inherited"),
         "is_variant" => text!(locale, "field-is-variant"),

@@ -15,6 +15,7 @@ use firstcome_raft::Node;
 use parking_lot::RwLock;
 
 use crate::accent::Color;
+use crate::provider_limit::ProviderLimit;
 
 /// The profile, with the node's settings where it is silent. Below feature level 2 it is empty.
 pub(crate) struct Profile {
@@ -26,6 +27,8 @@ pub(crate) struct Profile {
     pub(crate) details: ShopBody,
     /// Whether the cluster has feature level 2, and with it variants, pictures and this profile.
     pub(crate) has_level_2: bool,
+    /// For the console; `None` if no provider has a rate limit.
+    pub(crate) provider_limit: Option<ProviderLimit>,
 }
 
 impl Profile {
@@ -62,7 +65,9 @@ pub(crate) struct ProfileSource {
 impl ProfileSource {
     pub(crate) fn new(node: Node, options: &ApiOptions) -> Self {
         let default_name = options.mail.shop_name.to_string();
-        let empty = with_defaults(ShopBody::default(), false, &default_name, options.country);
+        let limit = ProviderLimit::tightest(&options.payment_options);
+        let empty =
+            with_defaults(ShopBody::default(), false, &default_name, options.country, limit);
         Self { node, default_name, default_country: options.country, latest: RwLock::new(empty) }
     }
 
@@ -75,8 +80,13 @@ impl ProfileSource {
                     != (latest.details.version, latest.has_level_2) =>
             {
                 let details = ShopBody::of(&shop);
-                let new =
-                    with_defaults(details, has_level_2, &self.default_name, self.default_country);
+                let new = with_defaults(
+                    details,
+                    has_level_2,
+                    &self.default_name,
+                    self.default_country,
+                    latest.provider_limit,
+                );
                 *self.latest.write() = Arc::clone(&new);
                 new
             }
@@ -90,6 +100,7 @@ fn with_defaults(
     has_level_2: bool,
     name: &str,
     country: Country,
+    provider_limit: Option<ProviderLimit>,
 ) -> Arc<Profile> {
     Arc::new(Profile {
         name: details.name.as_deref().unwrap_or(name).to_owned(),
@@ -98,5 +109,6 @@ fn with_defaults(
         accent: details.accent_color.as_deref().and_then(Color::parse),
         details,
         has_level_2,
+        provider_limit,
     })
 }

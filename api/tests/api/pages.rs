@@ -3,11 +3,13 @@
 mod account;
 mod checkout;
 mod console;
+mod console_admission;
 mod console_drop;
 mod console_files;
 mod console_orders;
 mod console_shop;
 mod forms;
+mod guesses;
 mod orders;
 mod pictures;
 mod refusals;

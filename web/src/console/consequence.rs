@@ -17,6 +17,9 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
             text!(v, "console-edit-deadline-note")
         }
         "opens_at" => text!(v, "console-edit-opening-note"),
+        "opening.mode" if new != "first_come" => text!(v, "console-edit-draw-note"),
+        "limit_by" => text!(v, "console-edit-limit-by-note"),
+        "access" if new == "code" => text!(v, "console-edit-access-note"),
         "status" if new == "discontinued" => text!(v, "console-edit-discontinue-note"),
         "order_retention_seconds" if !new.is_null() => text!(v, "console-edit-archive-note"),
         "returnable" | "ships_from" => text!(v, "console-edit-terms-note"),

@@ -3,6 +3,9 @@
 //! The version that the form was made from goes along, so that nobody overwrites what they have
 //! not seen. Only the fields of the preview are sent.
 
+mod list;
+
+use firstcome_api_types::draw::LineBody;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::settings::SettingsBody;
@@ -13,67 +16,16 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
-use super::field::Kind::{
-    Date, Flag, Number, NumberOr, OneOf, Paragraphs, Price, Text, Time, VariantOptions,
-};
-use super::field::{self, DISCLOSURE, Field, IMAGES, ROLES, TAX_RATE};
-use super::{cell, consequence, pictures, redisplay, require_staff, table, titled};
+pub(super) use self::list::fields;
+use self::list::{PRODUCT, SALE, VARIANT};
+use super::field::Kind::{Number, Time};
+use super::field::{self, Field};
+use super::{admission, cell, consequence, pictures, redisplay, require_staff, table, titled};
 use crate::error::PageError;
-use crate::form;
+use crate::form::{self, Errors};
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
-
-const STATUS: Field = Field("status", OneOf(&["available", "discontinued"]));
-const PRODUCT: &[Field] = &[
-    Field("name", Text),
-    Field("price", Price),
-    STATUS,
-    Field("sale_only", Flag),
-    Field("draft", Flag),
-    Field("sku", Text),
-    TAX_RATE,
-    Field("no_shipping", Flag),
-    Field("returnable", Flag),
-    Field("ships_from", Date),
-    Field("waitlist", Flag),
-    Field("image_url", Text),
-    Field("description", Paragraphs),
-    IMAGES,
-];
-const VARIANT: &[Field] =
-    &[Field("options", VariantOptions), Field("sku", Text), Field("price", Price), STATUS];
-const SALE: &[Field] = &[
-    Field("title", Text),
-    Field("closes_at", Time),
-    Field("per_customer_limit", Number),
-    Field("waitlist", Flag),
-    DISCLOSURE,
-];
-const BEFORE_OPENING: &[Field] =
-    &[Field("opens_at", Time), Field("price", Price), Field("pay_within_seconds", Number)];
-const SETTINGS: &[Field] = &[
-    Field("pay_within_seconds", Number),
-    Field("pay_attempts", Number),
-    Field("confirm_grace_seconds", Number),
-    Field("max_pending_orders", Number),
-    Field("waitlist_cap", Number),
-    Field("refund_limit", NumberOr("unlimited")),
-    Field("ship_after_seconds", NumberOr("off")),
-    Field("deliver_after_seconds", NumberOr("off")),
-    Field("return_window_seconds", Number),
-    Field("return_after_seconds", NumberOr("off")),
-    Field("outage_grace_min_seconds", Number),
-    Field("outage_grace_max_seconds", Number),
-    Field("require_second_factor", Flag),
-    Field("access_token_seconds", Number),
-    Field("refresh_idle_seconds", Number),
-    Field("refresh_absolute_seconds", Number),
-    Field("event_retention_seconds", Number),
-    Field("receipt_retention_seconds", Number),
-    Field("order_retention_seconds", NumberOr("off")),
-    Field("ledger_retention_seconds", NumberOr("off")),
-];
 
 /// Something that is being edited.
 struct Edit {
@@ -86,6 +38,8 @@ struct Edit {
     fields: Vec<Field>,
     /// Those in the form: an open sale and a variant have fewer.
     offered: Vec<Field>,
+    /// What to know before filling in the form.
+    note: Option<String>,
 }
 
 /// The link to the form, on the page of an object.
@@ -113,16 +67,13 @@ pub(super) async fn page(v: &Visit, object: &[&str], is_form: bool) -> Result<Pa
     }
 }
 
-/// The editable fields of the object at a path.
-pub(super) fn fields(object: &[&str]) -> Option<Vec<Field>> {
-    Some(match object {
-        ["products", _] => [PRODUCT, &VARIANT[..1]].concat(),
-        ["sales", _] => [SALE, BEFORE_OPENING].concat(),
-        ["users", _] => vec![Field("role", OneOf(ROLES)), Field("blocked", Flag)],
-        ["webhooks", _] => vec![Field("url", Text), Field("enabled", Flag)],
-        ["settings"] => SETTINGS.to_vec(),
-        _ => return None,
-    })
+/// Whether somebody has entered the draw of a sale.
+async fn has_entries(v: &Visit, sale: &SaleBody) -> Result<bool, PageError> {
+    if !sale.opening.is_draw() {
+        return Ok(false);
+    }
+    let line: LineBody = v.get(&format!("/v1/sales/{}/line", sale.id)).await?;
+    Ok(line.lines.iter().any(|line| line.entries > 0))
 }
 
 impl Edit {
@@ -130,7 +81,7 @@ impl Edit {
         let fields = fields(object).ok_or(PageError::NotFound)?;
         let path = object.join("/");
         let (public, admin) = (format!("/v1/{path}"), format!("/v1/admin/{path}"));
-        let mut offered = fields.clone();
+        let (mut offered, mut note) = (fields.clone(), None);
         let (name, current, version) = match object {
             ["products", _] => {
                 let (mut product, version) = v.get_with_etag::<ProductBody>(&public).await?;
@@ -146,9 +97,12 @@ impl Edit {
             ["sales", _] => {
                 let (sale, version) = v.get_with_etag::<SaleBody>(&public).await?;
                 if matches!(&*sale.state, "open" | "sold_out") {
-                    offered = SALE.to_vec();
+                    offered = [SALE, admission::TERMS].concat();
+                } else if has_entries(v, &sale).await? {
+                    offered.retain(|it| it.0 != "opens_at" && !it.0.starts_with("opening."));
+                    note = Some(text!(v, "console-admission-entered"));
                 }
-                (Some(sale.title.clone()), json!(sale), version)
+                (Some(sale.title.clone()), admission::to_form(json!(sale)), version)
             }
             ["users", _] => {
                 let (user, version) = v.get_with_etag::<StaffUserBody>(&admin).await?;
@@ -161,11 +115,12 @@ impl Edit {
             }
             _ => {
                 let (settings, version) = v.get_with_etag::<SettingsBody>(&admin).await?;
-                (None, json!(settings), version)
+                note = Some(text!(v, "console-edit-settings-hint"));
+                (None, admission::to_form(json!(settings)), version)
             }
         };
         offered.retain(|field| field.is_available(v));
-        Ok(Self { path, name, current, version, fields, offered })
+        Ok(Self { path, name, current, version, fields, offered, note })
     }
 
     fn title(&self, v: &Visit) -> String {
@@ -192,7 +147,7 @@ impl Edit {
         };
         let encoding = self.path.starts_with("products/").then_some(pictures::ENCODING);
         html! {
-            @if self.path == "settings" { p.hint { (text!(v, "console-edit-settings-hint")) } }
+            @if let Some(note) = &self.note { p.hint { (note) } }
             form method="post" action=(v.path()) enctype=[encoding] {
                 (form::hidden("version", version)) (form::hidden("next", v.path()))
                 div.fields { @for field in &self.offered { (input(field)) } }
@@ -210,8 +165,22 @@ impl Edit {
         Ok(values.filter(|(field, new)| field.differs(new, field.of(&self.current))).collect())
     }
 
+    /// The body of the request that makes these changes.
+    fn request(
+        &self,
+        v: &Visit,
+        changes: &[(Field, Value)],
+    ) -> Result<Map<String, Value>, PageError> {
+        let mut body =
+            changes.iter().map(|(field, new)| (field.0.to_owned(), new.clone())).collect();
+        let mut errors = Errors::default();
+        admission::to_request(v, &mut body, &self.current, &mut errors);
+        errors.finish(v).map(|()| body)
+    }
+
     fn preview(&self, v: &Visit) -> Result<Page, PageError> {
         let changes = self.changes(v)?;
+        self.request(v, &changes)?;
         let rows = changes.iter().map(|(field, new)| {
             [
                 cell(word(v, field.0)),
@@ -242,8 +211,7 @@ impl Edit {
 
     /// Saves, and goes to the object's page, or back to the page that had the form.
     async fn save(&self, v: &Visit) -> Result<Page, PageError> {
-        let changes = self.changes(v)?.into_iter().map(|(field, new)| (field.0.to_owned(), new));
-        let changes: Map<_, _> = changes.collect();
+        let changes = self.request(v, &self.changes(v)?)?;
         if !changes.is_empty() {
             let path = format!("/v1/admin/{}", self.path);
             v.patch(&path, v.form_value("version"), &changes.into()).await?;

@@ -16,7 +16,7 @@ use crate::words::word;
 use crate::{form, url};
 
 /// Without it, Excel garbles Korean names.
-const BYTE_ORDER_MARK: &str = "\u{feff}";
+pub(super) const BYTE_ORDER_MARK: &str = "\u{feff}";
 const PERIOD: [Field; 2] = [Field("placed_after", Kind::Time), Field("placed_before", Kind::Time)];
 
 pub(super) fn forms(v: &Visit) -> Markup {

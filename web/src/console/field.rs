@@ -42,6 +42,8 @@ pub(super) enum Kind {
     Date,
     Flag,
     OneOf(&'static [&'static str]),
+    /// One of these values, whose labels belong to this field: `word-access-open`.
+    Pick(&'static [&'static str]),
     /// Nothing, or one of a list of values with their labels.
     Choice(fn(&Visit) -> Vec<(String, String)>),
     /// Separated by blanks, commas or semicolons, and sent in lower case.
@@ -93,7 +95,9 @@ impl Field {
             self.0,
             "sku" | "draft" | "sale_only" | "images" | "tax_basis_points" | "require_second_factor"
         );
-        !is_new || has_level_2(v)
+        let is_admission = self.0.starts_with("opening.")
+            || matches!(self.0, "admit_per_second" | "limit_by" | "access");
+        !(is_new || is_admission) || has_level_2(v)
     }
 
     /// Whether the form of this request has it.
@@ -152,6 +156,7 @@ impl Field {
             (Kind::Price, Ok(price)) => cell(format::money(v, &price)),
             (Kind::Percent, _) => html! { (text) "%" },
             (Kind::Flag | Kind::OneOf(_), _) => cell(word(v, &text)),
+            (Kind::Pick(_), _) => cell(word(v, &format!("{}.{text}", self.0))),
             (Kind::Time, _) => format::exact_time(v, &text),
             (Kind::Pictures(kind), _) => kind.shown(&text),
             _ => cell(text),
@@ -168,9 +173,13 @@ impl Field {
             Kind::Pictures(kind) => kind.entered(v, name).map_err(|error| why(v, &error))?,
             Kind::Password => v.form().get(name).filter(|it| !it.is_empty()).cloned().into(),
             _ if text.is_empty() => Value::Null,
-            Kind::Text | Kind::TextOr(_) | Kind::OneOf(_) | Kind::Choice(_) | Kind::Given => {
-                text.into()
-            }
+            Kind::Pick(values) if !values.contains(&text) => return Err(text!(v, "field-choice")),
+            Kind::Text
+            | Kind::TextOr(_)
+            | Kind::OneOf(_)
+            | Kind::Pick(_)
+            | Kind::Choice(_)
+            | Kind::Given => text.into(),
             Kind::Paragraphs => text.replace("\r\n", "\n").into(),
             Kind::Number | Kind::NumberOr(_) => {
                 number::signed(text).map_err(|_| text!(v, "field-number"))?.into()

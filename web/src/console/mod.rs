@@ -3,7 +3,9 @@
 //! The API checks permissions, as it does for every other client. `action` lists what
 //! buttons do and `edit` what can be edited, both in terms of `field`; the other files are pages.
 
+mod access_codes;
 mod action;
+mod admission;
 mod audit;
 mod catalogue;
 mod checklist;
@@ -19,6 +21,7 @@ mod field;
 mod history;
 mod import;
 mod ledger;
+mod line;
 mod local_time;
 mod member;
 mod new_drop;
@@ -65,6 +68,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["sales"]) => new_sale::submit(v).await,
         (false, ["sales", id]) => sale::show(v, id).await,
         (false, ["sales", id, "totals"]) => totals::show(v, id).await,
+        (true, ["sales", id, "access-codes"]) => access_codes::submit(v, id).await,
         (false, ["products"]) => catalogue::products(v).await,
         (false, ["products", id]) => product::show(v, id).await,
         (_, ["pictures", rest @ ..]) => pictures::page(v, rest, is_form).await,
@@ -119,7 +123,7 @@ pub fn console_form_fields(method: &Method, path: &str) -> Option<Vec<&'static s
         }
         _ => None,
     };
-    Some(fields?.iter().map(|field| field.0).collect())
+    Some(fields?.iter().filter_map(|field| field.0.split('.').next()).collect())
 }
 
 /// Exports and imports.

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::field::Kind::{Flag, Given, Number, Price, Text, Time};
 use super::field::{self, DISCLOSURE, Field};
-use super::{redisplay, require_staff, stock, titled, unfolding};
+use super::{admission, redisplay, require_staff, stock, titled, unfolding};
 use crate::error::PageError;
 use crate::form::Errors;
 use crate::page::Page;
@@ -34,6 +34,11 @@ const OPTIONAL: [Field; 7] = [
 
 /// The request fields that the form sends, besides `variants`.
 pub(super) fn fields() -> Vec<Field> {
+    [&plain_fields()[..], admission::OPENING, admission::TERMS].concat()
+}
+
+/// Those that are sent as they are entered.
+fn plain_fields() -> Vec<Field> {
     [&[Field("product_id", Given), TITLE, UNITS][..], &OPTIONAL].concat()
 }
 
@@ -113,6 +118,7 @@ fn sale_form(v: &Visit, products: &[&ProductBody], now: &str) -> Markup {
                 }
                 @for field in OPTIONAL { (input(field, false)) }
             }
+            div.fields { (admission::inputs(v)) }
             button { (text!(v, "console-action-create-sale")) }
         }
     }
@@ -124,8 +130,12 @@ fn units_field(position: usize) -> String {
 }
 
 async fn create(v: &Visit, product: &ProductBody) -> Result<SaleBody, PageError> {
-    let mut body = field::entered(v, fields(), &[TITLE, UNITS], Some(&product.price.currency))?;
+    let mut body =
+        field::entered(v, plain_fields(), &[TITLE, UNITS], Some(&product.price.currency))?;
     body.retain(|_, value| !value.is_null());
+    let mut errors = Errors::default();
+    body.extend(admission::entered(v, &mut errors));
+    errors.finish(v)?;
     if !product.variants.is_empty() {
         body.insert("variants".to_owned(), entered_variants(v, product)?.into());
     }

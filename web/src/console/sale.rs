@@ -16,7 +16,8 @@ use serde_json::json;
 
 use super::cluster::{self};
 use super::{
-    action, cell, edit, if_allowed, orders, product, stock, table, titled, totals, traffic,
+    access_codes, action, cell, edit, if_allowed, line, orders, product, stock, table, titled,
+    totals, traffic,
 };
 use crate::error::PageError;
 use crate::format::{countdown, money, time};
@@ -60,6 +61,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         sample["nodes"] = json!(traffic::of(v, cluster).await);
     }
     let totals = totals::section(v, &sale).await;
+    let lines = line::section(v, &sale).await;
     let button = |step: &str| action::button(v, &format!("sales/{id}/{step}"));
     let variant =
         stock::variant_select(v, sale.variants.iter().map(|it| (it.sale_id.as_str(), &it.options)));
@@ -78,13 +80,15 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 span { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
                 @if let Some(end) = &sale.closes_at { span { (word(v, "closes_at")) ": " (time(v, end)) } }
                 span { (word(v, "per_customer_limit")) ": " (sale.per_customer_limit) }
+                (line::terms(v, &sale))
             }
         }
         div data-live=(draft.as_ref().map_or(0, |it| it.version)) { @if let Some(draft) = &draft { (product::draft_notice(v, draft)) } }
-        div.steps data-live={ (is_over) "," (sale.paused) } {
+        div.steps data-live={ (is_over) "," (sale.paused) "," (sale.access) } {
             @if !is_over {
                 (button(if sale.paused { "resumptions" } else { "pauses" }))
                 (edit::button(v))
+                @if sale.access == "code" { (access_codes::button(v, &id)) }
                 @for step in ["allotments", "stock-adjustments"] { (action::button_with(v, &format!("sales/{id}/{step}"), v.path(), &variant)) }
                 @for step in ["extensions", "closures"] { (button(step)) }
             }
@@ -93,6 +97,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             (stock::figures(v, numbers.unwrap_or_default()))
             @if !sale.variants.is_empty() { (variants(v, &sale)) }
         }
+        section #line data-live { (lines) }
         section data-live { (totals) }
         div.charts hidden {
             (chart(v, "units", &text!(v, "console-sale-units"), ["sold", "held", "available"]))

@@ -57,6 +57,11 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
             note: Some(text!(locale, "console-action-close-sale-note")),
             ..labelled(text!(locale, "console-action-close-for-good"))
         },
+        ["sales", _, "access-codes"] => Action {
+            note: Some(text!(locale, "console-codes-note")),
+            required: &[Field("count", Number), Field("uses", Number)],
+            ..labelled(text!(locale, "console-codes-create"))
+        },
         ["sales", _, "allotments"] => Action {
             note: Some(text!(locale, "console-action-allot-note")),
             required: &[Field("delta", Number)],

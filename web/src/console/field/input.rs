@@ -27,6 +27,7 @@ impl Field {
         let (name, label) = (self.name(), word(v, self.0));
         let hint = match self.1 {
             Kind::Price if currency.is_none() => Some(text!(v, "console-price-no-currency")),
+            _ if name == "admit_per_second" => Some(pace_hint(v)),
             _ => lookup(v, &format!("hint.{}", self.0)),
         };
         let hint_id = hint.is_some().then(|| format!("hint-{name}"));
@@ -79,6 +80,10 @@ impl Field {
             }
             Kind::Flag => select(words(&["false", "true"])),
             Kind::OneOf(names) => select(words(names)),
+            Kind::Pick(values) => {
+                let labelled = |it: &&str| ((*it).to_owned(), word(v, &format!("{name}.{it}")));
+                select(values.iter().map(labelled).collect())
+            }
             Kind::Choice(list) => select(with_blank(list(v), text)),
             Kind::Pictures(kind) => return kind.input(v, name, &label, text),
             Kind::Scopes => return scope_boxes(v, &label),
@@ -98,6 +103,13 @@ impl Field {
             }
         }
     }
+}
+
+/// What the pace is, and which one the providers can keep up with.
+fn pace_hint(v: &Visit) -> String {
+    let proposal = v.shop.provider_limit.map(|limit| limit.proposal(v.locale));
+    let proposal = proposal.unwrap_or_else(|| text!(v, "console-pace-no-limit"));
+    format!("{} {proposal}", word(v, "hint.admit_per_second"))
 }
 
 /// A list that can be left empty, and keeps a current value that it does not offer.

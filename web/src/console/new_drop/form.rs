@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use super::plan::row_fields;
 use crate::console::field::Kind::{Number, Paragraphs, Price, Text, Time};
 use crate::console::field::{Field, IMAGES};
-use crate::console::pictures;
+use crate::console::{admission, pictures};
 use crate::form::{count_input, error, hidden, is_invalid, new_key};
 use crate::visit::Visit;
 use crate::words::word;
@@ -81,6 +81,10 @@ fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
                 (checkbox("waitlist", word(v, "waitlist"), text!(v, "console-drop-waitlist-hint")))
                 (checkbox("sale_only", word(v, "sale_only"), word(v, "hint.sale_only")))
                 (checkbox("draft", word(v, "draft"), word(v, "hint.draft")))
+            }
+            section #admission {
+                h2 { (text!(v, "console-admission-title")) }
+                div.fields { (admission::inputs(v)) }
             }
             button { (text!(v, "console-drop-create")) }
         }

@@ -10,9 +10,10 @@ use firstcome_domain::value::{
     VARIANTS_MAX, clean_text,
 };
 use firstcome_i18n::text;
+use serde_json::{Map, Value, json};
 
 use crate::console::field::IMAGES;
-use crate::console::{decimal, local_time};
+use crate::console::{admission, decimal, local_time};
 use crate::error::PageError;
 use crate::form::{Errors, count, flag};
 use crate::visit::Visit;
@@ -34,6 +35,8 @@ pub(super) struct Plan {
     closes_at: Option<Millis>,
     limit: u32,
     waitlist: bool,
+    /// Further members of the sale.
+    admission: Map<String, Value>,
 }
 
 impl Plan {
@@ -55,6 +58,7 @@ impl Plan {
         });
         let [sale_only, stays_draft, waitlist] = ["sale_only", "draft", "waitlist"]
             .map(|name| errors.check(name, flag(v, name)).flatten().unwrap_or(false));
+        let admission = admission::entered(v, &mut errors);
         errors.finish(v)?;
         let product = NewProduct {
             name,
@@ -74,12 +78,13 @@ impl Plan {
             closes_at,
             limit: limit.unwrap_or(1),
             waitlist,
+            admission,
         })
     }
 
     /// The sale of all units.
-    pub(super) fn sale(&self, product_id: &str, variants: Vec<NewSaleVariant>) -> NewSale {
-        NewSale {
+    pub(super) fn sale(&self, product_id: &str, variants: Vec<NewSaleVariant>) -> Value {
+        let mut sale = json!(NewSale {
             product_id: product_id.to_owned(),
             title: self.product.name.clone().unwrap_or_default(),
             units: variants.is_empty().then_some(self.product.stock),
@@ -91,9 +96,17 @@ impl Plan {
             pay_within_seconds: None,
             disclosure: DisclosureBody::Exact,
             waitlist: self.waitlist,
+            opening: None,
+            admit_per_second: None,
+            limit_by: None,
+            access: None,
             // The times are checked here, and "now" is as old as the form.
             allow_past: true,
+        });
+        for (name, value) in &self.admission {
+            sale[name] = value.clone();
         }
+        sale
     }
 }
 

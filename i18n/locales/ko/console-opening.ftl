@@ -1,0 +1,67 @@
+### The console: how a sale admits buyers, its line, and its access codes.
+
+console-admission-title = 구매 순서와 자격
+console-admission-draw-needs-time = 추첨을 하려면 구매자가 미리 응모할 수 있도록 시작 시각을 미래로 정해야 합니다.
+console-admission-entries-late = 판매 시작보다 이른 시각을 선택하세요.
+console-admission-entries-need-draw = 응모는 추첨에서만 받습니다. 추첨을 선택하거나 이 칸을 비워 두세요.
+console-admission-waitlist-needed = 추첨 판매에서는 대기 신청을 끌 수 없습니다.
+console-admission-entered = 이미 응모한 구매자가 있어 추첨 방식과 시작 시각은 바꿀 수 없습니다.
+
+console-pace-proposal = 권장값은 { $pace }입니다. { $provider }의 한도는 초당 요청 { $rate }건({ $setting })이고, 결제 한 번에 그중 { $calls }건을 씁니다. 한도보다 3% 낮게 잡은 값입니다.
+console-pace-no-limit = 요청 한도(payments.*.rate)가 설정된 결제 대행사가 없어 권장값이 없습니다.
+
+console-edit-access-note = 이제부터 주문과 응모에 입장 코드가 필요합니다. 코드는 판매 페이지에서 만드세요.
+console-edit-draw-note = 구매자는 시작 전에 응모하고, 대기 신청이 켜집니다. 첫 응모가 들어오면 추첨 방식과 시작 시각은 바꿀 수 없습니다.
+console-edit-limit-by-note = 이후의 주문과 응모부터 적용됩니다. 기존 주문과 응모는 유지됩니다.
+
+console-line-draw-title = 추첨과 대기열
+console-line-check = 공개 검증 페이지
+console-line-of-variant = { $variant } 추첨
+console-line-show-draw = 추첨 보기
+console-line-unavailable = 지금은 대기열을 불러올 수 없습니다.
+console-line-awaits-beacon = 명단이 확정되었습니다. drand의 { $round } 라운드가 발표되어 릴레이로 도착할 때까지 판매하지 않습니다.
+
+console-codes-create = 입장 코드 만들기
+console-codes-note = 한 번에 10,000개까지 만들 수 있습니다. 코드는 한 번만 표시되며, 그때 CSV 파일로 내려받을 수 있습니다.
+console-codes-title = 새 입장 코드
+console-codes-summary = 코드 { $count }개, 코드마다 { $uses }회 사용할 수 있습니다.
+console-codes-once = 지금 내려받거나 복사하세요. 다시 표시되지 않습니다.
+console-codes-download = CSV로 내려받기
+
+## Labels of fields, their values and their hints
+
+word-opening-mode = 판매 방식
+word-opening-mode-first_come = 선착순
+word-opening-mode-beacon = 추첨 (drand 난수)
+word-opening-mode-local = 추첨 (자체 난수)
+word-hint-opening-mode = 추첨에서는 시작 전에 응모한 모두가 같은 기회를 얻습니다. drand는 노드가 인터넷으로 받아 오는 공개 난수입니다. 자체 난수를 쓰면 구매자는 쇼핑몰을 믿어야 합니다.
+word-opening-entries_open_at = 응모 시작 시각
+word-hint-opening-entries_open_at = 추첨에만 적용됩니다. 비워 두면 바로 응모를 받습니다.
+word-admit_per_second = 초당 입장 인원
+word-hint-admit_per_second = 대기열을 처리하는 최대 속도입니다.
+word-limit_by = 동일인 판단 기준
+word-limit_by-default = 설정에 따름
+word-limit_by-account = 계정
+word-limit_by-mailbox = 계정, 메일함
+word-limit_by-claim = 계정, 토큰 클레임
+word-limit_by-mailbox-claim = 계정, 메일함, 토큰 클레임
+word-hint-limit_by = 1인당 구매 한도와 1인 1회 응모에 적용됩니다. ann@gmail.com과 a.nn+2@gmail.com은 같은 메일함입니다. 클레임은 쇼핑몰 자체 로그인 토큰에서 가져옵니다.
+word-access = 구매 자격
+word-access-open = 누구나
+word-access-code = 입장 코드가 있는 구매자
+word-hint-access = 코드는 판매 페이지에서 만듭니다.
+word-count = 코드 개수
+word-uses = 코드당 사용 횟수
+
+## The line
+
+word-line-draw = 추첨
+word-line-entries = 응모 수
+word-line-cursor = 진행된 순번
+word-line-collecting = 응모 접수 중
+word-line-frozen = 명단 확정
+word-line-drawn = 추첨 완료
+word-line-root = 명단의 루트 해시
+word-line-round = drand 라운드
+word-line-commitment = 난수 커밋값
+word-line-randomness = 난수

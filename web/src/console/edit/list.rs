@@ -1,0 +1,71 @@
+//! The fields that can be edited, for each kind of object.
+
+use crate::console::admission;
+use crate::console::field::Kind::{
+    Date, Flag, Number, NumberOr, OneOf, Paragraphs, Price, Text, Time, VariantOptions,
+};
+use crate::console::field::{DISCLOSURE, Field, IMAGES, ROLES, TAX_RATE};
+
+const STATUS: Field = Field("status", OneOf(&["available", "discontinued"]));
+pub(super) const PRODUCT: &[Field] = &[
+    Field("name", Text),
+    Field("price", Price),
+    STATUS,
+    Field("sale_only", Flag),
+    Field("draft", Flag),
+    Field("sku", Text),
+    TAX_RATE,
+    Field("no_shipping", Flag),
+    Field("returnable", Flag),
+    Field("ships_from", Date),
+    Field("waitlist", Flag),
+    Field("image_url", Text),
+    Field("description", Paragraphs),
+    IMAGES,
+];
+pub(super) const VARIANT: &[Field] =
+    &[Field("options", VariantOptions), Field("sku", Text), Field("price", Price), STATUS];
+pub(super) const SALE: &[Field] = &[
+    Field("title", Text),
+    Field("closes_at", Time),
+    Field("per_customer_limit", Number),
+    Field("waitlist", Flag),
+    DISCLOSURE,
+];
+const BEFORE_OPENING: &[Field] =
+    &[Field("opens_at", Time), Field("price", Price), Field("pay_within_seconds", Number)];
+const SETTINGS: &[Field] = &[
+    Field("pay_within_seconds", Number),
+    Field("pay_attempts", Number),
+    Field("confirm_grace_seconds", Number),
+    Field("max_pending_orders", Number),
+    Field("waitlist_cap", Number),
+    admission::SETTING,
+    Field("refund_limit", NumberOr("unlimited")),
+    Field("ship_after_seconds", NumberOr("off")),
+    Field("deliver_after_seconds", NumberOr("off")),
+    Field("return_window_seconds", Number),
+    Field("return_after_seconds", NumberOr("off")),
+    Field("outage_grace_min_seconds", Number),
+    Field("outage_grace_max_seconds", Number),
+    Field("require_second_factor", Flag),
+    Field("access_token_seconds", Number),
+    Field("refresh_idle_seconds", Number),
+    Field("refresh_absolute_seconds", Number),
+    Field("event_retention_seconds", Number),
+    Field("receipt_retention_seconds", Number),
+    Field("order_retention_seconds", NumberOr("off")),
+    Field("ledger_retention_seconds", NumberOr("off")),
+];
+
+/// The editable fields of the object at a path.
+pub(in crate::console) fn fields(object: &[&str]) -> Option<Vec<Field>> {
+    Some(match object {
+        ["products", _] => [PRODUCT, &VARIANT[..1]].concat(),
+        ["sales", _] => [SALE, BEFORE_OPENING, admission::OPENING, admission::TERMS].concat(),
+        ["users", _] => vec![Field("role", OneOf(ROLES)), Field("blocked", Flag)],
+        ["webhooks", _] => vec![Field("url", Text), Field("enabled", Flag)],
+        ["settings"] => SETTINGS.to_vec(),
+        _ => return None,
+    })
+}

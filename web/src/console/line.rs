@@ -1,0 +1,106 @@
+//! The draw and the line of a sale, as part of its live view.
+//!
+//! The page is loaded every second, and each variant has a draw of its own. So one request reads all
+//! lines, and a second one the draw of the variant that `?variant=` names, or of the first.
+
+use firstcome_api_types::draw::{DrawBody, LineBody, LineStateBody};
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::variant::options_text;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::{cell, table};
+use crate::format::time;
+use crate::url;
+use crate::visit::Visit;
+use crate::words::word;
+
+/// What a sale has set beyond first come for anybody.
+pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
+    let opening = &sale.opening;
+    html! {
+        @if let Some(randomness) = &opening.randomness { span { (word(v, &format!("opening.mode.{randomness}"))) } }
+        @if let Some(at) = &opening.entries_open_at { span { (word(v, "opening.entries_open_at")) ": " (time(v, at)) } }
+        @if let Some(pace) = sale.admit_per_second { span { (word(v, "admit_per_second")) ": " (pace) } }
+        @if sale.access == "code" { span { (word(v, "access.code")) } }
+    }
+}
+
+/// Nothing without a draw: the stock says how many wait. An error must not take the live view away.
+pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
+    if !sale.opening.is_draw() {
+        return html! {};
+    }
+    let line = v.get::<LineBody>(&format!("/v1/sales/{}/line?consistency=local", sale.id)).await;
+    let lines = line.map(|line| line.lines).unwrap_or_default();
+    let named = v.query_param("variant");
+    let chosen = lines.iter().find(|line| Some(&line.sale_id) == named.as_ref()).or(lines.first());
+    let draw: Option<DrawBody> = match chosen {
+        Some(line) => {
+            v.get(&format!("/v1/sales/{}/draw?consistency=local", line.sale_id)).await.ok()
+        }
+        None => None,
+    };
+    html! {
+        h2 { (text!(v, "console-line-draw-title")) }
+        @match (sale.variants.is_empty(), chosen) {
+            (_, None) => { p.hint { (text!(v, "console-line-unavailable")) } }
+            (true, Some(only)) => { (figures(v, only)) }
+            (false, Some(_)) => { (rows(v, sale, &lines)) }
+        }
+        @if let Some(draw) = &draw { (proof(v, sale, draw)) }
+    }
+}
+
+fn figures(v: &Visit, line: &LineStateBody) -> Markup {
+    html! {
+        dl.figures {
+            div { dt { (word(v, "line.draw")) } dd { (state(v, line)) } }
+            div { dt { (word(v, "line.entries")) } dd { (line.entries) } }
+            div { dt { (word(v, "line.cursor")) } dd { (line.cursor) } }
+        }
+    }
+}
+
+fn rows(v: &Visit, sale: &SaleBody, lines: &[LineStateBody]) -> Markup {
+    let rows = lines.iter().map(|line| {
+        let page = url::with_variant(v.path(), Some(&line.sale_id));
+        [
+            cell(variant_name(sale, &line.sale_id).unwrap_or_default()),
+            cell(state(v, line)),
+            cell(line.entries),
+            cell(line.cursor),
+            cell(line.waiting),
+            html! { a href={ (page) "#line" } { (text!(v, "console-line-show-draw")) } },
+        ]
+    });
+    table(v, ["variant", "line.draw", "line.entries", "line.cursor", "waiting", "details"], rows)
+}
+
+/// What a draw has published so far.
+fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody) -> Markup {
+    let facts = [
+        ("line.round", draw.round.map(|round| round.to_string())),
+        ("line.commitment", draw.commitment.clone()),
+        ("line.root", draw.root.clone()),
+        ("line.randomness", draw.randomness.clone()),
+    ];
+    html! {
+        @if let Some(name) = variant_name(sale, &draw.sale_id) { h3 { (text!(v, "console-line-of-variant", variant = name)) } }
+        @if let Some(round) = draw.round.filter(|_| draw.state == "frozen") {
+            p.waiting { (text!(v, "console-line-awaits-beacon", round = round.to_string())) }
+        }
+        dl.pairs { @for (name, value) in facts { @if let Some(value) = value {
+            dt { (word(v, name)) } dd { code { (value) } }
+        } } }
+        p { a href={ (url::page_of(&draw.sale_id)) "/draw" } { (text!(v, "console-line-check")) } }
+    }
+}
+
+fn state(v: &Visit, line: &LineStateBody) -> String {
+    line.draw.as_ref().map(|state| word(v, &format!("line.{state}"))).unwrap_or_default()
+}
+
+fn variant_name(sale: &SaleBody, id: &str) -> Option<String> {
+    sale.variants.iter().find(|it| it.sale_id == id).map(|it| options_text(&it.options))
+}
