@@ -13,7 +13,7 @@ use crate::support::serve::{SERVE, serving};
 pub(crate) const HOME: &str = r#"{"recipient":"Kim","phone":"01012345678","line1":"Sejong-daero"}"#;
 const OFFICE: &str = r#"{"recipient":"Kim","phone":"01012345678","line1":"Teheran-ro"}"#;
 
-/// A development node with a test clock.
+/// A development node with a test clock, and without relays to ask for a beacon.
 pub(crate) struct Shop {
     _node: Running,
     here: TempDir,
@@ -23,8 +23,10 @@ pub(crate) struct Shop {
 impl Shop {
     pub(crate) fn start() -> Self {
         let here = tempfile::tempdir().expect("a directory");
-        let (node, address, _log) =
-            serving(firstcome(here.path(), &[SERVE, &["--test-clock"]].concat()));
+        let (node, address, _log) = serving(firstcome(
+            here.path(),
+            &[SERVE, &["--test-clock", "--set=beacon.relays="]].concat(),
+        ));
         until("it is ready", || {
             Request::get("/readyz").send(&address).ok().filter(|answer| answer.status == 200)
         });

@@ -48,6 +48,18 @@ pub(super) fn minor_units(
     Ok(units)
 }
 
+/// A `limit_by` such as `account,mailbox`.
+pub(super) fn identities(text: &str) -> Result<Value, String> {
+    let text = text.to_lowercase();
+    let names: Vec<_> = text.split(',').map(str::trim).collect();
+    if names.iter().all(|name| matches!(*name, "account" | "mailbox" | "claim")) {
+        Ok(names.into())
+    } else {
+        Err("use account, mailbox or claim, separated by commas, for example account,mailbox"
+            .into())
+    }
+}
+
 /// The new value of an optional field. An empty text removes it.
 pub(super) fn or_null(text: String) -> Option<String> {
     Some(text).filter(|text| !text.is_empty())

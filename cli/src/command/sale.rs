@@ -1,24 +1,23 @@
 //! `firstcome sale ...`: sales of a limited number of units.
 
+mod admission;
 mod create;
+mod update;
 
 use std::time::Duration;
 
 use clap::Subcommand;
+use firstcome_api_types::access_code::{AccessCodesBody, NewAccessCodes};
+use firstcome_api_types::draw::LineStateBody;
 use firstcome_api_types::list::List;
-use firstcome_api_types::sale::{
-    AllotFrom, AllotmentChange, SaleBody, SaleChange, SaleVariantBody,
-};
+use firstcome_api_types::sale::{AllotFrom, AllotmentChange, SaleBody, SaleVariantBody};
 use firstcome_api_types::stock::StockChange;
 use firstcome_api_types::variant::options_text;
 use firstcome_domain::Role;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::argument::{signed, with_raw};
 use super::order::extension;
-use super::price::Price;
-use super::time;
 use crate::client::{Client, Remote, Request, page, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object, object_with_table};
@@ -35,13 +34,17 @@ Examples:
       --closes-at 2026-12-01T22:00:00Z --limit-per-customer 2
   firstcome sale create --product prd_... --title Drop --variant RUN-42=10 --variant RUN-43=8 \\
       --opens-at 2026-12-04T10:00
+  firstcome sale create --product prd_... --title Fair --units 500 --opens-at +1d \\
+      --opening draw --randomness beacon --admit-per-second 24 --limit-by account,mailbox
+  firstcome sale line sal_...
+  firstcome sale access-codes sal_... --count 200 > codes.txt
   firstcome sale list --state open
   firstcome sale totals sal_...
   firstcome sale pause sal_...
   firstcome sale allot sal_... --delta 100 --reason \"second batch\"
 
 In a sale over variants, each variant has a sale id of its own, which `firstcome sale show` lists.
-Orders, waitlist entries, restock and allot take that one.")]
+Orders, waitlist entries, draw, restock and allot take that one.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -78,34 +81,33 @@ enum Verb {
         id: String,
     },
     /// Change the given fields of a sale.
-    Update {
+    Update(update::Args),
+    /// Show the draw of a sale: its entries, root and randomness.
+    Draw {
+        /// Sale id (sal_...); in a sale over variants, that of the variant.
+        #[arg(value_parser = parse::id)]
+        id: String,
+    },
+    /// Show how far the line of each variant has moved.
+    Line {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// New title.
-        #[arg(long)]
-        title: Option<String>,
-        /// New opening time; only before the sale has opened.
-        #[arg(long, value_name = "TIME")]
-        opens_at: Option<String>,
-        /// New closing time; must be in the future.
-        #[arg(long, value_name = "TIME")]
-        closes_at: Option<String>,
-        /// New price; only before the sale has opened.
-        #[arg(long)]
-        price: Option<Price>,
-        /// New limit; customers keep the units they already have.
+    },
+    /// Make access codes for a sale with --access code, and print them once, one a line.
+    AccessCodes {
+        /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+        /// Codes to make, up to 10,000.
         #[arg(long, value_parser = parse::count::<u32>)]
-        limit_per_customer: Option<u32>,
-        /// New payment time; only before the sale has opened.
-        #[arg(long, value_name = parse::DURATION, value_parser = parse::seconds)]
-        pay_within: Option<u64>,
-        /// How the public sees the stock: exact, bucketed or hidden.
+        count: u32,
+        /// Orders and waitlist entries that each code is good for.
+        #[arg(long, default_value_t = 1, value_parser = parse::count::<u32>)]
+        uses: u32,
+        /// Idempotency key; a retry with the same key prints the same codes.
         #[arg(long)]
-        disclosure: Option<String>,
-        /// Whether customers may wait in line when it is sold out.
-        #[arg(long, value_name = "true|false", value_parser = parse::flag)]
-        waitlist: Option<bool>,
+        key: Option<String>,
     },
     /// Pause a sale.
     Pause {
@@ -183,34 +185,18 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let path = format!("/v1/admin/sales/{id}/totals");
             show(&client.with_min_timeout(TOTALS_TIME), Request::get(&path), format, object).await
         }
-        Verb::Update {
-            id,
-            title,
-            opens_at,
-            closes_at,
-            price,
-            limit_per_customer,
-            pay_within,
-            disclosure,
-            waitlist,
-        } => {
-            let opens_at = time::resolve(&client, "--opens-at", opens_at, format).await?;
-            let closes_at = time::resolve(&client, "--closes-at", closes_at, format).await?;
-            let read = client.send_ok(Request::get(&format!("/v1/sales/{id}"))).await?;
-            let currency = read.parse::<SaleBody>()?.price.currency;
-            let change = SaleChange {
-                title,
-                price: price.map(|price| price.or_in(Some(&currency))).transpose()?,
-                opens_at,
-                closes_at: closes_at.map(Some),
-                per_customer_limit: limit_per_customer,
-                pay_within_seconds: pay_within.map(signed).map(Some),
-                disclosure: None,
-                waitlist,
-            };
-            let body = with_raw(&change, "disclosure", disclosure.map(Value::from));
-            let path = format!("/v1/admin/sales/{id}");
-            show(&client, Request::patch(&path, &body, read.etag()?), format, shown).await
+        Verb::Update(change) => change.run(&client, format).await,
+        Verb::Draw { id } => {
+            show(&client, Request::get(&format!("/v1/sales/{id}/draw")), format, object).await
+        }
+        Verb::Line { id } => {
+            show(&client, Request::get(&format!("/v1/sales/{id}/line")), format, lines).await
+        }
+        Verb::AccessCodes { id, count, uses, key } => {
+            let (path, body) =
+                (format!("/v1/admin/sales/{id}/access-codes"), NewAccessCodes { count, uses });
+            let codes = |batch: &AccessCodesBody| batch.codes.join("\n") + "\n";
+            show(&client, Request::post_keyed(&path, &body, key), format, codes).await
         }
         Verb::Pause { id } => act(&client, &id, "pauses", &json!({}), format).await,
         Verb::Resume { id } => act(&client, &id, "resumptions", &json!({}), format).await,
@@ -249,6 +235,14 @@ fn shown(sale: &Value) -> String {
         let [available, held, sold] = units.map(|units| units.map(Some)).unwrap_or_default();
         let options = options_text(&it.options);
         cells![it.sale_id, options, it.sku, it.price, it.state, available, held, sold]
+    })
+}
+
+fn lines(line: &Value) -> String {
+    let headers = ["SALE", "DRAW", "ENTRIES", "CURSOR", "WAITING", "AVAILABLE"];
+    object_with_table(line, "lines", &headers, |it: &LineStateBody| {
+        let available = it.stock.numbers.map(|units| units.available);
+        cells![it.sale_id, it.draw, it.entries, it.cursor, it.waiting, available]
     })
 }
 

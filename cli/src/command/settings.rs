@@ -4,7 +4,7 @@ use clap::Subcommand;
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use super::argument::each_once;
+use super::argument::{each_once, identities};
 use crate::client::{Remote, Request, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
@@ -20,6 +20,7 @@ Examples:
   firstcome settings set ship_after_seconds=null         only staff ship orders
   firstcome settings set return_after_seconds=null       only staff receive returns
   firstcome settings set require_second_factor=true      staff need an authenticator app
+  firstcome settings set limit_by=account,mailbox        ann+2@ counts as ann@
 
 The settings of one node are in its cluster.toml; see firstcome serve --help.")]
 pub(crate) struct Args {
@@ -64,6 +65,11 @@ fn parse_change(text: &str) -> Result<(String, Value), String> {
     };
     let (name, value) = text.split_once('=').ok_or_else(wrong)?;
     let name = name.trim();
+    if name == "limit_by" {
+        // `settings show` prints it as a JSON list.
+        let list = serde_json::from_str::<Vec<String>>(value).map(Value::from);
+        return Ok((name.to_owned(), list.or_else(|_| identities(value))?));
+    }
     let value: Value = match serde_json::from_str(value) {
         Ok(value) => value,
         Err(_) if name.ends_with("_seconds") => parse::seconds(value)?.into(),

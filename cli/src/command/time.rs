@@ -13,7 +13,7 @@ use crate::output::{self, Format};
 use crate::rfc3339;
 
 /// The flags whose time begins something, so that a date alone is the start of that day.
-const BEGINNINGS: [&str; 2] = ["--opens-at", "--placed-after"];
+const BEGINNINGS: [&str; 3] = ["--opens-at", "--entries-open-at", "--placed-after"];
 
 /// The value of `flag` in RFC 3339.
 ///

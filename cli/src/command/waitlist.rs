@@ -1,8 +1,9 @@
-//! `firstcome waitlist ...`: waitlist entries for sold-out stock.
+//! `firstcome waitlist ...`: waitlist entries for sold-out stock, and entries in a draw.
 
 use clap::Subcommand;
+use firstcome_api_types::draw::EntryDrawBody;
 use firstcome_api_types::list::List;
-use firstcome_api_types::waitlist::{NewWaitlistEntry, WaitlistEntryBody};
+use firstcome_api_types::waitlist::{NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody};
 use firstcome_domain::Role;
 use serde_json::Value;
 
@@ -18,6 +19,7 @@ use crate::parse;
 Examples:
   firstcome waitlist join --sale sal_... --quantity 1 --subject usr_...
   firstcome waitlist list --subject usr_...
+  firstcome waitlist show wle_... --subject usr_... --json > receipt.json
   firstcome waitlist leave wle_... --subject usr_...
 
 Without a session or a token, each command acts as a new customer; use --subject usr_... to act as the same one.")]
@@ -30,9 +32,9 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Take a place in line; when units come back, it becomes an unpaid order.
+    /// Take a place in line, or enter a draw; at its turn, it becomes an unpaid order.
     Join {
-        /// Sold-out sale (sal_...); in a sale over variants, that of the variant.
+        /// Sale (sal_...) that is sold out or has a draw; in a sale over variants, that of the variant.
         #[arg(long, required_unless_present = "product", conflicts_with = "product")]
         #[arg(value_parser = parse::id)]
         sale: Option<String>,
@@ -47,6 +49,9 @@ enum Verb {
         key: Option<String>,
         #[command(flatten)]
         delivery: Delivery,
+        /// Access code, for a sale that needs one.
+        #[arg(long, value_name = "CODE")]
+        access_code: Option<String>,
     },
     /// List your places, newest first.
     List {
@@ -60,7 +65,7 @@ enum Verb {
         #[arg(long)]
         cursor: Option<String>,
     },
-    /// Show a place and how many are ahead.
+    /// Show a place and how many are ahead; in a draw, --json gives the receipt for `verify draw`.
     Show {
         /// Place (wle_...).
         #[arg(value_parser = parse::id)]
@@ -77,7 +82,7 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Customer)?;
     match args.verb {
-        Verb::Join { sale, product, quantity, key, delivery } => {
+        Verb::Join { sale, product, quantity, key, delivery, access_code } => {
             let Delivery { address, address_id, address_later } = delivery;
             let path = match (sale, product) {
                 (Some(sale), _) => format!("/v1/sales/{sale}/waitlist-entries"),
@@ -85,7 +90,13 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                     format!("/v1/products/{}/waitlist-entries", product.unwrap_or_default())
                 }
             };
-            let entry = NewWaitlistEntry { quantity, address_id, address: None, address_later };
+            let entry = NewWaitlistEntry {
+                quantity,
+                address_id,
+                address: None,
+                address_later,
+                access_code,
+            };
             let body = with_raw(&entry, "address", address);
             show(&client, Request::post_keyed(&path, &body, key), format, joined).await
         }
@@ -106,13 +117,30 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// How many are ahead: "1000+" beyond what is counted.
+/// How many are ahead: "1000+" beyond what is counted, and "at most 12" after a draw.
 fn ahead(entry: &WaitlistEntryBody) -> String {
-    entry.position.cell() + if entry.position_exact { "" } else { "+" }
+    match entry.position {
+        Some(POSITION_MAX) if !entry.position_exact && entry.draw.is_none() => {
+            format!("{POSITION_MAX}+")
+        }
+        Some(bound) if !entry.position_exact => format!("at most {bound}"),
+        position => position.cell(),
+    }
 }
 
 fn joined(entry: &WaitlistEntryBody) -> String {
-    format!("{} is in line, with {} ahead\n", entry.id, ahead(entry))
+    let id = &entry.id;
+    match &entry.draw {
+        Some(EntryDrawBody { index, leaf, salt, signature, .. }) => format!(
+            "{id} is in the draw, with index {index}\nleaf       {leaf}\nsalt       {salt}\n\
+             signature  {signature}\n\
+             to check the draw later, keep the receipt: firstcome waitlist show {id} --json\n"
+        ),
+        None if entry.position.is_none() && entry.status == "waiting" => {
+            format!("{id} is in line, behind those in the draw\n")
+        }
+        None => format!("{id} is in line, with {} ahead\n", ahead(entry)),
+    }
 }
 
 fn list(page: &List<WaitlistEntryBody>) -> String {

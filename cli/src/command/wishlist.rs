@@ -66,7 +66,10 @@ enum Verb {
         #[arg(long)]
         key: Option<String>,
         #[command(flatten)]
-        delivery: Delivery,
+        delivery: Box<Delivery>,
+        /// Access code, for a sale that needs one.
+        #[arg(long, value_name = "CODE")]
+        access_code: Option<String>,
         /// Buy only at this total with shipping, such as 12.50 or 12.50EUR.
         #[arg(long, value_name = "PRICE")]
         expected_total: Option<Price>,
@@ -101,14 +104,19 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let done = |_: &Value| "the wishlist is empty\n".to_owned();
             show(&client, Request::delete(LIST, None), format, done).await
         }
-        Verb::Order { key, delivery, expected_total } => {
+        Verb::Order { key, delivery, access_code, expected_total } => {
             let expected_total = match expected_total {
                 Some(total) => Some(total.resolve(currency(&client)).await?),
                 None => None,
             };
-            let Delivery { address, address_id, address_later } = delivery;
-            let order =
-                NewWishlistOrder { address_id, address: None, expected_total, address_later };
+            let Delivery { address, address_id, address_later } = *delivery;
+            let order = NewWishlistOrder {
+                address_id,
+                address: None,
+                expected_total,
+                address_later,
+                access_code,
+            };
             let body = with_raw(&order, "address", address);
             let request = Request::post_keyed("/v1/me/wishlist/orders", &body, key);
             show(&client, request, format, placed).await

@@ -30,6 +30,9 @@ pub(super) struct Args {
     pub(super) key: Option<String>,
     #[command(flatten)]
     delivery: Delivery,
+    /// Access code, for a sale that needs one.
+    #[arg(long, value_name = "CODE")]
+    access_code: Option<String>,
     /// Buy only at this total with shipping, such as 12.50 or 12.50EUR.
     #[arg(long, value_name = "PRICE")]
     expected_total: Option<Price>,
@@ -93,6 +96,7 @@ impl Args {
             address: None,
             expected_total,
             address_later,
+            access_code: self.access_code,
         };
         // Without the fields for staff, this is also the body that a customer sends.
         let body = with_raw(&order, "address", address);

@@ -1,17 +1,18 @@
 //! `firstcome sale create`: a sale of a product, or over its variants.
 
+use firstcome_api_types::admission::OpeningBody;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
 use firstcome_api_types::variant::ProductVariantBody;
 use serde_json::Value;
 
-use super::shown;
+use super::{admission, shown};
 use crate::client::{Client, Request, show};
 use crate::command::argument::{signed, with_raw};
 use crate::command::price::Price;
 use crate::command::time;
 use crate::exit::{Exit, ExitError};
-use crate::output::Format;
+use crate::output::{self, Format};
 use crate::parse;
 
 #[derive(clap::Args)]
@@ -51,6 +52,8 @@ pub(super) struct Args {
     /// Customers may wait in line when it is sold out.
     #[arg(long)]
     waitlist: bool,
+    #[command(flatten)]
+    admission: admission::Flags,
     /// Allow a sale that is already over, or opens more than a day ago or in over five years.
     #[arg(long)]
     allow_past: bool,
@@ -69,6 +72,12 @@ impl Args {
         } else {
             Some(variants(&client.get(&path).await?, &self.variants)?)
         };
+        if self.admission.asks_for_draw() && self.opens_at == "now" {
+            output::remark(
+                format,
+                "the sale opens now, so nobody can enter its draw: see --opens-at",
+            );
+        }
         let opens_at = time::resolve(client, "--opens-at", Some(self.opens_at), format).await?;
         let sale = NewSale {
             product_id: self.product,
@@ -82,9 +91,14 @@ impl Args {
             pay_within_seconds: self.pay_within.map(signed),
             disclosure: DisclosureBody::default(),
             waitlist: self.waitlist,
+            opening: None,
+            admit_per_second: None,
+            limit_by: None,
+            access: None,
             allow_past: self.allow_past,
         };
-        let body = with_raw(&sale, "disclosure", self.disclosure.map(Value::from));
+        let mut body = with_raw(&sale, "disclosure", self.disclosure.map(Value::from));
+        self.admission.add_to(&mut body, &OpeningBody::default(), client, format).await?;
         show(client, Request::post("/v1/admin/sales", &body), format, shown).await
     }
 }

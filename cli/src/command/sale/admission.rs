@@ -1,0 +1,126 @@
+//! The flags of `sale create` and `sale update` that say how a sale admits buyers.
+
+use clap::ValueEnum;
+use firstcome_api_types::admission::OpeningBody;
+use firstcome_domain::sale::admission::ADMIT_PER_SECOND;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use crate::client::Client;
+use crate::command::argument::identities;
+use crate::command::time;
+use crate::exit::{Exit, ExitError};
+use crate::output::Format;
+use crate::parse;
+
+#[derive(clap::Args)]
+pub(super) struct Flags {
+    /// Who is served first. A draw shuffles all who enter before the opening, and has a waitlist.
+    #[arg(long, value_enum, ignore_case = true)]
+    opening: Option<Opening>,
+    /// What decides a draw; a new draw is local unless you say otherwise.
+    #[arg(long, value_enum, ignore_case = true)]
+    randomness: Option<Randomness>,
+    /// From when buyers can enter the draw; an empty value means at once.
+    #[arg(long, value_name = "TIME")]
+    entries_open_at: Option<String>,
+    /// The most entries of the line that become orders in one second; an empty value means any number.
+    #[arg(long, value_name = "COUNT", value_parser = parse_pace)]
+    admit_per_second: Option<Value>,
+    /// What counts as one person: account, mailbox or claim, separated by commas; an empty value means
+    /// the setting limit_by.
+    #[arg(long, value_name = "IDENTITIES", value_parser = parse_limit_by)]
+    limit_by: Option<Value>,
+    /// Who may buy.
+    #[arg(long, value_enum, ignore_case = true)]
+    access: Option<Access>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Opening {
+    /// In the order of arrival.
+    #[value(alias = "first_come")]
+    FirstCome,
+    /// In an order that is drawn.
+    Draw,
+}
+
+#[derive(Clone, Copy, ValueEnum, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Randomness {
+    /// A round of the public drand beacon.
+    #[value(alias = "drand")]
+    Beacon,
+    /// A secret of the cluster, which buyers have to trust.
+    Local,
+}
+
+#[derive(Clone, Copy, ValueEnum, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Access {
+    /// Anybody.
+    Open,
+    /// Buyers with a code from `firstcome sale access-codes`.
+    Code,
+}
+
+impl Flags {
+    pub(super) fn asks_for_draw(&self) -> bool {
+        self.opening == Some(Opening::Draw)
+    }
+
+    /// Adds what was given to a request. `opening` is sent whole, so the rest of it is `current`'s.
+    pub(super) async fn add_to(
+        self,
+        request: &mut Value,
+        current: &OpeningBody,
+        client: &Client,
+        format: Format,
+    ) -> anyhow::Result<()> {
+        let is_draw = self.opening.map_or(current.is_draw(), |opening| opening == Opening::Draw);
+        let has_details = self.randomness.is_some() || self.entries_open_at.is_some();
+        if has_details && !is_draw {
+            let why = "--randomness and --entries-open-at need --opening draw";
+            return Err(ExitError::new(Exit::Usage, why).into());
+        }
+        if is_draw && (has_details || self.opening.is_some()) {
+            let entries_open_at = match self.entries_open_at {
+                None => current.entries_open_at.clone(),
+                Some(typed) if is_unset(&typed) => None,
+                typed => time::resolve(client, "--entries-open-at", typed, format).await?,
+            };
+            let kept = || json!(current.randomness.as_deref().unwrap_or("local"));
+            let randomness = self.randomness.map_or_else(kept, |chosen| json!(chosen));
+            request["opening"] = json!({ "mode": "draw", "randomness": randomness, "entries_open_at": entries_open_at });
+        } else if self.opening.is_some() && current.is_draw() {
+            request["opening"] = json!({ "mode": "first_come" });
+        }
+        let others = [
+            ("admit_per_second", self.admit_per_second),
+            ("limit_by", self.limit_by),
+            ("access", self.access.map(|access| json!(access))),
+        ];
+        for (name, value) in others {
+            if let Some(value) = value {
+                request[name] = value;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn is_unset(text: &str) -> bool {
+    matches!(text.trim(), "" | "null")
+}
+
+fn parse_pace(text: &str) -> Result<Value, String> {
+    if is_unset(text) {
+        return Ok(Value::Null);
+    }
+    let (min, max) = ADMIT_PER_SECOND.into_inner();
+    parse::between::<u32>(min.into(), max.into())(text).map(Value::from)
+}
+
+fn parse_limit_by(text: &str) -> Result<Value, String> {
+    if is_unset(text) { Ok(Value::Null) } else { identities(text) }
+}

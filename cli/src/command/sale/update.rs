@@ -1,0 +1,72 @@
+//! `firstcome sale update`: changes the given fields of a sale.
+
+use firstcome_api_types::sale::{SaleBody, SaleChange};
+use serde_json::Value;
+
+use super::{admission, shown};
+use crate::client::{Client, Request, show};
+use crate::command::argument::{signed, with_raw};
+use crate::command::price::Price;
+use crate::command::time;
+use crate::exit::Exit;
+use crate::output::Format;
+use crate::parse;
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+--opening, --randomness, --entries-open-at and --opens-at are fixed once the sale has opened, or
+somebody has entered its draw.")]
+pub(super) struct Args {
+    /// Sale id (sal_...).
+    #[arg(value_parser = parse::id)]
+    id: String,
+    /// New title.
+    #[arg(long)]
+    title: Option<String>,
+    /// New opening time; only before the sale has opened.
+    #[arg(long, value_name = "TIME")]
+    opens_at: Option<String>,
+    /// New closing time; must be in the future.
+    #[arg(long, value_name = "TIME")]
+    closes_at: Option<String>,
+    /// New price; only before the sale has opened.
+    #[arg(long)]
+    price: Option<Price>,
+    /// New limit; customers keep the units they already have.
+    #[arg(long, value_parser = parse::count::<u32>)]
+    limit_per_customer: Option<u32>,
+    /// New payment time; only before the sale has opened.
+    #[arg(long, value_name = parse::DURATION, value_parser = parse::seconds)]
+    pay_within: Option<u64>,
+    /// How the public sees the stock: exact, bucketed or hidden.
+    #[arg(long)]
+    disclosure: Option<String>,
+    /// Whether customers may wait in line when it is sold out.
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
+    waitlist: Option<bool>,
+    #[command(flatten)]
+    admission: admission::Flags,
+}
+
+impl Args {
+    pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
+        let opens_at = time::resolve(client, "--opens-at", self.opens_at, format).await?;
+        let closes_at = time::resolve(client, "--closes-at", self.closes_at, format).await?;
+        let read = client.send_ok(Request::get(&format!("/v1/sales/{}", self.id))).await?;
+        let sale: SaleBody = read.parse()?;
+        let change = SaleChange {
+            title: self.title,
+            price: self.price.map(|price| price.or_in(Some(&sale.price.currency))).transpose()?,
+            opens_at,
+            closes_at: closes_at.map(Some),
+            per_customer_limit: self.limit_per_customer,
+            pay_within_seconds: self.pay_within.map(signed).map(Some),
+            waitlist: self.waitlist,
+            ..SaleChange::default()
+        };
+        let mut body = with_raw(&change, "disclosure", self.disclosure.map(Value::from));
+        self.admission.add_to(&mut body, &sale.opening, client, format).await?;
+        let path = format!("/v1/admin/sales/{}", self.id);
+        show(client, Request::patch(&path, &body, read.etag()?), format, shown).await
+    }
+}
