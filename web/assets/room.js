@@ -29,6 +29,9 @@ let readAt = performance.now();
 /** @type {{ at: number, cursor: number, waiting: number }[]} */
 let samples = [];
 
+/** Of the line, when the buyer's own page was read. */
+const revision = () => Number(all("[data-revision]")[0]?.dataset.revision ?? 0);
+
 /** @param {Stock} stock Every sale discloses that nothing is left. */
 const available = (stock) => stock.available ?? (stock.level === "none" || stock.state === "sold_out" ? 0 : undefined);
 
@@ -91,7 +94,7 @@ function isDue(entry, state, line) {
   if (place !== undefined) return line.cursor > place;
   // The cursor says nothing about an entry that it has passed, or that came late. Such an entry asks
   // only if the line has changed, and the less often the further back it is.
-  const hasChanged = line.stock.revision > Number(all("[data-revision]")[0]?.dataset.revision);
+  const hasChanged = line.stock.revision > revision();
   const mayBeServed = line.waiting === 0 || performance.now() - readAt > clamp(ahead(entry, line), 5, 300) * 1000;
   return hasChanged && mayBeServed;
 }
@@ -117,7 +120,8 @@ async function step(entry) {
   /** @type {{ state: string, lines: Line[] }} */
   const { state, lines } = await answer.json();
   const line = lines.find((it) => it.sale_id === entry.line);
-  if (!line) return;
+  // A cache may still have a line from before this page.
+  if (!line || line.stock.revision < revision()) return;
   show(entry, state, line);
   if (!isDue(entry, state, line)) return;
   // Everybody sees the draw, and the end of the sale, at the same instant.
