@@ -101,6 +101,14 @@ impl Shop<'_> {
             "opens_at": "2026-01-01T00:00:00Z", "allow_past": true,
         });
         let sale = id("/v1/admin/sales", sale);
+        // Local, so that no beacon is asked. It is drawn at once.
+        let draw = json!({
+            "product_id": product, "title": "Draw", "units": 1, "opening": { "mode": "draw" },
+            "opens_at": "2026-01-01T00:00:00Z", "allow_past": true,
+        });
+        let draw = draw.to_string();
+        let ask = Request::post("/v1/admin/sales", &draw).by(&self.token);
+        let draw = ask.send(self.address).expect("an answer").text("id").to_owned();
         let order = id("/v1/orders", json!({ "lines": [{ "sale_id": sale, "quantity": 1 }] }));
         let pay = format!("/v1/orders/{order}/payments");
         let payment = id(&pay, json!({ "provider": "sandbox" }));
@@ -124,7 +132,8 @@ impl Shop<'_> {
         let of_user = [("id", ended.text("user_id")), ("session", ended.text("session_id"))];
         for (operations, parameters) in [
             ("path-regex = \"/products/\"", &[("id", product.as_str())][..]),
-            ("path-regex = \"/sales/\"", &[("id", &sale)]),
+            ("path-regex = \"/sales/(?!.id./draw)\"", &[("id", &sale)]),
+            ("path-regex = \"/sales/.id./draw\"", &[("id", &draw)]),
             ("path-regex = \"/orders/\"", &[("id", &order)]),
             ("path-regex = \"v1/(admin/)?payments/\"", &[("id", &payment)]),
             ("path-regex = \"/api-keys/\"", &[("id", &key)]),

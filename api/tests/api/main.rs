@@ -3,6 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails, and says where")]
 
+mod access_codes;
 mod account_fields;
 mod accounts;
 mod addresses;
@@ -13,6 +14,7 @@ mod bad_input;
 mod bodies;
 mod buying;
 mod clock;
+mod draw;
 mod email_change;
 mod erasure;
 mod fault_scripts;
@@ -26,6 +28,7 @@ mod languages;
 mod lists;
 mod mail;
 mod my_export;
+mod one_chance;
 mod order_archive;
 mod order_life;
 mod order_mails;
