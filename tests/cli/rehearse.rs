@@ -91,6 +91,31 @@ fn a_drop_with_toss_names_the_setting_that_holds_it_up() {
 }
 
 #[test]
+fn a_draw_is_compared_with_first_come() {
+    let here = tempfile::tempdir().expect("a directory");
+    // With one unit fewer than buyers, at least 3 of the 4 scripts win, whatever the order.
+    let flags = "--opening draw --scripts 80% --buyers 5 --units 4 --nodes 1 --skip-accounts \
+                 --provider-delay 20ms --patience 1m --chart drop.html --json";
+    let report = report(&rehearse(here.path(), flags).output().expect("it starts"), 0);
+    assert_eq!(done(&report), "entry 5, order 5, checkout 4, payment 4");
+    assert_eq!(done(&report["first_come"]), "order 5, checkout 4, payment 4");
+    assert_eq!(report["scripts"]["buyers"], 4);
+    for (at, opening) in ["first_come", "draw"].into_iter().enumerate() {
+        let won = &report["scripts"]["won"][at];
+        let shares = [(3, 1, 0.75), (4, 0, 1.0)].map(|(scripts, people, share)| {
+            json!({
+                "opening": opening, "script_units": scripts, "people_units": people,
+                "script_share": share,
+            })
+        });
+        assert!(shares.contains(won), "{won}");
+    }
+    let chart = std::fs::read_to_string(here.path().join("drop.html")).expect("the chart");
+    assert!(chart.contains("Who won, with 4 scripts among 5 buyers (80.0 %)"));
+    assert_eq!(left_behind(here.path()), [] as [&Path; 0]);
+}
+
+#[test]
 fn the_verdict_fails_if_winners_cannot_pay() {
     let here = tempfile::tempdir().expect("a directory");
     let flags = "--provider toss --provider-delay 10m --buyers 2 --units 2 --nodes 1 \
@@ -141,7 +166,9 @@ fn bad_flags_are_refused_before_anything_starts() {
         format!("--set mail.smtp.port={}", address.port()),
     );
     for (flags, exit, message) in [
-        ("--buyers 0", 64, "1..=100000"),
+        ("--buyers 0", 64, "from 1 to 100000"),
+        ("--opening lottery", 64, "first-come, draw"),
+        ("--scripts 101", 64, "from 0 to 100"),
         ("--hold 30s", 64, "from 1m to 1d"),
         ("--provider paypal", 64, "stripe, toss"),
         ("--provider-delay 1.5", 64, "for example 100ms"),

@@ -20,6 +20,7 @@ Examples:
   firstcome bench --rate 2000                  open loop: 2000 requests per second, regardless of responses
   firstcome bench disk --data-dir data/n1      is this disk fast enough for a node?
   firstcome bench --variants 10                a sale over 10 variants; compare it with a run without
+  firstcome bench --draw 1000000               entries against purchases, then the draw and its verifier
   firstcome bench --through followers --json
   firstcome bench --connections 1 --products 16000 --readers 32
                                                one buyer beside 32 readers per node, in two rounds
@@ -80,6 +81,12 @@ pub(crate) struct Args {
     /// Give buyers random ids, like customers who signed up over years; without it, ids ascend.
     #[arg(long)]
     random_buyers: bool,
+    /// After the purchases, let this many buyers enter a draw for 500 units on new nodes; then draw,
+    /// and verify the draw.
+    #[arg(long, value_name = "ENTRANTS", value_parser = parse::between::<u64>(1, 5_000_000),
+        conflicts_with_all = ["url", "tls", "rate", "ceiling", "sales", "variants", "sold_out",
+            "products", "readers"])]
+    draw: Option<u64>,
     /// Measure the responses of a sold-out sale.
     #[arg(long)]
     sold_out: bool,
@@ -146,6 +153,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         sales: small(args.sales),
         variants: args.variants.map_or(0, small),
         random_buyers: args.random_buyers,
+        entrants: args.draw,
         sold_out: args.sold_out,
         pay_within: Duration::from_secs(args.pay_within),
         products: small(args.products),

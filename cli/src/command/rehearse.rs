@@ -4,9 +4,11 @@ use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use firstcome_input::number;
+
 use crate::config::value::{format_duration, parse_duration};
 use crate::exit::{Exit, ExitError};
-use crate::load::rehearse::{self, Plan, Preset, Speed};
+use crate::load::rehearse::{self, Opening, Plan, Preset, Speed};
 use crate::parse;
 
 #[derive(clap::Args)]
@@ -16,11 +18,15 @@ Examples:
   firstcome rehearse --buyers 1000 --units 400 --hold 5m --chart drop.html
   firstcome rehearse --mail-delay 1s --set mail.connections=64
   firstcome rehearse --provider toss --buyers 3000 --units 3000 --skip-accounts --together
+  firstcome rehearse --opening draw --scripts 10 --buyers 10000 --units 500 --skip-accounts
   firstcome rehearse --json | jq .bottleneck
 
 Starts nodes in a temporary directory, and stand-ins for the payment provider and the mail server on
 loopback. All buyers ask for a code, sign up and log in. Then the sale opens: all order, and the
 winners pay and wait for their mail. No real provider or mail server is ever contacted.
+
+With --opening draw the sale runs twice, under first come and under a draw, and the report says how
+many units went to scripts each time.
 
 Prints the rate and waiting time of each stage, the bottleneck, and what to change. Exits with 1 if a
 buyer did not get through, or units, money or mails do not add up.")]
@@ -31,6 +37,13 @@ pub(crate) struct Args {
     /// Units on sale.
     #[arg(long, default_value_t = 100, value_parser = parse::between::<usize>(1, 100_000))]
     units: usize,
+    /// How the sale opens. A draw is compared with a second run under first come.
+    #[arg(long, value_enum, default_value_t = Opening::FirstCome)]
+    opening: Opening,
+    /// Share of the buyers that are scripts and click at once; the others are people and need 0.2
+    /// to 1 s [default: 10 with a draw; otherwise everybody clicks at once].
+    #[arg(long, value_name = "PERCENT", value_parser = number::percent)]
+    scripts: Option<u16>,
     /// How long an unpaid order holds its unit: 1m to 1d.
     #[arg(long, value_name = parse::DURATION, default_value = "15m", value_parser = hold)]
     hold: Duration,
@@ -73,6 +86,8 @@ pub(crate) struct Args {
 }
 
 const STAND_INS: &str = "Stand-ins";
+/// 10 %, in basis points.
+const SCRIPTS: u16 = 1000;
 const MAIL_DELAY: Duration = Duration::from_millis(300);
 
 pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
@@ -85,6 +100,8 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     let plan = Plan {
         buyers: args.buyers,
         units: args.units,
+        opening: args.opening,
+        scripts: args.scripts.or_else(|| (args.opening == Opening::Draw).then_some(SCRIPTS)),
         hold: args.hold,
         nodes: args.nodes,
         settings: args.set,

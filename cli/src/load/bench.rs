@@ -4,10 +4,12 @@
 //! checks that what was measured really happened, `report` prints the result. Purchases can be
 //! measured beside reads of a large catalogue: `catalogue` creates it, `readers` read, `abuse` does
 //! worse, and `round` measures purchases once beside each of these. Compare ratios within one run.
+//! `draw` measures the entries of a draw with the same clients, and what follows them.
 
 mod abuse;
 mod audit;
 mod catalogue;
+mod draw;
 mod phase;
 mod plan;
 mod readers;
@@ -46,7 +48,7 @@ pub(crate) async fn run(plan: Plan) -> anyhow::Result<Exit> {
     let mut terminate = signal(SignalKind::terminate())?;
     let local = LocalSet::new();
     tokio::select! {
-        done = local.run_until(measure(&plan)) => done,
+        done = local.run_until(Box::pin(measure(&plan))) => done,
         _ = tokio::signal::ctrl_c() => Err(ExitError::new(Exit::Refused, "interrupted").into()),
         _ = terminate.recv() => Err(ExitError::new(Exit::Refused, "terminated").into()),
     }
@@ -69,15 +71,16 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     }
     let order = |sale_id: &String| serde_json::json!(requests::order(sale_id)).to_string();
     let tls = target.tls().map(|tls| tls.config(true)).transpose()?.map(Arc::new);
-    let load = |path| Load {
+    let load = |path: &str| Load {
         tls: tls.clone().map(Into::into),
         addresses: through.clone(),
-        path,
+        path: path.to_owned(),
         bodies: offers.iter().map(order).collect(),
         connections: plan.connections,
         warmup: plan.warmup,
         measured: plan.measured,
         rate: plan.rate,
+        wanted: None,
     };
     let ceiling = if plan.ceiling {
         Some(phase::run(load(NOOP_PATH), Rc::clone(&tokens)).await?)
@@ -94,9 +97,17 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     let rounds = round::run_all(plan, &target, &load("/v1/orders"), &tokens).await?;
     let extra = if plan.sold_out { offers.len() as u64 } else { 0 };
     let expire = since.elapsed() > plan.pay_within;
-    let audit = audit::run(&target, &sales, &rounds, extra, expire).await?;
+    let mut audit = audit::run(&target, &sales, &rounds, extra, expire).await?;
     let wanted = if plan.sold_out { "409 sold_out" } else { "201" };
-    report::print(plan, &target, ceiling.as_ref(), &rounds, wanted, &audit);
+    let nodes = target.addresses.len();
+    // The nodes of the draw get the machine to themselves.
+    drop((target, tokens));
+    let draw = match plan.entrants {
+        Some(entrants) => Some(draw::run(plan, entrants).await?),
+        None => None,
+    };
+    audit.violations.extend(draw.iter().flat_map(|draw| draw.violations.clone()));
+    report::print(plan, nodes, ceiling.as_ref(), &rounds, wanted, &audit, draw.as_ref());
     Ok(if audit.violations.is_empty() { Exit::Done } else { Exit::Refused })
 }
 

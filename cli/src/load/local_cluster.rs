@@ -51,6 +51,14 @@ impl NodeProcess {
         self.log.with_extension("pid")
     }
 
+    /// A figure of the process's status, which only Linux has.
+    fn memory_mib(&self, field: &str) -> Option<u64> {
+        let id = self.child.as_ref()?.id();
+        let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
+        let line = status.lines().find_map(|line| line.strip_prefix(field))?;
+        line.trim().trim_end_matches(" kB").parse::<u64>().ok().map(|kib| kib / 1024)
+    }
+
     /// Removes the process id, which may soon be that of another program.
     fn forget_id(&self) {
         drop(std::fs::remove_file(self.id_file()));
@@ -83,7 +91,9 @@ impl LocalCluster {
         has_tls: bool,
     ) -> anyhow::Result<Self> {
         let directory = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
-        let mut cluster = Self::prepare(directory.path(), &free_ports(count * 2)?, extra)?;
+        // A throwaway cluster never calls a public relay.
+        let extra = [&["--set=beacon.relays="], extra].concat();
+        let mut cluster = Self::prepare(directory.path(), &free_ports(count * 2)?, &extra)?;
         if has_tls {
             cluster.certify(directory.path())?;
         }
@@ -175,13 +185,12 @@ impl LocalCluster {
 
     /// The memory of the node that has most, in MiB.
     pub(crate) fn memory_mib(&self) -> Option<u64> {
-        let of = |node: &NodeProcess| {
-            let id = node.child.as_ref()?.id();
-            let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
-            let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-            line.trim().trim_end_matches(" kB").parse::<u64>().ok()
-        };
-        self.nodes.iter().filter_map(of).max().map(|kib| kib / 1024)
+        self.nodes.iter().filter_map(|node| node.memory_mib("VmRSS:")).max()
+    }
+
+    /// The most memory that each node has had, in MiB.
+    pub(crate) fn peak_memory_mib(&self) -> Vec<Option<u64>> {
+        self.nodes.iter().map(|node| node.memory_mib("VmHWM:")).collect()
     }
 
     /// `host:port` of every node's REST API.

@@ -2,6 +2,7 @@
 //!
 //! - `plan`: what to run; `settings`: what the nodes are started with
 //! - `provider`, `smtp`: the stand-ins; `meter`: their rate limits and counts
+//! - `sale`: the sale, its opening and its draw; `shares`: how many units went to scripts
 //! - `buyer`: one buyer's way through the stages; `nodes`: the connections that all buyers share
 //! - `timeline`: when each buyer entered and left each stage; `progress` shows it during the run
 //! - `checks`: units, money and mails; `advice`: the bottleneck, and what to change
@@ -19,7 +20,9 @@ mod plan;
 mod progress;
 mod provider;
 mod report;
+mod sale;
 mod settings;
+mod shares;
 mod smtp;
 mod timeline;
 
@@ -30,7 +33,6 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use firstcome_api_types::settings::SettingsChange;
 use firstcome_domain::Role;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpSocket};
@@ -38,7 +40,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::{LocalSet, spawn_local};
 use tokio::time::timeout;
 
-pub(crate) use self::plan::{Plan, Preset, Speed};
+pub(crate) use self::plan::{Opening, Plan, Preset, Speed};
 
 use self::buyer::Crowd;
 use self::checks::{Evidence, Stock};
@@ -46,14 +48,13 @@ use self::nodes::{CONNECTIONS_MAX, Nodes};
 use self::progress::Progress;
 use self::provider::Provider;
 use self::report::Report;
+use self::sale::Sale;
 use self::settings::NodeSettings;
 use self::smtp::MailServer;
 use super::local_cluster::LocalCluster;
-use super::orders;
-use crate::client::{Client, Request};
+use super::{draw, orders};
 use crate::credentials::fresh_user;
 use crate::exit::{Exit, ExitError};
-use crate::load::requests;
 use crate::output::{self};
 
 /// Timeout of an administrative request.
@@ -78,7 +79,7 @@ pub(crate) async fn run(plan: Plan, chart: Option<&Path>, json: bool) -> anyhow:
     let mut hangup = signal(SignalKind::hangup())?;
     let local = LocalSet::new();
     let report = tokio::select! {
-        report = local.run_until(play(Rc::new(plan), &settings, json)) => report?,
+        report = local.run_until(Box::pin(compare(plan, &settings, json))) => report?,
         _ = interrupt.recv() => return Err(ExitError::new(Exit::Refused, "interrupted").into()),
         _ = terminate.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
         _ = hangup.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
@@ -122,6 +123,16 @@ fn allow_open_files(plan: &Plan) -> Result<(), ExitError> {
     })
 }
 
+/// Runs the drop. One with a draw runs under first come before, on a cluster of its own.
+async fn compare(plan: Plan, settings: &NodeSettings, json: bool) -> anyhow::Result<Report> {
+    if plan.opening == Opening::FirstCome {
+        return play(Rc::new(plan), settings, json).await;
+    }
+    let first_come = Plan { opening: Opening::FirstCome, ..plan.clone() };
+    let first_come = play(Rc::new(first_come), settings, json).await?;
+    Ok(play(Rc::new(plan), settings, json).await?.compared_with(first_come))
+}
+
 /// Starts the stand-ins and the cluster, and runs the drop on them.
 async fn play(plan: Rc<Plan>, settings: &NodeSettings, json: bool) -> anyhow::Result<Report> {
     let progress = Progress::new(&plan, json)?;
@@ -133,16 +144,17 @@ async fn play(plan: Rc<Plan>, settings: &NodeSettings, json: bool) -> anyhow::Re
         mail_socket.local_addr()?,
         secrets.path(),
     )?;
-    progress.say(&format!("starting {} ...", plan::counted(plan.nodes, "node")));
-    let arguments: Vec<_> = arguments.iter().map(String::as_str).collect();
+    let mode = plan.scripts.map(|_| format!(" ({})", plan.opening.name())).unwrap_or_default();
+    progress.say(&format!("starting {}{mode} ...", plan::counted(plan.nodes, "node")));
+    let clock = (plan.opening == Opening::Draw).then_some(draw::TEST_CLOCK);
+    let arguments: Vec<_> = arguments.iter().map(String::as_str).chain(clock).collect();
     let mut cluster = LocalCluster::start(plan.nodes, &arguments).await?;
     let provider = Provider::start(&plan, provider_socket, &cluster.addresses());
     let mail = MailServer::start(&plan, mail_socket);
     let report = async {
-        let admin = cluster.admin(0, ADMIN_LIMIT)?;
-        let sale_id = create_sale(&plan, &admin).await?;
+        let sale = Sale::create(&plan, cluster.admin(0, ADMIN_LIMIT)?).await?;
         let nodes = Nodes::new(&cluster.addresses(), CONNECTIONS_MAX);
-        let crowd = Rc::new(Crowd::new(Rc::clone(&plan), sale_id, nodes, provider, mail));
+        let crowd = Rc::new(Crowd::new(Rc::clone(&plan), sale, nodes, provider, mail));
         sell(&crowd, &mut cluster, progress).await?;
         judge(&crowd, &cluster, settings).await
     }
@@ -159,19 +171,6 @@ fn listen() -> io::Result<TcpListener> {
     let socket = TcpSocket::new_v4()?;
     socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
     socket.listen(4096)
-}
-
-/// Creates a product and its sale. It is open from the start; the buyers keep to the opening.
-async fn create_sale(plan: &Plan, admin: &Client) -> anyhow::Result<String> {
-    let product =
-        requests::product("Lamp", "A limited edition.", plan.preset.price(), plan.units as u64);
-    let sale_id =
-        requests::create_sale(admin, &product, "Rehearsal", Some(plan.hold), false).await?;
-    // Buyers do not renew their sessions, so their tokens last as long as a token can.
-    let change = SettingsChange { access_token_seconds: Some(3600), ..SettingsChange::default() };
-    let path = "/v1/admin/settings";
-    admin.send_ok(Request::patch(path, &change, admin.etag(path).await?)).await?;
-    Ok(sale_id)
 }
 
 /// Runs the buyers and shows their progress. Fails as soon as a node exits.
@@ -203,10 +202,10 @@ async fn judge(
     settings: &NodeSettings,
 ) -> anyhow::Result<Report> {
     crowd.provider.settle(SETTLE_LIMIT.min(crowd.plan.patience)).await;
-    let orders = orders::of_sale(&cluster.admin(0, ADMIN_LIMIT)?, &crowd.sale_id).await?;
+    let orders = orders::of_sale(&cluster.admin(0, ADMIN_LIMIT)?, &crowd.sale.id).await?;
     let mut stocks = Vec::new();
     for (at, node) in cluster.names().into_iter().enumerate() {
-        let path = format!("/v1/sales/{}/stock?consistency=linearizable", crowd.sale_id);
+        let path = format!("/v1/sales/{}/stock?consistency=linearizable", crowd.sale.id);
         let stock = cluster.admin(at, ADMIN_LIMIT)?.get(&path).await?;
         stocks.push(Stock::read(node, &stock));
     }

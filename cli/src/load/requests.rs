@@ -1,14 +1,36 @@
 //! The requests that `demo`, `rehearse` and `bench` have in common.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::{NewLine, NewOrder};
 use firstcome_api_types::product::{NewProduct, ProductBody};
 use firstcome_api_types::sale::{DisclosureBody, NewSale, SaleBody};
+use firstcome_api_types::waitlist::NewWaitlistEntry;
+use serde::de::DeserializeOwned;
+use tokio::time::sleep;
 
-use crate::client::Client;
+use crate::client::{Client, Request};
 use crate::rfc3339;
+
+/// How long a read is repeated, and the pause in between.
+const READ_LIMIT: Duration = Duration::from_secs(30);
+const READ_PAUSE: Duration = Duration::from_millis(100);
+
+/// Reads a resource. Retries server errors, so that an election does not cost a long run its result.
+pub(super) async fn read<T: DeserializeOwned>(admin: &Client, path: &str) -> anyhow::Result<T> {
+    let deadline = Instant::now() + READ_LIMIT;
+    loop {
+        let response = admin.send(Request::get(path)).await?;
+        if response.status.is_success() {
+            return Ok(response.parse()?);
+        }
+        if !response.status.is_server_error() || Instant::now() > deadline {
+            return Err(response.refusal().into());
+        }
+        sleep(READ_PAUSE).await;
+    }
+}
 
 /// A product that needs no address.
 pub(super) fn product(
@@ -66,6 +88,10 @@ pub(super) fn sale(
         disclosure: DisclosureBody::default(),
         waitlist: false,
         allow_past: false,
+        opening: None,
+        admit_per_second: None,
+        limit_by: None,
+        access: None,
     })
 }
 
@@ -78,5 +104,17 @@ pub(super) fn order(sale_id: &str) -> NewOrder {
         address: None,
         expected_total: None,
         address_later: false,
+        access_code: None,
+    }
+}
+
+/// A place in line for one unit.
+pub(super) const fn entry() -> NewWaitlistEntry {
+    NewWaitlistEntry {
+        quantity: 1,
+        address_id: None,
+        address: None,
+        address_later: false,
+        access_code: None,
     }
 }

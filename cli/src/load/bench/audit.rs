@@ -12,6 +12,7 @@ use tokio::time::sleep;
 
 use super::round::Round;
 use super::target::Target;
+use crate::load::requests;
 
 /// Time for reading orders back. After a long run only a part is checked; the report says how many.
 const READ_BACK_LIMIT: Duration = Duration::from_secs(30);
@@ -45,7 +46,7 @@ pub(super) async fn run(
     let (mut sold, mut held, mut orders_checked, mut per_buyer_max) = (0, 0, 0, 0);
     for sale_id in sales {
         let path = format!("/v1/sales/{sale_id}/stock?consistency=linearizable");
-        let stock = admin.get::<StockBody>(&path).await?.numbers.unwrap_or_default();
+        let stock = requests::read::<StockBody>(&admin, &path).await?.numbers.unwrap_or_default();
         sold += stock.sold;
         held += stock.held;
         let (checked, per_buyer) = read_back(target, sale_id, deadline).await?;
@@ -95,7 +96,7 @@ async fn read_back(
     while Instant::now() < deadline {
         let path =
             format!("/v1/admin/orders?sale_id={sale_id}&limit=100&consistency=local{cursor}");
-        let page: List<OrderBody> = admin.get(&path).await?;
+        let page: List<OrderBody> = requests::read(&admin, &path).await?;
         for order in page.data {
             checked += 1;
             *per_buyer.entry(order.customer_id).or_default() += 1;
@@ -109,11 +110,11 @@ async fn read_back(
 }
 
 /// Whether all nodes have the same state hash, once they have caught up.
-async fn hashes_equal(target: &Target) -> anyhow::Result<bool> {
+pub(super) async fn hashes_equal(target: &Target) -> anyhow::Result<bool> {
     let admin = target.admin(0)?;
     let deadline = Instant::now() + HASH_LIMIT;
     loop {
-        let found: HashBody = admin.get("/v1/cluster/hash").await?;
+        let found: HashBody = requests::read(&admin, "/v1/cluster/hash").await?;
         let hashes: Vec<_> = found.nodes.into_iter().map(|node| node.hash).collect();
         let different: BTreeSet<_> = hashes.iter().flatten().collect();
         if different.len() > 1 {

@@ -23,6 +23,8 @@ use crate::load::latency::{histogram, milliseconds};
 
 /// Responses later than this after the end are counted as lost.
 const TAIL: Duration = Duration::from_secs(10);
+/// A phase that wants a number of successes gives up after this time without one.
+const STALL_LIMIT: Duration = Duration::from_secs(30);
 /// Timeout of a connection attempt on loopback or a local network.
 pub(super) const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 /// Interval between redraws of the progress bar.
@@ -35,13 +37,15 @@ pub(super) const RECONNECT_PAUSE: Duration = Duration::from_millis(20);
 pub(super) struct Load {
     pub(super) addresses: Vec<String>,
     pub(super) tls: Option<TlsConnector>,
-    pub(super) path: &'static str,
+    pub(super) path: String,
     /// Each connection sends one of them.
     pub(super) bodies: Vec<String>,
     pub(super) connections: usize,
     pub(super) warmup: Duration,
     pub(super) measured: Duration,
     pub(super) rate: Option<u64>,
+    /// Ends the phase early, after this many successes.
+    pub(super) wanted: Option<u64>,
 }
 
 /// The responses.
@@ -52,8 +56,8 @@ pub(super) struct Measured {
     pub(super) answers: BTreeMap<String, u64>,
     /// Requests without a response; they may have been executed.
     pub(super) lost: u64,
+    pub(super) seconds: f64,
     latency: Histogram<u64>,
-    seconds: f64,
 }
 
 /// State shared by all connections.
@@ -63,6 +67,9 @@ struct Shared {
     run: String,
     start: Instant,
     next: Cell<u64>,
+    /// Requests that did not succeed.
+    missed: Cell<u64>,
+    succeeded_at: Cell<Instant>,
     measured: RefCell<Measured>,
 }
 
@@ -83,32 +90,39 @@ pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measur
         run: uuid::Uuid::now_v7().simple().to_string(),
         start: Instant::now(),
         next: Cell::new(0),
+        missed: Cell::new(0),
+        succeeded_at: Cell::new(Instant::now()),
     });
     let mut tasks = JoinSet::new();
     for at in 0..connections {
         tasks.spawn_local(connection(Rc::clone(&shared), at));
     }
     let style = ProgressStyle::with_template("{prefix} {wide_bar} {msg}")?;
-    let bar = ProgressBar::new((shared.load.warmup + shared.load.measured).as_secs());
-    let bar = bar.with_style(style).with_prefix(shared.load.path);
+    let seconds = (shared.load.warmup + shared.load.measured).as_secs();
+    let bar = ProgressBar::new(shared.load.wanted.unwrap_or(seconds));
+    let bar = bar.with_style(style).with_prefix(shared.load.path.clone());
     let all = async {
         let mut redraw = interval(REDRAW);
-        while !tasks.is_empty() {
+        while !tasks.is_empty() && !shared.has_stalled() {
             tokio::select! {
                 _ = tasks.join_next() => {}
                 _ = redraw.tick() => shared.show(&bar),
             }
         }
     };
-    let late = tokio::time::timeout(end, all).await.is_err();
+    // Connections that are left after either way to end have a request without a response.
+    drop(tokio::time::timeout(end, all).await);
     bar.finish_and_clear();
-    let unfinished = if late { tasks.len() as u64 } else { 0 };
+    let unfinished = tasks.len() as u64;
     tasks.shutdown().await;
     let Some(shared) = Rc::into_inner(shared) else {
         anyhow::bail!("a connection was still running after its phase");
     };
     let mut measured = shared.measured.into_inner();
     measured.lost += unfinished;
+    if shared.load.wanted.is_some() {
+        measured.seconds = shared.succeeded_at.get().duration_since(shared.start).as_secs_f64();
+    }
     Ok(measured)
 }
 
@@ -117,7 +131,7 @@ async fn connection(shared: Rc<Shared>, at: usize) {
     let load = &shared.load;
     let Some(address) = load.addresses.get(at % load.addresses.len().max(1)) else { return };
     let Some(body) = load.bodies.get(at % load.bodies.len().max(1)) else { return };
-    let post = Post::new(address, load.path, body);
+    let post = Post::new(address, &load.path, body);
     let (mut request, mut key) = (Vec::new(), Vec::new());
     let mut open: Option<Connection> = None;
     while let Some((number, due)) = shared.due().await {
@@ -128,6 +142,7 @@ async fn connection(shared: Rc<Shared>, at: usize) {
         };
         let Ok(mut connection) = fresh else {
             // Nothing was sent, so nothing was lost.
+            shared.missed.update(|missed| missed + 1);
             sleep(RECONNECT_PAUSE).await;
             continue;
         };
@@ -136,12 +151,12 @@ async fn connection(shared: Rc<Shared>, at: usize) {
         drop(write!(key, "{}-{number}", shared.run));
         let key = std::str::from_utf8(&key).unwrap_or_default();
         post.write(&mut request, &shared.tokens.next(), key);
-        match connection.exchange(&request).await {
-            Ok(reply) => {
-                shared.record(reply.status, reply.body, due);
-                open = Some(connection);
-            }
-            Err(_) => shared.measured.borrow_mut().lost += 1,
+        if let Ok(reply) = connection.exchange(&request).await {
+            shared.record(reply.status, reply.body, due);
+            open = Some(connection);
+        } else {
+            shared.measured.borrow_mut().lost += 1;
+            shared.missed.update(|missed| missed + 1);
         }
     }
 }
@@ -149,6 +164,9 @@ async fn connection(shared: Rc<Shared>, at: usize) {
 impl Shared {
     /// Waits until the next request is due: its number and due time; `None` when the time is over.
     async fn due(&self) -> Option<(u64, Instant)> {
+        if self.load.wanted.is_some_and(|wanted| self.next.get() >= wanted + self.missed.get()) {
+            return None;
+        }
         let number = self.next.replace(self.next.get() + 1);
         let end = self.start + self.load.warmup + self.load.measured;
         let now = Instant::now();
@@ -163,12 +181,16 @@ impl Shared {
         (due < end && now < end + TAIL / 2).then_some((number, due))
     }
 
+    fn has_stalled(&self) -> bool {
+        self.load.wanted.is_some() && self.succeeded_at.get().elapsed() > STALL_LIMIT
+    }
+
     /// Shows how far the phase is; a bar is drawn on terminals only.
     fn show(&self, bar: &ProgressBar) {
         let elapsed = self.start.elapsed();
         let answers: u64 = self.measured.borrow().answers.values().sum();
         let stage = if elapsed < self.load.warmup { "warming up" } else { "measuring" };
-        bar.set_position(elapsed.as_secs());
+        bar.set_position(if self.load.wanted.is_some() { answers } else { elapsed.as_secs() });
         bar.set_message(format!("{stage}, {answers} answers"));
     }
 
@@ -177,6 +199,11 @@ impl Shared {
         let begin = self.start + self.load.warmup;
         let mut measured = self.measured.borrow_mut();
         let label = label(status, body);
+        if status < 300 {
+            self.succeeded_at.set(now);
+        } else {
+            self.missed.update(|missed| missed + 1);
+        }
         if now >= begin && now < begin + self.load.measured {
             let waited = u64::try_from(now.duration_since(due).as_micros()).unwrap_or(u64::MAX);
             measured.latency.saturating_record(waited);

@@ -89,6 +89,8 @@ pub(crate) struct Plan {
     /// Variants of each sale; 0 for plain sales.
     pub(crate) variants: usize,
     pub(crate) random_buyers: bool,
+    /// Measure a draw with this many entrants, and compare it with the purchases.
+    pub(crate) entrants: Option<u64>,
     /// Measure a sold-out sale.
     pub(crate) sold_out: bool,
     /// How long an order holds its units.

@@ -3,26 +3,28 @@
 use serde_json::{Value, json};
 
 use super::audit::Audit;
+use super::draw::Drawn;
 use super::phase::Measured;
 use super::plan::Plan;
 use super::round::{Others, Round};
-use super::target::Target;
 use crate::output;
 use crate::version::VERSION;
 
 /// Prints the result.
 pub(super) fn print(
     plan: &Plan,
-    target: &Target,
+    nodes: usize,
     ceiling: Option<&Measured>,
     rounds: &[Round],
     wanted: &str,
     audit: &Audit,
+    draw: Option<&Drawn>,
 ) {
     let Some(first) = rounds.first() else { return };
     let rate = |round: &Round| round.purchases.rate(|label| label == wanted);
     let top = ceiling.map(|ceiling| ceiling.rate(|label| label.starts_with('2')));
     let to_top = top.and_then(|top| ratio(rate(first), top));
+    let draw = draw.map(|draw| (draw, ratio(draw.per_second(), rate(first))));
     let compared: Vec<_> =
         rounds.iter().map(|round| (round, ratio(rate(round), rate(first)))).collect();
     if plan.json {
@@ -40,7 +42,7 @@ pub(super) fn print(
             "version": VERSION,
             "machine": machine(),
             "flags": {
-                "nodes": target.addresses.len(), "own_nodes": target.own.is_some(), "tls": plan.tls,
+                "nodes": nodes, "own_nodes": plan.urls.is_empty(), "tls": plan.tls,
                 "connections": plan.connections, "seconds": plan.measured.as_secs(),
                 "warmup": plan.warmup.as_secs(), "rate": plan.rate,
                 "through": format!("{:?}", plan.through).to_lowercase(),
@@ -56,6 +58,7 @@ pub(super) fn print(
             "ratio": to_top,
             "elections": first.elections,
             "beside": beside.collect::<Vec<_>>(),
+            "draw": draw.map(|(draw, to_purchases)| draw.to_json(to_purchases)),
             "ledger": audit.to_json(),
             "violations": audit.violations,
         }));
@@ -96,6 +99,9 @@ pub(super) fn print(
     }
     if let Some(to_top) = to_top {
         text.push_str(&format!("ratio      {to_top:>9.3}   to the ceiling\n"));
+    }
+    if let Some((draw, to_purchases)) = draw {
+        text.push_str(&draw.to_text(to_purchases, first.elections));
     }
     output::write(&(text + &audit.to_text()));
 }

@@ -12,6 +12,7 @@ use super::plan::{Beside, Plan, Through};
 use crate::client::{Client, ClientTls};
 use crate::credentials;
 use crate::exit::{Exit, ExitError};
+use crate::load::draw::TEST_CLOCK;
 use crate::load::local_cluster::LocalCluster;
 
 /// Timeout of an administrative request.
@@ -45,6 +46,9 @@ impl Target {
             let mut extra = Vec::new();
             if plan.ceiling {
                 extra.push("--bench-routes");
+            }
+            if plan.entrants.is_some() {
+                extra.push(TEST_CLOCK);
             }
             if plan.beside.iter().any(|what| matches!(what, Beside::Abuse(_))) {
                 extra.extend(ACCOUNTS_LIMITED);

@@ -14,6 +14,8 @@ use crate::credentials::fresh_user;
 const TOKENS_PER_SECOND: u64 = 30_000;
 /// About 250 bytes each, so 125 MB at most.
 const TOKENS_MAX: u64 = 500_000;
+/// A draw knows how many it needs, and may take 250 MB.
+const ENTRANT_TOKENS_MAX: u64 = 1_000_000;
 /// Longer than any run.
 pub(super) const TOKEN_SECONDS: u64 = 6 * 3600;
 
@@ -37,7 +39,16 @@ impl Tokens {
     pub(super) fn mint(keys: &Arc<Keys>, plan: &Plan) -> Self {
         let seconds = (plan.warmup + plan.measured).as_secs() + 1;
         let wanted = seconds * plan.rate.unwrap_or(TOKENS_PER_SECOND);
-        let wanted = usize::try_from(wanted.min(TOKENS_MAX)).unwrap_or(0);
+        Self::mint_count(keys, plan, wanted.min(TOKENS_MAX))
+    }
+
+    /// Signs the tokens of a draw's entrants.
+    pub(super) fn of_entrants(keys: &Arc<Keys>, plan: &Plan, entrants: u64) -> Self {
+        Self::mint_count(keys, plan, entrants.min(ENTRANT_TOKENS_MAX))
+    }
+
+    fn mint_count(keys: &Arc<Keys>, plan: &Plan, wanted: u64) -> Self {
+        let wanted = usize::try_from(wanted).unwrap_or(0);
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         let buyer = if plan.random_buyers { || UserId::new(rand::random()) } else { fresh_user };
         let signer: &Keys = keys;

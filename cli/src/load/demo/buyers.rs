@@ -9,13 +9,13 @@ use std::time::{Duration, Instant};
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::problem::ProblemBody;
-use firstcome_api_types::waitlist::NewWaitlistEntry;
 use tokio::task::JoinSet;
 use tokio::time::sleep_until;
 
 use super::paying::settle;
 use super::sale::{Buyer, Sale};
 use crate::load::connection::Post;
+use crate::load::requests;
 use crate::load::retry_client::{NoResponse, Response, RetryClient};
 
 /// A buyer gives up after this time, which counts as a violation.
@@ -90,11 +90,7 @@ async fn wait_in_line(
     deadline: Instant,
 ) -> bool {
     let path = format!("/v1/sales/{}/waitlist-entries", sale.id);
-    let post = Post::json(
-        "firstcome",
-        &path,
-        &NewWaitlistEntry { quantity: 1, address_id: None, address: None, address_later: false },
-    );
+    let post = Post::json("firstcome", &path, &requests::entry());
     let key = format!("wait-{at}-{attempt}");
     let token = sale.buyers.get(at).map_or("", |buyer| &buyer.token);
     let told = match client.post(at, &post, token, &key, deadline).await {

@@ -1,14 +1,17 @@
 //! The buyers. All create their accounts at once; when the last one is done, the sale opens.
+//! Before a draw, all enter first.
 //!
 //! A buyer does not pause to read or type, and stops at the first stage that fails.
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::time::Duration;
 
 use firstcome_api_types::auth::{CodeRequest, EmailRequest, LoginRequest, SignUpRequest};
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::payment::{CheckoutBody, NewPayment, PaymentBody};
 use firstcome_api_types::session::{TokensBody, VerificationBody};
+use firstcome_api_types::waitlist::WaitlistEntryBody;
 use serde::Serialize;
 use serde::de::IgnoredAny;
 use tokio::sync::Barrier;
@@ -16,8 +19,9 @@ use tokio::task::{JoinError, JoinSet};
 
 use super::checks::Winner;
 use super::nodes::{Nodes, Response};
-use super::plan::Plan;
+use super::plan::{Opening, Plan};
 use super::provider::Provider;
+use super::sale::Sale;
 use super::smtp::{MailServer, address_of};
 use super::timeline::{Stage, Timeline};
 use crate::load::connection::Post;
@@ -28,12 +32,11 @@ const PASSWORD: &str = "a lamp for the rehearsal";
 /// What all buyers share.
 pub(super) struct Crowd {
     pub(super) plan: Rc<Plan>,
-    pub(super) sale_id: String,
+    pub(super) sale: Sale,
     pub(super) provider: Rc<Provider>,
     pub(super) mail: Rc<MailServer>,
     pub(super) timeline: Timeline,
     nodes: Nodes,
-    opening: Barrier,
     /// Used with `--together`.
     confirming: Barrier,
     winners: RefCell<Vec<Winner>>,
@@ -42,18 +45,17 @@ pub(super) struct Crowd {
 impl Crowd {
     pub(super) fn new(
         plan: Rc<Plan>,
-        sale_id: String,
+        sale: Sale,
         nodes: Nodes,
         provider: Rc<Provider>,
         mail: Rc<MailServer>,
     ) -> Self {
         Self {
             timeline: Timeline::new(&plan),
-            opening: Barrier::new(plan.buyers),
             confirming: Barrier::new(plan.buyers),
             winners: RefCell::default(),
             plan,
-            sale_id,
+            sale,
             provider,
             mail,
             nodes,
@@ -104,8 +106,14 @@ impl Buyer {
         if self.token.is_none() {
             self.token = self.create_account().await;
         }
-        self.crowd.opening.wait().await;
-        let checkout = if self.token.is_some() { self.get_unit().await } else { None };
+        let order_id = match self.crowd.plan.opening {
+            Opening::FirstCome => self.race().await,
+            Opening::Draw => self.try_luck().await,
+        };
+        let checkout = match order_id {
+            Some(order_id) => self.check_out(order_id).await,
+            None => None,
+        };
         if self.crowd.plan.together {
             self.crowd.confirming.wait().await;
         }
@@ -164,9 +172,47 @@ impl Buyer {
         Ok(session.access_token)
     }
 
-    async fn get_unit(&self) -> Option<Checkout> {
+    /// Orders at the opening. Returns the id of the order.
+    async fn race(&self) -> Option<String> {
+        let Crowd { plan, sale, timeline, .. } = &*self.crowd;
+        sale.opening.wait(plan.reaction(self.number)).await;
+        self.token.as_ref()?;
+        timeline.pass(Stage::Order, self.order()).await?
+    }
+
+    /// Enters the draw, and waits for its result. Returns the id of the order.
+    async fn try_luck(&self) -> Option<String> {
+        let Crowd { plan, sale, timeline, .. } = &*self.crowd;
+        sale.entering.wait(plan.reaction(self.number)).await;
+        let has_token = self.token.is_some();
+        let entry_id =
+            if has_token { timeline.pass(Stage::Entry, self.enter()).await } else { None };
+        sale.opening.wait(Duration::ZERO).await;
+        timeline.pass(Stage::Order, self.result(&entry_id?)).await?
+    }
+
+    /// Returns the id of the entry.
+    async fn enter(&self) -> Result<String, String> {
+        self.crowd.sale.announce().await?;
+        let path = format!("/v1/sales/{}/waitlist-entries", self.crowd.sale.id);
+        let entry: WaitlistEntryBody =
+            self.post(Stage::Entry, &path, &requests::entry()).await.ok()?;
+        entry.draw.map(|_| entry.id).ok_or_else(|| "entered after the opening".to_owned())
+    }
+
+    /// Returns the id of the order that an entry became, or `None` if it still waits.
+    async fn result(&self, entry_id: &str) -> Result<Option<String>, String> {
+        let Crowd { sale, nodes, timeline, .. } = &*self.crowd;
+        sale.serve().await?;
+        let path = format!("/v1/waitlist-entries/{entry_id}");
+        let token = self.token.as_deref().unwrap_or_default();
+        let retried = |reason: &str| timeline.retried(Stage::Order, reason);
+        let entry: WaitlistEntryBody = nodes.get(self.number, &path, token, retried).await.ok()?;
+        entry.reason.map_or(Ok(entry.order_id), |why| Err(format!("the entry ended: {why}")))
+    }
+
+    async fn check_out(&self, order_id: String) -> Option<Checkout> {
         let timeline = &self.crowd.timeline;
-        let order_id = timeline.pass(Stage::Order, self.order()).await??;
         let winner = self.crowd.winners.borrow().len();
         let won = Winner { buyer: self.number, order_id: order_id.clone(), ..Winner::default() };
         self.crowd.winners.borrow_mut().push(won);
@@ -175,7 +221,7 @@ impl Buyer {
 
     /// Returns the id of the order, or `None` if it is sold out.
     async fn order(&self) -> Result<Option<String>, String> {
-        let body = requests::order(&self.crowd.sale_id);
+        let body = requests::order(&self.crowd.sale.id);
         let response = self.post(Stage::Order, "/v1/orders", &body).await;
         if response.label() == "409 sold_out" {
             return Ok(None);

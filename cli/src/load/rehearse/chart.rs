@@ -7,6 +7,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::plan::{counted, real};
 use super::report::{COLUMNS, Report};
+use super::shares;
 use super::timeline::{Stage, Summary};
 
 const STYLE: &str = include_str!("chart.css");
@@ -47,6 +48,15 @@ pub(super) fn page(report: &Report) -> String {
                     }
                 }
                 @if let Some(advice) = report.hold_advice() { p.finding { (advice) } }
+                @if let Some((heading, rows)) = report.who_won() {
+                    h2 { (heading) }
+                    div.wide {
+                        table {
+                            tr { @for column in shares::COLUMNS { th { (column) } } }
+                            @for row in rows { tr { @for cell in row { td { (cell) } } } }
+                        }
+                    }
+                }
                 h2 { "Buyers at each stage" }
                 p.legend {
                     span.key.waiting {} "waiting" span.key.waiting.bottleneck {} "waiting at the bottleneck"

@@ -76,10 +76,28 @@ impl Nodes {
         post: &Post,
         retried: impl Fn(&str),
     ) -> Response {
-        let (node, request) = (&self.0[client % self.0.len()], post.to_bytes());
+        self.send(client, &post.to_bytes(), retried).await
+    }
+
+    /// The same for a read.
+    pub(super) async fn get(
+        &self,
+        client: usize,
+        path: &str,
+        token: &str,
+        retried: impl Fn(&str),
+    ) -> Response {
+        let request = format!(
+            "GET {path} HTTP/1.1\r\nHost: firstcome\r\nAuthorization: Bearer {token}\r\n\r\n"
+        );
+        self.send(client, request.as_bytes(), retried).await
+    }
+
+    async fn send(&self, client: usize, request: &[u8], retried: impl Fn(&str)) -> Response {
+        let node = &self.0[client % self.0.len()];
         let mut pause = PAUSE.0;
         loop {
-            let (reason, retry_after) = match node.attempt(&request).await {
+            let (reason, retry_after) = match node.attempt(request).await {
                 Ok(response) if response.is_definite() => return response,
                 Ok(response) => (response.label(), response.retry_after),
                 Err(why) => (why.to_owned(), None),

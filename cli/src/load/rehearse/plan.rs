@@ -1,12 +1,22 @@
 //! What a rehearsal runs.
 
 use std::num::NonZeroU32;
+use std::ops::Range;
 use std::time::Duration;
 
+use serde::Serialize;
+
+/// An assumption: how long a person needs to see the button and click it, in milliseconds.
+const REACTION_MS: Range<u64> = 200..1000;
+
 /// The flags of `firstcome rehearse`, with the preset filled in.
+#[derive(Clone)]
 pub(crate) struct Plan {
     pub(crate) buyers: usize,
     pub(crate) units: usize,
+    pub(crate) opening: Opening,
+    /// The share of buyers that are scripts, in basis points. `None`: nobody needs time to react.
+    pub(crate) scripts: Option<u16>,
     pub(crate) hold: Duration,
     pub(crate) nodes: usize,
     /// `section.key=value`, for the nodes.
@@ -20,6 +30,24 @@ pub(crate) struct Plan {
     pub(crate) preset: Preset,
     pub(crate) provider: Speed,
     pub(crate) mail: Speed,
+}
+
+/// How a sale opens.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Opening {
+    #[value(alias = "first_come")]
+    FirstCome,
+    Draw,
+}
+
+impl Opening {
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::FirstCome => "first come",
+            Self::Draw => "draw",
+        }
+    }
 }
 
 /// How fast a stand-in is.
@@ -90,6 +118,24 @@ impl Preset {
 }
 
 impl Plan {
+    /// How many of the first `buyers` are scripts.
+    pub(super) fn scripts_among(&self, buyers: usize) -> usize {
+        buyers * usize::from(self.scripts.unwrap_or(0)) / 10_000
+    }
+
+    /// Whether a buyer is a script. Scripts are spread evenly over the buyers.
+    pub(super) fn is_script(&self, buyer: usize) -> bool {
+        self.scripts_among(buyer + 1) > self.scripts_among(buyer)
+    }
+
+    /// How long a buyer needs to click.
+    pub(super) fn reaction(&self, buyer: usize) -> Duration {
+        if self.scripts.is_none() || self.is_script(buyer) {
+            return Duration::ZERO;
+        }
+        Duration::from_millis(rand::random_range(REACTION_MS))
+    }
+
     /// Payments a second that the provider's rate limits allow.
     pub(super) fn payment_limit(&self) -> Option<f64> {
         self.provider.limit(self.preset.calls_per_payment())

@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 use super::advice::{self, Finding};
 use super::checks::{Check, Evidence};
 use super::meter::Traffic;
-use super::plan::{Plan, Speed, counted, real};
+use super::plan::{Opening, Plan, Speed, counted, real};
 use super::settings::NodeSettings;
+use super::shares::{self, Shares};
 use super::timeline::{Summary, rounded};
 use crate::config::value::format_duration;
 use crate::output::table;
@@ -28,6 +29,8 @@ pub(super) struct Report {
     /// The bottleneck comes first.
     pub(super) findings: Vec<Finding>,
     pub(super) checks: Vec<Check>,
+    /// The same sale under first come, if this one had a draw.
+    first_come: Option<Box<Self>>,
 }
 
 impl Report {
@@ -39,7 +42,17 @@ impl Report {
         paying: Option<f64>,
     ) -> Self {
         let findings = advice::findings(&plan, settings, &evidence.stages, (&provider, &mail));
-        Self { checks: evidence.checks(), plan, evidence, provider, mail, paying, findings }
+        let checks = evidence.checks();
+        Self { plan, evidence, provider, mail, paying, findings, checks, first_come: None }
+    }
+
+    /// Adds the run to compare with. A check passes only if it passed in both.
+    pub(super) fn compared_with(mut self, first_come: Self) -> Self {
+        for (check, other) in self.checks.iter_mut().zip(&first_come.checks) {
+            check.ok &= other.ok;
+            check.violations.extend(other.violations.iter().map(|it| format!("first come: {it}")));
+        }
+        Self { first_come: Some(Box::new(first_come)), ..self }
     }
 
     pub(super) fn is_ok(&self) -> bool {
@@ -55,7 +68,26 @@ impl Report {
         let plan = &self.plan;
         let (buyers, units) = (counted(plan.buyers, "buyer"), counted(plan.units, "unit"));
         let (nodes, hold) = (counted(plan.nodes, "node"), format_duration(plan.hold));
-        format!("{buyers}, {units}, {nodes}, holds of {hold}, paid with {}", plan.preset.name())
+        let by = if plan.opening == Opening::Draw { " by draw" } else { "" };
+        format!("{buyers}, {units}{by}, {nodes}, holds of {hold}, paid with {}", plan.preset.name())
+    }
+
+    /// A heading and a row for each run, if some buyers could be scripts.
+    pub(super) fn who_won(&self) -> Option<(String, Vec<Vec<String>>)> {
+        let plan = &self.plan;
+        let scripts = plan.scripts.map(|_| plan.scripts_among(plan.buyers))?;
+        let heading = format!(
+            "Who won, with {} among {} ({:.1} %)",
+            counted(scripts, "script"),
+            counted(plan.buyers, "buyer"),
+            100.0 * real(scripts) / real(plan.buyers)
+        );
+        Some((heading, self.shares().iter().map(Shares::row).collect()))
+    }
+
+    fn shares(&self) -> Vec<Shares> {
+        let runs = self.first_come.as_deref().into_iter().chain([self]);
+        runs.map(|run| Shares::of(&run.plan, &run.evidence)).collect()
     }
 
     /// A row for each stage.
@@ -136,6 +168,9 @@ impl Report {
             lines.push(format!("\n{lead}: {}\n  {explanation}\n  {advice}", stage.name()));
         }
         lines.extend(self.hold_advice().map(|advice| format!("\n{advice}")));
+        if let Some((heading, rows)) = self.who_won() {
+            lines.push(format!("\n{heading}\n{}", table(&shares::COLUMNS, &rows).trim_end()));
+        }
         lines.push(String::new());
         for check in &self.checks {
             lines.push(format!("{:<8}{}", if check.ok { "ok" } else { "FAILED" }, check.claim));
@@ -152,11 +187,21 @@ impl Report {
         provider["total_rate"] = json!(plan.provider.total_rate);
         provider["endpoints"] = json!(self.provider.endpoints);
         provider["webhooks"] = json!(evidence.books.webhooks);
+        let scripts = plan.scripts.map(|basis_points| {
+            json!({
+                "percent": f64::from(basis_points) / 100.0,
+                "buyers": plan.scripts_among(plan.buyers),
+                "won": self.shares(),
+            })
+        });
         json!({
             "object": "rehearsal",
             "ok": self.is_ok(),
             "buyers": plan.buyers,
             "units": plan.units,
+            "opening": plan.opening,
+            "scripts": scripts,
+            "first_come": self.first_come.as_deref().map(Self::to_json),
             "nodes": plan.nodes,
             "hold_seconds": plan.hold.as_secs(),
             "together": plan.together,

@@ -19,6 +19,7 @@ use crate::exit::{Exit, ExitError};
 const OWN: &[&str] = &[
     "auth.issuers",
     "backup.",
+    "beacon.",
     "cluster.",
     "cors.",
     "network.dial",
@@ -92,6 +93,7 @@ impl NodeSettings {
         };
         let mut all = self.assignments.clone();
         all.extend([
+            "beacon.relays=".to_owned(),
             "payments.sandbox=false".to_owned(),
             format!("payments.stripe.url=http://{provider}"),
             format!("payments.toss.url=http://{provider}"),

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 use tokio::time::timeout;
 
-use super::plan::{Plan, real};
+use super::plan::{Opening, Plan, real};
 use crate::config::value::format_duration;
 
 /// What a buyer waits for, in order.
@@ -19,7 +19,9 @@ pub(super) enum Stage {
     /// Confirming the code and creating the account.
     SignUp,
     Login,
-    /// Until the buyer has a unit, or knows that it is sold out.
+    /// Entering the draw.
+    Entry,
+    /// Until the buyer has a unit, or knows that there is none for them.
     Order,
     /// Choosing the provider, until its payment form could be shown.
     Checkout,
@@ -32,11 +34,12 @@ pub(super) enum Stage {
 impl Stage {
     /// The stages of a plan.
     pub(super) const fn all(plan: &Plan) -> &'static [Self] {
-        use Stage::{Checkout, Code, Login, Mail, Order, Payment, SignUp};
-        if plan.has_accounts {
-            &[Code, SignUp, Login, Order, Checkout, Payment, Mail]
-        } else {
-            &[Order, Checkout, Payment]
+        use Stage::{Checkout, Code, Entry, Login, Mail, Order, Payment, SignUp};
+        match (plan.has_accounts, plan.opening) {
+            (true, Opening::FirstCome) => &[Code, SignUp, Login, Order, Checkout, Payment, Mail],
+            (true, Opening::Draw) => &[Code, SignUp, Login, Entry, Order, Checkout, Payment, Mail],
+            (false, Opening::FirstCome) => &[Order, Checkout, Payment],
+            (false, Opening::Draw) => &[Entry, Order, Checkout, Payment],
         }
     }
 
@@ -45,6 +48,7 @@ impl Stage {
             Self::Code => "code",
             Self::SignUp => "sign-up",
             Self::Login => "login",
+            Self::Entry => "entry",
             Self::Order => "order",
             Self::Checkout => "checkout",
             Self::Payment => "payment",
