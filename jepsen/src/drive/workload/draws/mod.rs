@@ -21,7 +21,7 @@ const RECENT: usize = 4;
 const EARLY_MAX: u64 = 24;
 const LATE_MAX: u64 = 6;
 /// Customers of one client who have something; the oldest gives way to a new one.
-const CLAIMS_MAX: usize = 12;
+const CLAIMS_MAX: usize = 16;
 /// Time between two final reads of a draw that is not there yet.
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -58,6 +58,8 @@ pub(super) struct Claim {
     customer: Customer,
     sale: String,
     has: Has,
+    /// Whether they will leave, once. A chance at every request would empty the lists of a fast run.
+    is_fickle: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -101,9 +103,12 @@ impl Draws {
             0 => return Some((draw::read(&sale.id), Pending::Read)),
             1 => return Some((draw::leaves(&sale.id), Pending::Read)),
             2 => false,
-            3..9 if *tried < most => true,
+            3..7 if *tried < most => true,
             _ => {
-                let claim = claims.remove(pick(seed, claims)?);
+                // Those who merely wait come last, and of them the older ones, who may have won.
+                let busy =
+                    claims.iter().position(|it| it.is_fickle || !matches!(it.has, Has::Entry(_)));
+                let claim = claims.remove(busy.or(pick(seed, claims).min(pick(seed, claims)))?);
                 return Some(claim.follow_up(seed, &state.config.staff, &key));
             }
         };
@@ -114,7 +119,8 @@ impl Draws {
         let (customer, sale) = (buyer.customers.take(seed)?, sale.id.clone());
         let ask = if enters { draw::enter } else { invocation::order };
         let invocation = ask(&customer, &key, &sale, quantity(seed));
-        Some((invocation, Pending::Get(Claim { customer, sale, has: Has::Nothing })))
+        let claim = Claim { customer, sale, has: Has::Nothing, is_fickle: seed.below(4) == 0 };
+        Some((invocation, Pending::Get(claim)))
     }
 }
 
@@ -125,12 +131,14 @@ fn quantity(seed: &mut Seed) -> u64 {
 
 impl Claim {
     fn follow_up(self, seed: &mut Seed, staff: &str, key: &str) -> (Invocation, Pending) {
-        let Self { customer, sale, has } = &self;
+        let Self { customer, sale, has, is_fickle } = &self;
         match (has, seed.below(8)) {
             (Has::Nothing, _) => {
                 (draw::enter(customer, key, sale, quantity(seed)), Pending::Get(self))
             }
-            (Has::Entry(entry), 0) => (waitlist::leave(customer, entry), Pending::Leave(self)),
+            (Has::Entry(entry), 0..6) if *is_fickle => {
+                (waitlist::leave(customer, entry), Pending::Leave(self))
+            }
             (Has::Entry(entry), _) => (draw::entry(customer, sale, entry), Pending::Look(self)),
             (Has::Order(order), 0..2) => {
                 (invocation::settle(staff, key, sale, order), Pending::End(self.customer))
@@ -189,7 +197,7 @@ impl SaleWorkload for Draws {
             // The customer of a lost response is retired.
             _ if *reply == Reply::Unknown => {}
             (Pending::Leave(claim), _) if buyer.seed.below(2) == 0 => {
-                buyer.memory.push(Claim { has: Has::Nothing, ..claim });
+                buyer.memory.push(Claim { has: Has::Nothing, is_fickle: false, ..claim });
             }
             (
                 Pending::Get(Claim { customer, .. })

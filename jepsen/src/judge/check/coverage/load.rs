@@ -135,7 +135,7 @@ const FLOORS: &[Floors] = &[
     Floors {
         workload: "draw",
         decided: 40,
-        kinds: &[("order", 10), ("cancel", 2)],
+        kinds: &[("order", 10), ("cancel", 1)],
         sold_out: 1,
         concurrency: 0,
     },
