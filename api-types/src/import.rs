@@ -50,8 +50,10 @@ pub struct ImportedLine {
     #[schema(example = "update")]
     pub action: Cow<'static, str>,
     /// The product or the order.
+    #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
     /// The product's name with its options, or the tracking number.
+    #[schema(example = "Lamp")]
     pub name: String,
     /// The fields that an update or a correction changes.
     pub changed: Vec<Cow<'static, str>>,
