@@ -141,7 +141,7 @@ async fn fetch_list(
         let leaves = reader.finish().with_context(cannot)?;
         match pauses.next() {
             Some(pause) if leaves.len() < document.entries as usize => {
-                tokio::time::sleep(pause).await
+                tokio::time::sleep(pause).await;
             }
             _ => return Ok(leaves),
         }
