@@ -42,7 +42,8 @@ const AHEAD_CHANGES_MAX: usize = 1_000;
 pub const HOUSEKEEPING_ROWS_MAX: usize = 250;
 /// Changes of one due row at most: an order of 20 lines on closed sales writes itself, a mail and
 /// what its payment provider is to do, and per line two pools, a usage, the release and two movements
-/// that hand the units on.
+/// that hand the units on. Identities and an access code add up to 41; the margin of
+/// [`BACKGROUND_CHANGES_MAX`] covers those, because level 1 fixes this number.
 pub const STEP_CHANGES_MAX: usize = 123;
 
 /// Sweeps due rows, and nothing else.

@@ -39,7 +39,7 @@ impl Entered {
             "opening": {"mode": "draw", "randomness": randomness},
         });
         let sale = cluster.create("/v1/admin/sales", &format!("sale-{randomness}"), &sale);
-        let sale = sale["id"].as_str().unwrap().to_owned();
+        let sale = sale["id"].as_str().expect("an id").to_owned();
         let customer = cluster.customers(1).remove(0);
         let path = format!("/v1/sales/{sale}/waitlist-entries");
         let enter = Request::post(&path, r#"{"quantity": 1}"#).by(&customer).key("enter");
@@ -75,8 +75,12 @@ fn advance(cluster: &Cluster, beacon: &Beacon, seconds: u64, key: &str) {
 fn alarm(cluster: &Cluster, at: usize) -> Option<String> {
     let ask = Request::get("/v1/cluster?consistency=local").by(&cluster.admin);
     let status = send(ask, cluster.api(at)).body;
-    let late = status["alarms"].as_array().unwrap().iter().find(|it| it["name"] == "draw_late");
-    late.map(|alarm| alarm["detail"].as_str().unwrap().to_owned())
+    let late = status["alarms"]
+        .as_array()
+        .expect("a field of the draw")
+        .iter()
+        .find(|it| it["name"] == "draw_late");
+    late.map(|alarm| alarm["detail"].as_str().expect("a field of the draw").to_owned())
 }
 
 #[test]

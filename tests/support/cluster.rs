@@ -137,6 +137,7 @@ impl Cluster {
         let mut serve = program(&node.program, self.directory.path(), &arguments);
         let child = serve
             .env("FIRSTCOME_MASTER_KEY_FILE", &node.key_file)
+            .env("FIRSTCOME_BEACON__RELAYS", "")
             .args(node.forms_cluster.then_some("--bootstrap"))
             .args(["--stop-with-parent", "--node", &node.name])
             .args(&node.extra)

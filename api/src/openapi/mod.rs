@@ -23,7 +23,7 @@ const TAGS: [(&str, &str); 24] = [
     ("payments", "Pay for orders."),
     ("addresses", "The caller's saved addresses."),
     ("wishlist", "What the caller wants to buy later."),
-    ("waitlists", "Places in line for what is sold out."),
+    ("waitlists", "Places in line for what is sold out, and draws."),
     ("staff: products", "Create and change products."),
     ("staff: sales", "Create, change, pause and close sales."),
     ("staff: stock", "Add, remove and move units."),

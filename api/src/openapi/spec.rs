@@ -263,6 +263,8 @@ impl Spec {
         };
         let consistency = (self.reads != Reads::None).then_some(CONSISTENCY);
         let order = self.sortable.then_some(ORDER);
+        // A route may describe its own `limit`.
+        let paging = paging.iter().filter(|it| self.query.iter().all(|own| own.name != it.name));
         self.query.iter().chain(paging).copied().chain(order).chain(consistency)
     }
 

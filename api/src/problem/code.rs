@@ -71,6 +71,7 @@ codes! {
     SaleClosed "sale_closed" 409 final;
     SalePaused "sale_paused" 409 final;
     ShopClosed "shop_closed" 409 final;
+    AccessCodeInvalid "access_code_invalid" 403 final;
     SecondFactorExists "second_factor_exists" 409 final;
     SetupLinkInvalid "setup_link_invalid" 403 final;
     ImageInUse "image_in_use" 409 final;

@@ -11,7 +11,9 @@ use firstcome_raft::{Node, Options};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::{Keys, MasterKey};
 use firstcome_services::application::Shop;
+use firstcome_services::beacon::Beacon;
 use firstcome_services::countries::fill_countries;
+use firstcome_services::draws::DrawWorker;
 use firstcome_services::issuer::Issuers;
 use firstcome_services::key_rotation::KeyRotation;
 use firstcome_services::mail::{MailWorker, Mailer};
@@ -216,6 +218,7 @@ impl Site {
         let webhooks = WebhookWorker::new(node.clone(), &keys, Arc::clone(&options.webhooks));
         let archive = archive_orders(node.clone());
         let countries = fill_countries(node.clone(), KeyLoader::new(node.clone(), &keys));
+        let draws = DrawWorker::new(node.clone(), &keys, Arc::new(Beacon::without_relays()));
         let (feed, watched) = (Arc::clone(&options.sale_feed), node.clone());
         let workers = async move {
             tokio::join!(
@@ -225,6 +228,7 @@ impl Site {
                 webhooks.run(),
                 archive,
                 countries,
+                draws.run(),
                 feed.run(&watched)
             )
         };

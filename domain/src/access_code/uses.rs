@@ -22,6 +22,19 @@ pub(crate) fn require<V: View>(
     if is_valid { Ok(shown) } else { Err(Refusal::AccessCodeInvalid) }
 }
 
+/// `access_code_invalid` if the code that an order had is used up by now.
+pub(crate) fn require_left<V: View>(
+    draft: &mut Draft<'_, V>,
+    hash: Option<Digest>,
+) -> Result<(), Refusal> {
+    let code = hash.and_then(|hash| draft.get::<AccessCode>(hash));
+    if code.is_none_or(|code| code.used < code.uses) {
+        Ok(())
+    } else {
+        Err(Refusal::AccessCodeInvalid)
+    }
+}
+
 /// Takes a use (1) or gives one back (-1).
 pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, hash: Option<Digest>, change: i32) {
     if let Some(code) = hash.and_then(|hash| draft.get::<AccessCode>(hash)) {

@@ -31,6 +31,7 @@ use crate::stock::row::{PoolId, Usage};
 use crate::user::row::User;
 use crate::view::View;
 use crate::waitlist::queue as waitlist;
+use crate::waitlist::row::WaitlistEntry;
 
 impl Rule for OrderCreate {
     fn since(&self) -> Level {
@@ -276,7 +277,13 @@ fn check<V: View>(
         terms.access_code = command.pass.access_code;
     } else {
         for (sale, _) in sales {
-            let code = uses::require(draft, sale, command.pass.access_code)?;
+            let shown = command.pass.access_code;
+            // The buyer's own entry gives its use up for this order.
+            let is_held = |entry: &Arc<WaitlistEntry>| {
+                entry.pool == PoolId::Sale(sale.id) && entry.access_code == shown
+            };
+            let is_own = shown.is_some() && waitlist::own(draft, customer).iter().any(is_held);
+            let code = if is_own { shown } else { uses::require(draft, sale, shown)? };
             terms.access_code = terms.access_code.or(code);
         }
     }

@@ -12,6 +12,7 @@ use super::create::{self, check_customer, require_active, terms_of};
 use super::lifecycle::{amend, done, load, require_status};
 use super::place::{Placement, Terms, place};
 use super::row::{Line, Order, Source, Status};
+use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
@@ -127,6 +128,7 @@ fn check<V: View>(
     let sales = lines().filter_map(|(line, (_, sale))| Some((sale.as_deref()?, line.quantity)));
     let limit = draft.settings().max_pending_orders;
     check_customer(draft, Buyer { id: expired.customer, claim: None }, limit, &sales)?;
+    uses::require_left(draft, expired.extra.access_code)?;
     let mut needs: BTreeMap<PoolId, u64> = BTreeMap::new();
     for (line, offer) in lines() {
         let need = needs.entry(source_of(line, offer)).or_default();

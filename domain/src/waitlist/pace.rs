@@ -18,6 +18,8 @@ pub struct Pace {
     pub sale: SaleId,
     /// When the next turn is, in microseconds of log time.
     pub next_us: u64,
+    /// The line that had the last turn: the lines of variants take turns.
+    pub line: SaleId,
 }
 
 impl Pace {
@@ -26,12 +28,12 @@ impl Pace {
         Millis::new(i64::try_from(self.next_us.div_ceil(1_000)).unwrap_or(i64::MAX))
     }
 
-    /// The pace after a turn at `now`.
-    pub(crate) fn after_turn(self, now: Millis, per_second: u32) -> Self {
+    /// The pace after a turn of this line at `now`.
+    pub(crate) fn after_turn(self, line: SaleId, now: Millis, per_second: u32) -> Self {
         let now_us = u64::try_from(now.get()).unwrap_or(0).saturating_mul(1_000);
         let interval_us = (1_000_000 + SLACK_US).div_ceil(per_second.max(1).into());
         let turn_us = self.next_us.max(now_us.saturating_sub(SLACK_US));
-        Self { next_us: turn_us.saturating_add(interval_us), ..self }
+        Self { next_us: turn_us.saturating_add(interval_us), line, ..self }
     }
 }
 

@@ -44,7 +44,9 @@ const SALES_MAX: usize = 1_000;
 /// Serves the lines of all pools that this decision changed. What does not fit into one log entry
 /// stays due.
 pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
-    for pool in changed(draft) {
+    let mut pools = changed(draft);
+    pools.sort_by_cached_key(|pool| had_its_turn(draft, *pool));
+    for pool in pools {
         if may_be_served(draft, pool) {
             serve(draft, pool);
         }
@@ -128,9 +130,9 @@ fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
             }
         };
         if entry.is_some_and(|entry| promote(draft, &entry))
-            && let Some((pace, per_second)) = pace
+            && let (Some((pace, per_second)), Some(sale)) = (pace, &sale)
         {
-            draft.put(pace.after_turn(draft.now(), per_second));
+            draft.put(pace.after_turn(sale.id, draft.now(), per_second));
         }
     }
 }
@@ -179,10 +181,20 @@ fn has_walked_enough<V: View>(draft: &Draft<'_, V>) -> bool {
     draft.written::<Draw>().map(walked).fold(0, u32::saturating_add) >= PLACES_MAX
 }
 
+/// Whether the other variants of a paced sale come before this one.
+fn had_its_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
+    let PoolId::Sale(id) = pool else { return false };
+    let pace = draft.get::<Sale>(id).and_then(|sale| pace_of(draft, &sale));
+    pace.is_some_and(|(pace, _)| id <= pace.line)
+}
+
 /// The pace of a sale that has one, with its turns per second.
 fn pace_of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<(Pace, u32)> {
     let (per_second, sale) = (sale.extra.admission.per_second?, sale.whole());
-    Some((draft.get::<Pace>(sale).map_or(Pace { sale, next_us: 0 }, |row| *row), per_second))
+    Some((
+        draft.get::<Pace>(sale).map_or(Pace { sale, next_us: 0, line: sale }, |row| *row),
+        per_second,
+    ))
 }
 
 /// Makes an entry an order, by the rules of any other order as they are now. If one says no, the

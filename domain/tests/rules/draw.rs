@@ -9,10 +9,11 @@ use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::order::Status;
 use firstcome_domain::sale::{Admission, AdmissionChanges};
 use firstcome_domain::settings::Settings;
+use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::fixture;
 use firstcome_domain::waitlist::position::ahead_in_draw;
 use firstcome_domain::waitlist::{EntryStatus, WaitlistEntry};
-use firstcome_domain::{Millis, Refusal, View as _, WaitlistEntryId};
+use firstcome_domain::{Millis, ProductId, Refusal, View as _, WaitlistEntryId};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRunner};
 
@@ -197,6 +198,33 @@ fn a_paced_line_has_no_second_with_more_turns_and_keeps_its_version() {
     assert!(turns[29] - turns[0] < 3_100, "{turns:?}");
     assert_eq!(shop.sale().row.version, version);
     shop.order(99, S, 1);
+}
+
+#[test]
+fn the_variants_of_a_paced_sale_take_turns() {
+    let mut shop = Shop::at_level_2();
+    shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
+    let variants = [41, 42].map(|size| {
+        shop.done(STAFF, variant_of(size, 3));
+        (ProductId::new(size), 3)
+    });
+    let admission = Admission { per_second: Some(1), ..fixture::local_draw() };
+    let (opens_at, variants) = (Millis::new(MINUTE), variants.to_vec());
+    shop.done(
+        STAFF,
+        Action::SaleCreate(SaleCreate { admission, opens_at, variants, ..sale_of(SALE, 0) }),
+    );
+    let sizes: Vec<_> = shop.sale().extra.variants.into_iter().map(PoolId::Sale).collect();
+    for (id, size) in (1..=6).zip(sizes.iter().cycle()) {
+        shop.done(customer(id), enter(id, *size, 1, Pass::default()));
+    }
+    assert_eq!(shop.code(customer(1), enter(7, sizes[1], 1, Pass::default())), "already_waiting");
+    open_and_throw(&mut shop);
+    for _ in 0..3 {
+        shop.now += 1_040;
+        shop.tick();
+    }
+    assert_eq!([shop.units(sizes[0]), shop.units(sizes[1])], [[1, 2, 0]; 2]);
 }
 
 #[test]

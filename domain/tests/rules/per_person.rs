@@ -5,8 +5,9 @@ use firstcome_domain::draw::row::Entrant;
 use firstcome_domain::kernel::identity::{LimitBy, Pass};
 use firstcome_domain::person::row::{PersonCharge, PersonUsage};
 use firstcome_domain::sale::Admission;
+use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::fixture;
-use firstcome_domain::{Millis, Refusal, UserId};
+use firstcome_domain::{Millis, Refusal, SaleId, UserId};
 
 use crate::shop::*;
 
@@ -19,7 +20,7 @@ const fn person(byte: u8) -> Pass {
 
 fn shop_with(opens_at: i64, admission: Admission) -> Shop {
     let mut shop = Shop::at_level_2();
-    shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 101)));
+    shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 102)));
     let sale = SaleCreate { admission, opens_at: Millis::new(opens_at), ..sale_of(SALE, 100) };
     shop.done(STAFF, Action::SaleCreate(sale));
     shop
@@ -82,4 +83,24 @@ fn the_use_of_a_code_passes_from_entry_to_order_and_comes_back_unpaid() {
     shop.pay(3);
     shop.cancel(3);
     assert_eq!(shop.code(customer(4), order_with(4, CODE)), "access_code_invalid");
+}
+
+#[test]
+fn a_use_serves_the_owner_of_its_entry_and_no_reinstatement_beside_it() {
+    let mut shop = shop_with(MINUTE, Admission::default());
+    let (id, admission) = (SaleId::new(2), Admission { needs_code: true, ..Admission::default() });
+    let sale = SaleCreate { admission, per_customer_limit: 3, waitlist: true, ..sale_of(id, 2) };
+    shop.done(STAFF, Action::SaleCreate(sale));
+    shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(id, 1)));
+    let pool = PoolId::Sale(id);
+    let order = |id| {
+        let Action::OrderCreate(plain) = order_of(id, &[(pool, 1)]) else { panic!("an order") };
+        Action::OrderCreate(OrderCreate { pass: CODE, ..plain })
+    };
+    shop.done(customer(1), enter(1, pool, 3, CODE));
+    shop.done(customer(1), order(1));
+    shop.now += PAY_WITHIN;
+    shop.done(customer(2), order(2));
+    let again = Action::OrderReinstate(OrderReinstate { expired: oid(1), id: oid(3) });
+    assert_eq!(shop.code(STAFF, again), "access_code_invalid");
 }

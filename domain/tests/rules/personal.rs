@@ -7,12 +7,16 @@ use std::path::Path;
 
 /// Fields with plain text, by folder. Only the country of an address says anything about a customer.
 const PLAIN: &[(&str, &str, &str)] = &[
+    ("access_code", "batch", "random bits"),
     ("api_key", "name", "what staff call a key"),
     ("audit", "action", "the name of a command"),
     ("audit", "name", "the name of a node"),
     ("audit", "orders", "filters of a list: ids, statuses and times"),
     ("audit", "target", "an id, or a word of ours"),
     ("cluster", "release", "a version of this program"),
+    ("draw", "beacon_signature", "published by the beacon"),
+    ("draw", "proof", "published with the draw"),
+    ("draw", "public_key", "that of the beacon"),
     ("effect", "code", "one of our codes"),
     ("effect", "last_code", "one of our codes"),
     ("image", "chunks", "numbers and sizes"),
@@ -27,6 +31,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("order", "sku", "names a product"),
     ("order", "tracking_no", "names a parcel"),
     ("outcome", "Noted", "an id, or a word of ours"),
+    ("outcome", "batch", "random bits"),
     ("outcome", "code", "one of our codes"),
     ("outcome", "pointer", "the name of a field"),
     ("payment", "code", "a code of the provider"),

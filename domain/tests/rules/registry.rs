@@ -104,7 +104,7 @@ fn one_of_each() -> Memory {
     shop.now = 1;
     shop.tick();
     shop.memory.put(PersonCharge { sale: drawn, order: oid(1), identities: vec![[1; 16]] });
-    shop.memory.put(Pace { sale: drawn, next_us: 1 });
+    shop.memory.put(Pace { sale: drawn, next_us: 1, line: drawn });
     shop.order(86, S, 1);
     shop.done(Actor::Node, report(86, disputed(DisputeStatus::Open)));
     shop.cancel(86);

@@ -109,6 +109,9 @@ problem-image_in_use-detail = A product shows this picture, or it is the shop's 
 problem-setup_link_invalid-title = The setup link does not work
 problem-setup_link_invalid-detail = It is incomplete, has expired, or belongs to another cluster.
 
+problem-access_code_invalid-title = Access code invalid
+problem-access_code_invalid-detail = This sale needs an access code that has a use left.
+
 problem-sale_open-title = Sale already open
 problem-sale_open-detail = This field cannot be changed once the sale is open.
 

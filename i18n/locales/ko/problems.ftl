@@ -106,6 +106,9 @@ problem-image_in_use-detail = 상품 사진이나 쇼핑몰 로고로 쓰이고 
 problem-setup_link_invalid-title = 사용할 수 없는 설정 링크입니다
 problem-setup_link_invalid-detail = 링크가 잘렸거나 만료되었거나 다른 클러스터의 링크입니다.
 
+problem-access_code_invalid-title = 입장 코드 오류
+problem-access_code_invalid-detail = 이 판매에는 사용 횟수가 남은 입장 코드가 필요합니다.
+
 problem-sale_open-title = 이미 시작된 판매
 problem-sale_open-detail = 판매가 시작된 뒤에는 이 항목을 바꿀 수 없습니다.
 

@@ -13,27 +13,28 @@ use firstcome_domain::command::{
     ClockAdvance, ClusterChange, ClusterKeyAdd, ClusterKeysStep, ClusterRequest, Command,
     CountriesFill, EffectReport, EffectsHold, EffectsRelease, EmailChangeConfirm,
     EmailChangeRequest, EmailCodeConfirm, EmailCodeRequest, ExtensionTarget, FeatureLevelRaise,
-    ImageAdd, ImageChunkPut, ImageRemove, KeyringCreate, LoginFail, MailResend, MasterCheck,
-    MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, OrderAddressSet, OrderConfirm,
-    OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund, OrderReinstate,
-    OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset, PaymentBegin,
-    PaymentLook, PaymentReport, PaymentResolve, PaymentReview, PaymentSelect, Permission,
-    ProductChanges, ProductSetStatus, ProductUpdate, ProviderReport, ReconciliationReport,
-    ReconciliationRequest, RefundRetry, RekeyedUser, RequestedLine, Resolution, RestoreSource,
-    ReturnReceive, ReturnReject, ReturnWithdraw, Role, RoundEnd, SaleCreate, SaleUpdate, Scopes,
-    SecondFactorBegin, SecondFactorConfirm, SecondFactorRemove, SecondFactorRenew,
-    SecondFactorReset, SecondFactorRestore, SessionClose, SessionIssue, SessionOpen,
-    SessionOpenWithCode, SessionRotate, SettingsUpdate, Settlement, ShipTo, ShopUpdate, Tick,
-    UserErase, UserManage, UserReveal, UserSignUp, UserUpdate, UsersRekey, VariantCreate,
-    WaitlistJoin, WaitlistLeave, WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport,
-    WebhookRotate, WebhookTest, WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove,
-    WishlistSet,
+    ImageAdd, ImageChunkPut, ImageRemove, KeyringCreate, LoginFail, MailResend, MailboxesFill,
+    MasterCheck, MasterVersionActivate, MasterVersionAdd, MasterVersionRetire, OrderAddressSet,
+    OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend, OrderRefund,
+    OrderReinstate, OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset,
+    PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview, PaymentSelect,
+    Permission, ProductChanges, ProductSetStatus, ProductUpdate, ProviderReport,
+    ReconciliationReport, ReconciliationRequest, RefundRetry, RekeyedUser, RequestedLine,
+    Resolution, RestoreSource, ReturnReceive, ReturnReject, ReturnWithdraw, Role, RoundEnd,
+    SaleCreate, SaleUpdate, Scopes, SecondFactorBegin, SecondFactorConfirm, SecondFactorRemove,
+    SecondFactorRenew, SecondFactorReset, SecondFactorRestore, SessionClose, SessionIssue,
+    SessionOpen, SessionOpenWithCode, SessionRotate, SettingsUpdate, Settlement, ShipTo,
+    ShopUpdate, Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate, UsersRekey,
+    VariantCreate, WaitlistJoin, WaitlistLeave, WebhookCreate, WebhookRemove, WebhookReplay,
+    WebhookReport, WebhookRotate, WebhookTest, WebhookUpdate, WishlistClear, WishlistOrder,
+    WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::event::EventPosition;
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::image::{ChunkBytes, ImageChunk, ImageFormat};
 use firstcome_domain::journal::Journal;
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::row::{Index as _, Row as _};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::keyring::{ClusterKey, Purpose};
@@ -42,6 +43,7 @@ use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::{Charge, ChargeRefund, RefundStatus};
 use firstcome_domain::reconciliation::Report;
+use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::second_factor::row::Credentials;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::shop::{Pages, Profile, ShippingRule};
@@ -286,6 +288,7 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
         pay_within_ms: Some(Some(90_000)),
         disclosure: None,
         waitlist: None,
+        admission: AdmissionChanges::default(),
     };
     let end = ProductSetStatus { id: shop::PRODUCT, if_version: 1, discontinued: true };
     let settings = SettingsUpdate { if_version: 0, settings: Settings::default() };
@@ -316,7 +319,8 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
     let unwish = WishlistRemove { target: shop::POOLS[0] };
     let home = AddressId::new(1);
     let address = Some(ShipTo::Saved(home));
-    let order_wishes = WishlistOrder { id: id(9), address, expected_total: None };
+    let order_wishes =
+        WishlistOrder { id: id(9), address, expected_total: None, pass: Pass::default() };
     let (old, new) = (Sealed(vec![1; 150]), Sealed(vec![2; 200]));
     let save = AddressAdd { id: home, body: old, country: None };
     let country = CountryCode::new("DE");
@@ -388,6 +392,7 @@ fn actions() -> Vec<(&'static str, Actor, Action)> {
     all.extend(corrections());
     all.extend(about_the_catalogue());
     all.extend(about_pictures());
+    all.extend(about_openings());
     all.extend(about_second_factors());
     all
 }
@@ -397,7 +402,13 @@ fn corrections() -> Vec<(&'static str, Actor, Action)> {
     let (staff, buyer, id) = (shop::STAFF, shop::customer(1), OrderId::new(1));
     let lines = vec![RequestedLine { target: shop::POOLS[1], quantity: 1 }];
     let (address, expected_total) = (Some(ShipTo::Later), None);
-    let later = OrderCreate { id: OrderId::new(9), lines: lines.clone(), address, expected_total };
+    let later = OrderCreate {
+        id: OrderId::new(9),
+        lines: lines.clone(),
+        address,
+        expected_total,
+        pass: Pass::default(),
+    };
     let customer = buyer.user().expect("a customer");
     let address = ShipTo::sent(Sealed(vec![4; 150]), CountryCode::new("DE"));
     let moved = OrderAddressSet { id, customer, address, previous: None };
@@ -450,6 +461,20 @@ fn about_the_catalogue() -> Vec<(&'static str, Actor, Action)> {
         ("second_variant", staff, size(43)),
         ("sale_over_variants", staff, Action::SaleCreate(sale)),
         ("fill_countries", Actor::Node, Action::CountriesFill(fill)),
+    ]
+}
+
+/// A draw, an access code and a mailbox.
+fn about_openings() -> Vec<(&'static str, Actor, Action)> {
+    let (staff, id) = (shop::STAFF, SaleId::new(77));
+    let sale =
+        SaleCreate { admission: fixture::local_draw(), ..fixture::sale(id, ProductId::new(1), 1) };
+    let fill = MailboxesFill { users: vec![(UserId::new(1), [2; 16])] };
+    vec![
+        ("sale_with_draw", staff, Action::SaleCreate(sale)),
+        ("draw", Actor::Node, Action::DrawThrow(fixture::throw(id))),
+        ("access_code", staff, Action::AccessCodesAdd(fixture::access_code(id, 1))),
+        ("fill_mailboxes", Actor::Node, Action::MailboxesFill(fill)),
     ]
 }
 
@@ -580,6 +605,7 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
         email: sealed(),
         effect,
         letter: sealed(),
+        mailbox: [9; 16],
     };
     let sign_up = UserSignUp {
         terms_version: None,
@@ -588,6 +614,7 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
         account: account.clone(),
         proof: [2; 32],
         address: Some(home),
+        mailbox: None,
     };
     let admin = AdminBootstrap { id: user, data_key: sealed(), account };
     let update = UserUpdate { if_version: 1, profile: sealed() };
@@ -624,13 +651,26 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
     let report_of = Report { begun_at: Millis::new(1), compared: 1, findings: Vec::new(), more: 0 };
     let reconciled = ReconciliationReport { day, provider, report: report_of };
     let lines = vec![RequestedLine { target: shop::POOLS[0], quantity: 1 }];
-    let order = OrderCreate { id: OrderId::new(9), lines, address: None, expected_total: None };
+    let order = OrderCreate {
+        id: OrderId::new(9),
+        lines,
+        address: None,
+        expected_total: None,
+        pass: Pass::default(),
+    };
     let order_for = OrderCreateFor { customer: user, order };
     let rotate = SessionRotate { id: session, generation: 0 };
     let reveal_order = OrderReveal { id: OrderId::new(1), reason: sealed() };
     let export = AddressExport { orders: "addresses of all orders".into(), reason: sealed() };
     let place = WaitlistEntryId::new(1);
-    let join = WaitlistJoin { id: place, target: shop::POOLS[0], quantity: 1, address: None };
+    let join = WaitlistJoin {
+        id: place,
+        target: shop::POOLS[0],
+        quantity: 1,
+        address: None,
+        pass: Pass::default(),
+        salt: None,
+    };
     vec![
         ("code_to_sign_up", anyone, code(CodePurpose::SignUp)),
         ("code_for_a_password", anyone, code(CodePurpose::PasswordReset)),
@@ -761,6 +801,8 @@ fn snapshots() -> std::io::Result<()> {
         target: shop::POOLS[2],
         quantity: 1,
         address: None,
+        pass: Pass::default(),
+        salt: None,
     };
     let more = OrderExtend {
         target: ExtensionTarget::Sale(SaleId::new(1)),

@@ -7,8 +7,10 @@ use firstcome_domain::command::{
     ProductCreate, RequestedLine, Role, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume,
     Settlement, StockAdjust,
 };
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::product::ProductExtra;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
+use firstcome_domain::sale::Admission;
 use firstcome_domain::sale::Disclosure;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::memory::Memory;
@@ -76,6 +78,7 @@ pub fn sale(n: u8, units: u64, opens_at: i64, closes_at: Option<i64>) -> Action 
         waitlist: false,
         allow_past: true,
         variants: Vec::new(),
+        admission: Admission::default(),
     })
 }
 
@@ -89,6 +92,7 @@ pub fn order(id: u32, lines: &[(PoolId, u32)]) -> Action {
             .collect(),
         address: None,
         expected_total: None,
+        pass: Pass::default(),
     })
 }
 

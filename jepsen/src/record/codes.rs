@@ -34,6 +34,7 @@ const CODES: &[(u16, &[&str])] = &[
             "email_unverified",
             "permission_denied",
             "user_blocked",
+            "access_code_invalid",
             "second_factor_missing",
             "setup_link_invalid",
         ],

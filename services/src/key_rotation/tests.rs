@@ -76,8 +76,15 @@ async fn sign_up(node: &Node, keys: &Keys, number: u8) {
     let key = DataKey::draw(keys, id).unwrap();
     let account = account::seal(keys, &key, (&email, index), &profile, "hash", Language::English);
     let (account, data_key) = (account.unwrap(), key.wrapped);
-    let ask =
-        UserSignUp { terms_version: None, id, data_key, account, proof: [2; 32], address: None };
+    let ask = UserSignUp {
+        terms_version: None,
+        id,
+        data_key,
+        account,
+        proof: [2; 32],
+        address: None,
+        mailbox: None,
+    };
     done(node, Actor::Anyone, Action::UserSignUp(ask)).await;
 }
 

@@ -127,6 +127,7 @@ const REINSTATE: Spec = Spec {
     codes: &[
         Code::WrongStatus,
         Code::AlreadyReinstated,
+        Code::AccessCodeInvalid,
         Code::ProductDiscontinued,
         Code::SalePaused,
         Code::ShopClosed,

@@ -1,6 +1,7 @@
 use firstcome_domain::command::{
     OrderCreate, PaymentBegin, PaymentLook, PaymentSelect, ProductCreate, RequestedLine,
 };
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::payment::PaymentStatus;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::fixture;
@@ -41,7 +42,13 @@ async fn confirmed(token: &str) -> (TempDir, PaymentWorker) {
         ..fixture::product(target, 1)
     };
     let lines = vec![RequestedLine { target: PoolId::Product(target), quantity: 1 }];
-    let order = OrderCreate { id: ORDER, lines, address: None, expected_total: None };
+    let order = OrderCreate {
+        id: ORDER,
+        lines,
+        address: None,
+        expected_total: None,
+        pass: Pass::default(),
+    };
     let (provider, reference) = (Provider::Sandbox, Some(token.to_owned()));
     let select = PaymentSelect { order: ORDER, provider, two_phase: false, reference };
     let begin = PaymentBegin { order: ORDER, amount: PRICE, reference: None };

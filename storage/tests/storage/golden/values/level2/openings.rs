@@ -28,7 +28,7 @@ pub(super) fn add_all(all: &mut Values) {
     add_row(all, &PersonUsage { sale, identity: [7; 16], used: 2, entrant: Some(USER) });
     add_row(all, &PersonCharge { sale, order: ORDER, identities: vec![[7; 16]] });
     add_row(all, &AccessCode { hash: [8; 16], sale, uses: 306, used: 307 });
-    add_row(all, &Pace { sale, next_us: 308 });
+    add_row(all, &Pace { sale, next_us: 308, line: OTHER_SALE });
     let entry = WaitlistEntry { lot: Some(lot), access_code: Some([8; 16]), ..waitlist_entry() };
     add(all, "waitlist_entries.lot", &entry);
 
