@@ -34,7 +34,10 @@ pub fn read(text: &str, currency: Option<Currency>) -> Result<Money, PriceError>
 
 /// Reads a price that a program wrote, so that the point of `1.299` starts the decimals.
 pub fn read_plain(text: &str, currency: Option<Currency>) -> Result<Money, PriceError> {
-    Price { style: Style::Plain, ..text.parse::<Price>()? }.settle(currency)
+    let price: Price = text.parse()?;
+    // Programs write no symbols, so a person has typed this one.
+    let style = if price.style == Style::NoSymbol { Style::Plain } else { price.style };
+    Price { style, ..price }.settle(currency)
 }
 
 /// Reads a currency alone, such as `krw` or `원`. An empty text is the given one.

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::fault::{Cause, Fault};
 use super::layout::{Column, Holds, Layout, key};
 use super::limits::HEADER_ROWS_MAX;
+use super::number::is_currency;
 use super::row::Row;
 use crate::blank;
 
@@ -157,7 +158,7 @@ impl<'l> Search<'l> {
                 }
             };
             self.first_line.get_or_insert(row.number);
-            let keys: Vec<String> = row.cells.iter().map(|cell| key(&cell.text)).collect();
+            let keys: Vec<String> = row.cells.iter().map(|cell| title_key(&cell.text)).collect();
             for index in 0..self.layouts.len() {
                 if let Some(fit) = self.fit(&row, &keys, index)
                     && fit.is_better_than(best.as_ref())
@@ -237,4 +238,11 @@ fn listed(mut titles: impl Iterator<Item = String>) -> String {
         0 => first,
         more => format!("{first} and {more} more"),
     }
+}
+
+/// The key of a title, without the currency of a price: `Price (CAD)` is a price.
+fn title_key(title: &str) -> String {
+    let parts = title.trim().strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
+    let head = parts.filter(|(_, unit)| is_currency(unit.trim())).map(|(head, _)| key(head));
+    head.filter(|head| head.ends_with("price")).unwrap_or_else(|| key(title))
 }

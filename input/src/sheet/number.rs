@@ -3,6 +3,7 @@
 //! A cell's format may hold part of its meaning: zeros in front, a percent sign, a currency. That
 //! part is kept. Rounding and grouping are not.
 
+use crate::price;
 use calamine::ExcelDateTime;
 use firstcome_domain::kernel::currency::currencies;
 
@@ -27,7 +28,7 @@ pub(super) fn number(value: f64, format: &str) -> (String, Kind) {
     let unit = literal.trim_matches([' ', '(', ')', '-']);
     let (mut text, unit) = if pattern.contains('%') {
         (decimal(value * 100.0), "%".to_owned())
-    } else if is_currency(unit) {
+    } else if is_currency(unit) || is_unit_of_price(unit, &pattern) {
         (decimal(value), format!(" {unit}"))
     } else {
         let text = decimal(value);
@@ -68,6 +69,15 @@ pub(super) fn is_currency(text: &str) -> bool {
         Some(country) => country.len() <= 2 && country.chars().all(|c| c.is_ascii_alphabetic()),
         None => text.len() == 3 && is_code(),
     }
+}
+
+/// Whether a format shows a word that changes what a price means, such as `zł` or `만원`. One that ends
+/// with a comma only shows the value in thousands.
+fn is_unit_of_price(unit: &str, pattern: &str) -> bool {
+    if matches!(unit, "만원" | "천원") {
+        return !pattern.ends_with(',');
+    }
+    !unit.is_empty() && price::read_currency(unit, None).is_ok()
 }
 
 /// A number with at most 15 digits and no exponent: 0.1 + 0.2 is `0.3`.

@@ -76,7 +76,10 @@ pub(super) fn has_merged_lines(row: &Row<'_>, header: &Header, separator: char) 
         let later = piece.split(separator).chain(after.map(text));
         let later: Vec<&str> = later.take(header.width).collect();
         let is_alike = |(place, is_plain): &(usize, bool)| {
+            let is_spaced =
+                |cells: &[&str]| cells.get(*place).is_some_and(|it| it.starts_with(' '));
             later.get(*place).and_then(|text| shape(text)) == Some(*is_plain)
+                && is_spaced(&later) == is_spaced(&first)
         };
         let has_first_cell = cell.place == 0 || piece.contains(separator);
         if has_first_cell && values.iter().all(is_alike) {

@@ -116,6 +116,13 @@ fn misplaced(
     if shift::has_merged_lines(row, header, separator) {
         return Some(Fault::of_line(row.number, Cause::UnclosedQuote));
     }
+    // A text that was cut at `, ` has pushed an empty cell out of the table.
+    let spaced =
+        row.cells.iter().filter(|it| it.kind == Kind::Bare && it.text.starts_with(' ')).count();
+    let is_cut = row.width > width
+        && row.at(width.saturating_sub(1)).is_some()
+        && (1..row.cells.len().saturating_sub(1)).contains(&spaced);
+    let extra = extra.or(is_cut.then_some(width));
     let has_extra = row.cells.last().is_some_and(|cell| !header.is_titled(cell.place));
     let split = (separator == ',').then(|| shift::split_number(row, header, has_extra));
     let cause = match split.flatten() {

@@ -1,5 +1,6 @@
 //! What the lines of an import mean.
 
+mod damage;
 mod matching;
 mod other_shops;
 mod round_trip;

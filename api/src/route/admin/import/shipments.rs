@@ -101,14 +101,21 @@ impl Check<'_> {
         let order_at = format!("{at}/order_id");
         let order = self.order_named(line.cell("order_id"));
         let order = order.inspect_err(|(code, why)| self.fields.wrong(&order_at, code, why)).ok();
-        // An export has the number as it is stored, whatever that looks like.
+        // An export has the number as it is stored, whatever that looks like. A spreadsheet that saved
+        // it again has dropped leading zeros.
         let stored = order.as_ref().and_then(|order| order.tracking_no.clone());
-        let tracking_no = stored.filter(|stored| stored == written).or_else(|| {
-            let wrong = |error: &tracking::TrackingError| {
-                self.fields.wrong(format!("{at}/tracking_no"), error.code(), &error.to_string());
-            };
-            tracking::read_cell(written).inspect_err(wrong).ok()
-        });
+        let tracking_no = stored
+            .filter(|it| it == written || it.trim_start_matches('0') == written)
+            .or_else(|| {
+                let wrong = |error: &tracking::TrackingError| {
+                    self.fields.wrong(
+                        format!("{at}/tracking_no"),
+                        error.code(),
+                        &error.to_string(),
+                    );
+                };
+                tracking::read_cell(written).inspect_err(wrong).ok()
+            });
         let can_correct = self.rows.level() >= Level::SECOND;
         let mut carrier = line.filled("carrier").map(str::to_owned);
         if !can_correct && carrier.take().is_some() {

@@ -72,7 +72,7 @@ pub(super) fn of(entry: &Entry, product: &Product) -> Changes {
         extra: ProductChanges {
             is_final_sale: diff.value("returnable", entry.returnable, &returnable).map(|it| !it),
             ships_from: diff.value("ships_from", entry.ships_from.map(Some), &extra.ships_from),
-            sku: diff.text("sku", entry.sku.as_deref(), extra.sku.as_deref()).map(Some),
+            sku: diff.text("sku", new_sku(entry, product), extra.sku.as_deref()).map(Some),
             is_draft: diff.value("draft", entry.draft, &extra.is_draft),
             is_sale_only: diff.value("sale_only", entry.sale_only, &extra.is_sale_only),
             images: None,
@@ -81,6 +81,12 @@ pub(super) fn of(entry: &Entry, product: &Product) -> Changes {
         },
     };
     Changes { update, columns: diff.columns, differs_from_parent: diff.differs_from_parent }
+}
+
+/// The SKU of an entry, unless it is the product's without the leading zeros that spreadsheets drop.
+fn new_sku<'a>(entry: &'a Entry, product: &Product) -> Option<&'a str> {
+    let old = product.extra.sku.as_deref().map(|old| old.trim_start_matches('0'));
+    entry.sku.as_deref().filter(|new| old != Some(new))
 }
 
 /// Whether the entry has an empty cell where the product has a value of its own.
@@ -98,6 +104,7 @@ pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
 
 /// A product with all that an entry says, its status aside.
 pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
+    let sku = new_sku(entry, product).map(str::to_owned);
     let (entry, old) = (entry.clone(), product.clone());
     let options = Some(entry.options).filter(|options| !options.is_empty());
     let is_named = old.extra.parent.is_none();
@@ -111,7 +118,7 @@ pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
         extra: ProductExtra {
             is_final_sale: entry.returnable.map_or(old.extra.is_final_sale, |it| !it),
             ships_from: entry.ships_from.or(old.extra.ships_from),
-            sku: entry.sku.or(old.extra.sku),
+            sku: sku.or(old.extra.sku),
             is_draft: entry.draft.unwrap_or(old.extra.is_draft),
             is_sale_only: entry.sale_only.unwrap_or(old.extra.is_sale_only),
             tax_basis_points: entry.tax_basis_points.or(old.extra.tax_basis_points),
