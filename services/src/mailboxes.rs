@@ -1,5 +1,5 @@
-//! The leader fills in the mailbox hash of accounts that were made without it: those of feature level 1,
-//! and the first admin's. Rules need it for `limit_by`, and cannot open an e-mail address.
+//! The leader fills in the mailbox hash of accounts that were made at feature level 1.
+//! Rules need it for `limit_by`, and cannot open an e-mail address.
 //!
 //! An account that does not open is passed over and tried again in the next round, because its key may
 //! be missing on this node alone.

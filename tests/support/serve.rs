@@ -14,7 +14,8 @@ pub(crate) const SERVE: &[&str] = &["serve", "--listen", "127.0.0.1:0", "--set",
 
 /// Starts a development node on a free port and waits until it serves; returns its REST address.
 pub(crate) fn development_node(directory: &Path) -> (Running, String) {
-    let (running, address, _log) = serving(firstcome(directory, SERVE));
+    let serve = [SERVE, &["--set=beacon.relays="]].concat();
+    let (running, address, _log) = serving(firstcome(directory, &serve));
     (running, address)
 }
 

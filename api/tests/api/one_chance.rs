@@ -242,7 +242,8 @@ async fn accounts_of_level_1_get_their_mailbox_although_one_is_damaged() {
     let (id, mut copied) = (UserId::new(1), before.account.clone().unwrap());
     copied.email_index = EmailIndex([7; 32]);
     let data_key = before.data_key.clone().unwrap();
-    let action = Action::AdminBootstrap(AdminBootstrap { id, data_key, account: copied });
+    let action =
+        Action::AdminBootstrap(AdminBootstrap { id, data_key, account: copied, mailbox: None });
     let actor = Actor::User { id, role: Role::Admin };
     let made = site.node.propose(Command { actor, receipt: None, newcomer: None, action }).await;
     assert!(matches!(made.unwrap().outcome, Outcome::Done(_)));

@@ -132,7 +132,8 @@ mod tests {
                 address: None,
                 mailbox: None,
             };
-            let bootstrap = AdminBootstrap { id, data_key: sealed(), account: account() };
+            let bootstrap =
+                AdminBootstrap { id, data_key: sealed(), account: account(), mailbox: None };
             for action in [Action::UserSignUp(sign_up), Action::AdminBootstrap(bootstrap)] {
                 let refusal = is_new.then_some(Refusal::FeatureUnavailable { level: 2 });
                 assert_eq!(unavailable(&action, Level::FIRST), refusal, "{tag}");

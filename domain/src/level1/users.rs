@@ -11,7 +11,7 @@ use crate::kernel::id::{AddressId, ApiKeyId, SessionId, UserId};
 use crate::kernel::identity::Digest;
 use crate::kernel::value::{CountryCode, Millis, RowStamp, Sealed};
 use crate::session::row::{Session, SessionKind};
-use crate::user::command::UserSignUp;
+use crate::user::command::{AdminBootstrap, UserSignUp};
 use crate::user::row::{Account, User, UserExtra, UserStatus};
 
 #[derive(Serialize, Deserialize)]
@@ -78,6 +78,16 @@ struct UserSignUpV1 {
 }
 
 #[derive(Serialize, Deserialize)]
+#[serde(remote = "AdminBootstrap")]
+struct AdminBootstrapV1 {
+    id: UserId,
+    data_key: Sealed,
+    account: Account,
+    #[serde(with = "absent")]
+    mailbox: Option<Digest>,
+}
+
+#[derive(Serialize, Deserialize)]
 #[serde(remote = "Session")]
 struct SessionV1 {
     id: SessionId,
@@ -107,6 +117,7 @@ struct ApiKeyV1 {
 
 shapes! {
     User as UserV1, Address as AddressV1, Session as SessionV1, ApiKey as ApiKeyV1,
-    AddressAdd as AddressAddV1, AddressUpdate as AddressUpdateV1, UserSignUp as UserSignUpV1
+    AddressAdd as AddressAddV1, AddressUpdate as AddressUpdateV1, UserSignUp as UserSignUpV1,
+    AdminBootstrap as AdminBootstrapV1
 }
-two_versions! { User, Address, Session, ApiKey, AddressAdd, AddressUpdate, UserSignUp }
+two_versions! { User, Address, Session, ApiKey, AddressAdd, AddressUpdate, UserSignUp, AdminBootstrap }

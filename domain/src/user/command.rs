@@ -51,6 +51,8 @@ pub struct AdminBootstrap {
     pub data_key: Sealed,
     /// The new account.
     pub account: Account,
+    /// The hash of their mailbox. From level 2 on.
+    pub mailbox: Option<Digest>,
 }
 
 /// `PATCH /v1/me`
@@ -144,7 +146,6 @@ pub struct UserErase {
 }
 
 impl Versioned for UserErase {}
-impl Versioned for AdminBootstrap {}
 impl Versioned for UserUpdate {}
 impl Versioned for PasswordChange {}
 impl Versioned for PasswordReset {}

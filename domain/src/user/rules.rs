@@ -57,7 +57,7 @@ impl Rule for UserSignUp {
 
 impl Rule for AdminBootstrap {
     fn since(&self) -> Level {
-        self.account.language.since()
+        self.account.language.since().max(Level::second_if(self.mailbox.is_some()))
     }
 
     fn needs(&self) -> Needs {
@@ -159,7 +159,8 @@ fn bootstrap<V: View>(draft: &mut Draft<'_, V>, command: &AdminBootstrap) -> Res
         return Err(Refusal::AdminExists);
     }
     require_new(draft, command.id, &command.account)?;
-    let user = User { role: Role::Admin, ..User::unknown(command.id) };
+    let extra = UserExtra { mailbox: command.mailbox, ..UserExtra::default() };
+    let user = User { role: Role::Admin, extra, ..User::unknown(command.id) };
     Ok(create(draft, user, &command.data_key, &command.account))
 }
 

@@ -176,6 +176,7 @@ fn one_of_each() -> Vec<Action> {
             id: UserId::new(1),
             data_key: data_key(1),
             account: account(1),
+            mailbox: None,
         }),
         Action::UserUpdate(UserUpdate { if_version: 1, profile: Sealed(vec![7; 3]) }),
         Action::PasswordChange(PasswordChange {
@@ -523,6 +524,7 @@ fn commands_of_a_later_release_are_not_decoded() {
         "AddressAdd",
         "AddressUpdate",
         "UserSignUp",
+        "AdminBootstrap",
         "SaleUpdate",
         "OrderCreate",
         "OrderCreateFor",

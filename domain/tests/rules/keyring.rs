@@ -325,7 +325,8 @@ fn an_email_key_stays_until_every_account_has_moved() {
     let purpose = Purpose::EmailIndex;
     let mut shop = with_two_versions();
     let id = UserId::new(1);
-    let first = AdminBootstrap { id, data_key: Sealed(vec![1; 66]), account: account(1) };
+    let first =
+        AdminBootstrap { id, data_key: Sealed(vec![1; 66]), account: account(1), mailbox: None };
     shop.done(ADMIN, Action::AdminBootstrap(first));
     shop.done(ADMIN, rotate(purpose, 2, 0));
     assert_eq!(shop.code(Actor::Node, rekey(1, 1, 1, 2)), "invalid_field", "not used yet");
@@ -348,6 +349,7 @@ fn an_email_key_stays_until_every_account_has_moved() {
         id: UserId::new(2),
         data_key: Sealed(vec![1; 66]),
         account: account(2),
+        mailbox: None,
     });
     assert_eq!(shop.refused(ADMIN, late), Refusal::KeyVersionRetired, "nobody would find it");
     let old = Action::UsersRekey(UsersRekey { users: vec![] });

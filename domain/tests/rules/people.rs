@@ -127,6 +127,7 @@ pub(crate) fn asked(memory: &Memory, operation: Personal, fresh: u128) -> (Actor
                 id: UserId::new(9),
                 data_key: data_key(9),
                 account: account(user),
+                mailbox: None,
             };
             (ADMIN, Action::AdminBootstrap(ask))
         }

@@ -117,6 +117,7 @@ fn one_of_each() -> Memory {
             id: UserId::new(1),
             data_key: data_key(1),
             account: account(1),
+            mailbox: None,
         }),
     );
     shop.done(Actor::Anyone, open_session(1, 1, 1));

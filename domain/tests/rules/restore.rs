@@ -64,7 +64,8 @@ fn only_a_restore_erases_or_blocks_without_waiting() {
     let erase = UserErase { id, if_version: None };
     for action in [Action::UserManage(block), Action::UserErase(erase)] {
         let mut shop = Shop::with_sale(10);
-        let first = AdminBootstrap { id, data_key: data_key(1), account: account(1) };
+        let first =
+            AdminBootstrap { id, data_key: data_key(1), account: account(1), mailbox: None };
         shop.done(ADMIN, Action::AdminBootstrap(first));
         shop.order(1, S, 1);
         assert_eq!(shop.code(RESTORE, action.clone()), "last_admin");

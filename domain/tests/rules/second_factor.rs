@@ -21,7 +21,7 @@ const INVALID: &str = "second_factor_invalid";
 fn with_ann() -> Shop {
     let mut shop = Shop::empty();
     shop.memory.put(FeatureLevel { level: 2, release: "0.2.0".into(), row: RowStamp::default() });
-    let ann = AdminBootstrap { id: ANN, data_key: data_key(1), account: account(1) };
+    let ann = AdminBootstrap { id: ANN, data_key: data_key(1), account: account(1), mailbox: None };
     shop.done(ADMIN, Action::AdminBootstrap(ann));
     shop.done(Actor::Anyone, open_session(1, 1, 1));
     shop

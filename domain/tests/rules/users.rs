@@ -231,6 +231,7 @@ fn an_address_has_one_account() {
             id: uid(9),
             data_key: data_key(9),
             account: account(1),
+            mailbox: None,
         }),
     );
     assert_eq!(shop.refused(Actor::Anyone, sign_up(1, 6)), Refusal::EmailTaken);
@@ -747,7 +748,7 @@ fn last_admin_kept() {
     let mut shop = Shop::empty();
     let bootstrap = |number| {
         let (id, account) = (uid(number), account(number));
-        Action::AdminBootstrap(AdminBootstrap { id, data_key: data_key(9), account })
+        Action::AdminBootstrap(AdminBootstrap { id, data_key: data_key(9), account, mailbox: None })
     };
     assert_eq!(shop.refused(STAFF, bootstrap(1)), Refusal::PermissionDenied);
     shop.done(ADMIN, bootstrap(1));

@@ -292,7 +292,12 @@ fn whoever_buys_from_a_pool_leaves_its_line() {
 fn a_promoted_customer_is_told_by_mail_if_they_have_an_account() {
     let mut shop = sold_out(1);
     let user = UserId::new(700);
-    let admin = AdminBootstrap { id: user, data_key: Sealed(vec![1; 66]), account: account(7) };
+    let admin = AdminBootstrap {
+        id: user,
+        data_key: Sealed(vec![1; 66]),
+        account: account(7),
+        mailbox: None,
+    };
     shop.done(ADMIN, Action::AdminBootstrap(admin));
     shop.done(customer(700), join(10, S, 1));
     shop.done(customer(701), join(11, S, 1));

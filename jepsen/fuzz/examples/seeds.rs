@@ -616,7 +616,7 @@ fn about_people() -> Vec<(&'static str, Actor, Action)> {
         address: Some(home),
         mailbox: None,
     };
-    let admin = AdminBootstrap { id: user, data_key: sealed(), account };
+    let admin = AdminBootstrap { id: user, data_key: sealed(), account, mailbox: None };
     let update = UserUpdate { if_version: 1, profile: sealed() };
     let change = PasswordChange { password_version: 1, password: sealed(), session: Some(session) };
     let reset = PasswordReset { user, secret: [1; 32], password: sealed() };

@@ -464,6 +464,7 @@ impl Stream {
                     id: UserId::new(1),
                     data_key: Sealed(vec![9; 66]),
                     account: self::account(200),
+                    mailbox: None,
                 };
                 by_staff(Action::AdminBootstrap(ask))
             }

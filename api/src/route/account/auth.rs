@@ -15,7 +15,6 @@ use firstcome_domain::command::{
     UserSignUp,
 };
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::User;
 use firstcome_domain::value::EmailIndex;
@@ -44,7 +43,7 @@ use crate::response::user::user_body;
 use crate::route::account::TAG;
 use crate::route::account::code::{CodeScope, sealed_letter};
 use crate::route::account::credentials::{
-    NewAccount, email_index, limited, new_password_hash, read_email, seal_password,
+    NewAccount, email_index, limited, mailbox, new_password_hash, read_email, seal_password,
 };
 use crate::route::account::login::log_in;
 use crate::route::account::tokens::{decided_session, tokens_of};
@@ -228,8 +227,8 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
         let proof = hash_of(&verification_token);
         // Hashing and the log are not for strangers. A repeat has used its proof, but has a receipt.
         let code = EmailCode::key_of((CodePurpose::SignUp, index));
-        let Read { value: (code, level), revision } =
-            call.read_current(|rows| (rows.get::<EmailCode>(code), rows.level())).await?;
+        let Read { value: code, revision } =
+            call.read_current(|rows| rows.get::<EmailCode>(code)).await?;
         let is_proven = code.is_some_and(|code| code.proves(&proof, call.now()));
         if !is_proven && !call.is_repeat(&index.0)? {
             return Err(Problem::new(Code::EmailUnverified).at(revision));
@@ -248,9 +247,7 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
             })
         });
         let address = address.transpose()?;
-        // Before finalize there is no room for it; the leader fills it in afterwards.
-        let ring = call.ring()?;
-        let mailbox = (level >= Level::SECOND).then(|| account::mailbox(&ring.own, &email));
+        let mailbox = mailbox(&call, &email)?;
         let data_key = key.wrapped;
         let ask = UserSignUp { id, data_key, account, proof, address, terms_version, mailbox };
         let reply = call.propose_as(Actor::Anyone, &index.0, Action::UserSignUp(ask)).await?;

@@ -3,11 +3,13 @@
 use firstcome_api_types::password::Password;
 use firstcome_domain::command::LoginFail;
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::kernel::identity::Digest;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::throttle::{Device, LoginFailures};
 use firstcome_domain::user::by_email;
 use firstcome_domain::value::{EmailIndex, Sealed};
-use firstcome_domain::{Action, Actor, View as _};
-use firstcome_secrets::account::{Profile, UnlockedAccount, email_indexes};
+use firstcome_domain::{Action, Actor, View};
+use firstcome_secrets::account::{self, Profile, UnlockedAccount, email_indexes};
 use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::invalid::Invalid;
 use firstcome_secrets::password;
@@ -156,4 +158,11 @@ pub(crate) async fn new_password_hash(
 /// Seals the hash of a password.
 pub(crate) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem> {
     Ok(key.seal(AccountField::Password, hash.as_bytes())?)
+}
+
+/// The hash of a new account's mailbox. Level 1 has no room for it; the leader fills it in later.
+pub(crate) fn mailbox(call: &Call, email: &EmailAddress) -> Result<Option<Digest>, Problem> {
+    let is_kept = call.app.node.read(View::level)? >= Level::SECOND;
+    let ring = call.ring()?;
+    Ok(is_kept.then(|| account::mailbox(&ring.own, email)))
 }

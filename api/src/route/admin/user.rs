@@ -26,7 +26,7 @@ use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::response::user::{staff_user_body, user_body};
-use crate::route::account::credentials::{NewAccount, email_index};
+use crate::route::account::credentials::{NewAccount, email_index, mailbox};
 use crate::route::account::me::sessions_of;
 use crate::route::routes::Routes;
 
@@ -228,7 +228,8 @@ async fn bootstrap(call: Call) -> Result<ApiResponse, Problem> {
     let keys = &call.app.keys;
     let key = DataKey::draw(keys, id)?;
     let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;
-    let ask = AdminBootstrap { id, data_key: key.wrapped, account };
+    let ask =
+        AdminBootstrap { id, data_key: key.wrapped, account, mailbox: mailbox(&call, &email)? };
     let reply = call.propose(Action::AdminBootstrap(ask)).await?;
     let user = call.decided_user(&reply).await?;
     let answer = call.wrote(&user_body(keys, &user)?, &reply)?;

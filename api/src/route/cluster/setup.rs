@@ -17,7 +17,7 @@ use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
-use crate::route::account::credentials::{NewAccount, email_index};
+use crate::route::account::credentials::{NewAccount, email_index, mailbox};
 use crate::route::routes::Routes;
 
 const CREATE: Spec = Spec {
@@ -71,7 +71,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     adopt_url(&call, actor).await?;
     let key = DataKey::draw(keys, id)?;
     let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;
-    let bootstrap = AdminBootstrap { id, data_key: key.wrapped, account };
+    let bootstrap =
+        AdminBootstrap { id, data_key: key.wrapped, account, mailbox: mailbox(&call, &email)? };
     let reply = call.propose_as(actor, &[], Action::AdminBootstrap(bootstrap)).await?;
     let user = call.decided_user(&reply).await?;
     Ok(call.wrote(&user_body(keys, &user)?, &reply)?.located(format!("/v1/admin/users/{id}")))

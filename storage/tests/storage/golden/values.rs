@@ -668,6 +668,7 @@ fn people() -> Vec<Action> {
             id: USER,
             data_key: Sealed(vec![10; 66]),
             account: account(),
+            mailbox: None,
         }),
         Action::UserUpdate(UserUpdate { if_version: 300, profile: Sealed(vec![23; 30]) }),
         Action::PasswordChange(PasswordChange {

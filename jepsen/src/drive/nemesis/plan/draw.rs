@@ -128,7 +128,9 @@ fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut D
             return;
         }
         // A disk is not destroyed while another one is lost, so chaos cannot promise this fault.
-        let may_be_left_out = in_chaos && modes.as_slice() == ["bit_flip"];
+        // Nor can a short run promise the step `draw`, which lasts one commit.
+        let may_be_left_out = (in_chaos && modes.as_slice() == ["bit_flip"])
+            || (aims && floor < all && *mode == "draw");
         if turn < all.min(floor.max(1)) && !may_be_left_out {
             let kind = kind.name();
             let required = if in_chaos { kind.to_owned() } else { format!("{kind}/{mode}") };
