@@ -34,6 +34,7 @@ use firstcome_domain::event::EventPosition;
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::image::{ChunkBytes, ImageChunk, ImageFormat};
 use firstcome_domain::journal::Journal;
+use firstcome_domain::kernel::identity::LimitBy;
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::row::{Index as _, Row as _};
 use firstcome_domain::kernel::version::Level;
@@ -43,10 +44,12 @@ use firstcome_domain::order_archive::FileId;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::{Charge, ChargeRefund, RefundStatus};
 use firstcome_domain::reconciliation::Report;
+use firstcome_domain::sale::Admission;
 use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::second_factor::row::Credentials;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::shop::{Pages, Profile, ShippingRule};
+use firstcome_domain::stock::PoolId;
 use firstcome_domain::testing::fixture;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
@@ -467,11 +470,22 @@ fn about_the_catalogue() -> Vec<(&'static str, Actor, Action)> {
 /// A draw, an access code and a mailbox.
 fn about_openings() -> Vec<(&'static str, Actor, Action)> {
     let (staff, id) = (shop::STAFF, SaleId::new(77));
+    let limit_by = Some(LimitBy { mailbox: false, claim: true });
+    let admission = Admission { limit_by, per_second: Some(5), ..fixture::local_draw() };
     let sale =
-        SaleCreate { admission: fixture::local_draw(), ..fixture::sale(id, ProductId::new(1), 1) };
+        SaleCreate { admission, opens_at: Millis::new(1), ..fixture::sale(id, shop::PRODUCT, 1) };
+    let enter = WaitlistJoin {
+        id: WaitlistEntryId::new(1),
+        target: PoolId::Sale(id),
+        quantity: 1,
+        address: None,
+        pass: Pass { access_code: None, claim: Some([3; 16]) },
+        salt: Some([4; 32]),
+    };
     let fill = MailboxesFill { users: vec![(UserId::new(1), [2; 16])] };
     vec![
         ("sale_with_draw", staff, Action::SaleCreate(sale)),
+        ("enter_draw", shop::customer(1), Action::WaitlistJoin(enter)),
         ("draw", Actor::Node, Action::DrawThrow(fixture::throw(id))),
         ("access_code", staff, Action::AccessCodesAdd(fixture::access_code(id, 1))),
         ("fill_mailboxes", Actor::Node, Action::MailboxesFill(fill)),
@@ -879,6 +893,12 @@ fn snapshots() -> std::io::Result<()> {
         }
         write("snapshot_bytes", name, checked_chunks(&entries))?;
     }
+    entries.truncate(3);
+    for (revision, (_, actor, action)) in (3..).zip(about_openings()) {
+        // The sale opens after its entry.
+        entries.push(at((revision > 4).into(), revision, Some(shop::by(actor, action))));
+    }
+    write("snapshot_bytes", "shop_with_a_draw", checked_chunks(&entries))?;
     write("snapshot_bytes", "nothing", &empty)?;
     write("snapshot_bytes", "product", checked_chunks(&entries[..2]))?;
     write("snapshot_bytes", "shop_with_an_order", &shop)?;
