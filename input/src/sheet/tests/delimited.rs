@@ -101,7 +101,10 @@ fn a_wrong_header_or_format_says_what_is_expected() {
         (b"\na,1,2\n", "2 -: must name the columns"),
         (b"Autumn\nname,stock\n", "2 price: this column is missing"),
         (b"name,price,stock,NAME\n", "1 name: is there twice"),
-        (b"name,Price (USD),stock,x,X\n", "1 -: unknown columns: \"Price (USD)\", \"x\"; the"),
+        (
+            b"name,Price (USD),stock,Tax (USD),x,X\n",
+            "1 -: unknown columns: \"Tax (USD)\", \"x\"; the",
+        ),
         (b"title,name,price,stock\n", "1 -: unknown columns: \"title\";"),
         (b"a,9EUR,1\nname,price,stock\nz,9EUR,1\n", "1 -: has values, but is above line 2"),
         (b"%PDF-1.7\n", "1 -: the file is a PDF document"),
