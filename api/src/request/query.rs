@@ -1,5 +1,6 @@
-//! Query parameters: only those that the route declares, and each at most once. A blank one counts
-//! as absent, unless it names a customer.
+//! Query parameters: only those that the route declares, and each at most once.
+//!
+//! A blank value is refused like any other wrong one: a filter that got lost must not list everything.
 
 use std::str::FromStr;
 
@@ -54,10 +55,7 @@ impl Query {
 
     /// The text of a parameter.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
-        let (_, value) = self.pairs.iter().find(|(known, _)| known == name)?;
-        // A shop's server that has lost its user's name must not get the orders of everybody.
-        let names_customer = matches!(name, "external_subject" | "customer_id");
-        (names_customer || blank::filled(value).is_some()).then_some(value.as_str())
+        self.pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
     /// A parameter, parsed; `wanted` completes the sentence "must be ...".

@@ -200,6 +200,7 @@ async fn cursor_misuse_is_400() {
     let changed = if cursor.starts_with('A') { 'B' } else { 'A' };
     for path in [
         "/v1/products?cursor=abc".to_owned(),
+        "/v1/products?cursor=".to_owned(),
         format!("/v1/products?q=a&cursor={cursor}"),
         format!("/v1/products?status=available&cursor={cursor}"),
         format!("/v1/sales?cursor={cursor}"),

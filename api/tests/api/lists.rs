@@ -49,7 +49,7 @@ async fn products_are_filtered_by_status_and_name() {
 async fn a_search_without_a_letter_or_digit_is_refused() {
     let site = Site::start().await;
     site.product("Tea-cup", 1).await;
-    for text in ["-", "+--+", "%F0%9F%8D%B5"] {
+    for text in ["-", "%20", "+--+", "%F0%9F%8D%B5"] {
         let reply = site.get(&format!("/v1/products?q={text}")).send().await;
         let json = reply.is_problem(422, "validation_failed");
         assert_eq!(json["errors"][0]["pointer"], "/query/q");

@@ -46,8 +46,7 @@ async fn an_order_is_placed_found_and_shipped_with_pasted_values() {
     assert_eq!(read["address"], stored);
     let number = placed["number"].as_str().unwrap().to_lowercase();
     let product = lamp["id"].as_str().unwrap().to_uppercase();
-    let search =
-        format!("/v1/admin/orders?number=%23+{number}+&product_id={product}&status=&cursor=");
+    let search = format!("/v1/admin/orders?number=%23+{number}+&product_id={product}");
     let found = site.get(&search).token(&admin).send().await.is(200);
     assert_eq!(found["data"][0]["id"], placed["id"]);
 
