@@ -1,6 +1,6 @@
 //! Files with keys, passwords and certificates, as editors and shells save them.
 //!
-//! [`read`] gives the bytes and [`text`] their text; [`key`], [`phrase`] and [`password`] find the
+//! [`read`] gives the bytes and [`text()`] their text; [`key`], [`phrase`] and [`password`] find the
 //! secret in it. Copies are overwritten when they are dropped, and no error repeats any of the secret.
 
 use std::fs::File;

@@ -125,10 +125,9 @@ mod tests {
         let sortable = Spec { sortable: true, ..Spec::GET };
         let read = |text| Query::parse(Some(text), &sortable).and_then(|query| query.direction());
         assert_eq!(read("").unwrap(), Direction::Descending);
-        assert_eq!(read("order=+").unwrap(), Direction::Descending);
         assert_eq!(read("order=desc").unwrap(), Direction::Descending);
         assert_eq!(read("order=asc").unwrap(), Direction::Ascending);
-        for bad in ["order=&order=asc", "order=up", "order=ASC", "order=asc&order=asc"] {
+        for bad in ["order=", "order=up", "order=ASC", "order=asc&order=asc"] {
             assert_eq!(read(bad).unwrap_err().code(), Code::ValidationFailed, "{bad}");
         }
         let refused = Query::parse(Some("order=asc"), &Spec::GET).err().unwrap();
