@@ -45,8 +45,9 @@ impl Query {
             if pairs.iter().any(|(seen, _)| *seen == name) {
                 return Err(wrong(&name, "duplicate_field", "this parameter is sent twice"));
             }
-            // An issuer may tell its customers apart by any character.
-            let value = if name == "external_subject" { &*value } else { blank::trim(&value) };
+            // An issuer may tell its customers apart by any character, and a search may end a word.
+            let is_literal = matches!(&*name, "external_subject" | "q");
+            let value = if is_literal { &*value } else { blank::trim(&value) };
             let value = tidy::value(&name, value).into_owned();
             pairs.push((name.into_owned(), value));
         }

@@ -179,7 +179,8 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
         return Err(Problem::new(Code::PermissionDenied).detail("Only staff list these products."));
     }
     // In the form that names are stored in: some systems send the parts of a letter apart.
-    let part = call.query.get("q");
+    // An empty search box is no search.
+    let part = call.query.get("q").filter(|part| !part.is_empty());
     let part = part.map(|part| part.nfc().collect::<String>().to_lowercase());
     if part.as_ref().is_some_and(|part| words(part).is_empty()) {
         return Err(wrong("q", "invalid", "must contain a letter or a digit"));
