@@ -66,13 +66,13 @@ async fn open(site: &Site, sale: &Value, state: &str) -> Value {
 async fn leaves(site: &Site, sale: &Value, limit: u32) -> Vec<Vec<u8>> {
     let (mut all, mut cursor) = (Vec::new(), Some(String::new()));
     while let Some(from) = cursor {
-        let rest = format!("/draw/leaves?limit={limit}&cursor={from}");
+        let rest = format!("/draw/leaves?limit={limit}{from}");
         let page = public(site, sale, &rest).send().await.is(200);
         for row in page["data"].as_array().unwrap() {
             assert_eq!(row["index"], all.len());
             all.push(bytes(&row["leaf"]));
         }
-        cursor = page["next_cursor"].as_str().map(str::to_owned);
+        cursor = page["next_cursor"].as_str().map(|next| format!("&cursor={next}"));
     }
     let file = public(site, sale, "/draw/leaves.txt").send().await;
     let lines: String = all.iter().map(|leaf| hex::encode(leaf) + "\n").collect();
