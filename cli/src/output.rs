@@ -1,5 +1,5 @@
 //! Output: text and aligned tables for people, JSON for scripts. The only file that writes to the
-//! terminal. Control characters are escaped on the way out, whoever wrote them.
+//! terminal. Control characters from any source are escaped on the way out.
 
 mod cell;
 mod escape;

@@ -21,7 +21,7 @@ pub enum Time {
     Local(DateTime),
     /// Without a time of day.
     Day(Date),
-    /// So many milliseconds after now, or before.
+    /// Milliseconds after now, or before.
     FromNow(i64),
 }
 

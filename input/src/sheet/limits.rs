@@ -1,6 +1,6 @@
 //! The limits of a file that is read. The message of each refusal has the number.
 
-/// Size of a file. Whoever receives it checks this.
+/// Size of a file. The caller checks it.
 pub const FILE_BYTES_MAX: usize = 10 << 20;
 /// Lines below the header that are not empty, right or wrong.
 pub const LINES_MAX: usize = 10_000;

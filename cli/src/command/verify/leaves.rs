@@ -15,7 +15,7 @@ pub(super) struct Reader {
     leaves: Vec<Hash>,
     line: Vec<u8>,
     leaves_max: usize,
-    /// So that blank lines cannot go on for ever.
+    /// Bounds the work on a file of blank lines.
     bytes_left: usize,
 }
 

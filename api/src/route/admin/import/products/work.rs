@@ -1,7 +1,7 @@
 //! The commands of a product import.
 //!
 //! A new product has a fixed id, and a change is made against the product as it is at that moment. So
-//! neither has an effect twice, whoever sends the file and however often.
+//! neither has an effect twice, even if several people send the file.
 
 use firstcome_domain::command::{ProductCreate, ProductSetStatus, VariantCreate};
 use firstcome_domain::id::ProductId;
