@@ -12,7 +12,6 @@ use crate::disk::Disk;
 pub const BYTES: u64 = 32 << 20;
 
 const NAME: &str = "reserve";
-static ZEROS: [u8; 1 << 16] = [0; 1 << 16];
 
 /// Makes the reserve, unless it is there as a whole.
 pub fn keep(disk: &dyn Disk, dir: &Path) -> io::Result<()> {
@@ -23,11 +22,7 @@ pub fn keep(disk: &dyn Disk, dir: &Path) -> io::Result<()> {
         Ok(_) | Err(_) => {}
     }
     let file = disk.create(&path)?;
-    let mut at = 0;
-    while at < BYTES {
-        file.write_at(at, &ZEROS)?;
-        at += ZEROS.len() as u64;
-    }
+    file.allocate(BYTES)?;
     file.sync()
 }
 

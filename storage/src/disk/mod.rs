@@ -57,6 +57,18 @@ pub trait DiskFile: Send + Sync + Debug {
     fn set_len(&self, len: u64) -> io::Result<()>;
     /// Makes content and length durable.
     fn sync(&self) -> io::Result<()>;
+    /// Extends an empty file with zeros that take their room on the disk.
+    fn allocate(&self, len: u64) -> io::Result<()> {
+        write_zeros(self, len)
+    }
+}
+
+fn write_zeros(file: &(impl DiskFile + ?Sized), len: u64) -> io::Result<()> {
+    static ZEROS: [u8; 1 << 16] = [0; 1 << 16];
+    (0..len).step_by(ZEROS.len()).try_for_each(|at| {
+        let left = usize::try_from(len - at).unwrap_or(usize::MAX);
+        file.write_at(at, &ZEROS[..left.min(ZEROS.len())])
+    })
 }
 
 /// A file system, as far as storage needs one.

@@ -7,7 +7,10 @@ use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::Arc;
 
-use super::{Disk, DiskFile, DiskLock};
+use rustix::fs::FallocateFlags;
+use rustix::io::Errno;
+
+use super::{Disk, DiskFile, DiskLock, write_zeros};
 
 /// Directories: their owner only.
 const DIR_MODE: u32 = 0o700;
@@ -49,6 +52,14 @@ impl DiskFile for RealFile {
 
     fn sync(&self) -> io::Result<()> {
         self.0.sync_data()
+    }
+
+    /// Without writing, where the file system can: syncs of the log would wait behind the zeros.
+    fn allocate(&self, len: u64) -> io::Result<()> {
+        match rustix::fs::fallocate(&self.0, FallocateFlags::empty(), 0, len) {
+            Err(Errno::OPNOTSUPP) => write_zeros(self, len),
+            allocated => Ok(allocated?),
+        }
     }
 }
 

@@ -89,6 +89,15 @@ fn one_process_at_a_time() {
 }
 
 #[test]
+fn the_reserve_takes_its_room_on_a_real_disk() {
+    use std::os::unix::fs::MetadataExt as _;
+    let dir = tempfile::tempdir().unwrap();
+    reserve::keep(&firstcome_storage::RealDisk, dir.path()).unwrap();
+    let file = std::fs::metadata(dir.path().join("reserve")).unwrap();
+    assert!(file.len() == reserve::BYTES && file.blocks() * 512 >= reserve::BYTES, "{file:?}");
+}
+
+#[test]
 fn the_reserve_is_given_up_only_by_a_start_without_room() {
     let disk = stopped();
     reserve::keep(&disk, &sim_path()).unwrap();
