@@ -394,12 +394,10 @@ fn a_name_that_does_not_resolve_yet_is_tried_again() {
 /// Story: a large node was gone for as long as it took to read all of its files, whenever it was
 /// restarted.
 #[test]
-fn a_node_that_was_stopped_in_order_checks_its_pages_beside_its_work() {
+fn a_node_checks_its_pages_beside_its_work_unless_it_is_told_to_verify() {
     let here = tempfile::tempdir().expect("a directory");
     let checked_first = |arguments: &[&str]| {
         let mut command = firstcome(here.path(), SERVE);
-        // The check beside the work comes with the first checkpoint.
-        command.arg("--set=storage.checkpoint_interval=1m");
         let mut child =
             command.args(arguments).stderr(Stdio::piped()).spawn().expect("the program starts");
         let log = BufReader::new(child.stderr.take().expect("its log"));
@@ -425,7 +423,7 @@ fn a_node_that_was_stopped_in_order_checks_its_pages_beside_its_work() {
     // SIGKILL.
     drop(node);
     let (node, is_check, _log) = checked_first(&[]);
-    assert!(is_check, "it was killed");
+    assert!(!is_check, "it was killed");
     assert_eq!(terminate(node), 0);
 }
 

@@ -20,6 +20,7 @@ pub const KEY_BYTES_MAX: usize = 47;
 #[derive(Clone, Copy)]
 pub struct Key {
     len: u8,
+    /// Zero behind `len`, so that keys compare at a fixed width, without a call of `memcmp`.
     bytes: [u8; KEY_BYTES_MAX],
 }
 
@@ -108,13 +109,14 @@ impl From<SortKey> for Key {
 impl PartialEq for Key {
     #[inline]
     fn eq(&self, other: &Self) -> bool {
-        self.as_slice() == other.as_slice()
+        self.len == other.len && self.bytes == other.bytes
     }
 }
 
 impl Eq for Key {}
 
 impl PartialOrd for Key {
+    #[inline]
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
@@ -123,7 +125,7 @@ impl PartialOrd for Key {
 impl Ord for Key {
     #[inline]
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        self.as_slice().cmp(other.as_slice())
+        SortKey::from(*self).cmp(&SortKey::from(*other))
     }
 }
 

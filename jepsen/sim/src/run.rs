@@ -57,6 +57,7 @@ const INSPECT_EVERY: Duration = Duration::from_secs(4);
 const MASTER_KEY: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 
 /// Exit codes of a node that are not bugs when the disk was told to fail, or it was removed.
+const EXIT_CORRUPT: i32 = 65;
 const EXIT_IO: i32 = 74;
 const EXIT_REMOVED: i32 = 77;
 
@@ -342,9 +343,11 @@ impl Run {
                 StartError::Storage(firstcome_storage::Error::Io { .. })
                 | StartError::Failed { code: EXIT_IO, .. },
             ) => reply,
-            Ended::NotStarted(StartError::Storage(firstcome_storage::Error::Corrupt {
-                ..
-            })) => *self.replacement.damaged.lock() == Some(at),
+            Ended::NotStarted(
+                StartError::Storage(firstcome_storage::Error::Corrupt { .. })
+                | StartError::Failed { code: EXIT_CORRUPT, .. },
+            )
+            | Ended::Failed(EXIT_CORRUPT, _) => *self.replacement.damaged.lock() == Some(at),
             Ended::NotStarted(StartError::Bootstrap(_) | StartError::Removed) => true,
             Ended::NotStarted(_) => false,
             Ended::Failed(code, _) => (reply && *code == EXIT_IO) || *code == EXIT_REMOVED,
@@ -463,6 +466,10 @@ impl Run {
         let Some(host) = self.cluster.hosts.get(at).filter(|host| host.node.is_some()) else {
             return;
         };
+        // Its node runs until its check of the pages gets to the damage.
+        if *self.replacement.damaged.lock() == Some(at) {
+            return;
+        }
         let disk = Arc::new(host.disk.copy());
         let findings = Inspection::open_on(disk, Cluster::data_dir())
             .and_then(|inspection| inspection.check());

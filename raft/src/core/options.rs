@@ -39,8 +39,7 @@ impl StartupProgress {
         self.checking().unwrap_or_else(|| self.reason.lock().clone())
     }
 
-    /// How far the check of the files is, while there is one. It goes on beside the work of the node
-    /// if they were closed in order.
+    /// How far the check of the files is, while there is one. It goes on beside the work of the node.
     pub(crate) fn checking(&self) -> Option<String> {
         let (read, all) = self.pages.progress()?;
         Some(format!("it has checked {} of {} MiB of its files", read >> 20, all >> 20))
@@ -138,7 +137,7 @@ pub struct Options {
     pub retain_entries: u64,
     /// Where entries go before they are purged.
     pub archive: ArchiveOptions,
-    /// Check every page of the state before the node works, also if it was closed in order.
+    /// Check every page of the state and rebuild the live indexes before the node works.
     pub verify: bool,
     /// Free bytes below which a disk counts as almost full.
     pub disk_low_bytes: u64,

@@ -22,7 +22,7 @@ const PENDING_BYTES_MAX: usize = if cfg!(test) { 128 } else { 16 << 20 };
 /// Neighbours are joined until a write is this long.
 const RUN_BYTES: usize = if cfg!(test) { 16 } else { 128 << 10 };
 /// What is written between two syncs. Syncs of the log wait behind it in the queue of the disk.
-const SYNC_BYTES: usize = 4 * RUN_BYTES;
+pub(crate) const SYNC_BYTES: usize = 4 * RUN_BYTES;
 
 /// The file under a redb database.
 #[derive(Debug)]

@@ -1,8 +1,7 @@
 //! Opens and creates a redb file, and translates its errors.
 //!
-//! redb trusts a cleanly closed file and may panic on one that was damaged from outside, so every
-//! page is compared with its checksum before a node opens its directory, and panics while redb
-//! opens, checks or writes a file are caught and called damage.
+//! redb may panic on a file that was damaged from outside, so panics while it opens or writes a file
+//! are caught and called damage.
 
 use std::io;
 use std::path::Path;
@@ -81,21 +80,6 @@ pub(crate) fn open_overlay(
 ) -> Result<Database, Error> {
     let scratch = Overlay::new(file).map_err(|error| Error::io(path, error))?;
     open(scratch, path, cache_bytes)
-}
-
-/// Compares every page with its checksum, which redb does not when it reads one, nor when it opens
-/// a file that was closed in order or allows quick repair.
-pub(crate) fn check_pages(mut db: Database, path: &Path) -> Result<(), Error> {
-    let checked = catch_corruption(path, || match db.check_integrity() {
-        Ok(true) => Ok(()),
-        Ok(false) => Err(Error::corrupt(path, "a page does not match its checksum")),
-        Err(error) => Err(redb_error(path, error)),
-    });
-    // What is wrong may show again when redb lets go of the file.
-    checked.and(catch_corruption(path, move || {
-        drop(db);
-        Ok(())
-    }))
 }
 
 /// Lets redb work on a file; where redb panics, the file is damaged.

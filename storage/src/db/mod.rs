@@ -9,6 +9,7 @@ pub(crate) mod open_file;
 mod overlay;
 pub(crate) mod packed;
 pub(crate) mod page_check;
+mod pages;
 pub(crate) mod panics;
 pub(crate) mod stored;
 pub(crate) mod table;

@@ -1,131 +1,205 @@
-//! Checksum verification of every page of `state.redb`.
+//! Verifies each page of `state.redb` once per start, before redb sees it.
 //!
-//! redb does not compare a page with its checksum when it reads one, so a start does that for the
-//! whole file: before the node works if the file was not closed in order, and otherwise beside its
-//! work. Nothing is written to a file before it was checked: a damaged page would get a new checksum,
-//! and never be noticed.
+//! redb can only check a whole file that nobody uses, and trusts what it reads otherwise. So the
+//! backend below it keeps the *frontier*: the pages that are not verified yet, but whose parents are.
+//! redb reaches a page only through its parent, so any page that it reads is in the frontier, was
+//! verified, or was written since the start. [`PageCheck::step`] works the frontier off meanwhile.
+//!
+//! The file may be written at any time. A page is verified before it is copied, so damage never gets
+//! a new checksum.
 
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
 use std::io;
+use std::ops::Range;
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 
-use redb::Database;
+use parking_lot::Mutex;
+use redb::{Database, StorageBackend};
 
-use crate::db::file;
-use crate::disk::{Disk, DiskFile};
+use crate::db::file::{self, redb_error};
+use crate::db::overlay::Overlay;
+use crate::db::pages::{self, Layout, Page};
+use crate::disk::Disk;
 use crate::error::Error;
 
-/// Only this much of the file is kept in memory while it is checked: 1 MiB.
-const CACHE_BYTES: usize = 1024 * 1024;
-/// There while the file is as it was when it was closed in order.
-const CLOSED: &str = "CLOSED";
+/// What one step verifies. A checkpoint may have to wait for it.
+const STEP_BYTES: u64 = if cfg!(test) { 8 << 10 } else { 1 << 20 };
+/// To see whose a file is, and how far, takes a handful of pages.
+const PEEK_CACHE_BYTES: usize = 1 << 20;
 
-/// How far the check is; a copy shows the same.
+/// The check of the file that was opened last through it; a copy shows the same.
 #[derive(Clone, Default, Debug)]
-pub struct PageCheck(Arc<Progress>);
+pub struct PageCheck(Arc<Mutex<Current>>);
 
 #[derive(Default, Debug)]
-struct Progress {
-    /// The size of the file; 0 while nothing is checked.
-    bytes: AtomicU64,
-    read: AtomicU64,
-    is_cancelled: AtomicBool,
+struct Current {
+    file: Weak<CheckedFile>,
+    damage: Option<String>,
 }
 
 impl PageCheck {
-    /// How many bytes were read, and of how many; `None` while nothing is checked.
+    /// How many bytes were verified, and the size of the file; `None` if none are left.
     pub fn progress(&self) -> Option<(u64, u64)> {
-        let bytes = self.0.bytes.load(Ordering::Relaxed);
-        // Some pages are read again.
-        (bytes > 0).then(|| (self.0.read.load(Ordering::Relaxed).min(bytes), bytes))
+        let file = self.file().filter(|file| !file.frontier.lock().is_empty())?;
+        Some((file.verified.load(Ordering::Relaxed), file.bytes))
     }
 
-    /// Ends a check that is under way: the state is closed.
-    pub(crate) fn cancel(&self) {
-        self.0.is_cancelled.store(true, Ordering::Relaxed);
+    fn file(&self) -> Option<Arc<CheckedFile>> {
+        self.0.lock().file.upgrade()
     }
-}
 
-/// A file that counts what is read of it.
-#[derive(Debug)]
-struct CountingFile {
-    file: Arc<dyn DiskFile>,
-    check: PageCheck,
-}
-
-impl DiskFile for CountingFile {
-    fn len(&self) -> io::Result<u64> {
-        self.file.len()
+    /// Opens a file whose pages are verified as they are read.
+    pub(crate) fn open(
+        &self,
+        backend: impl StorageBackend,
+        path: &Path,
+        cache_bytes: usize,
+    ) -> Result<Database, Error> {
+        let file = Arc::new(CheckedFile::new(Box::new(backend), self.clone(), path)?);
+        *self.0.lock() = Current { file: Arc::downgrade(&file), damage: None };
+        file::open(CheckedBackend(file), path, cache_bytes)
     }
-    fn read_at(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        let Progress { read, is_cancelled, .. } = &*self.check.0;
-        if is_cancelled.load(Ordering::Relaxed) {
-            return Err(io::ErrorKind::Interrupted.into());
+
+    /// The same, to look at it: what redb writes stays in memory.
+    pub(crate) fn peek(&self, disk: &dyn Disk, path: &Path) -> Result<Database, Error> {
+        let file = disk.open_read_only(path).map_err(|error| Error::missing(path, error))?;
+        let overlay = Overlay::new(file).map_err(|error| Error::io(path, error))?;
+        self.open(overlay, path, PEEK_CACHE_BYTES)
+    }
+
+    /// Verifies some of the pages that nobody has read yet. Returns whether more are left.
+    pub(crate) fn step(&self, path: &Path) -> Result<bool, Error> {
+        if let Some(damage) = &self.0.lock().damage {
+            return Err(Error::corrupt(path, damage));
         }
-        read.fetch_add(u64::try_from(out.len()).unwrap_or_default(), Ordering::Relaxed);
-        self.file.read_at(offset, out)
+        self.file().map_or(Ok(false), |file| file.step().map_err(|error| redb_error(path, error)))
     }
-    fn write_at(&self, _: u64, _: &[u8]) -> io::Result<()> {
-        Err(io::ErrorKind::ReadOnlyFilesystem.into())
-    }
-    fn set_len(&self, _: u64) -> io::Result<()> {
-        Err(io::ErrorKind::ReadOnlyFilesystem.into())
-    }
-    fn sync(&self) -> io::Result<()> {
+
+    /// Verifies all of them.
+    pub(crate) fn finish(&self, path: &Path) -> Result<(), Error> {
+        while self.step(path)? {}
         Ok(())
     }
+
+    /// The file is not needed any more.
+    pub(crate) fn end(&self) {
+        *self.0.lock() = Current::default();
+    }
+
+    /// After a damaged page, redb tells all other callers only that its I/O has failed.
+    pub(crate) fn explain(&self, path: &Path, error: Error) -> Error {
+        self.0.lock().damage.clone().map_or(error, |damage| Error::corrupt(path, damage))
+    }
 }
 
-/// A state file whose pages were not compared with their checksums yet.
 #[derive(Debug)]
-pub(crate) struct UncheckedFile {
-    /// What redb writes to it stays in memory.
-    pub(crate) db: Database,
+struct CheckedFile {
+    backend: Box<dyn StorageBackend>,
+    layout: Layout,
+    /// By offset.
+    frontier: Mutex<BTreeMap<u64, Page>>,
+    verified: AtomicU64,
+    /// Its size at the start.
+    bytes: u64,
     check: PageCheck,
 }
 
-impl UncheckedFile {
-    /// Opens a file to look at.
-    pub(crate) fn open(disk: &dyn Disk, path: &Path, check: &PageCheck) -> Result<Self, Error> {
-        check.0.is_cancelled.store(false, Ordering::Relaxed);
-        let file = disk.open_read_only(path).map_err(|error| Error::missing(path, error))?;
-        let file = Arc::new(CountingFile { file, check: check.clone() });
-        Ok(Self { db: file::open_overlay(file, path, CACHE_BYTES)?, check: check.clone() })
-    }
-
-    /// Checks it. `false` if that was given up.
-    pub(crate) fn run(self, disk: &dyn Disk, path: &Path) -> Result<bool, Error> {
-        let Progress { bytes, read, is_cancelled } = &*self.check.0;
-        let file = disk.open_read_only(path).map_err(|error| Error::missing(path, error))?;
-        let size = file.len().map_err(|error| Error::io(path, error))?;
-        tracing::info!(file = %path.display(), bytes = size, "checking every page");
-        read.store(0, Ordering::Relaxed);
-        bytes.store(size, Ordering::Relaxed);
-        let checked = file::check_pages(self.db, path);
-        bytes.store(0, Ordering::Relaxed);
-        if is_cancelled.load(Ordering::Relaxed) {
-            return Ok(false);
+impl CheckedFile {
+    fn new(backend: Box<dyn StorageBackend>, check: PageCheck, path: &Path) -> Result<Self, Error> {
+        let bytes = backend.len().map_err(|error| Error::io(path, error))?;
+        if bytes == 0 {
+            return Err(Error::corrupt(path, "the file is empty"));
         }
-        checked.map(|()| true)
+        let mut header = [0; pages::HEADER_BYTES];
+        backend.read(0, &mut header).map_err(|error| redb_error(path, error))?;
+        let (layout, roots) =
+            pages::header(&header).ok_or_else(|| Error::corrupt(path, "it has no header"))?;
+        let frontier = roots.into_iter().map(|page| (layout.place(&page).start, page)).collect();
+        let (frontier, verified) = (Mutex::new(frontier), AtomicU64::new(0));
+        Ok(Self { backend, layout, frontier, verified, bytes, check })
+    }
+
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        self.backend.read(offset, out)?;
+        let mut frontier = self.frontier.lock();
+        let Some(page) = frontier.get(&offset) else { return Ok(()) };
+        let Some(children) = page.verify(out) else {
+            drop(frontier);
+            let damage = format!("the page at {offset} does not match its checksum");
+            let mut current = self.check.0.lock();
+            // A snapshot may have taken the place of this file.
+            if std::ptr::eq(current.file.as_ptr(), self) {
+                current.damage = Some(damage.clone());
+            }
+            return Err(io::Error::new(io::ErrorKind::InvalidData, damage));
+        };
+        frontier.remove(&offset);
+        frontier.extend(children.into_iter().map(|page| (self.layout.place(&page).start, page)));
+        self.verified.fetch_add(out.len() as u64, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// From the front of the file to its back, so that the kernel can read ahead.
+    fn step(&self) -> io::Result<bool> {
+        let (mut bytes, mut done) = (Vec::new(), 0);
+        while done < STEP_BYTES {
+            let first = self.frontier.lock().values().next().copied();
+            let Some(page) = first else { return Ok(false) };
+            let Range { start, end } = self.layout.place(&page);
+            bytes.resize(usize::try_from(end - start).map_err(io::Error::other)?, 0);
+            let read = self.read(start, &mut bytes);
+            // Otherwise the page was freed and cut off meanwhile.
+            if read.is_err() && self.frontier.lock().contains_key(&start) {
+                read?;
+            }
+            done += end - start;
+        }
+        Ok(true)
+    }
+
+    /// redb may free a page without reading it, and use its place again.
+    fn forget(&self, place: Range<u64>) {
+        let mut frontier = self.frontier.lock();
+        while let Some((&start, page)) = frontier.range(..place.end).next_back()
+            && self.layout.place(page).end > place.start
+        {
+            frontier.remove(&start);
+        }
     }
 }
 
-/// Whether the state file in `dir` is as it was when it was closed in order.
-pub(crate) fn is_closed(disk: &dyn Disk, dir: &Path) -> Result<bool, Error> {
-    let names = disk.list(dir).map_err(|error| Error::io(dir, error))?;
-    Ok(names.is_some_and(|names| names.iter().any(|name| name == CLOSED)))
-}
+#[derive(Debug)]
+struct CheckedBackend(Arc<CheckedFile>);
 
-/// Notes that the state file was closed in order. If that gets lost, the next start takes longer.
-pub(crate) fn mark_closed(disk: &dyn Disk, dir: &Path) -> Result<(), Error> {
-    let marker = dir.join(CLOSED);
-    disk.create(&marker).map(drop).map_err(|error| Error::io(&marker, error))
-}
+impl StorageBackend for CheckedBackend {
+    fn len(&self) -> io::Result<u64> {
+        self.0.backend.len()
+    }
 
-/// The state file may be written from now on.
-pub(crate) fn unmark_closed(disk: &dyn Disk, dir: &Path) -> Result<(), Error> {
-    let marker = dir.join(CLOSED);
-    let removed = disk.remove(&marker).and_then(|()| disk.sync_dir(dir));
-    removed.map_err(|error| Error::io(&marker, error))
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        self.0.read(offset, out)
+    }
+
+    fn set_len(&self, len: u64) -> io::Result<()> {
+        // Pages behind the end of a file that was cut short must stay, to be found missing.
+        let before = self.len()?;
+        if len < before {
+            self.0.forget(len..before);
+        }
+        self.0.backend.set_len(len)
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        self.0.backend.sync_data()
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        self.0.forget(offset..offset + data.len() as u64);
+        self.0.backend.write(offset, data)
+    }
 }

@@ -4,8 +4,8 @@
 //! Index rows follow from them and can be made again. In redb a table has its name; its number is in
 //! the state hash, in snapshots, and in the row that says how far the file is.
 
-use firstcome_domain::kernel::row::{IndexKind, TableId};
-use firstcome_domain::registry::{INDEXES, TABLES};
+use firstcome_domain::kernel::row::{IndexDef, IndexKind, TableId};
+use firstcome_domain::registry::{INDEXES, TABLES, TableDef};
 
 use crate::db::file::Definition;
 
@@ -51,39 +51,53 @@ impl Table {
     }
 }
 
+/// How many tables there are.
+const COUNT: usize = TABLES.len() + INDEXES.len();
+
+/// Rows first, in the order of their numbers.
+static ALL: [Table; COUNT] = {
+    let mut all = [Table { id: TableId(0), name: "", kind: Kind::Rows, key_bytes: 0 }; COUNT];
+    let mut at = 0;
+    while at < COUNT {
+        all[at] = if at < TABLES.len() {
+            let TableDef { table: id, name, key_bytes, .. } = TABLES[at];
+            Table { id, name, kind: Kind::Rows, key_bytes }
+        } else {
+            let IndexDef { table: id, name, kind, key_bytes, .. } = INDEXES[at - TABLES.len()];
+            Table { id, name, kind: Kind::Index(kind), key_bytes }
+        };
+        at += 1;
+    }
+    all
+};
+
+/// By the number of a table, its place in [`ALL`]. Every read and write of a row asks.
+static POSITIONS: [Option<u8>; 2000] = {
+    assert!(COUNT < u8::MAX as usize);
+    let (mut positions, mut at) = ([None; 2000], 0_u8);
+    while (at as usize) < COUNT {
+        positions[ALL[at as usize].id.0 as usize] = Some(at);
+        at += 1;
+    }
+    positions
+};
+
 /// Every table, rows first, in the order of their numbers.
 pub(crate) fn all() -> impl Iterator<Item = Table> {
-    let rows = TABLES.iter().map(|table| Table {
-        id: table.table,
-        name: table.name,
-        kind: Kind::Rows,
-        key_bytes: table.key_bytes,
-    });
-    let indexes = INDEXES.iter().map(|index| Table {
-        id: index.table,
-        name: index.name,
-        kind: Kind::Index(index.kind),
-        key_bytes: index.key_bytes,
-    });
-    rows.chain(indexes)
+    ALL.iter().copied()
+}
+
+/// Where a table is in [`all`].
+pub(crate) fn position(id: TableId) -> Option<usize> {
+    POSITIONS.get(usize::from(id.0))?.map(usize::from)
 }
 
 /// A table by its number; `None` if this release has no such table.
 pub(crate) fn find(id: TableId) -> Option<Table> {
-    all().find(|table| table.id == id)
+    ALL.get(position(id)?).copied()
 }
 
 /// Whether `state.redb` has only the names of a table's rows; see [`crate::db::blobs`].
 pub(crate) fn has_blobs(id: TableId) -> bool {
-    BLOB_TABLES.get(usize::from(id.0)).is_some_and(|has| *has)
+    position(id).and_then(|at| TABLES.get(at)).is_some_and(|table| table.is_blob)
 }
-
-/// By the number of a table of rows. Every read and write of a row asks.
-static BLOB_TABLES: [bool; 1000] = {
-    let (mut has, mut at) = ([false; 1000], 0);
-    while at < TABLES.len() {
-        has[TABLES[at].table.0 as usize] = TABLES[at].is_blob;
-        at += 1;
-    }
-    has
-};

@@ -6,8 +6,7 @@
 //! quorum           when the node last knew of a majority; `crate::dir::quorum`
 //! LOCK             flock, held by the kernel; a leftover file means nothing
 //! CREATING         there while a directory is being made: it holds no node yet
-//! CLOSED           there while `state.redb` is as it was when it was closed; `crate::db::page_check`
-//! live-indexes     the indexes in memory, between a stop and a start; `crate::state::hint_file`
+//! live-indexes     the indexes in memory, and `.new` beside it; `crate::state::index_file`
 //! log.00000001     Raft's log, vote and marks, from this number up; names cluster, node and format
 //! state.redb       the rows; names cluster and format
 //! blobs.redb       the bytes of pictures, once there are any; `crate::db::blobs`
@@ -33,7 +32,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::codec::RELEASE;
 use crate::db::file::{self, FileIdentity};
-use crate::db::page_check::{self, PageCheck, UncheckedFile};
+use crate::db::page_check::PageCheck;
 use crate::disk::{self, Disk, DiskLock};
 use crate::error::Error;
 use crate::seeded;
@@ -52,6 +51,10 @@ pub(crate) const STATE_FILE: &str = "state.redb";
 /// A snapshot being received is `state.new.N.redb`: each receiver has a file of its own, so that
 /// one that was given up can never touch the file of another.
 const STATE_NEW_PREFIX: &str = "state.new.";
+pub(crate) const INDEX_FILE: &str = "live-indexes";
+pub(crate) const INDEX_FILE_NEW: &str = "live-indexes.new";
+/// Release 0.1.0 marks a clean stop with it, and would trust one that was left here.
+const CLOSED: &str = "CLOSED";
 pub(crate) const BLOBS_FILE: &str = "blobs.redb";
 pub(crate) const BLOBS_FILE_NEW: &str = "blobs.redb.new";
 
@@ -156,8 +159,6 @@ pub struct DataDir {
     identity: Identity,
     /// The log as [`DataDir::open`] read it, until it is opened.
     log: Mutex<Option<chain::LoadedLog>>,
-    /// The state file, if its pages were not checked yet.
-    unchecked: Mutex<Option<UncheckedFile>>,
     check: PageCheck,
 }
 
@@ -211,12 +212,12 @@ impl DataDir {
         write_identity(&locked, identity)?;
         locked.disk.remove(&marker).map_err(|error| Error::io(&marker, error))?;
         sync_dir()?;
-        let (log, unchecked) = (Mutex::default(), Mutex::default());
-        Ok(Self { locked, identity: identity.clone(), log, unchecked, check: PageCheck::default() })
+        let (log, check) = (Mutex::default(), PageCheck::default());
+        Ok(Self { locked, identity: identity.clone(), log, check })
     }
 
     /// Opens and locks an existing one; checks that `node.json`, log and state agree, and that
-    /// neither is damaged. Reads all of both.
+    /// neither is damaged. Reads all of both, and leaves the live indexes to be rebuilt from the rows.
     pub fn open(path: &Path) -> Result<Self, Error> {
         Self::open_on(disk::system(), path)
     }
@@ -226,8 +227,8 @@ impl DataDir {
         Self::open_lazy(disk, path, &PageCheck::default(), true)
     }
 
-    /// [`DataDir::open`], but the pages of a state that was closed in order are left to its first
-    /// checkpoint, unless `verify` is set. `check` shows how far they are.
+    /// [`DataDir::open`] if `verify` is set. Otherwise the state uses its saved indexes, and checks its
+    /// pages beside its work. `check` shows how far that is.
     pub fn open_lazy(
         disk: Arc<dyn Disk>,
         path: &Path,
@@ -239,30 +240,23 @@ impl DataDir {
         reserve::release_if_full(&*locked.disk, path).map_err(|error| Error::io(path, error))?;
         let log = open_log(&locked, &identity, |disk, path| disk.open(path))?;
         let file = locked.file(STATE_FILE);
-        let state = UncheckedFile::open(&*locked.disk, &file, check)?;
-        let found = file::identity(&state.db, &file)?;
-        let is_ours = check_identity(&file, &found, &identity);
-        let state =
-            if !verify && is_ours.is_ok() && page_check::is_closed(&*locked.disk, &locked.path)? {
-                Some(state)
-            } else {
-                // Pages first: a damaged identity row is damage, not somebody else's file.
-                state.run(&*locked.disk, &file)?;
-                is_ours?;
-                page_check::unmark_closed(&*locked.disk, &locked.path)?;
-                None
-            };
+        let state = check.peek(&*locked.disk, &file)?;
+        check_identity(&file, &file::identity(&state, &file)?, &identity)?;
+        if verify {
+            tracing::info!(file = %file.display(), "checking every page");
+            check.finish(&file)?;
+        }
         let names = locked.disk.list(path).map_err(|error| Error::io(path, error))?;
-        let half_received = names
+        let leftovers = names
             .unwrap_or_default()
             .into_iter()
-            .filter(|name| name.to_str().is_some_and(is_unfinished));
-        for name in half_received.chain([NODE_JSON_NEW.into(), CREATING.into()]) {
+            .filter(|name| name.to_str().is_some_and(is_leftover));
+        let unverified = verify.then(|| INDEX_FILE.into());
+        for name in leftovers.chain([NODE_JSON_NEW.into(), CREATING.into()]).chain(unverified) {
             let leftover = locked.path.join(name);
             locked.disk.remove(&leftover).map_err(|error| Error::io(&leftover, error))?;
         }
-        let (log, unchecked) = (Mutex::new(Some(log)), Mutex::new(state));
-        Ok(Self { locked, identity, log, unchecked, check: check.clone() })
+        Ok(Self { locked, identity, log: Mutex::new(Some(log)), check: check.clone() })
     }
 
     /// Whose it is.
@@ -305,15 +299,10 @@ impl DataDir {
     pub(crate) const fn check(&self) -> &PageCheck {
         &self.check
     }
-
-    /// The state file as [`DataDir::open_lazy`] found it, once, if its pages are to be checked.
-    pub(crate) fn take_unchecked(&self) -> Option<UncheckedFile> {
-        self.unchecked.lock().take()
-    }
 }
 
-fn is_unfinished(name: &str) -> bool {
-    name.starts_with(STATE_NEW_PREFIX) || name == BLOBS_FILE_NEW
+fn is_leftover(name: &str) -> bool {
+    name.starts_with(STATE_NEW_PREFIX) || [BLOBS_FILE_NEW, INDEX_FILE_NEW, CLOSED].contains(&name)
 }
 
 /// Reads and checks `node.json` without taking the lock.

@@ -58,13 +58,15 @@ impl KeySet {
         Self { width, chunks: VecDeque::new(), fences: VecDeque::new() }
     }
 
-    /// Counts the keys, chunk by chunk.
-    pub(crate) fn len(&self) -> usize {
-        self.chunks().map(Chunk::len).sum()
-    }
-
-    pub(crate) fn chunks(&self) -> impl Iterator<Item = &Chunk> {
-        self.chunks.iter()
+    /// The keys behind one, as the parts of chunks.
+    pub(crate) fn parts_after(
+        &self,
+        key: Option<&Key>,
+    ) -> impl Iterator<Item = (&Key, u64, &[u8])> {
+        let (at, mut start) = key.map_or((0, 0), |key| self.gap(key, Ordering::is_le));
+        let parts =
+            self.chunks.range(at..).map(move |it| it.parts_from(std::mem::take(&mut start)));
+        parts.filter(|(.., bytes)| !bytes.is_empty())
     }
 
     /// Adds keys that come after all others.
@@ -205,7 +207,7 @@ mod tests {
     #[test]
     fn keys_that_roughly_ascend_take_only_the_bytes_that_vary_and_give_them_back() {
         let key = |n: u64| Key::of(&(u128::MAX, n ^ 1, 7u64, n));
-        let room = |set: &KeySet| set.chunks().map(Chunk::capacity_bytes).sum::<usize>();
+        let room = |set: &KeySet| set.chunks.iter().map(Chunk::capacity_bytes).sum::<usize>();
         let mut set = KeySet::new(40);
         (0..4096).for_each(|n| set.insert(key(n)));
         assert!(room(&set) < 4096 * 3, "{}", room(&set));

@@ -1,4 +1,4 @@
-//! Live indexes: kept in memory only, for short-lived rows, and rebuilt at startup.
+//! Live indexes: kept in memory, for short-lived rows. A start loads or rebuilds them.
 //!
 //! A million unpaid orders have six keys each, so keys are compressed. Beside the current keys, an
 //! undo log records each key that was added or removed since the oldest open view began, so that
@@ -32,14 +32,36 @@ impl LiveIndexes {
         self.0.iter_mut().find(|(id, _)| *id == table).map(|(_, index)| index)
     }
 
+    /// Where an index is in [`LiveIndexes::sets`].
+    pub(crate) fn position(&self, table: TableId) -> Option<u8> {
+        self.0.iter().position(|(id, _)| *id == table)?.try_into().ok()
+    }
+
     /// The current keys of each index, in the order of the registry.
     pub(crate) fn sets(&self) -> impl Iterator<Item = &KeySet> {
         self.0.iter().map(|(_, index)| &index.now)
     }
 
-    /// The same, to be filled before there is a view.
+    pub(crate) fn has_same_keys(&self, other: &Self) -> bool {
+        let all = Bound::Unbounded;
+        self.sets().zip(other.sets()).all(|(one, other)| one.up_from(all).eq(other.up_from(all)))
+    }
+
+    /// The sets, to be filled before there is a view.
     pub(crate) fn sets_mut(&mut self) -> impl Iterator<Item = &mut KeySet> {
         self.0.iter_mut().map(|(_, index)| &mut index.now)
+    }
+
+    /// The current keys between two bounds.
+    pub(crate) fn ascending(
+        &self,
+        table: TableId,
+        low: &Bound<Key>,
+        high: &Bound<Key>,
+    ) -> impl Iterator<Item = Key> {
+        let index = self.0.iter().find(|(id, _)| *id == table);
+        let keys = index.into_iter().flat_map(|(_, index)| index.now.up_from(low.as_ref()));
+        keys.take_while(|key| (Bound::Unbounded, high.as_ref()).contains(key))
     }
 
     /// Adds a key.

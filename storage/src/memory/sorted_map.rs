@@ -31,7 +31,11 @@ impl<K: Ord, V> SortedMap<K, V> {
         if self.leaves.last().is_none_or(is_all_before) {
             return Position(self.leaves.len(), 0);
         }
-        let leaf = self.leaves.partition_point(is_all_before);
+        // Each probe of the search is a cache miss, and keys that roughly ascend are in the last leaf.
+        let leaf = match self.leaves.as_slice() {
+            [.., before, _] if is_all_before(before) => self.leaves.len() - 1,
+            leaves => leaves.partition_point(is_all_before),
+        };
         Position(leaf, self.leaves[leaf].partition_point(|(key, _)| is_before(key)))
     }
 

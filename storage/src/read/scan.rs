@@ -38,7 +38,8 @@ type LastKey = OnceLock<Option<Key>>;
 /// The rows of the last checkpoint: one read transaction, its tables opened once.
 pub(crate) struct BaseLayer {
     path: PathBuf,
-    tables: Vec<(TableId, Option<Rows>, LastKey)>,
+    /// By [`table::position`].
+    tables: Vec<Option<(Rows, LastKey)>>,
     blobs: Arc<BlobReader>,
     /// redb reads nothing more once its file is closed.
     _file: Arc<OpenFile>,
@@ -48,18 +49,23 @@ impl BaseLayer {
     pub(crate) fn open(file: &Arc<OpenFile>, path: &Path) -> Result<Self, Error> {
         let txn = file.begin_read().map_err(|error| redb_error(path, error))?;
         let open = |table: Table| match txn.open_table(table.definition()) {
-            Ok(rows) => Ok((table.id, Some(rows), LastKey::new())),
-            Err(TableError::TableDoesNotExist(_)) => Ok((table.id, None, LastKey::new())),
+            Ok(rows) => Ok(Some((rows, LastKey::new()))),
+            Err(TableError::TableDoesNotExist(_)) => Ok(None),
             Err(error) => Err(redb_error(path, error)),
         };
-        let tables = table::all().filter(|table| table.is_stored()).map(open);
+        let tables =
+            table::all().map(|table| if table.is_stored() { open(table) } else { Ok(None) });
         let tables = tables.collect::<Result<_, Error>>()?;
         let blobs = Arc::new(file.blobs.reader()?);
         Ok(Self { path: path.to_owned(), tables, blobs, _file: Arc::clone(file) })
     }
 
+    fn table(&self, table: TableId) -> Option<&(Rows, LastKey)> {
+        self.tables.get(table::position(table)?)?.as_ref()
+    }
+
     fn rows(&self, table: TableId) -> Option<&Rows> {
-        self.tables.iter().find(|(id, ..)| *id == table)?.1.as_ref()
+        self.table(table).map(|(rows, _)| rows)
     }
 
     /// Whether the file has this table. One without rows may lack it.
@@ -72,9 +78,7 @@ impl BaseLayer {
     }
 
     fn get(&self, table: TableId, key: &Key) -> Result<Option<Guard>, Error> {
-        let Some((_, Some(rows), last)) = self.tables.iter().find(|(id, ..)| *id == table) else {
-            return Ok(None);
-        };
+        let Some((rows, last)) = self.table(table) else { return Ok(None) };
         // Ids ascend with time, so the check that a new one is free needs no search.
         let last = if let Some(last) = last.get() {
             last

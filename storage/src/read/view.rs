@@ -68,6 +68,12 @@ impl RowReader<'_> {
     ) -> Result<Vec<I::Key>, Error> {
         let table = table::find(I::TABLE).ok_or_else(|| self.damaged(I::NAME))?;
         let damaged = || self.damaged(I::NAME);
+        if !table.is_stored() && self.revision == NEWEST && direction == Direction::Ascending {
+            // Apply itself reads, so no key changes meanwhile, and the lock keeps nobody waiting.
+            let live = self.layers.live.read();
+            let keys = live.ascending(I::TABLE, &low, &high).take(limit);
+            return keys.map(|key| key.decode().ok_or_else(damaged)).collect();
+        }
         if !table.is_stored() {
             let mut cursor = IndexCursor::new(I::TABLE, (low, high), direction, self.revision);
             let mut keys = Vec::new();

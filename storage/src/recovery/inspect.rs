@@ -20,9 +20,10 @@ use firstcome_domain::registry::Declared;
 use parking_lot::Mutex;
 
 use crate::db::file;
-use crate::dir::{self, Identity, LockedDir, STATE_FILE};
+use crate::dir::{self, INDEX_FILE, Identity, LockedDir, STATE_FILE};
 use crate::disk::{Disk, RealDisk};
 use crate::error::Error;
+use crate::state::index_file;
 use crate::state::reindex::{self, each_index_row};
 
 use crate::db::stored::{Applied, StateHash, StateMeta, load_meta};
@@ -263,6 +264,12 @@ impl Inspection {
                 let wanted = wanted.rows;
                 found("index", format!("{name}: {rows} rows, not the {wanted} that should be"));
             }
+        }
+        if let Some(saved) = index_file::read(&self.locked, &self.meta)
+            && !saved.has_same_keys(&self.layers()?.live.read())
+        {
+            let fix = "start the node with --verify once";
+            found("index", format!("{INDEX_FILE} has other keys than the rows give; {fix}"));
         }
         if let Err(error) = self.log() {
             found("log", error.to_string());

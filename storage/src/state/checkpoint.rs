@@ -8,10 +8,10 @@ use std::time::Instant;
 use crate::db::open_file::OpenFile;
 use firstcome_fault::{Bug, Point, reach};
 
-use super::{Applied, PageState, Shared, StateFile};
+use super::{Applied, Shared, StateFile};
 use crate::db::file::{catch_corruption, redb_error};
 use crate::db::stored::{StateMeta, begin_durable, put_meta, write_table};
-use crate::db::{page_check, table};
+use crate::db::table;
 use crate::error::Error;
 use crate::memory::memtable::Memtable;
 use crate::read::scan::BaseLayer;
@@ -38,7 +38,6 @@ fn write_rows(db: &OpenFile, path: &Path, rows: &Memtable, meta: &StateMeta) -> 
 impl Shared {
     /// Makes everything applied so far durable.
     pub(super) fn checkpoint(&self) -> Result<Applied, Error> {
-        self.check_pages()?;
         let mut saved = self.saved.lock();
         self.checkpoint_into(&mut saved)
     }
@@ -47,10 +46,7 @@ impl Shared {
     pub(super) fn checkpoint_into(&self, saved: &mut StateFile) -> Result<Applied, Error> {
         self.check()?;
         let applied = self.save(saved).map_err(|error| self.fail(error))?;
-        // Only a file whose pages were checked may say which blobs are unused.
-        if matches!(saved.pages, PageState::Checked) {
-            self.blobs.sweep(&saved.db, &self.path).map_err(|error| self.fail(error))?;
-        }
+        self.blobs.sweep(&saved.db, &self.path).map_err(|error| self.fail(error))?;
         Ok(applied)
     }
 
@@ -60,34 +56,33 @@ impl Shared {
     }
 
     pub(super) fn save(&self, saved: &mut StateFile) -> Result<Applied, Error> {
-        match saved.pages {
-            PageState::Checked => {}
-            PageState::Closed => {
-                page_check::unmark_closed(&*self.locked.disk, &self.locked.path)?;
-                saved.pages = PageState::Checked;
-            }
-            PageState::Unchecked(_) | PageState::Cancelled => return Ok(saved.meta.applied()),
-        }
-        let (rows, meta) = {
+        let live = Arc::clone(&self.published.read().layers.live);
+        let slice = saved.indexes.slice(&live);
+        let (rows, live_changes, meta) = {
             let mut applier = self.applier.lock();
             // Apply may have failed while this waited for it.
             self.check()?;
             if applier.meta == saved.meta {
                 self.unsaved_bytes.store(0, Ordering::Relaxed);
+                drop(applier);
                 self.notify_taken();
+                saved.indexes.append(slice, None, &saved.meta);
+                saved.indexes.switch()?;
                 return Ok(saved.meta.applied());
             }
             let rows = std::mem::take(&mut applier.layers.active);
             applier.layers.frozen = Some(Arc::clone(&rows));
             self.publish_layers(&applier);
             self.unsaved_bytes.store(0, Ordering::Relaxed);
-            (rows, applier.meta.clone())
+            (rows, applier.live_changes.take(), applier.meta.clone())
         };
         self.notify_taken();
         // The barrier: a state ahead of its own log cannot start after a power loss.
         seeded::unless(Bug::CheckpointAheadOfLog, || self.log.wait_durable())?;
-        reach(Point::CheckpointBefore);
         let began = Instant::now();
+        saved.indexes.append(slice, Some(&live_changes), &meta);
+        drop(live_changes);
+        reach(Point::CheckpointBefore);
         catch_corruption(&self.path, || write_rows(&saved.db, &self.path, &rows.read(), &meta))?;
         reach(Point::CheckpointAfter);
         self.checkpoints.observe(began.elapsed());
@@ -101,6 +96,7 @@ impl Shared {
         let applied = meta.applied();
         saved.meta = meta;
         *self.checkpointed.lock() = applied.clone();
+        saved.indexes.switch()?;
         Ok(applied)
     }
 }

@@ -11,7 +11,7 @@
 //! the hook given to [`State::on_failure`] stops the node.
 
 pub(crate) mod checkpoint;
-mod hint_file;
+pub(crate) mod index_file;
 pub(crate) mod reindex;
 pub mod snapshot;
 #[cfg(test)]
@@ -23,6 +23,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::JoinHandle;
+use std::time::Instant;
 
 use crate::db::blobs::BlobFile;
 use crate::db::open_file::OpenFile;
@@ -39,11 +40,12 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
+use self::index_file::IndexFile;
 use self::snapshot::{SnapshotReader, SnapshotWriter};
 use self::write::Applier;
 use crate::codec;
 use crate::db::backend::CoalescingBackend;
-use crate::db::page_check::{self, PageCheck, UncheckedFile};
+use crate::db::page_check::PageCheck;
 use crate::db::stored::{StateMeta, load_meta};
 use crate::db::{file, panics, table};
 use crate::dir::{BLOBS_FILE, DataDir, LockedDir, STATE_FILE};
@@ -84,11 +86,6 @@ impl Default for StateOptions {
 /// Apply waits when this many times `checkpoint_bytes` are unsaved: memory stays bounded when
 /// the disk is slower than the log.
 const BACKLOG_FACTOR: usize = 4;
-/// Nothing is saved while the file is checked, which takes seconds per 10 GB: 512 MiB by default.
-const BACKLOG_FACTOR_CHECKING: usize = 32;
-
-/// To see how far the file is takes a handful of pages.
-const PEEK_CACHE_BYTES: usize = 1024 * 1024;
 
 /// One committed log entry.
 #[derive(Clone, Debug)]
@@ -133,10 +130,7 @@ pub(crate) struct Shared {
     /// What new views begin with: replaced after each call of apply.
     published: RwLock<Published>,
     open: Arc<OpenViews>,
-    /// Ends the check of the file when the state is closed.
-    check: PageCheck,
-    /// Held while the pages of the file are checked; taken before `saved`.
-    checking: Mutex<()>,
+    pages: PageCheck,
     /// The open file, and how far it is. Held during a checkpoint, a snapshot and an install:
     /// one of them at a time.
     pub(crate) saved: Mutex<StateFile>,
@@ -172,18 +166,7 @@ impl Published {
 pub(crate) struct StateFile {
     pub(crate) db: Arc<OpenFile>,
     pub(crate) meta: StateMeta,
-    pages: PageState,
-}
-
-/// Whether the file may be written.
-enum PageState {
-    Checked,
-    /// The same, but the file is marked as closed in order.
-    Closed,
-    /// It is marked as closed, and its pages are still to be checked, or are being checked.
-    Unchecked(Option<UncheckedFile>),
-    /// The check failed, or was ended to close the state: nothing is written any more.
-    Cancelled,
+    indexes: IndexFile,
 }
 
 #[derive(Default)]
@@ -217,6 +200,7 @@ impl State {
         let thread = std::thread::Builder::new().name("checkpoint".into()).spawn({
             let shared = Arc::clone(&shared);
             move || {
+                // An error has poisoned the state already.
                 if catch_unwind(AssertUnwindSafe(|| shared.run_checkpoints())).is_err() {
                     shared.fail(Error::Invariant("the checkpoint thread panicked".into()));
                 }
@@ -236,38 +220,20 @@ impl State {
 
     fn load(dir: &DataDir, options: StateOptions, log: Log) -> Result<Arc<Shared>, Error> {
         let locked = Arc::clone(dir.locked());
-        let path = locked.file(STATE_FILE);
+        let (path, pages) = (locked.file(STATE_FILE), dir.check().clone());
         // Nothing is written to rows of a later release, not even what redb writes by itself.
-        let look =
-            locked.disk.open_read_only(&path).map_err(|error| Error::missing(&path, error))?;
-        let seen = file::catch_corruption(&path, || {
-            let look = file::open_overlay(look, &path, PEEK_CACHE_BYTES)?;
-            load_meta(&look, &path)
-        })?;
+        let seen =
+            file::catch_corruption(&path, || load_meta(&pages.peek(&*locked.disk, &path)?, &path))?;
         let blobs = BlobFile::open(&locked, &seen)?;
         let handle = locked.disk.open(&path).map_err(|error| Error::missing(&path, error))?;
-        let db = file::open(CoalescingBackend::new(handle), &path, options.cache_bytes)?;
+        let db = pages.open(CoalescingBackend::new(handle), &path, options.cache_bytes)?;
         let db = Arc::new(OpenFile::new(db, Arc::clone(&blobs), Arc::clone(&locked)));
         let meta = file::catch_corruption(&path, || load_meta(&db, &path))?;
-        let mut pages = match dir.take_unchecked() {
-            Some(file) => PageState::Unchecked(Some(file)),
-            None if page_check::is_closed(&*locked.disk, &locked.path)? => PageState::Closed,
-            None => PageState::Checked,
-        };
-        if !reindex::is_current(&meta) {
-            // What follows writes to the file.
-            if let PageState::Unchecked(Some(file)) = pages {
-                file.run(&*locked.disk, &path)?;
-            }
-            page_check::unmark_closed(&*locked.disk, &locked.path)?;
-            pages = PageState::Checked;
-        }
         let meta = file::catch_corruption(&path, || reindex::ensure(&db, &path, meta))?;
-        // After a crash, and when asked to verify, only the rows are trusted.
-        let was_closed = !matches!(pages, PageState::Checked);
-        let live = hint_file::take(&locked, was_closed.then_some(&meta));
+        let mut indexes = IndexFile::new(&locked, options.checkpoint_bytes);
+        let live = indexes.load(&meta);
         let applier = load_applier(&db, &path, meta.clone(), live, None)?;
-        let saved = StateFile { db, meta, pages };
+        let saved = StateFile { db, meta, indexes };
         Ok(Arc::new(Shared {
             blobs,
             locked,
@@ -275,8 +241,7 @@ impl State {
             options,
             checkpointed: Mutex::new(saved.meta.applied()),
             checkpoints: DurationHistogram::default(),
-            check: dir.check().clone(),
-            checking: Mutex::new(()),
+            pages,
             published: RwLock::new(Published::of(&applier)),
             open: Arc::default(),
             applier: Mutex::new(applier),
@@ -367,10 +332,16 @@ impl State {
     /// Reads rows as the last applied entry left them. An error of the disk poisons the state.
     pub fn read<R>(&self, f: impl FnOnce(&ReadView) -> R) -> Result<R, Error> {
         let view = self.view()?;
-        let answer = f(&view);
-        match view.error() {
-            None => Ok(answer),
-            Some(error) => Err(self.shared().fail(error)),
+        // As in apply, an error wins over a panic: rules rely on rows that it may have hidden.
+        let answer = panics::caught(|| f(&view));
+        match (view.error(), answer) {
+            (None, Ok(answer)) => Ok(answer),
+            (None, Err(panic)) => {
+                let cause = panic.downcast_ref::<String>().map(String::as_str);
+                let cause = cause.or_else(|| panic.downcast_ref().copied()).unwrap_or_default();
+                Err(self.shared().fail(Error::Invariant(format!("a read panicked: {cause}"))))
+            }
+            (Some(error), _) => Err(self.shared().fail(error)),
         }
     }
 
@@ -420,23 +391,21 @@ impl State {
         primary.map(|table| (table.name, applier.meta.count(table.id))).collect()
     }
 
-    /// Makes everything applied so far durable; blocks.
+    /// Makes everything applied so far durable, and checks some more pages; blocks.
     pub fn checkpoint(&self) -> Result<Applied, Error> {
+        self.shared().check_pages()?;
         self.shared().checkpoint()
     }
 
-    /// A stream of everything at one revision; checkpoints first, unless the file is still to be
-    /// checked.
+    /// A stream of everything at one revision; checkpoints first.
     pub fn snapshot(&self) -> Result<SnapshotReader, Error> {
         let shared = self.shared();
         let mut saved = shared.saved.lock();
-        let is_unchecked = matches!(saved.pages, PageState::Unchecked(_));
-        if !is_unchecked && !armed(Bug::SnapshotMetaAhead) {
+        if !armed(Bug::SnapshotMetaAhead) {
             shared.checkpoint_into(&mut saved)?;
         }
-        let reader = SnapshotReader::open(Arc::clone(&saved.db), &shared.path, &saved.meta)?;
-        let state = Arc::clone(shared);
-        Ok(if is_unchecked { reader.after(move || state.check_pages()) } else { reader })
+        let reader = SnapshotReader::open(Arc::clone(&saved.db), &shared.path, &saved.meta);
+        reader.map_err(|error| shared.fail(error))
     }
 
     /// Starts receiving a snapshot into a file of its own.
@@ -467,40 +436,27 @@ impl State {
                 meta.revision, applier.meta.revision
             )));
         }
-        if !matches!(saved.pages, PageState::Checked) {
-            page_check::unmark_closed(&*shared.locked.disk, &shared.locked.path)?;
-        }
         file.swap_in().map_err(|error| shared.fail(error))?;
+        shared.pages.end();
         loaded.events = std::mem::take(&mut applier.events);
         *applier = loaded;
         *shared.published.write() = Published::of(&applier);
         shared.unsaved_bytes.store(0, Ordering::Relaxed);
         *shared.checkpointed.lock() = meta.applied();
         let position = meta.applied();
-        *saved = StateFile { db, meta, pages: PageState::Checked };
+        let indexes = IndexFile::new(&shared.locked, shared.options.checkpoint_bytes);
+        *saved = StateFile { db, meta, indexes };
         Ok(position)
     }
 
-    /// Ends the thread and saves a last checkpoint. The next start finds the file in order.
+    /// Ends the thread, and saves a last checkpoint and the live indexes.
     pub fn close(&self) -> Result<(), Error> {
         self.guard.end_thread();
         let shared = self.shared();
-        shared.check_pages()?;
         let mut saved = shared.saved.lock();
         shared.checkpoint_into(&mut saved)?;
-        if matches!(saved.pages, PageState::Checked) {
-            match page_check::mark_closed(&*shared.locked.disk, &shared.locked.path) {
-                Ok(()) => saved.pages = PageState::Closed,
-                Err(error) => tracing::warn!(
-                    %error,
-                    "everything is saved, but not marked as closed in order: the next start checks \
-                     all pages before it works"
-                ),
-            }
-        }
-        let applier = shared.applier.lock();
-        if applier.meta == saved.meta && shared.check().is_ok() {
-            hint_file::save(&shared.locked, &applier.meta, &applier.layers.live.read());
+        while saved.indexes.is_incomplete() {
+            shared.checkpoint_into(&mut saved)?;
         }
         Ok(())
     }
@@ -598,6 +554,7 @@ impl Shared {
 
     /// Poisons the state; gives the error back for the caller.
     pub(crate) fn fail(&self, error: Error) -> Error {
+        let error = self.pages.explain(&self.path, error);
         let mut failure = self.failure.lock();
         if failure.error.is_none() {
             tracing::error!(%error, "the state cannot go on; the node must stop");
@@ -611,25 +568,9 @@ impl Shared {
         error
     }
 
-    /// Checks the pages of the file, if that was not done. Apply and snapshots go on meanwhile. `false`
-    /// if the state was closed before it was through.
-    pub(crate) fn check_pages(&self) -> Result<bool, Error> {
-        let _checking = self.checking.lock();
-        let unchecked = match &mut self.saved.lock().pages {
-            PageState::Checked | PageState::Closed => return Ok(true),
-            PageState::Cancelled => return self.check().map(|()| false),
-            PageState::Unchecked(file) => file.take(),
-        };
-        let checked = unchecked.map_or(Ok(false), |file| file.run(&*self.locked.disk, &self.path));
-        let mut saved = self.saved.lock();
-        if !matches!(saved.pages, PageState::Unchecked(_)) {
-            // A snapshot has taken the place of the file.
-            return Ok(true);
-        }
-        saved.pages =
-            if matches!(checked, Ok(true)) { PageState::Closed } else { PageState::Cancelled };
-        drop(saved);
-        checked.map_err(|error| self.fail(error))
+    /// Checks some pages that nobody has read yet. Returns whether more are left.
+    fn check_pages(&self) -> Result<bool, Error> {
+        self.pages.step(&self.path).map_err(|error| self.fail(error))
     }
 
     fn want_checkpoint(&self) {
@@ -644,9 +585,7 @@ impl Shared {
     }
 
     fn has_room(&self) -> bool {
-        let is_checking = self.check.progress().is_some();
-        let factor = if is_checking { BACKLOG_FACTOR_CHECKING } else { BACKLOG_FACTOR };
-        let backlog = self.options.checkpoint_bytes.saturating_mul(factor);
+        let backlog = self.options.checkpoint_bytes.saturating_mul(BACKLOG_FACTOR);
         self.unsaved_bytes.load(Ordering::Relaxed) <= backlog
     }
 
@@ -663,29 +602,33 @@ impl Shared {
         }
     }
 
-    /// Body of the checkpoint thread.
-    fn run_checkpoints(&self) {
+    /// Body of the checkpoint thread. After a start, it checks pages between the checkpoints.
+    fn run_checkpoints(&self) -> Result<(), Error> {
+        let mut last = Instant::now();
         loop {
+            let is_checking = self.check_pages()?;
+            let left = self.options.checkpoint_interval.saturating_sub(last.elapsed());
             {
                 let mut wake = self.wake.lock();
-                if !wake.wanted && !wake.closing {
-                    self.wanted.wait_for(&mut wake, self.options.checkpoint_interval);
+                if !wake.wanted && !wake.closing && !left.is_zero() {
+                    if is_checking {
+                        continue;
+                    }
+                    self.wanted.wait_for(&mut wake, left);
                 }
                 if wake.closing {
-                    return;
+                    return Ok(());
                 }
                 wake.wanted = false;
             }
-            if self.checkpoint().is_err() {
-                return;
-            }
+            self.checkpoint()?;
+            last = Instant::now();
         }
     }
 }
 
 impl ThreadGuard {
     fn end_thread(&self) {
-        self.shared.check.cancel();
         let Some(thread) = &self.thread else { return };
         self.shared.wake.lock().closing = true;
         self.shared.wanted.notify_one();

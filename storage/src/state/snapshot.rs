@@ -15,7 +15,6 @@
 //! it does not know is refused.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -64,16 +63,11 @@ struct Trailer {
 /// Where a snapshot goes on: the table, and the last key that was sent of it.
 type Position = (Table, Option<Vec<u8>>);
 
-/// Answers `false` if it was given up.
-type PageCheckFirst = Box<dyn FnOnce() -> Result<bool, Error> + Send>;
-
 /// A snapshot going out.
 pub struct SnapshotReader {
     /// Declared before the file: a transaction must not outlive it.
     txn: ReadTransaction,
     blobs: BlobReader,
-    /// The check of the file's pages, if it is to come before the first row.
-    check: Option<PageCheckFirst>,
     /// Keeps the file open even if another snapshot is installed meanwhile.
     _db: Arc<OpenFile>,
     path: PathBuf,
@@ -94,7 +88,6 @@ impl SnapshotReader {
             blobs: db.blobs.reader()?,
             _db: db,
             txn,
-            check: None,
             path: path.to_owned(),
             applied: meta.applied(),
             meta: meta.clone(),
@@ -106,14 +99,6 @@ impl SnapshotReader {
         })
     }
 
-    /// Has the pages of the file checked before the first row is read.
-    pub(crate) fn after(
-        self,
-        check: impl FnOnce() -> Result<bool, Error> + Send + 'static,
-    ) -> Self {
-        Self { check: Some(Box::new(check)), ..self }
-    }
-
     /// What it holds.
     pub fn applied(&self) -> &Applied {
         &self.applied
@@ -123,11 +108,6 @@ impl SnapshotReader {
     pub fn next_chunk(&mut self) -> Result<Option<Bytes>, Error> {
         if self.ended {
             return Ok(None);
-        }
-        if let Some(check) = self.check.take()
-            && !check()?
-        {
-            return Err(Error::io(&self.path, io::ErrorKind::Interrupted.into()));
         }
         let mut chunk = Vec::with_capacity(CHUNK_BYTES + 4096);
         chunk.push(FORMAT);

@@ -22,8 +22,9 @@ use firstcome_domain::value::{Currency, Millis, Money};
 use firstcome_domain::{OrderId, ProductId, UserId, View as _};
 
 use super::*;
-use crate::dir::IdentityState;
-use crate::disk::sim::SimDisk;
+use crate::dir::{INDEX_FILE, IdentityState};
+use crate::disk::sim::{Policy, SimDisk};
+use crate::inspect::Inspection;
 use crate::memory::memtable::NEWEST;
 use crate::{Identity, LogOptions};
 
@@ -41,8 +42,8 @@ fn directory() -> DataDir {
     directory_on(SimDisk::new())
 }
 
-fn directory_on(disk: SimDisk) -> DataDir {
-    let identity = Identity {
+pub(super) fn identity() -> Identity {
+    Identity {
         format: 1,
         cluster_uuid: "0192f0c1-2345-7abc-8def-0123456789ab".into(),
         incarnation: 0,
@@ -50,8 +51,11 @@ fn directory_on(disk: SimDisk) -> DataDir {
         name: "n7".into(),
         state: IdentityState::Active,
         first_level: None,
-    };
-    DataDir::create_on(Arc::new(disk), "/data".as_ref(), &identity).unwrap()
+    }
+}
+
+pub(super) fn directory_on(disk: SimDisk) -> DataDir {
+    DataDir::create_on(Arc::new(disk), "/data".as_ref(), &identity()).unwrap()
 }
 
 /// A new product at each revision.
@@ -290,6 +294,7 @@ fn a_start_does_not_read_the_journal_behind_the_mark_of_receipts() {
     apply(&state, 2);
     state.checkpoint().unwrap();
     drop(state);
+    dir.locked().disk.remove(&dir.locked().file(INDEX_FILE)).unwrap();
     let path = dir.locked().file(STATE_FILE);
     let put = |table: TableId, key: Key, bytes: &[u8]| {
         let handle = dir.locked().disk.open(&path).unwrap();
@@ -346,103 +351,54 @@ fn an_index_of_many_keys_is_the_same_as_one_of_few() {
     }
 }
 
-/// A stopped node with enough open orders for `live-indexes`.
-struct Stopped {
-    disk: SimDisk,
-    dir: DataDir,
-    log: Log,
-    keys: Vec<Vec<Key>>,
-}
-
-fn live_keys(state: &State) -> Vec<Vec<Key>> {
+fn live_keys(state: &State) -> Vec<Key> {
     let live = Arc::clone(&state.shared().applier.lock().layers.live);
-    live.read().sets().map(|set| set.up_from(Bound::Unbounded).collect()).collect()
+    live.read().sets().flat_map(|set| set.up_from(Bound::Unbounded)).collect()
 }
 
-impl Stopped {
-    fn new() -> Self {
-        let disk = SimDisk::new();
-        let dir = directory_on(disk.clone());
-        let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
-        let state = State::open_inline(&dir, OPTIONS, log.clone()).unwrap();
-        apply(&state, 1);
-        state.apply(&orders(2..60).step_by(2).collect::<Vec<_>>(), Bytes::new()).unwrap();
-        state.close().unwrap();
-        Self { disk, dir, log, keys: live_keys(&state) }
-    }
-
-    fn start(&self) -> State {
-        State::open_inline(&self.dir, OPTIONS, self.log.clone()).unwrap()
-    }
-
-    fn file(&self) -> Option<Vec<u8>> {
-        let dir = self.dir.locked();
-        dir.disk.read(&dir.file(hint_file::NAME)).ok()
-    }
-
-    fn put_file(&self, bytes: &[u8]) {
-        let dir = self.dir.locked();
-        dir.disk.create(&dir.file(hint_file::NAME)).unwrap().write_at(0, bytes).unwrap();
-    }
+fn start(disk: &SimDisk, verify: bool) -> State {
+    let (disk, path) = (Arc::new(disk.clone()), "/data".as_ref());
+    let dir = DataDir::open_lazy(disk, path, &PageCheck::default(), verify).unwrap();
+    let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
+    State::open_inline(&dir, StateOptions { checkpoint_bytes: 2_000, ..OPTIONS }, log).unwrap()
 }
 
+/// A key that follows from no row shows where the keys of a start come from.
 #[test]
-fn saved_indexes_are_used_after_an_orderly_stop_and_only_then() {
-    let node = Stopped::new();
-    let state = node.start();
-    assert_eq!((live_keys(&state), node.file()), (node.keys.clone(), None));
-    // A key that follows from no row shows where the keys of a start come from.
-    let mark = Key::of(&(1u128, Revision::new(1)));
+fn a_start_after_a_crash_uses_the_saved_indexes_unless_it_is_told_to_verify() {
+    let disk = SimDisk::new().running();
+    drop(directory_on(disk.clone()));
+    let (state, mark) = (start(&disk, false), Key::of(&(1u128, Revision::new(1))));
     state.shared().applier.lock().layers.live.write().fill(ReceiptsByScope::TABLE, &mark);
-    state.close().unwrap();
-    drop(state);
-    let marked = node.file().unwrap();
-    assert!(live_keys(&node.start()).concat().contains(&mark));
-
-    node.put_file(&marked);
-    page_check::unmark_closed(&*node.dir.locked().disk, node.dir.path()).unwrap();
-    assert_eq!((live_keys(&node.start()), node.file()), (node.keys, None));
-}
-
-#[test]
-fn saved_indexes_of_other_rows_are_rebuilt() {
-    let node = Stopped::new();
-    let old = node.file().unwrap();
-    let state = node.start();
-    state.apply(&orders(60..61).collect::<Vec<_>>(), Bytes::new()).unwrap();
-    state.close().unwrap();
-    let keys = live_keys(&state);
-    drop(state);
-    assert_ne!(keys, node.keys);
-    node.put_file(&old);
-    assert_eq!(live_keys(&node.start()), keys);
-}
-
-#[test]
-fn saved_indexes_that_are_cut_or_damaged_anywhere_are_not_used() {
-    let node = Stopped::new();
-    let whole = node.file().unwrap();
-    let meta = node.start().shared().applier.lock().meta.clone();
-    let is_used = |bytes: &[u8]| {
-        node.put_file(bytes);
-        hint_file::take(node.dir.locked(), Some(&meta)).is_some()
-    };
-    assert!(is_used(&whole));
-    for at in 0..whole.len() {
-        let mut damaged = whole.clone();
-        damaged[at] ^= 1 << (at % 8);
-        assert!(!is_used(&damaged) && !is_used(&whole[..at]), "byte {at}");
+    apply(&state, 1);
+    for entry in orders(2..120).filter(|entry| entry.stamp.revision.get() % 4 != 1) {
+        state.apply(&[entry], Bytes::new()).unwrap();
     }
+    state.checkpoint().unwrap();
+    let mut keys = live_keys(&state);
+    state.apply(&orders(120..121).collect::<Vec<_>>(), Bytes::new()).unwrap();
+    let disk = disk.crash_now(Policy::DropUnsynced);
+    assert_eq!(live_keys(&start(&disk.copy(), false)), keys);
+
+    let inspection = Inspection::open_on(Arc::new(disk.copy()), "/data".as_ref()).unwrap();
+    let findings = inspection.check().unwrap();
+    assert!(findings.iter().any(|it| it.detail.contains(INDEX_FILE)), "{findings:?}");
+
+    keys.retain(|key| *key != mark);
+    assert_eq!(live_keys(&start(&disk, true)), keys);
 }
 
+/// Otherwise the next start would have to rebuild them again.
 #[test]
-fn a_disk_that_fills_up_while_indexes_are_saved_gets_its_room_back() {
-    const ENOSPC: i32 = 28;
-    let node = Stopped::new();
-    let state = node.start();
-    let applier = state.shared().applier.lock();
-    node.disk.fail_call(node.disk.calls() + 3, ENOSPC);
-    hint_file::save(node.dir.locked(), &applier.meta, &applier.layers.live.read());
-    assert!(node.disk.has_failed());
-    assert_eq!(node.file(), None);
+fn a_clean_stop_completes_the_first_file_of_indexes() {
+    let disk = SimDisk::new();
+    drop(directory_on(disk.clone()));
+    let state = start(&disk, false);
+    apply(&state, 1);
+    state.apply(&orders(2..400).step_by(2).collect::<Vec<_>>(), Bytes::new()).unwrap();
+    drop(state);
+    let state = start(&disk, true);
+    state.close().unwrap();
+    let meta = state.shared().applier.lock().meta.clone();
+    assert!(index_file::read(&state.shared().locked, &meta).is_some());
 }

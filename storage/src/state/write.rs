@@ -13,19 +13,21 @@ use bytes::{Bytes, BytesMut};
 use firstcome_domain::Change;
 use firstcome_domain::cluster::FeatureLevel;
 use firstcome_domain::kernel::key::Key;
-use firstcome_domain::kernel::row::{IndexKind, TableId};
+use firstcome_domain::kernel::row::TableId;
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::registry::{AnyRow, Declared, INDEXES, RowVisitor};
+use firstcome_domain::registry::{AnyRow, Declared, RowVisitor};
 use firstcome_domain::value::Revision;
 
 use crate::codec::{self, RELEASE};
 use crate::db::hash::row_hash;
 use crate::db::stored::{StateHash, StateMeta};
+use crate::db::table::{self, Table};
 use crate::error::Error;
 use crate::memory::memtable::{NEWEST, ReadHorizon, RowKey, Slot};
 use crate::memory::row_cache::{CachedRow, RowCache};
 use crate::read::scan::Layers;
 use crate::read::view::ReadSet;
+use crate::state::index_file::Changes;
 
 /// Hashes remembered for comparing nodes: a few seconds at full speed, a few megabytes.
 const HASHES_MAX: usize = 100_000;
@@ -40,6 +42,8 @@ pub(crate) struct Applier {
     pub(crate) cache: Arc<RowCache>,
     /// How often each event was published.
     pub(crate) events: BTreeMap<&'static str, u64>,
+    /// What the active memtable has changed in the live indexes.
+    pub(crate) live_changes: Changes,
     hashes: VecDeque<(Revision, u128)>,
     scratch: Vec<u8>,
     /// The unused rest of the block that new rows are cut from.
@@ -59,7 +63,8 @@ struct Writes {
 
 impl Writes {
     fn add(&mut self, index_row: RowKey, slot: Slot) {
-        let to = if is_in_memory(index_row.0) { &mut self.live } else { &mut self.rows };
+        let is_stored = table::find(index_row.0).is_none_or(Table::is_stored);
+        let to = if is_stored { &mut self.rows } else { &mut self.live };
         to.push((index_row, slot));
     }
 }
@@ -93,6 +98,7 @@ impl Applier {
             meta,
             cache: Arc::default(),
             events: BTreeMap::new(),
+            live_changes: Changes::default(),
             hashes: VecDeque::new(),
             scratch: Vec::new(),
             arena: BytesMut::new(),
@@ -175,6 +181,9 @@ impl Applier {
         if !writes.live.is_empty() {
             let mut live = self.layers.live.write();
             for ((table, key), slot) in writes.live.drain(..) {
+                if let Some(index) = live.position(table) {
+                    self.live_changes.push(index, &key, slot.is_some());
+                }
                 match slot {
                     Some(_) => live.add(table, key, at),
                     None => live.remove(table, key, at),
@@ -234,9 +243,4 @@ fn known_level(row: &FeatureLevel, path: &Path) -> Result<Level, Error> {
         level.0, row.release, known.0
     );
     Err(Error::Foreign { path: path.to_owned(), detail })
-}
-
-/// Asked for every index row that is written: it looks at numbers alone.
-fn is_in_memory(id: TableId) -> bool {
-    INDEXES.iter().any(|index| index.table == id && index.kind == IndexKind::Live)
 }

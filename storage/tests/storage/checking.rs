@@ -1,9 +1,12 @@
 //! When the pages of a state are compared with their checksums: before a node works, or beside that.
 
-use std::sync::Arc;
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
 
+use firstcome_domain::order::Order;
+use firstcome_domain::{OrderId, View as _};
 use firstcome_storage::disk::sim::SimDisk;
-use firstcome_storage::{DataDir, Disk as _, Error, Log, PageCheck, State};
+use firstcome_storage::{DataDir, Error, Log, PageCheck, State};
 
 use crate::apply::Store;
 use crate::shop::{LOG, STATE, Stream, done, entries, file, sim_path};
@@ -51,45 +54,51 @@ fn is_damage<T>(result: &Result<T, Error>) -> bool {
 }
 
 #[test]
-fn a_file_that_was_closed_in_order_is_checked_before_it_is_written() {
-    let disk = damaged(true);
-    assert!(is_damage(&open(&disk, true)), "a start may ask for the check");
-    // The next start notices it as well, because nothing was written over it.
-    for _ in 0..3 {
-        let dir = open(&disk, false).unwrap();
-        let state = start(&dir);
-        assert!(is_damage(&state.checkpoint()), "it is noticed");
-        assert!(is_damage(&state.checkpoint()), "and the state does not go on");
+fn a_start_leaves_the_check_to_the_checkpoints_unless_it_is_told_to_verify() {
+    for is_closed in [true, false] {
+        let disk = damaged(is_closed);
+        assert!(is_damage(&open(&disk, true)));
+        // Every start notices it: nothing was written over it.
+        for _ in 0..3 {
+            let state = start(&open(&disk, false).unwrap());
+            assert!(is_damage(&state.checkpoint()), "it is noticed");
+            assert!(is_damage(&state.checkpoint()), "and the state does not go on");
+        }
     }
 }
 
+/// The flipped bit is in an encrypted address, so the row would decode.
 #[test]
-fn a_file_that_was_not_closed_is_checked_first() {
-    assert!(is_damage(&open(&damaged(false), false)));
+fn a_damaged_row_is_not_served_before_the_check_gets_to_it() {
+    for is_closed in [true, false] {
+        let state = start(&open(&damaged(is_closed), false).unwrap());
+        assert!(is_damage(&state.read(|view| view.rows::<Order>(OrderId::new(0), 300))));
+    }
+}
+
+/// A rule takes it for a bug if a row that it needs is missing.
+#[test]
+fn damage_that_makes_a_reader_panic_is_still_damage() {
+    let state = start(&open(&damaged(false), false).unwrap());
+    let read = state.read(|view| assert!(!view.rows::<Order>(OrderId::new(0), 300).is_empty()));
+    assert!(is_damage(&read), "{read:?}");
 }
 
 #[test]
-fn a_file_counts_as_closed_until_it_is_written() {
-    let disk = left(true);
-    let is_closed =
-        |disk: &SimDisk| disk.list(&sim_path()).unwrap().unwrap().contains(&"CLOSED".into());
-    let state = start(&open(&disk, false).unwrap());
-    assert!(is_closed(&disk), "it was only read");
-    state.checkpoint().unwrap();
-    assert!(!is_closed(&disk));
-    state.close().unwrap();
-    assert!(is_closed(&disk));
-    state.checkpoint().unwrap();
-    assert!(!is_closed(&disk), "somebody may write it again");
+fn a_running_state_finds_damage_that_nobody_reads() {
+    let dir = open(&damaged(false), false).unwrap();
+    let state = State::open(&dir, STATE, Log::open_inline(&dir, LOG).unwrap()).unwrap();
+    let (sender, failure) = mpsc::channel();
+    state.on_failure(Box::new(move |error| drop(sender.send(error.to_string()))));
+    let failure = failure.recv_timeout(Duration::from_secs(30)).unwrap();
+    assert!(failure.contains("does not match its checksum"), "{failure}");
 }
 
 #[test]
-fn a_state_that_is_closed_while_it_is_checked_stays_as_it_was() {
-    let disk = damaged(true);
-    let dir = open(&disk, false).unwrap();
-    let state = start(&dir);
-    // Nothing was checked yet, and now there is no time for it.
-    state.close().unwrap();
-    drop((state, dir));
-    assert!(is_damage(&start(&open(&disk, false).unwrap()).checkpoint()));
+fn a_damaged_row_gets_into_no_snapshot() {
+    let state = start(&open(&damaged(false), false).unwrap());
+    let mut reader = state.snapshot().unwrap();
+    let chunks: Result<Vec<_>, _> =
+        std::iter::from_fn(|| reader.next_chunk().transpose()).collect();
+    assert!(is_damage(&chunks));
 }

@@ -11,7 +11,7 @@ use firstcome_domain::value::Revision;
 use firstcome_storage::disk::sim::{Policy, SimDisk};
 use firstcome_storage::log::{Entry, Mark};
 use firstcome_storage::state::{Committed, StateHash};
-use firstcome_storage::{DataDir, Error, Log, LogOptions, State};
+use firstcome_storage::{DataDir, Error, Log, LogOptions, PageCheck, State};
 use parking_lot::Mutex;
 
 use crate::directory::policies;
@@ -42,6 +42,8 @@ struct Run {
     failed: Arc<Mutex<bool>>,
     /// How many disk calls had happened before the snapshot took the state's place.
     replacing: Mutex<u64>,
+    /// Whether the live indexes had a file then.
+    had_indexes: Mutex<bool>,
     /// The hash after each revision.
     hashes: Vec<StateHash>,
     commands: Vec<Committed>,
@@ -82,6 +84,7 @@ impl Run {
             facts: Arc::default(),
             failed: Arc::default(),
             replacing: Mutex::default(),
+            had_indexes: Mutex::default(),
             hashes,
             commands,
             snapshot: (chunks, applied.revision.unwrap().get(), applied.hash),
@@ -158,6 +161,7 @@ impl Actor<'_> {
             writer.write_chunk(chunk)?;
         }
         *self.run.replacing.lock() = self.run.disk.calls();
+        *self.run.had_indexes.lock() = self.run.disk.bytes_of(&file("live-indexes")).is_ok();
         self.state.install(writer)?;
         self.run.note(Fact::Checkpoint(*revision));
         self.purge(*revision);
@@ -249,7 +253,9 @@ fn expected(run: &Run, calls: usize) -> Expected {
 /// Opens what a crash left behind and checks every promise.
 fn check(run: &Run, disk: &SimDisk, calls: usize, told: &str) {
     let expected = expected(run, calls);
-    let dir = match DataDir::open_on(Arc::new(disk.clone()), &sim_path()) {
+    // Every other start checks all pages first, and rebuilds the live indexes.
+    let (pages, verify) = (PageCheck::default(), calls.is_multiple_of(2));
+    let dir = match DataDir::open_lazy(Arc::new(disk.clone()), &sim_path(), &pages, verify) {
         Err(Error::Empty { .. }) if !expected.created => return,
         opened => opened.unwrap_or_else(|error| panic!("{told}: {error:?}")),
     };
@@ -392,6 +398,7 @@ fn crash_again_while_opening() {
 fn a_failing_call_is_an_error_never_an_acknowledgement() {
     let run = Run::new();
     run.perform().unwrap();
+    assert!(*run.had_indexes.lock());
     let (calls, facts) = (run.disk.calls(), run.facts.lock().len());
     for call in 1..=calls {
         let os_error = if call % 2 == 0 { 5 } else { 28 };
@@ -400,6 +407,7 @@ fn a_failing_call_is_an_error_never_an_acknowledgement() {
             facts: Arc::default(),
             failed: Arc::default(),
             replacing: Mutex::default(),
+            had_indexes: Mutex::default(),
             hashes: run.hashes.clone(),
             commands: run.commands.clone(),
             snapshot: run.snapshot.clone(),
@@ -414,7 +422,9 @@ fn a_failing_call_is_an_error_never_an_acknowledgement() {
         let told = format!("call {call} failed with {os_error}");
         // redb ends a file that is replaced or closed without a word; nothing depends on it then.
         let is_told = result.is_err() || *run.failed.lock();
-        assert!(is_told || call > *run.replacing.lock(), "{told}: nobody was told");
+        // Nor does anything depend on the saved indexes, once they are removed.
+        let is_harmless = call > *run.replacing.lock() || !*run.had_indexes.lock();
+        assert!(is_told || is_harmless, "{told}: nobody was told");
         assert!(is_told || run.facts.lock().len() == facts, "{told}: it did less");
         let mut point = run.disk.crash_points();
         while point.step() {}
@@ -459,6 +469,8 @@ fn without_a_durable_log_there_is_no_checkpoint() {
     let dir = DataDir::create_on(Arc::new(run.disk.clone()), &sim_path(), &identity()).unwrap();
     let log = Log::open_on_demand(&dir, LOG).unwrap();
     let state = State::open_inline(&dir, STATE, log.clone()).unwrap();
+    // Makes the file of the live indexes, so that the next call is the log's.
+    state.checkpoint().unwrap();
     let before = run.disk.bytes_of(&file("state.redb")).unwrap();
     log.append((0..=20).map(|index| entry(index, 1)).collect(), done().0);
     state.apply(&run.commands[..20], meta(20)).unwrap();

@@ -13,6 +13,9 @@ use firstcome_storage::{DataDir, Error, Log, State, StateOptions};
 use crate::apply::Store;
 use crate::shop::{LOG, STATE, Stream, file, identity, meta, refused, sim_path};
 
+/// A first checkpoint creates, writes and syncs `live-indexes.new` before it gets to the rows.
+const INDEX_FILE_CALLS: u64 = 3;
+
 #[test]
 fn a_failed_checkpoint_poisons_the_state() {
     let mut stream = Stream::new(1);
@@ -24,7 +27,7 @@ fn a_failed_checkpoint_poisons_the_state() {
     store.state.on_failure(Box::new(move |error| {
         sender.send(error.to_string()).unwrap_or_default();
     }));
-    store.disk.fail_call(store.disk.calls() + 3, 28);
+    store.disk.fail_call(store.disk.calls() + INDEX_FILE_CALLS + 3, 28);
     refused(store.state.checkpoint(), "code: 28");
     assert!(receiver.try_recv().unwrap().contains("state.redb"));
     refused(store.state.read(|_| ()), "code: 28");
@@ -45,7 +48,7 @@ fn the_hook_hears_of_a_failure_in_the_background() {
     let state = State::open(&dir, options, log).unwrap();
     let (sender, receiver) = mpsc::channel();
     state.on_failure(Box::new(move |_| sender.send(()).unwrap_or_default()));
-    disk.fail_call(disk.calls() + 3, 5);
+    disk.fail_call(disk.calls() + INDEX_FILE_CALLS + 3, 5);
     let mut stream = Stream::new(1);
     let mut outcome = Ok(Vec::new());
     for revision in 1..50 {

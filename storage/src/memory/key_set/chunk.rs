@@ -50,15 +50,14 @@ impl Chunk {
         Self { last: key, kept: ALL, bytes: key.as_slice().to_vec() }
     }
 
-    /// Its fields as bytes.
-    pub(crate) fn parts(&self) -> (&[u8], [u8; 8], &[u8]) {
-        (self.last.as_slice(), self.kept.to_le_bytes(), &self.bytes)
+    /// The fields of a chunk that has its keys from one of them on.
+    pub(super) fn parts_from(&self, at: usize) -> (&Key, Columns, &[u8]) {
+        (&self.last, self.kept, &self.bytes[at * self.stride()..])
     }
 
-    /// The inverse of [`Chunk::parts`]. The caller verifies a checksum before any key is read.
-    pub(crate) fn from_parts(last: &[u8], kept: &[u8], bytes: Vec<u8>) -> Option<Self> {
-        let kept = Columns::from_le_bytes(kept.try_into().ok()?);
-        Some(Self { last: Key::from_slice(last)?, kept, bytes })
+    /// The inverse of [`Chunk::parts_from`]. The caller has verified a checksum.
+    pub(crate) fn from_parts(last: Key, kept: Columns, bytes: &[u8]) -> Self {
+        Self { last, kept, bytes: bytes.to_vec() }
     }
 
     pub(super) const fn last(&self) -> &Key {

@@ -1,0 +1,152 @@
+//! As much of redb's file format, version 3, as it takes to verify one page at a time.
+//!
+//! The file is a Merkle tree. Its header has the checksums of two catalogues, a catalogue has those of
+//! its tables' roots, and a branch those of its children. redb documents the format in its
+//! `docs/design.md`; the tests of [`crate::db::page_check`] compare this reading with redb's own.
+
+use std::ops::Range;
+
+use xxhash_rust::xxh3::xxh3_128;
+
+/// The header with both commit slots.
+pub(super) const HEADER_BYTES: usize = 320;
+
+const PAGE_BYTES: u64 = 4096;
+const PRIMARY_FLAG: u8 = 1;
+const TWO_PHASE_FLAG: u8 = 4;
+const LEAF: u8 = 1;
+const BRANCH: u8 = 2;
+
+/// A page as its parent describes it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Page {
+    number: u64,
+    checksum: [u8; 16],
+    tree: Tree,
+}
+
+/// What it takes to read the pages of a tree.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+struct Tree {
+    /// `None` where lengths vary.
+    key_bytes: Option<u32>,
+    value_bytes: Option<u32>,
+    /// Its values define tables.
+    is_catalogue: bool,
+}
+
+/// Where pages are in the file.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Layout {
+    region_header_pages: u64,
+    region_data_pages: u64,
+}
+
+fn array<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
+    bytes.get(at..)?.first_chunk().copied()
+}
+
+fn u32_at(bytes: &[u8], at: usize) -> Option<u32> {
+    array(bytes, at).map(u32::from_le_bytes)
+}
+
+/// The layout of a file, and the roots of its last commit.
+///
+/// There are none unless that was a two-phase commit: redb then verifies the whole file as it opens it.
+pub(super) fn header(bytes: &[u8; HEADER_BYTES]) -> Option<(Layout, Vec<Page>)> {
+    let layout = Layout {
+        region_header_pages: u32_at(bytes, 16)?.into(),
+        region_data_pages: u32_at(bytes, 20)?.into(),
+    };
+    let flags = bytes[9];
+    let slot = &bytes[if flags & PRIMARY_FLAG == 0 { 64 } else { 192 }..];
+    let tree = Tree { key_bytes: None, value_bytes: None, is_catalogue: true };
+    let roots = [(1, 8), (2, 40)]
+        .into_iter()
+        .filter(|(is_set, _)| flags & TWO_PHASE_FLAG != 0 && slot[*is_set] != 0)
+        .map(|(_, at)| Page::root(slot, at, tree));
+    Some((layout, roots.collect::<Option<_>>()?))
+}
+
+impl Layout {
+    /// The bytes of a page. They may lie behind the end of a damaged file.
+    pub(super) fn place(self, page: &Page) -> Range<u64> {
+        const TWENTY_BITS: u64 = (1 << 20) - 1;
+        let (order, region) = (page.number >> 59, (page.number >> 20) & TWENTY_BITS);
+        let index = page.number & (TWENTY_BITS >> order);
+        let region_start = 1 + region * (self.region_header_pages + self.region_data_pages);
+        let first = region_start + self.region_header_pages + (index << order);
+        first.saturating_mul(PAGE_BYTES)..(first + (1 << order)).saturating_mul(PAGE_BYTES)
+    }
+}
+
+impl Page {
+    fn root(bytes: &[u8], at: usize, tree: Tree) -> Option<Self> {
+        let number = u64::from_le_bytes(array(bytes, at)?);
+        Some(Self { number, checksum: array(bytes, at + 8)?, tree })
+    }
+
+    /// The pages that this one refers to; `None` if `bytes` do not match its checksum.
+    pub(super) fn verify(&self, bytes: &[u8]) -> Option<Vec<Self>> {
+        let count = usize::from(u16::from_le_bytes(array(bytes, 2)?));
+        match *bytes.first()? {
+            BRANCH => self.branch(bytes, count),
+            LEAF => self.leaf(bytes, count),
+            _ => None,
+        }
+    }
+
+    /// The checksum covers the used part of a page.
+    fn matches(&self, bytes: &[u8], end: usize) -> Option<()> {
+        (xxh3_128(bytes.get(..end)?).to_le_bytes() == self.checksum).then_some(())
+    }
+
+    /// Eight bytes, the children's checksums, their numbers, the ends of the keys, and the keys.
+    fn branch(&self, bytes: &[u8], keys: usize) -> Option<Vec<Self>> {
+        let children = keys + 1;
+        let (numbers, ends) = (8 + 16 * children, 8 + 24 * children);
+        self.matches(bytes, end_of(bytes, self.tree.key_bytes, ends, ends, keys)?)?;
+        let child = |at: usize| {
+            let number = u64::from_le_bytes(array(bytes, numbers + 8 * at)?);
+            Some(Self { number, checksum: array(bytes, 8 + 16 * at)?, tree: self.tree })
+        };
+        (0..children).map(child).collect()
+    }
+
+    /// Four bytes, the ends of the keys, those of the values, the keys, and the values.
+    fn leaf(&self, bytes: &[u8], rows: usize) -> Option<Vec<Self>> {
+        let Tree { key_bytes, value_bytes, is_catalogue } = self.tree;
+        let ends_bytes = |width: Option<u32>| if width.is_none() { 4 * rows } else { 0 };
+        let value_ends = 4 + ends_bytes(key_bytes);
+        let values = end_of(bytes, key_bytes, 4, value_ends + ends_bytes(value_bytes), rows)?;
+        let value_end = |count| end_of(bytes, value_bytes, value_ends, values, count);
+        self.matches(bytes, value_end(rows)?)?;
+        let mut roots = Vec::new();
+        for at in (0..rows).filter(|_| is_catalogue) {
+            // Its kind and length, then its root and the two widths, each behind a flag.
+            let table = bytes.get(value_end(at)?..value_end(at + 1)?)?;
+            let width = |at: usize| u32_at(table, at + 1).filter(|_| table[at] != 0);
+            let tree = Tree { key_bytes: width(42), value_bytes: width(47), is_catalogue: false };
+            if *table.get(9)? != 0 {
+                roots.push(Self::root(table, 10, tree)?);
+            }
+        }
+        Some(roots)
+    }
+}
+
+/// Where the first `count` keys or values end, which begin at `start`. Without a fixed `width`, their
+/// ends are listed at `ends`.
+fn end_of(
+    bytes: &[u8],
+    width: Option<u32>,
+    ends: usize,
+    start: usize,
+    count: usize,
+) -> Option<usize> {
+    match (width, count.checked_sub(1)) {
+        (_, None) => Some(start),
+        (Some(width), _) => start.checked_add(count.checked_mul(width.try_into().ok()?)?),
+        (None, Some(last)) => u32_at(bytes, ends + 4 * last)?.try_into().ok(),
+    }
+}

@@ -1,0 +1,151 @@
+//! The file `live-indexes`: saves a start from rebuilding the live indexes, which reads every open
+//! order and receipt.
+//!
+//! The file holds the indexes' chunks and the changes since. Each checkpoint appends its changes as one
+//! batch before it commits, so whichever checkpoint survives a crash, a batch ends exactly there.
+//!
+//! When the changes have piled up, `live-indexes.new` is written beside it, a slice of chunks with each
+//! checkpoint. Apply goes on meanwhile, so a slice may already have some of the changes that follow it.
+//! That does no harm: the last change of a key says whether it is there.
+//!
+//! The file only saves time. Without a batch for exactly these rows and this build, the indexes are
+//! rebuilt; and if it cannot be written, the node goes on. `docs/disk-format.md` has its layout.
+
+mod batch;
+#[cfg(test)]
+mod tests;
+
+use std::io;
+use std::sync::Arc;
+
+use parking_lot::RwLock;
+
+pub(crate) use self::batch::Changes;
+use self::batch::{Batch, BatchFile, Cursor};
+use crate::db::stored::StateMeta;
+use crate::dir::{INDEX_FILE, INDEX_FILE_NEW, LockedDir};
+use crate::error::Error;
+use crate::memory::live_index::LiveIndexes;
+
+/// The file is written anew when its changes take more than this part of its chunks. A change is
+/// twice as long as a key in a chunk, and many times slower to load.
+const CHANGES_PART: usize = 4;
+/// Bounds the memory of a slice, and the changes of a small file, whatever the settings are.
+const SLICE_BYTES_MAX: usize = 64 << 20;
+/// Checkpoints between a failure and the next attempt.
+const PAUSE_CHECKPOINTS: u32 = if cfg!(test) { 2 } else { 300 };
+
+/// Keeps the file up to date.
+pub(crate) struct IndexFile {
+    dir: Arc<LockedDir>,
+    slice_bytes: usize,
+    /// Complete, and as far as the last checkpoint.
+    current: Option<BatchFile>,
+    /// The file that will replace it, and how far its chunks go.
+    next: Option<(BatchFile, Cursor)>,
+    pause: u32,
+}
+
+/// Chunks that were copied for the next file.
+pub(crate) struct Slice(Batch);
+
+/// The indexes of the rows that `meta` describes, if the directory has them. Writes nothing.
+pub(crate) fn read(dir: &LockedDir, meta: &StateMeta) -> Option<LiveIndexes> {
+    let file = dir.disk.open_read_only(&dir.file(INDEX_FILE)).ok()?;
+    BatchFile::new(file).load(meta).ok()
+}
+
+impl IndexFile {
+    /// Writes a first file with the next checkpoints.
+    pub(crate) fn new(dir: &Arc<LockedDir>, slice_bytes: usize) -> Self {
+        let slice_bytes = slice_bytes.min(SLICE_BYTES_MAX);
+        Self { dir: Arc::clone(dir), slice_bytes, current: None, next: None, pause: 0 }
+    }
+
+    /// Like [`read`], and goes on with that file.
+    pub(crate) fn load(&mut self, meta: &StateMeta) -> Option<LiveIndexes> {
+        batch::note_build();
+        let mut file = BatchFile::new(self.dir.disk.open(&self.dir.file(INDEX_FILE)).ok()?);
+        let indexes = file.load(meta).inspect_err(|error| {
+            tracing::info!(%error, "rebuilding {INDEX_FILE} from the rows");
+        });
+        self.current = indexes.is_ok().then_some(file);
+        indexes.ok()
+    }
+
+    /// Whether a start would find nothing, and more checkpoints would change that.
+    pub(crate) const fn is_incomplete(&self) -> bool {
+        self.current.is_none() && self.next.is_some()
+    }
+
+    /// The first step of a checkpoint, before it takes the changes: they must include all that the
+    /// slice has seen.
+    pub(crate) fn slice(&mut self, indexes: &RwLock<LiveIndexes>) -> Option<Slice> {
+        self.pause = self.pause.saturating_sub(1);
+        let is_long = |file: &BatchFile| {
+            file.change_bytes > self.slice_bytes.max(file.chunk_bytes / CHANGES_PART)
+        };
+        if self.next.is_none() && self.pause == 0 && self.current.as_ref().is_none_or(is_long) {
+            match self.dir.disk.create(&self.dir.file(INDEX_FILE_NEW)) {
+                Ok(file) => self.next = Some((BatchFile::new(file), Cursor::default())),
+                Err(error) => self.give_up(&error),
+            }
+        }
+        let (_, cursor) = self.next.as_mut()?;
+        Some(Slice(Batch::of_chunks(indexes, cursor, self.slice_bytes)))
+    }
+
+    /// The second step, before the rows that `meta` describes are committed. There are no `changes` if
+    /// they are those of the last checkpoint.
+    pub(crate) fn append(
+        &mut self,
+        slice: Option<Slice>,
+        changes: Option<&Changes>,
+        meta: &StateMeta,
+    ) {
+        if let Err(error) = self.try_append(slice, changes, meta) {
+            self.give_up(&error);
+        }
+    }
+
+    fn try_append(
+        &mut self,
+        slice: Option<Slice>,
+        changes: Option<&Changes>,
+        meta: &StateMeta,
+    ) -> io::Result<()> {
+        if let (Some(file), Some(changes)) = (&mut self.current, changes) {
+            file.append(Batch::default(), Some(changes), &Cursor::END, meta)?;
+        }
+        if let (Some((file, cursor)), Some(Slice(batch))) = (&mut self.next, slice) {
+            file.append(batch, changes, cursor, meta)?;
+        }
+        Ok(())
+    }
+
+    /// The last step, after the commit: the next file takes over once it is complete.
+    pub(crate) fn switch(&mut self) -> Result<(), Error> {
+        let Some((file, _)) = self.next.take_if(|(_, cursor)| *cursor == Cursor::END) else {
+            return Ok(());
+        };
+        self.current = Some(file);
+        let (from, to) = (self.dir.file(INDEX_FILE_NEW), self.dir.file(INDEX_FILE));
+        if let Err(error) = self.dir.disk.rename(&from, &to) {
+            self.give_up(&error);
+        }
+        // Other names depend on this sync too, so its failure is an error.
+        let LockedDir { disk, path, .. } = &*self.dir;
+        disk.sync_dir(path).map_err(|error| Error::io(path, error))
+    }
+
+    /// Leaves the room on the disk to the log and the rows.
+    fn give_up(&mut self, error: &io::Error) {
+        tracing::warn!(%error, "cannot write {INDEX_FILE}; until that works, a start takes longer");
+        (self.current, self.next, self.pause) = (None, None, PAUSE_CHECKPOINTS);
+        for name in [INDEX_FILE, INDEX_FILE_NEW] {
+            if let Err(error) = self.dir.disk.remove(&self.dir.file(name)) {
+                tracing::warn!(%error, "cannot remove {name}");
+            }
+        }
+    }
+}

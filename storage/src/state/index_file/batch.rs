@@ -1,0 +1,221 @@
+//! The batches of `live-indexes`, and the records in them.
+
+use std::io;
+use std::sync::{Arc, LazyLock};
+use std::time::UNIX_EPOCH;
+
+use bytes::BufMut as _;
+use firstcome_domain::kernel::key::Key;
+use parking_lot::RwLock;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128};
+
+use crate::codec;
+use crate::db::backend::SYNC_BYTES;
+use crate::db::stored::StateMeta;
+use crate::disk::DiskFile;
+use crate::memory::key_set::{Chunk, KeySet};
+use crate::memory::live_index::LiveIndexes;
+
+/// Kinds of record. Each begins with its kind, the position of its index, and a key behind its length.
+const REMOVED: u8 = 0;
+const ADDED: u8 = 1;
+/// The key is the chunk's last. Its columns follow, and its bytes behind their length.
+const CHUNK: u8 = 2;
+
+/// Chunks that are copied under one lock.
+const CHUNKS_PER_LOCK: usize = if cfg!(test) { 2 } else { 32 };
+
+/// From the size and time of the program's file. Another build, even of the same release, may derive
+/// other keys from the same rows.
+static BUILD: LazyLock<u64> = LazyLock::new(|| {
+    let program = std::env::current_exe().and_then(std::fs::metadata).ok();
+    let build = program.and_then(|it| Some((it.len(), it.modified().ok()?)));
+    // An unknown build reads no file but its own process's.
+    let (bytes, time) = build.unwrap_or_else(|| (0, std::time::SystemTime::now()));
+    xxh3_64(&codec::encode(&(bytes, time.duration_since(UNIX_EPOCH).unwrap_or_default())))
+});
+
+/// Called at the start, because the program may be replaced while it runs.
+pub(super) fn note_build() {
+    LazyLock::force(&BUILD);
+}
+
+/// The keys that were added and removed since the last checkpoint, in that order.
+#[derive(Default)]
+pub(crate) struct Changes(Vec<u8>);
+
+impl Changes {
+    /// `index` is a position in [`LiveIndexes::sets`].
+    pub(crate) fn push(&mut self, index: u8, key: &Key, is_added: bool) {
+        put_head(&mut self.0, if is_added { ADDED } else { REMOVED }, index, key);
+    }
+
+    /// Leaves room for as many again.
+    pub(crate) fn take(&mut self) -> Self {
+        let room = Vec::with_capacity(self.0.len());
+        Self(std::mem::replace(&mut self.0, room))
+    }
+}
+
+fn put_head(out: &mut Vec<u8>, kind: u8, index: u8, key: &Key) {
+    let key = key.as_slice();
+    out.extend_from_slice(&[kind, index, u8::try_from(key.len()).expect("keys are short")]);
+    out.extend_from_slice(key);
+}
+
+fn take_head(rest: &mut &[u8]) -> Option<(u8, u8, Key)> {
+    let &[kind, index, length] = rest.split_off(..3)? else { return None };
+    Some((kind, index, Key::from_slice(rest.split_off(..usize::from(length))?)?))
+}
+
+/// How far the chunks of a file go: all of the indexes before this one, and this one up to a key.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(super) struct Cursor(u8, Option<Key>);
+
+impl Cursor {
+    pub(super) const END: Self = Self(u8::MAX, None);
+}
+
+/// Records on their way to a file, behind room for their length.
+pub(super) struct Batch(Vec<u8>);
+
+impl Default for Batch {
+    fn default() -> Self {
+        Self(vec![0; 8])
+    }
+}
+
+impl Batch {
+    /// Copies about `bytes_max` of the chunks behind `cursor`, and moves it.
+    pub(super) fn of_chunks(
+        indexes: &RwLock<LiveIndexes>,
+        cursor: &mut Cursor,
+        bytes_max: usize,
+    ) -> Self {
+        let Self(mut out) = Self::default();
+        let end = bytes_max.saturating_add(out.len());
+        while out.len() <= end {
+            let indexes = indexes.read();
+            let Cursor(index, after) = *cursor;
+            let Some(set) = indexes.sets().nth(index.into()) else {
+                *cursor = Cursor::END;
+                break;
+            };
+            *cursor = Cursor(index + 1, None);
+            for (last, columns, bytes) in set.parts_after(after.as_ref()).take(CHUNKS_PER_LOCK) {
+                put_head(&mut out, CHUNK, index, last);
+                out.put_u64_le(columns);
+                out.put_u16_le(u16::try_from(bytes.len()).expect("chunks are short"));
+                out.extend_from_slice(bytes);
+                *cursor = Cursor(index, Some(*last));
+            }
+        }
+        Self(out)
+    }
+}
+
+/// Ends a batch: whether the file is complete with it, and which rows it belongs to.
+fn mark(is_complete: bool, meta: &StateMeta) -> [u8; 16] {
+    xxh3_128(&codec::encode(&(is_complete, meta))).to_le_bytes()
+}
+
+/// A file, up to the end of a batch.
+pub(super) struct BatchFile {
+    file: Arc<dyn DiskFile>,
+    at: u64,
+    /// Of the last batch. It seeds the next, so that nothing counts that a crash left behind it.
+    checksum: u64,
+    pub(super) chunk_bytes: usize,
+    pub(super) change_bytes: usize,
+}
+
+impl BatchFile {
+    pub(super) fn new(file: Arc<dyn DiskFile>) -> Self {
+        Self { file, at: 0, checksum: *BUILD, chunk_bytes: 0, change_bytes: 0 }
+    }
+
+    /// Durably appends chunks, and the changes up to `cursor`. Later chunks will have the others.
+    pub(super) fn append(
+        &mut self,
+        Batch(mut out): Batch,
+        changes: Option<&Changes>,
+        cursor: &Cursor,
+        meta: &StateMeta,
+    ) -> io::Result<()> {
+        let (chunks_end, mut rest) = (out.len(), changes.map_or(&[][..], |changes| &changes.0));
+        out.reserve_exact(rest.len() + 24);
+        if *cursor == Cursor::END {
+            out.extend_from_slice(rest);
+        } else {
+            while let Some((kind, index, key)) = take_head(&mut rest) {
+                if Cursor(index, Some(key)) <= *cursor {
+                    put_head(&mut out, kind, index, &key);
+                }
+            }
+        }
+        self.chunk_bytes += chunks_end - 8;
+        out.extend_from_slice(&mark(*cursor == Cursor::END, meta));
+        // With the frame, so that a file of batches without changes does not grow without end.
+        self.change_bytes += out.len() - chunks_end;
+        let length = (out.len() - 8) as u64;
+        out[..8].copy_from_slice(&length.to_le_bytes());
+        self.checksum = xxh3_64_with_seed(&out[8..], self.checksum);
+        out.put_u64_le(self.checksum);
+        for part in out.chunks(SYNC_BYTES.max(4096)) {
+            self.file.write_at(self.at, part)?;
+            self.file.sync()?;
+            self.at += part.len() as u64;
+        }
+        Ok(())
+    }
+
+    /// Reads up to the batch that belongs to `meta`.
+    pub(super) fn load(&mut self, meta: &StateMeta) -> io::Result<LiveIndexes> {
+        let other = || io::Error::other("the file is damaged, or of other rows or another build");
+        let (wanted, file_bytes) = (mark(true, meta), self.file.len()?);
+        let (mut indexes, mut bytes) = (LiveIndexes::default(), Vec::new());
+        let mut sets: Vec<&mut KeySet> = indexes.sets_mut().collect();
+        loop {
+            let left = file_bytes.checked_sub(self.at + 16).ok_or_else(other)?;
+            let mut length = [0; 8];
+            self.file.read_at(self.at, &mut length)?;
+            let length = Some(u64::from_le_bytes(length)).filter(|length| *length <= left);
+            let length = length.and_then(|length| usize::try_from(length).ok());
+            bytes.resize(length.ok_or_else(other)? + 8, 0);
+            self.file.read_at(self.at + 8, &mut bytes)?;
+            self.at += 8 + bytes.len() as u64;
+            let (batch, checksum) = bytes.split_last_chunk().ok_or_else(other)?;
+            self.checksum = xxh3_64_with_seed(batch, self.checksum);
+            let is_whole = self.checksum == u64::from_le_bytes(*checksum);
+            let (records, mark) =
+                batch.split_last_chunk().filter(|_| is_whole).ok_or_else(other)?;
+            let chunk_bytes = replay(records, &mut sets).ok_or_else(other)?;
+            self.chunk_bytes += chunk_bytes;
+            self.change_bytes += batch.len() - chunk_bytes;
+            if *mark == wanted {
+                return Ok(indexes);
+            }
+        }
+    }
+}
+
+/// Returns how many of the bytes were chunks.
+fn replay(mut rest: &[u8], sets: &mut [&mut KeySet]) -> Option<usize> {
+    let (all, mut chunk_bytes) = (rest.len(), 0);
+    while !rest.is_empty() {
+        let (kind, index, key) = take_head(&mut rest)?;
+        let set = sets.get_mut(usize::from(index))?;
+        match kind {
+            ADDED => set.insert(key),
+            REMOVED => drop(set.remove(&key)),
+            CHUNK => {
+                let columns = u64::from_le_bytes(rest.split_off(..8)?.try_into().ok()?);
+                let length = u16::from_le_bytes(rest.split_off(..2)?.try_into().ok()?);
+                set.push(Chunk::from_parts(key, columns, rest.split_off(..usize::from(length))?));
+                chunk_bytes = all - rest.len();
+            }
+            _ => return None,
+        }
+    }
+    Some(chunk_bytes)
+}
