@@ -605,7 +605,9 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         replication_lag_threshold: 10_000_000,
         removed_leader_step_down: openraft::StepDownPolicy::After(500),
         install_snapshot_timeout: ms(options.chunk_timeout),
-        backoff: "100ms 200ms 400ms 800ms 1600ms 3200ms 5s".to_owned(),
+        // Well below the deadline of a write: a node that is back counts for the majority with its first
+        // heartbeat, but gets no entries before this wait is over.
+        backoff: "100ms 200ms 400ms ...800ms".to_owned(),
         ..openraft::Config::default()
     };
     config.validate().map(Arc::new).map_err(|error| StartError::Settings(error.to_string()))
