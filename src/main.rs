@@ -2,11 +2,12 @@
 
 use std::process::ExitCode;
 
-/// The system allocator took a fifth of a node's CPU time; see
-/// `docs/adr/0018-speed-what-was-kept-and-rejected.md`.
+use firstcome_allocator::Allocator;
+
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: Allocator = Allocator;
 
 fn main() -> ExitCode {
+    firstcome_allocator::delay_purges();
     firstcome_cli::main()
 }
