@@ -23,6 +23,7 @@ pub mod admission;
 pub mod api_key;
 pub mod audit;
 pub mod auth;
+pub mod bench;
 pub mod certificate;
 pub mod cluster;
 pub mod country;

@@ -39,13 +39,15 @@ pub use limit::connections::Connections;
 pub use limit::file_limit::fit_file_limit;
 pub use limit::local_proxy::LocalProxies;
 pub use limit::rate::{Rate, RateLimits};
+pub use pipeline::direct::Endpoints;
 pub use problem::CODES;
 pub use request::body::read as read_body;
 pub use request::query::Consistency;
+pub use response::content::Content;
 pub use response::negotiation::{Accept, HTML_POLICY, InvalidOrigin, Origins};
 #[doc(hidden)]
 pub use route::fuzz;
-pub use route::{router, router_and_keys};
+pub use route::{endpoints, router};
 pub use server::startup_gate::StartupGate;
 pub use server::{serve, serve_health};
 #[cfg(feature = "otlp")]

@@ -47,7 +47,7 @@ pub(crate) struct Launch {
     /// Form a new cluster if all data directories are empty.
     pub(crate) bootstrap: bool,
     /// Serve the no-op route that `bench --ceiling` measures.
-    pub(crate) noop_route: bool,
+    pub(crate) bench_routes: bool,
     /// Let admins move log time.
     pub(crate) test_clock: bool,
     /// Check every page on disk first.

@@ -6,7 +6,7 @@ mod archive;
 mod backup;
 mod backup_schedule;
 mod beacon;
-mod bench_draw;
+mod bench;
 mod catalogue;
 mod command_line;
 mod deploy;

@@ -70,7 +70,7 @@ pub(super) fn response(address: &str, accept: &Accept) -> Response {
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
     let mut response = headers.into_response();
-    let body = accept.grant(&mut response, content);
+    let body = accept.grant(&mut response, content.into());
     *response.body_mut() = Body::from(body);
     response
 }

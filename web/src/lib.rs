@@ -44,7 +44,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::{any, get};
-use firstcome_api::{Accept, ApiOptions};
+use firstcome_api::{Accept, ApiOptions, Content, Endpoints};
 use firstcome_raft::Node;
 use firstcome_secrets::keys::Keys;
 use http::{HeaderValue, Method, Request, StatusCode, header};
@@ -83,9 +83,10 @@ struct Pages {
 }
 
 /// Builds the router of the API and of the pages over one node.
-pub fn router(node: Node, keys: &Keys, options: ApiOptions, faces: Faces) -> Router {
+pub fn router(node: Node, keys: &Keys, options: ApiOptions, faces: Faces) -> Endpoints {
     let profile = ProfileSource::new(node.clone(), &options);
-    let (api, keys) = firstcome_api::router_and_keys(node, keys, options);
+    let (mut endpoints, keys) = firstcome_api::endpoints(node, keys, options);
+    let api = endpoints.router;
     let parts =
         [(faces.store || faces.console, SHARED), (faces.store, STORE), (faces.console, CONSOLE)];
     let folders = parts.into_iter().filter(|(is_on, _)| *is_on).flat_map(|(_, folders)| folders);
@@ -103,10 +104,12 @@ pub fn router(node: Node, keys: &Keys, options: ApiOptions, faces: Faces) -> Rou
     }
     let pages = Arc::new(Pages { api: api.clone(), keys, profile, cache: PageCache::default() });
     let merged = api.merge(routes.with_state(Arc::clone(&pages)));
-    if !faces.store {
-        return merged;
-    }
-    merged.fallback(move |request: Request<Body>| unknown(Arc::clone(&pages), request))
+    endpoints.router = if faces.store {
+        merged.fallback(move |request: Request<Body>| unknown(Arc::clone(&pages), request))
+    } else {
+        merged
+    };
+    endpoints
 }
 
 /// An address without a route: a browser gets a page, and a program the API's problem document.
@@ -175,7 +178,7 @@ fn respond(pages: &Pages, visit: &Visit, accept: &Accept, page: Page) -> Respons
         Page::Redirect(to) => response::redirect(visit, &to),
         Page::Download { name, body } => response::download(visit, name, body),
         Page::Html(shown) => {
-            let text = layout::document(visit, &shown);
+            let text = Content::from(layout::document(visit, &shown)).shared();
             let keeps = shown.is_public && shown.status == StatusCode::OK;
             if let Some(key) = visit.cache_key().filter(|_| keeps) {
                 pages.cache.put(key, text.clone());

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use bytes::Bytes;
+use firstcome_api::Content;
 use firstcome_i18n::Locale;
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -25,12 +25,12 @@ struct Entry {
     made_at: Instant,
     /// When somebody began to make it anew. The others get the old one meanwhile.
     renewed_at: Instant,
-    page: Bytes,
+    page: Content,
 }
 
 impl PageCache {
     /// The page, or `None` for the one who is to make it.
-    pub(super) fn get(&self, key: &Key) -> Option<Bytes> {
+    pub(super) fn get(&self, key: &Key) -> Option<Content> {
         let mut pages = self.0.lock();
         let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < AGE_MAX)?;
         if kept.renewed_at.elapsed() >= TTL {
@@ -40,7 +40,7 @@ impl PageCache {
         Some(kept.page.clone())
     }
 
-    pub(super) fn put(&self, key: Key, page: Bytes) {
+    pub(super) fn put(&self, key: Key, page: Content) {
         let mut pages = self.0.lock();
         if pages.len() >= PAGES_MAX {
             pages.retain(|_, kept| kept.made_at.elapsed() < TTL);
@@ -62,7 +62,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn after_a_second_one_visitor_makes_the_page_anew_and_the_others_get_the_old_one() {
-        let (recent, page) = (PageCache::default(), Bytes::from_static(b"page"));
+        let (recent, page) = (PageCache::default(), Content::from("page"));
         recent.put(key(0), page.clone());
         assert_eq!(recent.get(&key(0)), Some(page.clone()));
         tokio::time::advance(TTL).await;
@@ -74,7 +74,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn there_are_not_too_many() {
-        let (recent, page) = (PageCache::default(), Bytes::from_static(b"page"));
+        let (recent, page) = (PageCache::default(), Content::from("page"));
         for n in 0..=PAGES_MAX {
             recent.put(key(n), page.clone());
         }

@@ -4,8 +4,7 @@ use std::path::Path;
 
 use axum::body::Body;
 use axum::response::Response;
-use bytes::Bytes;
-use firstcome_api::{Accept, HTML_POLICY};
+use firstcome_api::{Accept, Content, HTML_POLICY};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 
 use crate::visit::Visit;
@@ -15,7 +14,7 @@ pub(super) fn html(
     v: &Visit,
     accept: &Accept,
     status: StatusCode,
-    page: Bytes,
+    page: Content,
     is_public: bool,
 ) -> Response {
     let mut response = Response::new(Body::empty());

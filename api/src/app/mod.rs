@@ -17,6 +17,7 @@ use crate::app::options::ApiOptions;
 use crate::limit::budget::Budgets;
 use crate::limit::rate::Limits;
 use crate::openapi::spec::Spec;
+use crate::response::cache::ResponseCache;
 use crate::response::coalesce::SharedRound;
 use crate::response::stream::Streams;
 use crate::telemetry::metrics::Metrics;
@@ -33,6 +34,7 @@ pub(crate) struct App {
     pub(crate) limits: Limits,
     pub(crate) passwords: Arc<PasswordPool>,
     pub(crate) streams: Streams,
+    pub(crate) responses: ResponseCache,
     /// When a slow request was last logged.
     pub(crate) slow_logged_at: Mutex<Option<Instant>>,
     /// Asks every member how far it is.
@@ -59,6 +61,7 @@ impl App {
             limits: Limits::new(&options.limits),
             passwords: Arc::clone(&options.passwords),
             streams: Streams::new(options.max_connections, options.max_connections_ip),
+            responses: ResponseCache::new(),
             slow_logged_at: Mutex::default(),
             cluster_status: SharedRound::new(),
             served_by: served_by.unwrap_or(HeaderValue::from_static("unnamed")),

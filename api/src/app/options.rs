@@ -36,8 +36,8 @@ pub struct ApiOptions {
     pub slow_request: Duration,
     /// Default consistency of reads, except the catalogue lists, which are local.
     pub default_consistency: Consistency,
-    /// Offers `POST /v1/bench/noop`, which does everything except propose. Never in production.
-    pub noop_route: bool,
+    /// Offers the routes under `/v1/bench/`. Never in production.
+    pub bench_routes: bool,
     /// Lets admins move log time, for tests. Never in production.
     pub test_clock: bool,
     /// Refuses tokens of `firstcome token`, except for making the first admin.
@@ -103,7 +103,7 @@ impl Default for ApiOptions {
             settings: Vec::new(),
             slow_request: Duration::from_secs(1),
             default_consistency: Consistency::Linearizable,
-            noop_route: false,
+            bench_routes: false,
             test_clock: false,
             production: false,
             max_connections: 10_000,

@@ -188,6 +188,8 @@ pub(crate) struct Spec {
     pub(crate) codes: &'static [Code],
     /// Whether anyone may keep the response for a moment: the public catalogue.
     pub(crate) is_cacheable: bool,
+    /// Whether a crowd asks for it, so that it is found without the router.
+    pub(crate) is_direct: bool,
     /// Whether the master key may use it in production during an outage, although it is for admins.
     pub(crate) is_for_outages: bool,
     /// Left out of the OpenAPI document.
@@ -220,6 +222,7 @@ impl Spec {
         success: Success::Empty,
         codes: &[],
         is_cacheable: false,
+        is_direct: false,
         is_for_outages: false,
         hidden: false,
         time_max: Duration::from_secs(15),

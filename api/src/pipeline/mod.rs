@@ -9,6 +9,7 @@
 
 pub(crate) mod bearer;
 pub(crate) mod call;
+pub(crate) mod direct;
 pub(crate) mod idempotency;
 pub(crate) mod identity;
 mod master_key;
@@ -20,12 +21,10 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use axum::body::{Body, HttpBody as _};
-use axum::extract::RawPathParams;
 use axum::response::Response;
 use bytes::Bytes;
 use firstcome_domain::{Permission, Revision};
 use firstcome_i18n::Locale;
-use firstcome_input::code;
 use firstcome_raft::Executed;
 use firstcome_secrets::token::access::Bearer;
 use futures_util::FutureExt as _;
@@ -56,6 +55,7 @@ const REQUEST_ID_BYTES_MAX: usize = 128;
 const MIN_REVISION_WAIT: Duration = Duration::from_secs(2);
 
 const IDEMPOTENCY_REPLAYED: HeaderName = HeaderName::from_static("idempotency-replayed");
+const MIN_REVISION: HeaderName = HeaderName::from_static("min-revision");
 const REQUEST_ID: HeaderName = HeaderName::from_static("request-id");
 /// The trace that a request belongs to (<https://www.w3.org/TR/trace-context/>).
 const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
@@ -69,39 +69,35 @@ const X_SERVED_BY: HeaderName = HeaderName::from_static("x-served-by");
 pub(crate) type Handler =
     Arc<dyn Fn(Call) -> BoxFuture<'static, Result<ApiResponse, Problem>> + Send + Sync>;
 
-/// Serves one request of a route. `slot` is the index of the route's counters.
+/// Serves one request of a route. `slot` is the index of the route's counters, and `ids` are those in
+/// its path.
 pub(crate) async fn serve(
-    app: Arc<App>,
+    app: &Arc<App>,
     route: &'static Spec,
     slot: usize,
-    path: Option<RawPathParams>,
+    ids: (String, String),
     request: Request<Body>,
-    handler: Handler,
+    handler: &Handler,
 ) -> Response {
     let (parts, body) = request.into_parts();
     let sent = RequestHead::of(&parts);
-    let mut ids =
-        path.iter().flat_map(RawPathParams::iter).map(|(_, id)| code::id(id).into_owned());
-    let (path_id, inner_id) = (ids.next(), ids.next());
-    let shared = Arc::clone(&app);
     let mut known = ResponseContext::default();
     // Boxed, because this future is large and would be copied by each one that wraps it.
     let work = Box::pin(async {
-        let ids = (path_id.unwrap_or_default(), inner_id.unwrap_or_default());
         let (takes_body, bytes_max) = (route.verb != Verb::Get, route.body_bytes_max);
         let size = if takes_body { body::size(&body, bytes_max) } else { Ok(0) };
-        let admitted = admit(&shared, route, parts, ids, size, &mut known).await;
+        let admitted = admit(app, route, parts, ids, size, &mut known).await;
         if admitted.is_err() || !takes_body {
             known.leaves_body = !body::discard(body).await;
             if matches!(&admitted, Err(problem) if problem.code() == Code::RateLimited) {
-                shared.options.shedder.hold_back().await;
+                app.options.shedder.hold_back().await;
             }
             let (call, _place, _room) = admitted?;
             return handler(call).await;
         }
         let (mut call, place, _room) = admitted?;
         known.leaves_body = !body.is_end_stream();
-        let enter = || shared.budgets.enter(route.budget);
+        let enter = || app.budgets.enter(route.budget);
         let (read, _place) = body::read_in_place(body, bytes_max, place, enter).await?;
         known.leaves_body = false;
         if route.body.is_none() {
@@ -124,7 +120,7 @@ pub(crate) async fn serve(
         app.limits.refund(route.budget, limited_address(route, address), known.caller);
         known.limit = None;
     }
-    let response = respond(&app, slot, &sent, &known, result);
+    let response = respond(app, slot, &sent, &known, result);
     #[cfg(feature = "otlp")]
     if known.caller.is_some() {
         let (status, took) = (response.status().as_u16(), sent.since.elapsed());
@@ -330,7 +326,7 @@ async fn wait_min_revision(
     if route.permission == Permission::Open {
         return Ok(());
     }
-    let Some(wanted) = headers.get("min-revision") else { return Ok(()) };
+    let Some(wanted) = headers.get(MIN_REVISION) else { return Ok(()) };
     let wanted: Option<u64> = wanted.to_str().ok().and_then(|text| text.trim().parse().ok());
     let wanted = wanted.ok_or_else(|| {
         Problem::field(
@@ -373,16 +369,17 @@ fn respond(
             headers.insert(X_LEADER, leader);
         }
     }
-    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, const { HeaderValue::from_static("nosniff") });
+    headers.insert(header::REFERRER_POLICY, const { HeaderValue::from_static("no-referrer") });
     if !headers.contains_key(header::CONTENT_SECURITY_POLICY) {
-        let policy = HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'");
+        let policy =
+            const { HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'") };
         headers.insert(header::CONTENT_SECURITY_POLICY, policy);
     }
     // What only the caller may see is never stored, and neither is an error.
     let is_public = known.caller.is_none() && code.is_none();
     if !headers.contains_key(header::CACHE_CONTROL) || !is_public {
-        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+        headers.insert(header::CACHE_CONTROL, const { HeaderValue::from_static("no-store") });
     }
     // A client of a drained node connects again, and its load balancer picks another node.
     if known.leaves_body || app.node.is_drained() {
@@ -413,13 +410,16 @@ fn log(
     code: Option<Code>,
     took: Duration,
 ) {
-    let status = response.status().as_u16();
+    let (status, is_slow) = (response.status().as_u16(), took > app.options.slow_request);
+    if status != 500 && !is_slow && !tracing::enabled!(tracing::Level::DEBUG) {
+        return;
+    }
     let code = code.map_or("", Code::as_str);
     let request_id = response.headers().get(REQUEST_ID).and_then(|id| id.to_str().ok());
     let request_id = request_id.unwrap_or_default();
     let traceparent = sent.traceparent.as_ref().and_then(|sent| sent.to_str().ok());
     let (node, method, us) = (app.node.name(), sent.method.as_str(), took.as_micros());
-    if took > app.options.slow_request && may_log_slow(app) {
+    if is_slow && may_log_slow(app) {
         let route = app.specs.get(slot).map(|spec| spec.path);
         tracing::warn!(request_id, traceparent, method, route, status, code, us, "slow request");
     }
@@ -456,7 +456,9 @@ fn request_id(sent: &RequestHead, seed: Option<u128>) -> HeaderValue {
         return id.clone();
     }
     let bits = seed.unwrap_or_else(rand::random::<u128>);
-    HeaderValue::try_from(format!("{bits:032x}")).unwrap_or(HeaderValue::from_static("none"))
+    let mut digits = [0; 32];
+    let written = uuid::Uuid::from_u128(bits).simple().encode_lower(&mut digits);
+    HeaderValue::from_str(written).unwrap_or(HeaderValue::from_static("none"))
 }
 
 fn success(
@@ -482,14 +484,14 @@ fn success(
     if answer.is_gzip {
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     }
-    if let Some(tag) = answer.tag().and_then(|tag| HeaderValue::try_from(tag).ok()) {
+    if let Some(tag) = answer.tag() {
         headers.insert(header::ETAG, tag);
     }
     if let Some(location) = answer.location.and_then(|at| HeaderValue::try_from(at).ok()) {
         headers.insert(header::LOCATION, location);
     }
     if answer.is_cacheable {
-        let control = HeaderValue::from_static("public, max-age=1");
+        let control = const { HeaderValue::from_static("public, max-age=1") };
         headers.insert(header::CACHE_CONTROL, control);
     }
     if answer.immutable_tag.is_some() {

@@ -24,7 +24,7 @@ pub enum Consistency {
 }
 
 /// The query parameters of one request.
-#[derive(Default)]
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Query {
     pairs: Vec<(String, String)>,
 }

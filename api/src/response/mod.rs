@@ -1,7 +1,9 @@
 //! Response bodies, event streams and content negotiation.
 
+pub(crate) mod cache;
 pub(crate) mod cluster;
 pub(crate) mod coalesce;
+pub(crate) mod content;
 pub(crate) mod negotiation;
 pub(crate) mod stream;
 pub(crate) mod success;

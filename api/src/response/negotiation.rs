@@ -7,9 +7,10 @@ use std::str::FromStr;
 use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
-use flate2::Compression;
-use flate2::write::{GzDecoder, GzEncoder};
+use flate2::write::GzDecoder;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+
+use crate::response::content::{Content, Encoding};
 
 /// Only files of this site, no script inside a page, and no page inside that of another site.
 /// Pictures of products may be anywhere on the web.
@@ -19,8 +20,6 @@ pub const HTML_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 
 
 /// Shorter bodies are not worth the work.
 const COMPRESSED_FROM: usize = 1024;
-/// Fast: the time belongs to purchases.
-const ZSTD_LEVEL: i32 = 1;
 /// How long a browser may remember what another site may do.
 const PREFLIGHT_SECONDS: &str = "600";
 /// What a script of another site may send.
@@ -39,20 +38,7 @@ pub struct Accept {
     known: Option<HeaderValue>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Encoding {
-    Zstd,
-    Gzip,
-}
-
 impl Encoding {
-    const fn word(self) -> &'static str {
-        match self {
-            Self::Zstd => "zstd",
-            Self::Gzip => "gzip",
-        }
-    }
-
     /// Whether the client takes it.
     fn is_taken(self, headers: &HeaderMap) -> bool {
         let sent = headers.get_all(header::ACCEPT_ENCODING).iter();
@@ -64,17 +50,6 @@ impl Encoding {
                 weight.trim().strip_prefix("q=").is_some_and(|q| q.parse() == Ok(0.0_f32));
             !refused && name.trim().eq_ignore_ascii_case(self.word())
         })
-    }
-
-    fn compress(self, body: &[u8]) -> Option<Vec<u8>> {
-        match self {
-            Self::Zstd => zstd::bulk::compress(body, ZSTD_LEVEL).ok(),
-            Self::Gzip => {
-                let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-                encoder.write_all(body).ok()?;
-                encoder.finish().ok()
-            }
-        }
     }
 }
 
@@ -108,27 +83,27 @@ impl Accept {
 
     /// Turns the response to a read into what the client wants, and returns the body to send: none if
     /// the client has it, a compressed one if it is long. A body with a `Content-Encoding` is gzip already.
-    pub fn grant(&self, response: &mut Response, body: Bytes) -> Bytes {
+    pub fn grant(&self, response: &mut Response, body: Content) -> Bytes {
         if self.is_unmodified(response) {
             return Bytes::new();
         }
         let headers = response.headers_mut();
-        if body.len() < COMPRESSED_FROM {
-            return body;
+        if body.plain().len() < COMPRESSED_FROM {
+            return body.into_plain();
         }
         headers.append(header::VARY, HeaderValue::from_static("accept-encoding"));
         if headers.contains_key(header::CONTENT_ENCODING) {
             if self.takes_gzip {
-                return body;
+                return body.into_plain();
             }
             headers.remove(header::CONTENT_ENCODING);
-            return unpacked(&body);
+            return unpacked(body.plain());
         }
         let compressed =
-            self.encoding().and_then(|encoding| Some((encoding, encoding.compress(&body)?)));
-        let Some((encoding, compressed)) = compressed else { return body };
+            self.encoding().and_then(|encoding| Some((encoding, body.compressed(encoding)?)));
+        let Some((encoding, compressed)) = compressed else { return body.into_plain() };
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static(encoding.word()));
-        Bytes::from(compressed)
+        compressed
     }
 }
 

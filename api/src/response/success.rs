@@ -3,18 +3,19 @@
 use axum::body::Body;
 use bytes::Bytes;
 use firstcome_domain::Revision;
-use http::StatusCode;
+use http::{HeaderValue, StatusCode};
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::openapi::spec::{Spec, Success};
 use crate::problem::{Code, Problem};
+use crate::response::content::Content;
 
 /// A successful response.
 pub(crate) struct ApiResponse {
     pub(crate) status: StatusCode,
     pub(crate) media: &'static str,
-    pub(crate) body: Bytes,
+    pub(crate) body: Content,
     pub(crate) location: Option<String>,
     pub(crate) version: Option<u64>,
     pub(crate) revision: Option<Revision>,
@@ -29,6 +30,33 @@ pub(crate) struct ApiResponse {
     pub(crate) stream_bytes: Option<u32>,
     /// The `ETag` of what never changes: anyone may keep it for good.
     pub(crate) immutable_tag: Option<String>,
+    /// The `ETag`, if it was worked out before.
+    pub(crate) known_tag: Option<HeaderValue>,
+}
+
+/// A JSON response to a public read, for many clients.
+pub(crate) struct SharedResponse {
+    body: Content,
+    revision: Option<Revision>,
+    tag: Option<HeaderValue>,
+}
+
+impl From<ApiResponse> for SharedResponse {
+    fn from(response: ApiResponse) -> Self {
+        Self { tag: response.tag(), revision: response.revision, body: response.body.shared() }
+    }
+}
+
+impl SharedResponse {
+    pub(crate) fn to_response(&self) -> ApiResponse {
+        ApiResponse {
+            body: self.body.clone(),
+            revision: self.revision,
+            known_tag: self.tag.clone(),
+            is_cacheable: true,
+            ..ApiResponse::media(&Spec::GET, "application/json", Bytes::new())
+        }
+    }
 }
 
 impl ApiResponse {
@@ -45,7 +73,7 @@ impl ApiResponse {
         Self {
             status: StatusCode::from_u16(route.status).unwrap_or(StatusCode::OK),
             media,
-            body,
+            body: body.into(),
             location: None,
             version: None,
             revision: None,
@@ -55,6 +83,7 @@ impl ApiResponse {
             stream: None,
             stream_bytes: None,
             immutable_tag: None,
+            known_tag: None,
         }
     }
 
@@ -65,18 +94,18 @@ impl ApiResponse {
 
     /// The `ETag`. Stock moves without a new version, so the tag of what shows it is weak, and has a
     /// hash of the body behind the version.
-    pub(crate) fn tag(&self) -> Option<String> {
-        if let Some(tag) = &self.immutable_tag {
-            return Some(format!("\"{tag}\""));
-        }
-        match (self.version, self.is_cacheable) {
-            (Some(version), false) => Some(format!("\"{version}\"")),
-            (version, true) => {
+    pub(crate) fn tag(&self) -> Option<HeaderValue> {
+        let tag = match (&self.immutable_tag, self.version, self.is_cacheable) {
+            _ if self.known_tag.is_some() => return self.known_tag.clone(),
+            (Some(tag), ..) => format!("\"{tag}\""),
+            (None, Some(version), false) => format!("\"{version}\""),
+            (None, version, true) => {
                 let version = version.map(|version| format!("{version}-")).unwrap_or_default();
-                Some(format!("W/\"{version}{:016x}\"", xxh3_64(&self.body)))
+                format!("W/\"{version}{:016x}\"", xxh3_64(self.body.plain()))
             }
-            (None, false) => None,
-        }
+            (None, None, false) => return None,
+        };
+        HeaderValue::try_from(tag).ok()
     }
 
     /// A response that goes on: server-sent events, or a file.

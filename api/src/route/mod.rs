@@ -20,6 +20,7 @@ use routes::Routes;
 use crate::app::App;
 use crate::app::options::ApiOptions;
 use crate::openapi::spec::Spec;
+use crate::pipeline::direct::Endpoints;
 
 fn routes() -> Routes {
     let routes = shop::order::register(shop::catalogue::register(Routes::new()));
@@ -50,23 +51,28 @@ fn routes() -> Routes {
     meta::document::register(meta::health::register(routes))
 }
 
+/// With those for `bench`.
+fn all_routes() -> Routes {
+    account::bench::register(meta::bench::register(routes()))
+}
+
 /// Every route, in the order of the counters.
 pub(crate) fn specs() -> Vec<&'static Spec> {
-    meta::bench::register(routes()).specs()
+    all_routes().specs()
 }
 
 /// Builds the router of all routes over one node.
 pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
-    router_and_keys(node, keys, options).0
+    endpoints(node, keys, options).0.router
 }
 
-/// Like [`router`], and also returns the node's keys, which follow the
-/// keyring of the cluster as requests are served.
-pub fn router_and_keys(node: Node, keys: &Keys, options: ApiOptions) -> (Router, Arc<Keys>) {
-    let routes = if options.noop_route { meta::bench::register(routes()) } else { routes() };
+/// Like [`router`], for a server. Also returns the node's keys, which follow the keyring of the
+/// cluster as requests are served.
+pub fn endpoints(node: Node, keys: &Keys, options: ApiOptions) -> (Endpoints, Arc<Keys>) {
+    let routes = if options.bench_routes { all_routes() } else { routes() };
     let app = Arc::new(App::new(node, keys, options, specs()));
     let keys = Arc::clone(&app.keys);
-    (routes.into_router(app), keys)
+    (routes.into_endpoints(app), keys)
 }
 
 #[cfg(test)]
@@ -79,6 +85,7 @@ mod tests {
     use super::*;
     use crate::openapi;
     use crate::openapi::spec::{KeyRule, Verb};
+    use crate::pipeline::direct::Pattern;
 
     #[test]
     fn ref05_every_route_declares_its_sender() {
@@ -153,6 +160,23 @@ mod tests {
         assert_eq!(operations.len(), specs.len());
         assert_eq!(addresses.len(), specs.len());
         assert!(specs.iter().all(|spec| !spec.summary.is_empty() && !spec.tag.is_empty()));
+    }
+
+    #[test]
+    fn a_direct_route_takes_its_own_paths_and_no_others() {
+        let specs = specs();
+        let direct: Vec<_> = specs.iter().filter(|spec| spec.is_direct).collect();
+        assert!(direct.iter().any(|spec| spec.operation == "create_order"));
+        for spec in direct {
+            let pattern = Pattern::of(spec);
+            for other in &specs {
+                let path = other.path.replace("{id}", "sal_1");
+                assert_eq!(pattern.id_in(&path).is_some(), other.path == spec.path, "{path}");
+            }
+            for id in ["", "a/b", "%73al_1", ".."].into_iter().filter(|_| spec.path.contains('{')) {
+                assert_eq!(pattern.id_in(&spec.path.replace("{id}", id)), None, "{id}");
+            }
+        }
     }
 
     #[test]

@@ -6,6 +6,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::{RawPathParams, Request, State};
 use axum::routing::{MethodFilter, on};
+use firstcome_input::code;
 use futures_util::FutureExt as _;
 
 use crate::app::App;
@@ -13,19 +14,21 @@ use crate::openapi::spec::{Spec, Verb};
 use crate::pipeline;
 use crate::pipeline::Handler;
 use crate::pipeline::call::Call;
+use crate::pipeline::direct::{DirectRoute, Endpoints, Pattern};
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 
 /// The routes registered so far.
 pub(crate) struct Routes {
     router: Router<Arc<App>>,
-    specs: Vec<&'static Spec>,
+    /// In the order of their slots.
+    routes: Vec<(&'static Spec, Handler)>,
 }
 
 impl Routes {
     /// No routes yet.
     pub(crate) fn new() -> Self {
-        Self { router: Router::new(), specs: Vec::new() }
+        Self { router: Router::new(), routes: Vec::new() }
     }
 
     /// Adds one route.
@@ -39,7 +42,7 @@ impl Routes {
     }
 
     fn add(mut self, spec: &'static Spec, handler: Handler) -> Self {
-        let slot = self.specs.len();
+        let slot = self.routes.len();
         let filter = match spec.verb {
             Verb::Get => MethodFilter::GET,
             Verb::Post => MethodFilter::POST,
@@ -47,33 +50,51 @@ impl Routes {
             Verb::Patch => MethodFilter::PATCH,
             Verb::Delete => MethodFilter::DELETE,
         };
-        let serve = move |State(app): State<Arc<App>>, path: Path, request: Request<Body>| {
-            pipeline::serve(app, spec, slot, path.0, request, Arc::clone(&handler))
+        self.routes.push((spec, Arc::clone(&handler)));
+        let serve = move |State(app): State<Arc<App>>, path: Path, request: Request<Body>| async move {
+            pipeline::serve(&app, spec, slot, path.ids(), request, &handler).await
         };
         self.router = self.router.route(spec.path, on(filter, serve));
-        self.specs.push(spec);
         self
     }
 
     /// The specs, in the order of registration.
     pub(crate) fn specs(&self) -> Vec<&'static Spec> {
-        self.specs.clone()
+        self.routes.iter().map(|(spec, _)| *spec).collect()
     }
 
-    /// The router; requests that match no route get a problem document too.
-    pub(crate) fn into_router(self, app: Arc<App>) -> Router {
+    /// Requests that match no route get a problem document too.
+    pub(crate) fn into_endpoints(self, app: Arc<App>) -> Endpoints {
+        let direct = self.routes.into_iter().enumerate().filter(|(_, (spec, _))| spec.is_direct);
+        let direct = direct.map(|(slot, (spec, handler))| DirectRoute {
+            app: Arc::clone(&app),
+            spec,
+            pattern: Pattern::of(spec),
+            slot,
+            handler,
+        });
+        let direct = direct.collect();
         let unknown = |State(app): State<Arc<App>>, request: Request<Body>| async move {
             pipeline::unmatched(&app, request, Code::NotFound).await
         };
         let wrong_method = |State(app): State<Arc<App>>, request: Request<Body>| async move {
             pipeline::unmatched(&app, request, Code::MethodNotAllowed).await
         };
-        self.router.fallback(unknown).method_not_allowed_fallback(wrong_method).with_state(app)
+        let router = self.router.fallback(unknown).method_not_allowed_fallback(wrong_method);
+        Endpoints { router: router.with_state(app), direct }
     }
 }
 
 /// Path parameters, or none if they are not UTF-8: such a path names nothing.
 struct Path(Option<RawPathParams>);
+
+impl Path {
+    /// The first two, tidied; empty where there is none.
+    fn ids(self) -> (String, String) {
+        let mut ids = self.0.iter().flatten().map(|(_, id)| code::id(id).into_owned());
+        (ids.next().unwrap_or_default(), ids.next().unwrap_or_default())
+    }
+}
 
 impl<S: Send + Sync> axum::extract::FromRequestParts<S> for Path {
     type Rejection = std::convert::Infallible;

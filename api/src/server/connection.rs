@@ -26,15 +26,14 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use axum::Router;
 use axum::body::{Body, HttpBody};
 use bytes::Bytes;
 use firstcome_i18n::Locale;
-use futures_util::FutureExt as _;
+use futures_util::{StreamExt as _, stream};
 use http::header::{CONNECTION, CONTENT_TYPE, HOST, STRICT_TRANSPORT_SECURITY};
 use http::{HeaderValue, Request, Response, StatusCode, Version};
+use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -68,8 +67,8 @@ pub(crate) async fn serve(
     mut stopping: watch::Receiver<bool>,
 ) {
     let phase = Arc::new(Phase::default());
-    let (routes, idle_timeout) = (gate.routes(), gate.idle_timeout);
-    let requests = Requests { gate, routes, scope: slot.scope, peer, phase: Arc::clone(&phase) };
+    let idle_timeout = gate.idle_timeout;
+    let requests = Requests { gate, scope: slot.scope, peer, phase: Arc::clone(&phase) };
     let watched =
         MonitoredStream { stream, phase: Arc::clone(&phase), refusal: None, thrown_away: 0 };
     let io = TokioIo::new(watched);
@@ -80,56 +79,71 @@ pub(crate) async fn serve(
         .max_buf_size(HEAD_BYTES_MAX)
         // A client may close its side once it has sent everything, and still wants the response.
         .half_close(true);
-    let mut connection = pin!(builder.serve_connection(io, TowerToHyperService::new(requests)));
-    let mut watch = tokio::time::interval(HEAD_TIME / 2);
+    let service = service_fn(|request| requests.respond(request));
+    let mut connection = pin!(builder.serve_connection(io, service));
+    let (eviction, mut look) = (slot.eviction(), tokio::time::interval(HEAD_TIME / 2));
+    // Polled only when they are woken themselves, and not with each request.
+    let mut events = stream::select_all([
+        stream::once(eviction.notified()).map(|()| Event::Evicted).boxed(),
+        stream::once(stopping.changed()).map(|told| Event::Stopping(told.is_ok())).boxed(),
+        stream::poll_fn(|cx| look.poll_tick(cx).map(|_| Some(Event::Look))).boxed(),
+    ]);
     let mut drains = false;
-    let eviction = slot.eviction();
-    let mut evicted = pin!(eviction.notified().fuse());
     loop {
         let serving = poll_fn(|cx| {
             let served = connection.as_mut().poll(cx);
             slot.set_idle(phase.idle_after());
             served
         });
-        tokio::select! {
+        let event = tokio::select! {
+            biased;
+            Some(event) = events.next() => event,
             served = serving => {
                 if let Err(error) = served {
                     tracing::debug!(%error, "a connection ended early");
                 }
                 return;
             }
-            () = &mut evicted => {
-                // A request that has just arrived still gets its response.
-                if poll_fn(|cx| Poll::Ready(connection.as_mut().poll(cx))).await.is_ready() {
+        };
+        let is_stream = || phase.is_stream.load(Ordering::Relaxed);
+        match event {
+            Event::Evicted | Event::Stopping(_) => {
+                // A request that has just arrived still gets its response. A stream would never end
+                // by itself; its client comes back to another node.
+                let served = poll_fn(|cx| Poll::Ready(connection.as_mut().poll(cx))).await;
+                if served.is_ready() || (is_stream() && event != Event::Evicted) {
                     return;
                 }
-                connection.as_mut().graceful_shutdown();
-            }
-            changed = stopping.changed(), if !drains => {
                 drains = true;
-                // It would never end by itself. The client comes back to another node.
-                if phase.is_stream.load(Ordering::Relaxed) {
-                    return;
-                }
-                if changed.is_ok() {
+                if event != Event::Stopping(false) {
                     connection.as_mut().graceful_shutdown();
                 }
             }
-            _ = watch.tick() => {
+            Event::Look => {
                 if phase.is_over(&phase.head_since, HEAD_TIME)
                     || phase.is_over(&phase.unread_since, WRITE_TIME)
                     || phase.is_over(&phase.closed_since, LINGER_TIME)
                 {
                     return;
                 }
-                let is_stream = phase.is_stream.load(Ordering::Relaxed);
-                if !drains && !is_stream && phase.born.elapsed() > LIFE_TIME {
+                if !drains && !is_stream() && phase.born.elapsed() > LIFE_TIME {
                     drains = true;
                     connection.as_mut().graceful_shutdown();
                 }
             }
         }
     }
+}
+
+/// What happens to a connection besides its requests.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Event {
+    /// Another connection needs its slot.
+    Evicted,
+    /// The node stops; `false` if its server has ended already.
+    Stopping(bool),
+    /// It is time to look at its limits.
+    Look,
 }
 
 /// What a connection is in the middle of, and since when: in milliseconds after `born`, plus 1. 0
@@ -222,8 +236,6 @@ impl Phase {
 #[derive(Clone)]
 struct Requests {
     gate: StartupGate,
-    /// `None` while the node is starting.
-    routes: Option<Router>,
     scope: Scope,
     /// `None` on a port that customers do not reach.
     peer: Option<IpAddr>,
@@ -231,6 +243,52 @@ struct Requests {
 }
 
 impl Requests {
+    async fn respond<B>(&self, mut request: Request<B>) -> Result<Response<Body>, Infallible>
+    where
+        B: HttpBody<Data = Bytes, Error = hyper::Error> + Send + 'static,
+    {
+        let phase = &self.phase;
+        phase.head_complete();
+        let refused = self.refuse(&request);
+        if let Some(ip) = self.peer {
+            let proxies = self.gate.local_proxies.as_ref();
+            let bare_proxy = proxies.map_or(BareProxy::No, |it| it.observe(ip, &request));
+            request.extensions_mut().insert(PeerAddress { ip, bare_proxy });
+        }
+        let has_body = !request.body().is_end_stream();
+        let is_over_limit = self.scope == Scope::OverLimit;
+        // HTTP/2 has other requests on the same connection.
+        let wants_stream =
+            request.version() < Version::HTTP_2 && request.uri().path().ends_with("/events");
+        let mut response = match (refused, self.gate.routes()) {
+            (Some(refused), _) => refused,
+            (None, Some(routes)) => routes.respond(request.map(Body::new)).await,
+            (None, None) => self.gate.starting(request.uri().path()),
+        };
+        if self.gate.is_encrypted {
+            // A year: browsers do not ask this host without TLS again.
+            let always = HeaderValue::from_static("max-age=31536000");
+            response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, always);
+        }
+        let is_stream = response.headers().get(CONTENT_TYPE).is_some_and(|it| it == MEDIA);
+        phase.is_stream.store(is_stream, Ordering::Relaxed);
+        let is_open_ended = response.body().size_hint().exact().is_none();
+        phase.is_open_ended.store(is_open_ended, Ordering::Relaxed);
+        if response.headers().get(CONNECTION).is_some_and(|value| value == "close") {
+            phase.leaves_body.store(true, Ordering::Relaxed);
+        }
+        let is_shed = matches!(
+            response.status(),
+            StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE
+        );
+        if is_over_limit || (wants_stream && (is_stream || is_shed)) {
+            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+            phase.leaves_body.fetch_or(has_body, Ordering::Relaxed);
+        }
+        phase.in_flight.store(false, Ordering::Relaxed);
+        Ok(response)
+    }
+
     /// The response to a request that no route sees.
     fn refuse<B>(&self, request: &Request<B>) -> Option<Response<Body>> {
         let path = request.uri().path();
@@ -246,7 +304,6 @@ impl Requests {
             Scope::OverLimit if !startup_gate::is_health(path) => {
                 Some(startup_gate::refusal(&Problem::new(Code::Overloaded).detail(FULL), path))
             }
-            _ if self.routes.is_none() => Some(self.gate.starting(path)),
             _ => None,
         }
     }
@@ -257,74 +314,6 @@ fn ambiguity<B>(request: &Request<B>) -> Option<&'static str> {
     let hosts = request.headers().get_all(HOST).iter().count();
     let is_clear = hosts == 1 || (hosts == 0 && request.version() < Version::HTTP_11);
     (!is_clear).then_some("Send exactly one Host header.")
-}
-
-type ResponseFuture = Pin<Box<dyn Future<Output = Result<Response<Body>, Infallible>> + Send>>;
-
-impl<B> tower::Service<Request<B>> for Requests
-where
-    B: HttpBody<Data = Bytes, Error = hyper::Error> + Send + 'static,
-{
-    type Response = Response<Body>;
-    type Error = Infallible;
-    type Future = ResponseFuture;
-
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn call(&mut self, mut request: Request<B>) -> Self::Future {
-        self.phase.head_complete();
-        if self.routes.is_none() {
-            self.routes = self.gate.routes();
-        }
-        let refused = self.refuse(&request);
-        if let Some(ip) = self.peer {
-            let proxies = self.gate.local_proxies.as_ref();
-            let bare_proxy = proxies.map_or(BareProxy::No, |it| it.observe(ip, &request));
-            request.extensions_mut().insert(PeerAddress { ip, bare_proxy });
-        }
-        let has_body = !request.body().is_end_stream();
-        let is_over_limit = self.scope == Scope::OverLimit;
-        // HTTP/2 has other requests on the same connection.
-        let wants_stream =
-            request.version() < Version::HTTP_2 && request.uri().path().ends_with("/events");
-        let routed = match &mut self.routes {
-            Some(routes) if refused.is_none() => Some(tower::Service::call(routes, request)),
-            _ => None,
-        };
-        let phase = Arc::clone(&self.phase);
-        let is_encrypted = self.gate.is_encrypted;
-        Box::pin(async move {
-            let mut response = match (refused, routed) {
-                (Some(refused), _) => refused,
-                (None, Some(routed)) => routed.await?,
-                (None, None) => startup_gate::refusal(&Problem::new(Code::NotReady), "/"),
-            };
-            if is_encrypted {
-                // A year: browsers do not ask this host without TLS again.
-                let always = HeaderValue::from_static("max-age=31536000");
-                response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, always);
-            }
-            let is_stream = response.headers().get(CONTENT_TYPE).is_some_and(|it| it == MEDIA);
-            phase.is_stream.store(is_stream, Ordering::Relaxed);
-            let is_open_ended = response.body().size_hint().exact().is_none();
-            phase.is_open_ended.store(is_open_ended, Ordering::Relaxed);
-            if response.headers().get(CONNECTION).is_some_and(|value| value == "close") {
-                phase.leaves_body.store(true, Ordering::Relaxed);
-            }
-            let is_shed = matches!(
-                response.status(),
-                StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE
-            );
-            if is_over_limit || (wants_stream && (is_stream || is_shed)) {
-                response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
-                phase.leaves_body.fetch_or(has_body, Ordering::Relaxed);
-            }
-            phase.in_flight.store(false, Ordering::Relaxed);
-            Ok(response)
-        })
-    }
 }
 
 /// A stream that notes what arrives, and whether the client takes what is sent.
@@ -492,6 +481,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for MonitoredStream<S> {
 
 #[cfg(test)]
 mod tests {
+    use axum::Router;
     use axum::routing::get;
     use serde_json::Value;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufStream, DuplexStream};

@@ -3,13 +3,13 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use axum::Router;
 use axum::body::Body;
 use firstcome_i18n::Locale;
 use http::{HeaderValue, Response, StatusCode, header};
 
 use crate::app::options::{ApiOptions, IDLE_TIME};
 use crate::limit::local_proxy::LocalProxies;
+use crate::pipeline::direct::Endpoints;
 use crate::problem::{Code, Problem};
 
 /// The paths that monitoring asks for.
@@ -29,7 +29,7 @@ pub struct StartupGate {
 }
 
 struct Inner {
-    routes: OnceLock<Router>,
+    routes: OnceLock<Endpoints>,
     waits_for: Box<dyn Fn() -> String + Send + Sync>,
 }
 
@@ -52,12 +52,12 @@ impl StartupGate {
     }
 
     /// From now on, these routes answer.
-    pub fn open(&self, routes: Router) {
+    pub fn open(&self, routes: Endpoints) {
         drop(self.inner.routes.set(routes));
     }
 
-    pub(crate) fn routes(&self) -> Option<Router> {
-        self.inner.routes.get().cloned()
+    pub(crate) fn routes(&self) -> Option<&Endpoints> {
+        self.inner.routes.get()
     }
 
     /// The response of a node that is starting.
@@ -73,10 +73,10 @@ impl StartupGate {
     }
 }
 
-impl From<Router> for StartupGate {
-    fn from(routes: Router) -> Self {
+impl<R: Into<Endpoints>> From<R> for StartupGate {
+    fn from(routes: R) -> Self {
         let gate = Self::new(String::new);
-        gate.open(routes);
+        gate.open(routes.into());
         gate
     }
 }

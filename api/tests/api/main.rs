@@ -40,6 +40,7 @@ mod quorum;
 mod reconciliation;
 mod restored;
 mod second_factor;
+mod shared_reads;
 mod shop;
 mod staff;
 mod strangers;

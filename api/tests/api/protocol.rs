@@ -187,6 +187,21 @@ async fn the_noop_route_proposes_nothing() {
 }
 
 #[tokio::test]
+async fn only_an_admin_creates_accounts_for_a_benchmark() {
+    let site = Site::start().await;
+    let address = json!({ "recipient": "Ann", "phone": "010-1234-5678", "line1": "1 Main St",
+        "postcode": "04524" });
+    let create = |token: String| {
+        site.post("/v1/bench/accounts").token(&token).json(&json!({ "address": address })).send()
+    };
+    create(site.operator()).await.is_problem(403, "permission_denied");
+    let account = create(site.admin()).await.is(201);
+    let token = account["access_token"].as_str().unwrap();
+    let saved = site.get("/v1/me/addresses").token(token).send().await.is(200);
+    assert_eq!(saved["data"][0]["id"], account["address_id"]);
+}
+
+#[tokio::test]
 async fn a_connection_serves_one_request_after_another() {
     let site = Site::start().await;
     let two = b"GET /livez HTTP/1.1\r\nhost: x\r\n\r\nGET /livez HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n";

@@ -236,7 +236,7 @@ impl Site {
         let workers = workers.abort_handle();
         let rotation = KeyRotation::new(node.clone(), &keys);
         let key_rotation = tokio::spawn(async move { rotation.run().await }).abort_handle();
-        let options = ApiOptions { noop_route: true, mailer: Some(mailer), ..options };
+        let options = ApiOptions { bench_routes: true, mailer: Some(mailer), ..options };
         let router = firstcome_web::router(node.clone(), &keys, options.clone(), faces);
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();

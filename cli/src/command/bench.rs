@@ -7,14 +7,19 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 
-use crate::exit::Exit;
+use crate::exit::{Exit, ExitError};
 use crate::load::bench::{self, Abuse, Beside, Plan, Through};
 use crate::parse;
+
+/// Sizes of a shoe.
+const REAL_VARIANTS: u64 = 10;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
   firstcome bench                              starts three nodes; 64 connections, 10 s
+  firstcome bench --real-buyers 200000         accounts, sessions, saved addresses and 10 variants
+  firstcome bench --pay                        paid orders per second, with the sandbox
   firstcome bench --nodes 1 --ceiling          also measures the node's HTTP ceiling
   firstcome bench --tls                        over https; compare it with a run without
   firstcome bench --rate 2000                  open loop: 2000 requests per second, regardless of responses
@@ -24,7 +29,7 @@ Examples:
   firstcome bench --through followers --json
   firstcome bench --connections 1 --products 16000 --readers 32
                                                one buyer beside 32 readers per node, in two rounds
-  firstcome bench --readers 8 --read-path '/v1/sales?state=open'
+  firstcome bench --readers 8 --read-path '/sales/{sale}'
   firstcome bench --connections 1 --products 1000 --readers 300 --abuse
   firstcome bench --url http://127.0.0.1:8081,http://127.0.0.1:8082 --key-file master.key
 
@@ -81,6 +86,14 @@ pub(crate) struct Args {
     /// Give buyers random ids, like customers who signed up over years; without it, ids ascend.
     #[arg(long)]
     random_buyers: bool,
+    /// First create this many accounts with random ids, a saved address and a session. Each buys once,
+    /// from a sale over 10 variants unless --variants says otherwise; the run ends with the last.
+    #[arg(long, value_name = "N", value_parser = parse::between::<u64>(1, 1_000_000),
+        conflicts_with_all = ["url", "tls", "ceiling", "draw", "sold_out"])]
+    real_buyers: Option<u64>,
+    /// Pay for each order with the sandbox, before its connection places the next.
+    #[arg(long, conflicts_with_all = ["ceiling", "draw", "sold_out"])]
+    pay: bool,
     /// After the purchases, let this many buyers enter a draw for 500 units on new nodes; then draw,
     /// and verify the draw.
     #[arg(long, value_name = "ENTRANTS", value_parser = parse::between::<u64>(1, 5_000_000),
@@ -101,7 +114,7 @@ pub(crate) struct Args {
     /// purchases are measured.
     #[arg(long, default_value_t = 0, value_parser = parse::between::<u64>(0, 10_000))]
     readers: u64,
-    /// What the readers read. If given more than once, purchases are measured beside each path in
+    /// What the readers read; `{sale}` stands for the sale's id. If given more than once, purchases are measured beside each path in
     /// turn, and compared with those beside the first.
     #[arg(long, value_name = "PATH", requires = "readers", value_parser = parse_path,
         default_values = ["/livez", "/v1/products?q=zzzz"])]
@@ -133,6 +146,11 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     if let Some(Part::Disk(args)) = &args.part {
         return disk::run(args, json);
     }
+    if args.real_buyers.is_some() && args.readers > 0 && (args.abuse || args.read_path.len() > 1) {
+        let message =
+            "real buyers last for one round: with --readers, give exactly one --read-path";
+        return Err(ExitError::new(Exit::Usage, message).into());
+    }
     let small = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
     let plan = Plan {
         urls: args.url,
@@ -151,7 +169,9 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         },
         settings: args.set.clone(),
         sales: small(args.sales),
-        variants: args.variants.map_or(0, small),
+        variants: args.variants.or(args.real_buyers.map(|_| REAL_VARIANTS)).map_or(0, small),
+        real_buyers: args.real_buyers,
+        pays: args.pay,
         random_buyers: args.random_buyers,
         entrants: args.draw,
         sold_out: args.sold_out,

@@ -42,7 +42,7 @@ pub(crate) struct Args {
     /// Address of the REST API; port 0 picks a free port.
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<String>,
-    /// Check every page on disk before the node works, also if it was stopped in order.
+    /// Check every page on disk and rebuild the indexes in memory before the node works.
     #[arg(long)]
     verify: bool,
     /// Override one setting; may be repeated.
@@ -54,7 +54,7 @@ pub(crate) struct Args {
     /// Print every setting with its value and origin, then exit.
     #[arg(long)]
     print_config: bool,
-    /// Add the no-op route for `bench --ceiling`.
+    /// Add the routes for `bench --ceiling` and `bench --real-buyers`.
     #[arg(long, hide = true)]
     bench_routes: bool,
     /// Shift this node's clock by this many milliseconds.
@@ -171,7 +171,7 @@ fn start(
     let on_terminal = config.origin("log.format") == Origin::Default && io::stderr().is_terminal();
     let launch = Launch {
         bootstrap: args.bootstrap,
-        noop_route: args.bench_routes,
+        bench_routes: args.bench_routes,
         test_clock: args.test_clock,
         verify: args.verify,
         clock_offset_ms: args.clock_offset_ms,

@@ -4,12 +4,17 @@
 //! checks that what was measured really happened, `report` prints the result. Purchases can be
 //! measured beside reads of a large catalogue: `catalogue` creates it, `readers` read, `abuse` does
 //! worse, and `round` measures purchases once beside each of these. Compare ratios within one run.
+//! `accounts` makes real buyers, and `paying` pays for their orders.
 //! `draw` measures the entries of a draw with the same clients, and what follows them.
 
 mod abuse;
+mod accounts;
 mod audit;
 mod catalogue;
 mod draw;
+mod label;
+mod measured;
+mod paying;
 mod phase;
 mod plan;
 mod readers;
@@ -23,9 +28,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
+use firstcome_api_types::order::NewOrder;
 use firstcome_api_types::product::NewProduct;
 use firstcome_api_types::sale::{NewSaleVariant, SaleBody};
-use firstcome_domain::Role;
+use firstcome_domain::{AddressId, Role};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::LocalSet;
 
@@ -57,7 +63,12 @@ pub(crate) async fn run(plan: Plan) -> anyhow::Result<Exit> {
 async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     let target = Target::prepare(plan).await?;
     let through = target.through(plan.through).await?;
-    let tokens = Rc::new(Tokens::mint(&target.keys, plan));
+    let tokens = Rc::new(match plan.real_buyers {
+        Some(count) => {
+            Tokens::of_accounts(&target.keys, plan, accounts::create(&target, count).await?)
+        }
+        None => Tokens::mint(&target.keys, plan),
+    });
     catalogue::create(&target, plan.products).await?;
     // The audit counts by whole sale, and orders name the sale of a variant.
     let (mut sales, mut offers) = (Vec::new(), Vec::new());
@@ -69,7 +80,10 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
         offers.extend(sale.variants.into_iter().map(|variant| variant.sale_id));
         sales.push(sale.id);
     }
-    let order = |sale_id: &String| serde_json::json!(requests::order(sale_id)).to_string();
+    let order = |sale_id: &String| {
+        let address_id = plan.real_buyers.map(|_| AddressId::new(0).to_string());
+        serde_json::json!(NewOrder { address_id, ..requests::order(sale_id) }).to_string()
+    };
     let tls = target.tls().map(|tls| tls.config(true)).transpose()?.map(Arc::new);
     let load = |path: &str| Load {
         tls: tls.clone().map(Into::into),
@@ -81,6 +95,7 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
         measured: plan.measured,
         rate: plan.rate,
         wanted: None,
+        pays: plan.pays,
     };
     let ceiling = if plan.ceiling {
         Some(phase::run(load(NOOP_PATH), Rc::clone(&tokens)).await?)
@@ -94,7 +109,13 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     }
     tokens.rewind();
     let since = Instant::now();
-    let rounds = round::run_all(plan, &target, &load("/v1/orders"), &tokens).await?;
+    let first_sale = sales.first().map_or("", String::as_str);
+    let rounds = round::run_all(plan, &target, &load("/v1/orders"), &tokens, first_sale).await?;
+    if tokens.is_used_up() && rounds.iter().any(|round| round.purchases.counted.is_empty()) {
+        let message = "all buyers had bought before the warm-up was over: raise --real-buyers, or \
+                       lower --warmup";
+        return Err(ExitError::new(Exit::Usage, message).into());
+    }
     let extra = if plan.sold_out { offers.len() as u64 } else { 0 };
     let expire = since.elapsed() > plan.pay_within;
     let mut audit = audit::run(&target, &sales, &rounds, extra, expire).await?;
@@ -117,6 +138,7 @@ async fn open_sale(plan: &Plan, target: &Target) -> anyhow::Result<SaleBody> {
     let units = if plan.sold_out { 1 } else { UNITS };
     let own_units = if plan.variants == 0 { units } else { 0 };
     let product = requests::product("Bench", "Load test.", (15000, "KRW"), own_units);
+    let product = NewProduct { no_shipping: plan.real_buyers.is_none(), ..product };
     let parent_id = requests::create_product(&admin, &product).await?;
     let mut variants = Vec::new();
     for size in 1..=plan.variants {

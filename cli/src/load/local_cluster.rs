@@ -1,7 +1,7 @@
 //! Real node processes on loopback, each with its own data directory, sharing one key.
 //!
-//! The nodes end with the command that started them, however it ends: dropping the cluster kills
-//! them by process id, and each node exits when the pipe from this process is closed.
+//! The nodes end with the command that started them, however it ends: each node exits when the pipe
+//! from this process is closed, and dropping the cluster kills those that do not.
 
 use std::fs::{File, OpenOptions};
 use std::net::TcpListener;
@@ -25,6 +25,8 @@ use crate::exit::{Exit, ExitError};
 
 /// Longest time to become ready, on a busy machine.
 const READY_LIMIT: Duration = Duration::from_secs(30);
+/// Longest time to exit before a node is killed.
+const EXIT_LIMIT: Duration = Duration::from_secs(2);
 /// Pause between two checks whether a node is ready.
 const POLL_PAUSE: Duration = Duration::from_millis(25);
 /// Below the kernel's range for outgoing connections, so that none of them can take a node's port
@@ -324,8 +326,16 @@ impl LocalCluster {
 
 impl Drop for LocalCluster {
     fn drop(&mut self) {
+        // A node that exits by itself writes its counters for `deploy/pgo.sh`.
+        for child in self.nodes.iter_mut().filter_map(|node| node.child.as_mut()) {
+            child.stdin = None;
+        }
+        let deadline = Instant::now() + EXIT_LIMIT;
         for node in &mut self.nodes {
             if let Some(mut child) = node.child.take() {
+                while matches!(child.try_wait(), Ok(None)) && Instant::now() < deadline {
+                    std::thread::sleep(POLL_PAUSE);
+                }
                 // An error means that it has already exited.
                 drop(child.kill());
                 drop(child.wait());

@@ -6,6 +6,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::{NewLine, NewOrder};
 use firstcome_api_types::product::{NewProduct, ProductBody};
 use firstcome_api_types::sale::{DisclosureBody, NewSale, SaleBody};
+use firstcome_api_types::settings::SettingsChange;
 use firstcome_api_types::waitlist::NewWaitlistEntry;
 use serde::de::DeserializeOwned;
 use tokio::time::sleep;
@@ -30,6 +31,14 @@ pub(super) async fn read<T: DeserializeOwned>(admin: &Client, path: &str) -> any
         }
         sleep(READ_PAUSE).await;
     }
+}
+
+/// Buyers do not renew their sessions, so their tokens are made to last as long as a token can.
+pub(super) async fn lengthen_tokens(admin: &Client) -> anyhow::Result<()> {
+    let change = SettingsChange { access_token_seconds: Some(3600), ..SettingsChange::default() };
+    let path = "/v1/admin/settings";
+    admin.send_ok(Request::patch(path, &change, admin.etag(path).await?)).await?;
+    Ok(())
 }
 
 /// A product that needs no address.

@@ -48,7 +48,7 @@ fn development_settings(config: &Config, launch: Launch) -> Vec<String> {
         ),
         (settings.has_sandbox(), "payments.sandbox = true sells without money: set it to false"),
         (settings.is_insecure(), "tls.insecure = true: remove it"),
-        (launch.noop_route, "--bench-routes adds a route without rules: remove it"),
+        (launch.bench_routes, "--bench-routes adds routes without rules: remove it"),
         (launch.test_clock, "--test-clock lets admins move the time: remove it"),
         (launch.clock_offset_ms != 0, "--clock-offset-ms makes the clock wrong: remove it"),
         (firstcome_fault::IS_FAULT_BUILD, "this build breaks on demand: use a release build"),

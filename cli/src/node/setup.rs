@@ -55,7 +55,7 @@ pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) 
         slow_request: settings.slow_request(),
         issuers: Arc::clone(&services.issuers),
         default_consistency: settings.default_consistency(),
-        noop_route: launch.noop_route,
+        bench_routes: launch.bench_routes,
         test_clock: launch.test_clock,
         production: settings.is_production(),
         certificates: Arc::clone(&services.certificates),

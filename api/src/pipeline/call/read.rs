@@ -5,10 +5,13 @@ use firstcome_domain::{OrderId, Revision};
 use firstcome_storage::query::ReadView;
 
 use super::Call;
+use crate::caller::Caller;
 use crate::openapi::spec::Reads;
 use crate::pipeline::identity;
 use crate::problem::{Code, Problem};
 use crate::request::query::Consistency;
+use crate::response::cache::{CacheKey, ReadTime};
+use crate::response::success::ApiResponse;
 
 /// What one read returned, and the revision it was served at.
 pub(crate) struct Read<R> {
@@ -22,12 +25,44 @@ impl Call {
         &self,
         read: impl FnOnce(&ReadView) -> R,
     ) -> Result<Read<R>, Problem> {
+        self.be_consistent().await?;
+        self.read_applied(read)
+    }
+
+    /// The same for a response that all but staff get alike. It is built once for them, so it must
+    /// follow from the path, the query, the rows and the given time alone.
+    pub(crate) async fn read_shared(
+        &self,
+        build: impl FnOnce(&ReadView, &ReadTime) -> Result<ApiResponse, Problem>,
+    ) -> Result<ApiResponse, Problem> {
+        self.be_consistent().await?;
+        let (operation, path_id, query) = (self.route.operation, &*self.path_id, &self.query);
+        let is_staff = self.caller.is_some_and(Caller::is_staff);
+        let key = (!is_staff).then_some(CacheKey { operation, path_id, query });
+        let (cache, now) = (&self.app.responses, self.now());
+        if let Some(kept) =
+            key.and_then(|key| cache.get(key, self.app.node.applied().revision, now))
+        {
+            return Ok(kept);
+        }
+        // Cursors are signed, and this one may be kept.
+        self.app.keyring.follow()?;
+        let time = ReadTime::new(now);
+        let Read { value, revision } = self.read_applied(|view| build(view, &time))?;
+        let response = value.map_err(|problem| problem.at(revision))?.at(revision);
+        Ok(match key {
+            Some(key) => cache.put(key, (revision, &time), response),
+            None => response,
+        })
+    }
+
+    async fn be_consistent(&self) -> Result<(), Problem> {
         if self.consistency()? == Consistency::Linearizable {
             self.linearize().await?;
             // A node that just joined may have met the keyring only now.
             self.app.keyring.follow()?;
         }
-        self.read_applied(read)
+        Ok(())
     }
 
     /// Reads rows that a write depends on: as they are, whatever reads default to.

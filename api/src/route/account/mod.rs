@@ -2,6 +2,7 @@
 
 pub(crate) mod address;
 pub(crate) mod auth;
+pub(crate) mod bench;
 mod code;
 pub(crate) mod credentials;
 pub(crate) mod email_change;

@@ -18,6 +18,7 @@ use crate::route::shop::order::order_command;
 const NOOP: Spec = Spec {
     path: "/v1/bench/noop",
     operation: "noop",
+    is_direct: true,
     tag: "bench",
     summary: "Parses an order and responds without proposing it.",
     budget: Budget::Purchase,

@@ -28,6 +28,7 @@ use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
 use crate::request::query::wrong;
+use crate::response::cache::ReadTime;
 use crate::response::stream;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
@@ -59,6 +60,7 @@ const CURRENCIES: Spec = Spec {
 const PRODUCTS: Spec = Spec {
     path: "/v1/products",
     operation: "list_products",
+    is_direct: true,
     summary: "Lists products without their variants, newest first unless asked otherwise; staff also see drafts, and find discontinued ones with `status=discontinued`. A filtered page may be short: go on while there is a `next_cursor`.",
     reads: Reads::Local,
     sortable: true,
@@ -81,6 +83,7 @@ const PRODUCTS: Spec = Spec {
 const PRODUCT: Spec = Spec {
     path: "/v1/products/{id}",
     operation: "get_product",
+    is_direct: true,
     summary: "Returns a product with its current stock and its open and upcoming sales.",
     success: Success::One(schema_of::<ProductBody>()),
     ..READ
@@ -88,6 +91,7 @@ const PRODUCT: Spec = Spec {
 const PRODUCT_STOCK: Spec = Spec {
     path: "/v1/products/{id}/stock",
     operation: "get_product_stock",
+    is_direct: true,
     summary: "Returns the general stock of a product.",
     success: Success::One(schema_of::<StockBody>()),
     ..READ
@@ -95,6 +99,7 @@ const PRODUCT_STOCK: Spec = Spec {
 const SALES: Spec = Spec {
     path: "/v1/sales",
     operation: "list_sales",
+    is_direct: true,
     summary: "Lists sales without those of their variants, newest first unless asked otherwise. A filtered page may be short: go on while there is a `next_cursor`.",
     reads: Reads::Local,
     sortable: true,
@@ -109,6 +114,7 @@ const SALES: Spec = Spec {
 const SALE: Spec = Spec {
     path: "/v1/sales/{id}",
     operation: "get_sale",
+    is_direct: true,
     summary: "Returns a sale with its opening times, state and stock.",
     success: Success::One(schema_of::<SaleBody>()),
     ..READ
@@ -116,6 +122,7 @@ const SALE: Spec = Spec {
 const SALE_STOCK: Spec = Spec {
     path: "/v1/sales/{id}/stock",
     operation: "get_sale_stock",
+    is_direct: true,
     summary: "Returns the stock of a sale, as far as it is disclosed.",
     success: Success::One(schema_of::<StockBody>()),
     ..READ
@@ -191,17 +198,19 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
     let PageRequest { list, direction, after, limit } =
         call.page_of(ListName::new("products"), &["status", "q"])?;
     let (offered, staff) = (status != Some("discontinued"), is_staff(&call));
-    let read = call.read(|view| {
+    call.read_shared(|view, _| {
         let part = part.as_deref();
         let page = view.products(offered, part, direction, after, limit, |product| {
             (staff || !product.extra.is_draft) && wanted(view, product, status, part)
         });
         let shown = page.items.iter().map(|product| show_product(view, product, ProductBody::of));
-        (shown.collect::<Vec<_>>(), page.next)
-    });
-    let read = read.await?;
-    let (items, next) = read.value;
-    call.page(&list, &items, next.as_ref(), read.revision)
+        call.page(&list, &shown.collect::<Vec<_>>(), page.next.as_ref(), revision_of(view))
+    })
+    .await
+}
+
+fn revision_of(view: &ReadView) -> Revision {
+    view.applied().revision.unwrap_or_default()
 }
 
 fn wanted(view: &ReadView, product: &Product, status: Option<&str>, part: Option<&str>) -> bool {
@@ -234,77 +243,78 @@ pub(crate) fn pool_of(view: &ReadView, id: PoolId) -> Pool {
 }
 
 async fn product(call: Call) -> Result<ApiResponse, Problem> {
-    let id: ProductId = call.id()?;
-    let (now, staff) = (call.now(), is_staff(&call));
-    let read = call.read(|view| {
-        let product = visible(view, id, staff)?;
+    let (id, staff) = (call.id()?, is_staff(&call));
+    call.read_shared(|view, time| {
+        let product = visible(view, id, staff).ok_or_else(|| missing("product"))?;
         let sales = view.open_sales_of(id, 20);
-        let sales = sales.iter().filter(|sale| !sale.is_over(now));
         let sales = sales
-            .filter_map(|sale| SaleContext::read(view, sale, now, staff, SaleBody::of))
-            .collect();
-        let shown = show_product(view, &product, ProductBody::of);
-        Some((shown.with_sales(sales), product.row.version))
-    });
-    let read = read.await?;
-    let (shown, version) = read.value.ok_or_else(|| missing("product").at(read.revision))?;
-    Ok(call.shown(&shown, read.revision)?.tagged(version))
+            .iter()
+            .filter(|sale| !sale.is_over(time.for_sale(sale)))
+            .filter_map(|sale| show_sale(view, sale, time, staff, SaleBody::of));
+        let shown = show_product(view, &product, ProductBody::of).with_sales(sales.collect());
+        Ok(ApiResponse::json(call.route, &shown)?.tagged(product.row.version))
+    })
+    .await
 }
 
 async fn product_stock(call: Call) -> Result<ApiResponse, Problem> {
     let (id, staff) = (call.id()?, is_staff(&call));
-    let read = call
-        .read(|view| visible(view, id, staff).map(|_| pool_of(view, PoolId::Product(id))))
-        .await?;
-    let pool = read.value.ok_or_else(|| missing("product").at(read.revision))?;
-    call.shown(&StockBody::exact(&pool), read.revision)
+    call.read_shared(|view, _| {
+        visible(view, id, staff).ok_or_else(|| missing("product"))?;
+        ApiResponse::json(call.route, &StockBody::exact(&pool_of(view, PoolId::Product(id))))
+    })
+    .await
+}
+
+/// Shows a sale; `None` if the caller may not see it.
+fn show_sale<R>(
+    view: &ReadView,
+    sale: &Sale,
+    time: &ReadTime,
+    staff: bool,
+    show: impl FnOnce(&SaleContext<'_>) -> R,
+) -> Option<R> {
+    SaleContext::read(view, sale, time.for_sale(sale), staff, show)
 }
 
 async fn sales(call: Call) -> Result<ApiResponse, Problem> {
     let state = call.query.word("state", &PHASES)?;
     let PageRequest { list, direction, after, limit } =
         call.page_of(ListName::new("sales"), &["state"])?;
-    let (now, staff) = (call.now(), is_staff(&call));
-    let read = call.read(|view| {
+    let staff = is_staff(&call);
+    call.read_shared(|view, time| {
         // Time closes a sale before its row says so, so closed ones are looked for among all.
         let closed = state.filter(|state| *state != Phase::Closed).map(|_| false);
         let page = view.sales(closed, direction, after, limit, |sale| {
-            let current = SaleContext::read(view, sale, now, staff, phase);
+            let current = show_sale(view, sale, time, staff, phase);
             current.is_some_and(|current| state.is_none_or(|state| state == current))
         });
-        let shown = page
-            .items
-            .iter()
-            .filter_map(|sale| SaleContext::read(view, sale, now, staff, SaleBody::of));
-        (shown.collect::<Vec<_>>(), page.next)
-    });
-    let read = read.await?;
-    let (items, next) = read.value;
-    call.page(&list, &items, next.as_ref(), read.revision)
+        let shown =
+            page.items.iter().filter_map(|sale| show_sale(view, sale, time, staff, SaleBody::of));
+        call.page(&list, &shown.collect::<Vec<_>>(), page.next.as_ref(), revision_of(view))
+    })
+    .await
 }
 
 async fn sale(call: Call) -> Result<ApiResponse, Problem> {
-    let id: SaleId = call.id()?;
-    let (now, staff) = (call.now(), is_staff(&call));
-    let read = call.read(|view| {
-        let sale = view.get::<Sale>(id)?;
-        Some((SaleContext::read(view, &sale, now, staff, SaleBody::of)?, sale.row.version))
-    });
-    let read = read.await?;
-    let (shown, version) = read.value.ok_or_else(|| missing("sale").at(read.revision))?;
-    Ok(call.shown(&shown, read.revision)?.tagged(version))
+    let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
+    call.read_shared(|view, time| {
+        let sale = view.get::<Sale>(id).ok_or_else(|| missing("sale"))?;
+        let shown = show_sale(view, &sale, time, staff, SaleBody::of);
+        let response = ApiResponse::json(call.route, &shown.ok_or_else(|| missing("sale"))?)?;
+        Ok(response.tagged(sale.row.version))
+    })
+    .await
 }
 
 async fn sale_stock(call: Call) -> Result<ApiResponse, Problem> {
-    let id: SaleId = call.id()?;
-    let (now, staff) = (call.now(), is_staff(&call));
-    let read = call.read(|view| {
-        let sale = view.get::<Sale>(id)?;
-        SaleContext::read(view, &sale, now, staff, stock)
-    });
-    let read = read.await?;
-    let shown = read.value.ok_or_else(|| missing("sale").at(read.revision))?;
-    call.shown(&shown, read.revision)
+    let (id, staff): (SaleId, _) = (call.id()?, is_staff(&call));
+    call.read_shared(|view, time| {
+        let sale = view.get::<Sale>(id);
+        let shown = sale.and_then(|sale| show_sale(view, &sale, time, staff, stock));
+        ApiResponse::json(call.route, &shown.ok_or_else(|| missing("sale"))?)
+    })
+    .await
 }
 
 /// A client that comes back and has seen everything hears nothing until something happens.

@@ -34,6 +34,7 @@ use crate::route::routes::Routes;
 pub(crate) const CREATE: Spec = Spec {
     path: "/v1/orders",
     operation: "create_order",
+    is_direct: true,
     tag: "orders",
     summary: "Places an order: holds its units until `pay_by`, all lines or none.",
     budget: Budget::Purchase,

@@ -34,6 +34,7 @@ const TAG: &str = "waitlists";
 const JOIN: Spec = Spec {
     path: "/v1/sales/{id}/waitlist-entries",
     operation: "join_sale_waitlist",
+    is_direct: true,
     tag: TAG,
     summary: "Enters the draw of a sale before its opening, or takes a place in its line. When its turn comes, it becomes an unpaid order.",
     budget: Budget::Purchase,

@@ -28,7 +28,6 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
-use tower::ServiceExt as _;
 
 use super::{LIFE_TIME, LINGER_BYTES, LINGER_TIME, Requests, UNUSED_TIME, WRITE_TIME};
 use crate::limit::connections::Slot;
@@ -61,8 +60,8 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
     mut stopping: watch::Receiver<bool>,
     another: impl Fn() -> Option<P>,
 ) {
-    let (peer, routes, idle_timeout) = (Some(peer), gate.routes(), gate.idle_timeout);
-    let requests = Requests { gate, routes, scope: slot.scope, peer, phase: Arc::default() };
+    let (peer, idle_timeout) = (Some(peer), gate.idle_timeout);
+    let requests = Requests { gate, scope: slot.scope, peer, phase: Arc::default() };
     let (eviction, born) = (slot.eviction(), Instant::now());
     let state = Mutex::new(State { slot: Some(slot), ..State::default() });
     let shared = Arc::new(Shared { state, changed: Notify::new() });
@@ -139,7 +138,7 @@ async fn answer(
     } else if request.headers().len() > HEADERS_MAX {
         startup_gate::refusal(&Problem::new(Code::HeadTooLarge), request.uri().path())
     } else {
-        requests.oneshot(request).await?
+        requests.respond(request).await?
     };
     exchange.is_answered = true;
     let (mut head, mut body) = response.into_parts();

@@ -8,7 +8,8 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{sleep, timeout};
 
-use super::phase::{CONNECT_LIMIT, RECONNECT_PAUSE, count, label};
+use super::label::{count, label};
+use super::phase::{CONNECT_LIMIT, RECONNECT_PAUSE};
 use super::plan::Abuse;
 use super::reads::Reads;
 use crate::load::connection::{Connection, Post};

@@ -15,7 +15,8 @@ use tokio::task::spawn_blocking;
 
 use self::opening::Opening;
 use super::audit::hashes_equal;
-use super::phase::{self, Load, Measured};
+use super::measured::Measured;
+use super::phase::{self, Load};
 use super::plan::Plan;
 use super::target::Target;
 use super::tokens::Tokens;
@@ -59,6 +60,7 @@ pub(super) async fn run(plan: &Plan, entrants: u64) -> anyhow::Result<Drawn> {
         measured: ENTERING,
         rate: None,
         wanted: Some(entrants),
+        pays: false,
     };
     let entries = phase::run(load, tokens).await?;
     let (acknowledged, unknown) = (entries.answered("201"), entries.lost + entries.unknown());

@@ -5,21 +5,21 @@
 //! latency of the requests that had to wait for it (no coordinated omission).
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use hdrhistogram::Histogram;
+use firstcome_domain::AddressId;
 use indicatif::{ProgressBar, ProgressStyle};
-use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::{interval, sleep, sleep_until};
 use tokio_rustls::TlsConnector;
 
+use super::label::{count, label};
+use super::measured::Measured;
+use super::paying::pay;
 use super::tokens::Tokens;
 use crate::load::connection::{Connection, Post};
-use crate::load::latency::{histogram, milliseconds};
 
 /// Responses later than this after the end are counted as lost.
 const TAIL: Duration = Duration::from_secs(10);
@@ -46,18 +46,8 @@ pub(super) struct Load {
     pub(super) rate: Option<u64>,
     /// Ends the phase early, after this many successes.
     pub(super) wanted: Option<u64>,
-}
-
-/// The responses.
-pub(super) struct Measured {
-    /// Definite responses in the measured time, by status and code.
-    pub(super) counted: BTreeMap<String, u64>,
-    /// All definite responses, including those before and after the measured time.
-    pub(super) answers: BTreeMap<String, u64>,
-    /// Requests without a response; they may have been executed.
-    pub(super) lost: u64,
-    pub(super) seconds: f64,
-    latency: Histogram<u64>,
+    /// Each order is paid before its connection places the next.
+    pub(super) pays: bool,
 }
 
 /// State shared by all connections.
@@ -78,13 +68,7 @@ pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measur
     let connections = load.connections;
     let end = load.warmup + load.measured + TAIL;
     let shared = Rc::new(Shared {
-        measured: RefCell::new(Measured {
-            counted: BTreeMap::new(),
-            answers: BTreeMap::new(),
-            lost: 0,
-            latency: histogram()?,
-            seconds: load.measured.as_secs_f64(),
-        }),
+        measured: RefCell::new(Measured::new(load.measured)?),
         load,
         tokens,
         run: uuid::Uuid::now_v7().simple().to_string(),
@@ -120,8 +104,9 @@ pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measur
     };
     let mut measured = shared.measured.into_inner();
     measured.lost += unfinished;
-    if shared.load.wanted.is_some() {
-        measured.seconds = shared.succeeded_at.get().duration_since(shared.start).as_secs_f64();
+    if shared.load.wanted.is_some() || shared.tokens.is_used_up() {
+        let took = shared.succeeded_at.get().duration_since(shared.start + shared.load.warmup);
+        measured.seconds = measured.seconds.min(took.as_secs_f64());
     }
     Ok(measured)
 }
@@ -132,6 +117,8 @@ async fn connection(shared: Rc<Shared>, at: usize) {
     let Some(address) = load.addresses.get(at % load.addresses.len().max(1)) else { return };
     let Some(body) = load.bodies.get(at % load.bodies.len().max(1)) else { return };
     let post = Post::new(address, &load.path, body);
+    // Each real buyer's address takes the place of the one in the body; ids have one length.
+    let address_behind = body.find(AddressId::PREFIX).map(|at| body.len() - at);
     let (mut request, mut key) = (Vec::new(), Vec::new());
     let mut open: Option<Connection> = None;
     while let Some((number, due)) = shared.due().await {
@@ -150,9 +137,22 @@ async fn connection(shared: Rc<Shared>, at: usize) {
         // Writing to memory cannot fail.
         drop(write!(key, "{}-{number}", shared.run));
         let key = std::str::from_utf8(&key).unwrap_or_default();
-        post.write(&mut request, &shared.tokens.next(), key);
-        if let Ok(reply) = connection.exchange(&request).await {
+        let Some((token, address_id)) = shared.tokens.next() else { return };
+        post.write(&mut request, &token, key);
+        if let Some((id, behind)) = address_id.zip(address_behind) {
+            let at = request.len() - behind;
+            request.splice(at..at + id.len(), id.bytes());
+        }
+        let done = async {
+            let reply = connection.exchange(&request).await?;
             shared.record(reply.status, reply.body, due);
+            if load.pays && reply.status == 201 {
+                let order = serde_json::from_slice(reply.body)?;
+                shared.count(&pay(&mut connection, &order, &token).await?, Instant::now());
+            }
+            Ok::<(), std::io::Error>(())
+        };
+        if done.await.is_ok() {
             open = Some(connection);
         } else {
             shared.measured.borrow_mut().lost += 1;
@@ -196,102 +196,23 @@ impl Shared {
 
     fn record(&self, status: u16, body: &[u8], due: Instant) {
         let now = Instant::now();
-        let begin = self.start + self.load.warmup;
-        let mut measured = self.measured.borrow_mut();
-        let label = label(status, body);
         if status < 300 {
             self.succeeded_at.set(now);
         } else {
             self.missed.update(|missed| missed + 1);
         }
-        if now >= begin && now < begin + self.load.measured {
-            let waited = u64::try_from(now.duration_since(due).as_micros()).unwrap_or(u64::MAX);
-            measured.latency.saturating_record(waited);
-            count(&mut measured.counted, &label);
+        let is_counted = self.count(&label(status, body), now);
+        self.measured.borrow_mut().time(now.duration_since(due), now - self.start, is_counted);
+    }
+
+    /// Returns whether it is in the measured time.
+    fn count(&self, label: &str, now: Instant) -> bool {
+        let (begin, mut measured) = (self.start + self.load.warmup, self.measured.borrow_mut());
+        let is_counted = now >= begin && now < begin + self.load.measured;
+        if is_counted {
+            count(&mut measured.counted, label);
         }
-        count(&mut measured.answers, &label);
-    }
-}
-
-/// Counts a response.
-pub(super) fn count(counts: &mut BTreeMap<String, u64>, label: &str) {
-    if let Some(count) = counts.get_mut(label) {
-        *count += 1;
-    } else {
-        counts.insert(label.to_owned(), 1);
-    }
-}
-
-/// `201`, or `409 sold_out`. Searches the body for the code, which is cheaper than parsing it.
-pub(super) fn label(status: u16, body: &[u8]) -> String {
-    const MARK: &[u8] = b"\"code\":\"";
-    if status < 300 {
-        return status.to_string();
-    }
-    let at = body.windows(MARK.len()).position(|window| window == MARK);
-    let rest = at.and_then(|at| body.get(at + MARK.len()..)).unwrap_or_default();
-    let code = rest.split(|byte| *byte == b'"').next().unwrap_or_default();
-    format!("{status} {}", String::from_utf8_lossy(code)).trim_end().to_owned()
-}
-
-impl Measured {
-    /// Responses per second whose label passes the filter.
-    #[expect(clippy::cast_precision_loss, reason = "a rounded figure for display")]
-    pub(super) fn rate(&self, counts: impl Fn(&str) -> bool) -> f64 {
-        let counted = self.counted.iter().filter(|(label, _)| counts(label));
-        let sum: u64 = counted.map(|(_, count)| count).sum();
-        (sum as f64 / self.seconds).round()
-    }
-
-    /// All responses with one label, including those before and after the measured time.
-    pub(super) fn answered(&self, label: &str) -> u64 {
-        self.answers.get(label).copied().unwrap_or(0)
-    }
-
-    /// Responses that leave open whether the request was executed.
-    pub(super) fn unknown(&self) -> u64 {
-        let unknown = self.answers.iter().filter(|(label, _)| label.starts_with("504"));
-        unknown.map(|(_, count)| count).sum()
-    }
-
-    fn at(&self, quantile: f64) -> f64 {
-        milliseconds(self.latency.value_at_quantile(quantile))
-    }
-
-    /// Latencies as text.
-    pub(super) fn latencies(&self) -> String {
-        format!(
-            "p50 {} ms  p90 {} ms  p99 {} ms  max {} ms",
-            self.at(0.5),
-            self.at(0.9),
-            self.at(0.99),
-            milliseconds(self.latency.max())
-        )
-    }
-
-    /// The phase as JSON.
-    pub(super) fn to_json(&self) -> Value {
-        json!({
-            "seconds": self.seconds,
-            "counted": self.counted,
-            "answers": self.answers,
-            "lost": self.lost,
-            "latency_ms": {
-                "p50": self.at(0.5), "p90": self.at(0.9), "p99": self.at(0.99),
-                "p999": self.at(0.999), "max": milliseconds(self.latency.max()),
-            },
-        })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn labels_contain_the_error_code() {
-        assert_eq!(label(201, b"{}"), "201");
-        assert_eq!(label(409, br#"{"status":409,"code":"sold_out","x":1}"#), "409 sold_out");
-        assert_eq!(label(500, b"oops"), "500");
+        count(&mut measured.answers, label);
+        is_counted
     }
 }

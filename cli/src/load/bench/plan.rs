@@ -17,7 +17,7 @@ pub(crate) enum Through {
 /// What the clients beside the purchases do.
 #[derive(Clone, Debug)]
 pub(crate) enum Beside {
-    /// Read a path.
+    /// Read a path, in which `{sale}` stands for the first sale.
     Read(String),
     /// Misuse the API.
     Abuse(Abuse),
@@ -89,6 +89,10 @@ pub(crate) struct Plan {
     /// Variants of each sale; 0 for plain sales.
     pub(crate) variants: usize,
     pub(crate) random_buyers: bool,
+    /// Buy with this many accounts, instead of tokens of the master key.
+    pub(crate) real_buyers: Option<u64>,
+    /// Pay for each order in the sandbox.
+    pub(crate) pays: bool,
     /// Measure a draw with this many entrants, and compare it with the purchases.
     pub(crate) entrants: Option<u64>,
     /// Measure a sold-out sale.

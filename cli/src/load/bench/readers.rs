@@ -14,7 +14,8 @@ use tokio::sync::oneshot;
 use tokio::task::{JoinHandle, LocalSet};
 use tokio::time::sleep;
 
-use super::phase::{CONNECT_LIMIT, RECONNECT_PAUSE, count, label};
+use super::label::{count, label};
+use super::phase::{CONNECT_LIMIT, RECONNECT_PAUSE};
 use super::plan::Beside;
 use super::reads::Reads;
 use super::target::Target;

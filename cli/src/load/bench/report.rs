@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 
 use super::audit::Audit;
 use super::draw::Drawn;
-use super::phase::Measured;
+use super::measured::Measured;
+use super::paying::PAID;
 use super::plan::Plan;
 use super::round::{Others, Round};
 use crate::output;
@@ -22,6 +23,7 @@ pub(super) fn print(
 ) {
     let Some(first) = rounds.first() else { return };
     let rate = |round: &Round| round.purchases.rate(|label| label == wanted);
+    let paid = |round: &Round| plan.pays.then(|| round.purchases.rate(|label| label == PAID));
     let top = ceiling.map(|ceiling| ceiling.rate(|label| label.starts_with('2')));
     let to_top = top.and_then(|top| ratio(rate(first), top));
     let draw = draw.map(|draw| (draw, ratio(draw.per_second(), rate(first))));
@@ -48,6 +50,7 @@ pub(super) fn print(
                 "through": format!("{:?}", plan.through).to_lowercase(),
                 "sales": plan.sales, "variants": plan.variants, "random_buyers": plan.random_buyers,
                 "sold_out": plan.sold_out, "products": plan.products, "readers": plan.readers,
+                "real_buyers": plan.real_buyers, "pay": plan.pays,
             },
             "counted": wanted,
             "ceiling": ceiling.map(Measured::to_json),
@@ -55,6 +58,7 @@ pub(super) fn print(
             // Of the first round.
             "purchases": first.purchases.to_json(),
             "per_second": rate(first),
+            "paid_per_second": paid(first),
             "ratio": to_top,
             "elections": first.elections,
             "beside": beside.collect::<Vec<_>>(),
@@ -78,6 +82,12 @@ pub(super) fn print(
         }
         let (rate, purchases) = (rate(round), &round.purchases);
         text.push_str(&format!("{wanted:<10} {rate:>9.0} /s   {}\n", purchases.latencies()));
+        if let Some(paid) = paid(round) {
+            text.push_str(&format!("{PAID:<10} {paid:>9.0} /s\n"));
+        }
+        for (second, (count, p99)) in (1..).zip(purchases.first_seconds()) {
+            text.push_str(&format!("second {second}   {count:>9} /s   p99 {p99} ms\n"));
+        }
         for (label, count) in &purchases.answers {
             text.push_str(&format!("answers    {count:>9} x {label}\n"));
         }

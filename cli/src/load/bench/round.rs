@@ -2,7 +2,8 @@
 
 use std::rc::Rc;
 
-use super::phase::{self, Load, Measured};
+use super::measured::Measured;
+use super::phase::{self, Load};
 use super::plan::{Beside, Plan};
 use super::readers::Readers;
 use super::reads::Reads;
@@ -33,13 +34,18 @@ pub(super) async fn run_all(
     target: &Target,
     load: &Load,
     tokens: &Rc<Tokens>,
+    sale_id: &str,
 ) -> anyhow::Result<Vec<Round>> {
     if plan.readers == 0 {
         return Ok(vec![run(plan, target, load, tokens, None).await?]);
     }
     let mut rounds = Vec::new();
     for what in &plan.beside {
-        rounds.push(run(plan, target, load, tokens, Some(what)).await?);
+        let what = match what {
+            Beside::Read(path) => Beside::Read(path.replace("{sale}", sale_id)),
+            Beside::Abuse(abuse) => Beside::Abuse(*abuse),
+        };
+        rounds.push(run(plan, target, load, tokens, Some(&what)).await?);
     }
     Ok(rounds)
 }

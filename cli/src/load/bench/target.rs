@@ -44,8 +44,12 @@ impl Target {
     pub(super) async fn prepare(plan: &Plan) -> anyhow::Result<Self> {
         if plan.urls.is_empty() {
             let mut extra = Vec::new();
-            if plan.ceiling {
+            if plan.ceiling || plan.real_buyers.is_some() {
                 extra.push("--bench-routes");
+            }
+            if plan.real_buyers.is_some() {
+                // Their codes would still be written to files during the purchases.
+                extra.push("--set=mail.transport=none");
             }
             if plan.entrants.is_some() {
                 extra.push(TEST_CLOCK);

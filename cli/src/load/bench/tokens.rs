@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::sync::Arc;
 
+use firstcome_api_types::bench::BenchAccountBody;
 use firstcome_domain::{Role, UserId};
 use firstcome_secrets::keys::Keys;
 
@@ -24,6 +25,8 @@ pub(super) struct Tokens {
     keys: Arc<Keys>,
     buyer: fn() -> UserId,
     pools: Vec<Pool>,
+    /// Real buyers, instead of the pools.
+    accounts: Option<Vec<BenchAccountBody>>,
     next: Cell<usize>,
 }
 
@@ -40,6 +43,15 @@ impl Tokens {
         let seconds = (plan.warmup + plan.measured).as_secs() + 1;
         let wanted = seconds * plan.rate.unwrap_or(TOKENS_PER_SECOND);
         Self::mint_count(keys, plan, wanted.min(TOKENS_MAX))
+    }
+
+    /// The tokens of sessions.
+    pub(super) fn of_accounts(
+        keys: &Arc<Keys>,
+        plan: &Plan,
+        accounts: Vec<BenchAccountBody>,
+    ) -> Self {
+        Self { accounts: Some(accounts), ..Self::mint_count(keys, plan, 0) }
     }
 
     /// Signs the tokens of a draw's entrants.
@@ -59,19 +71,29 @@ impl Tokens {
                 .collect();
             started.into_iter().map(|thread| thread.join().unwrap_or_default()).collect()
         });
-        Self { keys: Arc::clone(keys), buyer, pools, next: Cell::new(0) }
+        Self { keys: Arc::clone(keys), buyer, pools, accounts: None, next: Cell::new(0) }
     }
 
-    /// The next customer's token; signed on demand once the pool is used up.
-    pub(super) fn next(&self) -> Cow<'_, str> {
+    /// The next customer's token, and their saved address. Real buyers run out; other tokens are signed
+    /// on demand once the pool is used up.
+    pub(super) fn next(&self) -> Option<(Cow<'_, str>, Option<&str>)> {
         let mut at = self.next.replace(self.next.get() + 1);
+        if let Some(accounts) = &self.accounts {
+            let BenchAccountBody { access_token, address_id } = accounts.get(at)?;
+            return Some((access_token.into(), Some(address_id)));
+        }
         for pool in &self.pools {
             if let Some(token) = pool.get(at) {
-                return Cow::Borrowed(token);
+                return Some((token.into(), None));
             }
             at = at.saturating_sub(pool.ends.len());
         }
-        Cow::Owned(self.keys.mint((self.buyer)(), Role::Customer, TOKEN_SECONDS))
+        Some((self.keys.mint((self.buyer)(), Role::Customer, TOKEN_SECONDS).into(), None))
+    }
+
+    /// Whether a real buyer was asked for when none was left.
+    pub(super) fn is_used_up(&self) -> bool {
+        self.accounts.as_ref().is_some_and(|accounts| self.next.get() > accounts.len())
     }
 
     /// Starts again from the first token, for a phase in which no customer has bought yet.

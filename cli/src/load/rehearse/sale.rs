@@ -4,7 +4,6 @@ use std::cell::OnceCell;
 use std::time::Duration;
 
 use firstcome_api_types::sale::SaleChange;
-use firstcome_api_types::settings::SettingsChange;
 use tokio::sync::{self, Barrier};
 use tokio::time::{Instant, sleep_until};
 
@@ -46,11 +45,7 @@ impl Sale {
                 draw::create_sale(&admin, &product, TITLE, plan.hold, POSTPONED).await?
             }
         };
-        // Buyers do not renew their sessions, so their tokens last as long as a token can.
-        let change =
-            SettingsChange { access_token_seconds: Some(3600), ..SettingsChange::default() };
-        let path = "/v1/admin/settings";
-        admin.send_ok(Request::patch(path, &change, admin.etag(path).await?)).await?;
+        requests::lengthen_tokens(&admin).await?;
         let (entering, opening) = (Start::new(plan.buyers), Start::new(plan.buyers));
         Ok(Self { id, entering, opening, admin, announced: Step::new(), served: Step::new() })
     }

@@ -1,0 +1,22 @@
+//! What `bench` and the nodes that it starts tell each other. Not part of the API.
+
+use serde::{Deserialize, Serialize};
+
+use crate::address::DeliveryAddress;
+
+/// `POST /v1/bench/accounts`
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewBenchAccount {
+    /// The address to save.
+    pub address: DeliveryAddress,
+}
+
+/// A customer who is logged in.
+#[derive(Serialize, Deserialize)]
+pub struct BenchAccountBody {
+    /// The token of their session.
+    pub access_token: String,
+    /// Their saved address.
+    pub address_id: String,
+}

@@ -1,0 +1,79 @@
+//! The routes that a crowd asks for, found without the router.
+//!
+//! Axum's router clones and boxes services and fills extensions for each request. These routes pass
+//! through the same [`serve`] with the same [`Spec`], and the router has them too, for any other
+//! spelling of their paths.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::body::Body;
+use axum::response::Response;
+use firstcome_input::code;
+use http::Request;
+
+use super::{Handler, serve};
+use crate::app::App;
+use crate::openapi::spec::Spec;
+
+/// All that a node responds to.
+pub struct Endpoints {
+    /// Has every route.
+    pub router: Router,
+    pub(crate) direct: Vec<DirectRoute>,
+}
+
+impl From<Router> for Endpoints {
+    fn from(router: Router) -> Self {
+        Self { router, direct: Vec::new() }
+    }
+}
+
+/// The paths of a route with at most one id.
+#[derive(Clone, Copy)]
+pub(crate) struct Pattern {
+    before_id: &'static str,
+    after_id: Option<&'static str>,
+}
+
+impl Pattern {
+    pub(crate) fn of(spec: &Spec) -> Self {
+        let around = spec.path.split_once("{id}");
+        let (before_id, after_id) = around.map_or((spec.path, None), |(a, b)| (a, Some(b)));
+        Self { before_id, after_id }
+    }
+
+    /// The id in a path that matches; empty if the route has none.
+    pub(crate) fn id_in(self, path: &str) -> Option<&str> {
+        let rest = path.strip_prefix(self.before_id)?;
+        let Some(after) = self.after_id else { return rest.is_empty().then_some(rest) };
+        let id = rest.strip_suffix(after)?;
+        let is_plain = id.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+        (is_plain && !id.is_empty()).then_some(id)
+    }
+}
+
+/// One of these routes.
+pub(crate) struct DirectRoute {
+    pub(crate) app: Arc<App>,
+    pub(crate) spec: &'static Spec,
+    pub(crate) pattern: Pattern,
+    pub(crate) slot: usize,
+    pub(crate) handler: Handler,
+}
+
+impl Endpoints {
+    /// Responds to a request.
+    pub(crate) async fn respond(&self, request: Request<Body>) -> Response {
+        let found = self.direct.iter().find_map(|route| {
+            let is_its_verb = route.spec.verb.as_str() == request.method().as_str();
+            Some((route, route.pattern.id_in(request.uri().path()).filter(|_| is_its_verb)?))
+        });
+        if let Some((DirectRoute { app, spec, slot, handler, .. }, id)) = found {
+            let ids = (code::id(id).into_owned(), String::new());
+            return serve(app, spec, *slot, ids, request, handler).await;
+        }
+        let Ok(response) = tower::Service::call(&mut self.router.clone(), request).await;
+        response
+    }
+}

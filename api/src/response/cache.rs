@@ -1,0 +1,132 @@
+//! Public responses of the newest revision, so that a crowd costs as much as one reader.
+//!
+//! A response is reused only where building it again would give the same bytes: at the same revision,
+//! and before any sale in it opens or closes. So nothing here can disagree with the rows.
+
+use std::cell::Cell;
+use std::hash::{BuildHasher as _, RandomState};
+use std::ops::Range;
+
+use firstcome_domain::sale::Sale;
+use firstcome_domain::{Millis, Revision};
+use parking_lot::Mutex;
+
+use crate::request::query::Query;
+use crate::response::success::{ApiResponse, SharedResponse};
+
+/// Each request has one slot, and takes it from whatever was there.
+const SLOTS: usize = 256;
+/// With the slots, this bounds the memory: a default page of long descriptions fits.
+const BODY_BYTES_MAX: usize = 128 << 10;
+
+/// The time of a read, which notes for how long its result stays right.
+pub(crate) struct ReadTime {
+    now: Millis,
+    until: Cell<Millis>,
+}
+
+impl ReadTime {
+    pub(crate) const fn new(now: Millis) -> Self {
+        Self { now, until: Cell::new(Millis::new(i64::MAX)) }
+    }
+
+    /// The time, to tell the phase of this sale.
+    pub(crate) fn for_sale(&self, sale: &Sale) -> Millis {
+        self.until_any([Some(sale.opens_at), sale.closes_at])
+    }
+
+    fn until_any(&self, changes: [Option<Millis>; 2]) -> Millis {
+        let ahead = changes.into_iter().flatten().filter(|at| *at > self.now);
+        self.until.set(ahead.fold(self.until.get(), Millis::min));
+        self.now
+    }
+}
+
+/// All that a public response depends on, besides rows and time.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct CacheKey<'a> {
+    pub(crate) operation: &'static str,
+    pub(crate) path_id: &'a str,
+    pub(crate) query: &'a Query,
+}
+
+struct Entry {
+    request: (&'static str, String, Query),
+    revision: Revision,
+    valid: Range<Millis>,
+    response: SharedResponse,
+}
+
+/// The responses of one node.
+pub(crate) struct ResponseCache {
+    slots: Vec<Mutex<Option<Entry>>>,
+    /// Keyed, so that nobody can aim at the slot of a sale.
+    hasher: RandomState,
+}
+
+impl ResponseCache {
+    pub(crate) fn new() -> Self {
+        Self { slots: (0..SLOTS).map(|_| Mutex::default()).collect(), hasher: RandomState::new() }
+    }
+
+    fn slot(&self, key: CacheKey<'_>) -> &Mutex<Option<Entry>> {
+        &self.slots[usize::try_from(self.hasher.hash_one(key) % SLOTS as u64).unwrap_or(0)]
+    }
+
+    pub(crate) fn get(
+        &self,
+        key: CacheKey<'_>,
+        revision: Revision,
+        now: Millis,
+    ) -> Option<ApiResponse> {
+        let slot = self.slot(key).lock();
+        let Entry { request: (operation, path_id, query), valid, response, .. } =
+            slot.as_ref().filter(|entry| entry.revision == revision)?;
+        let is_same = key == CacheKey { operation, path_id, query } && valid.contains(&now);
+        is_same.then(|| response.to_response())
+    }
+
+    /// Keeps a response that was built at `revision` and `time`, and returns it.
+    pub(crate) fn put(
+        &self,
+        key: CacheKey<'_>,
+        (revision, time): (Revision, &ReadTime),
+        response: ApiResponse,
+    ) -> ApiResponse {
+        if response.body.plain().len() > BODY_BYTES_MAX {
+            return response;
+        }
+        let request = (key.operation, key.path_id.to_owned(), key.query.clone());
+        let (valid, response) = (time.now..time.until.get(), SharedResponse::from(response));
+        let own = response.to_response();
+        *self.slot(key).lock() = Some(Entry { request, revision, valid, response });
+        own
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::openapi::spec::Spec;
+
+    #[test]
+    fn a_response_is_reused_for_the_same_request_revision_and_span_of_time_only() {
+        let (cache, none) = (ResponseCache::new(), Query::default());
+        let key = CacheKey { operation: "get_sale", path_id: "sal_1", query: &none };
+        let (revision, time) = (Revision::new(7), ReadTime::new(Millis::new(100)));
+        for (opens, closes) in [(100, Some(200)), (300, None)] {
+            time.until_any([Some(Millis::new(opens)), closes.map(Millis::new)]);
+        }
+        cache.put(key, (revision, &time), ApiResponse::json(&Spec::GET, &"body").unwrap());
+        let is_kept = |key, revision, now| cache.get(key, revision, Millis::new(now)).is_some();
+        assert_eq!(
+            [99, 100, 199, 200].map(|now| is_kept(key, revision, now)),
+            [false, true, true, false]
+        );
+        assert!(!is_kept(key, Revision::new(8), 100));
+        // Enough of them that some share its slot.
+        for other in (2..5_000).map(|n| format!("sal_{n}")) {
+            assert!(cache.get(CacheKey { path_id: &other, ..key }, revision, time.now).is_none());
+        }
+    }
+}

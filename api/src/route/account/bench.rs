@@ -1,0 +1,99 @@
+//! Accounts for `bench --real-buyers`. Served only if the options enable it, never in production.
+//!
+//! They come from the commands of a sign-up and a login. Only the password is not hashed for each,
+//! which would take an hour for a benchmark's buyers; nobody knows it.
+
+use firstcome_api_types::bench::{BenchAccountBody, NewBenchAccount};
+use firstcome_domain::command::{
+    AddressAdd, EmailCodeConfirm, EmailCodeRequest, SessionOpen, UserSignUp,
+};
+use firstcome_domain::email_code::CodePurpose;
+use firstcome_domain::throttle::Device;
+use firstcome_domain::{Action, Actor, AddressId, Permission, SessionId, UserId};
+use firstcome_secrets::account::{self, Profile};
+use firstcome_secrets::seal::DataKey;
+use firstcome_services::mail::Template;
+use tokio::sync::OnceCell;
+use uuid::Uuid;
+
+use super::code::{CodeScope, sealed_letter};
+use super::credentials::{mailbox, read_email};
+use super::tokens::{decided_session, tokens_of};
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::pipeline::call::Call;
+use crate::problem::Problem;
+use crate::request::address::{clean_address, seal_address};
+use crate::request::body::EmptyBody;
+use crate::request::fields::Fields;
+use crate::response::success::ApiResponse;
+use crate::route::routes::Routes;
+
+const CREATE: Spec = Spec {
+    path: "/v1/bench/accounts",
+    operation: "create_bench_account",
+    tag: "bench",
+    summary: "Creates a customer with a random ID, a saved address and a session.",
+    permission: Permission::UsersManage,
+    budget: Budget::Purchase,
+    key: KeyRule::Unused,
+    body: Some(schema_of::<EmptyBody>()),
+    success: Success::One(schema_of::<EmptyBody>()),
+    hidden: true,
+    ..Spec::POST
+};
+
+static PASSWORD_HASH: OnceCell<String> = OnceCell::const_new();
+
+/// Adds the route of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&CREATE, create)
+}
+
+async fn create(call: Call) -> Result<ApiResponse, Problem> {
+    let (NewBenchAccount { address }, mut fields) = (call.json()?, Fields::default());
+    let address = clean_address(address, "/address", call.default_country(), &mut fields);
+    fields.finish()?;
+    let id = UserId::new(rand::random());
+    let (email, index) = read_email(&call, &format!("{id}@bench.example")).await?;
+    let propose = |action| call.propose_as(Actor::Anyone, &index.0, action);
+
+    let (code, mac) = CodeScope::sign_up(index).draw(&call)?;
+    let template = Template::SignUpCode { code: code.as_str().to_owned() };
+    let (effect, letter) = sealed_letter(&call, &email, call.language(), template)?;
+    let (purpose, proof) = (CodePurpose::SignUp, rand::random());
+    let request = EmailCodeRequest { purpose, email: index, mac, effect, letter };
+    propose(Action::EmailCodeRequest(request)).await?;
+    propose(Action::EmailCodeConfirm(EmailCodeConfirm { email: index, mac, proof })).await?;
+
+    let hash = || call.app.passwords.hash(format!("{:x}", rand::random::<u128>()));
+    let hash = PASSWORD_HASH.get_or_try_init(hash).await?;
+    let (keys, address_id) = (&call.app.keys, AddressId::new(Uuid::now_v7().as_u128()));
+    let key = DataKey::draw(keys, id)?;
+    let profile = Profile { name: address.recipient.clone(), phone: address.phone.clone() };
+    let account = account::seal(keys, &key, (&email, index), &profile, hash, call.language())?;
+    let password_version = account.password_version;
+    let body = seal_address(&key, &address, "/address")?;
+    propose(Action::UserSignUp(UserSignUp {
+        id,
+        data_key: key.wrapped,
+        account,
+        proof,
+        address: Some(AddressAdd { id: address_id, body, country: call.country_of(&address) }),
+        terms_version: None,
+        mailbox: mailbox(&call, &email)?,
+    }))
+    .await?;
+
+    let open = SessionOpen {
+        id: SessionId::new(Uuid::now_v7().as_u128()),
+        user: id,
+        password_version,
+        refresh_key: call.ring()?.own.refresh.active.0,
+        rehashed: None,
+        device: Device::Unknown,
+    };
+    let reply = propose(Action::SessionOpen(open)).await?;
+    let access_token = tokens_of(&call, decided_session(&reply)?)?.access_token;
+    call.wrote(&BenchAccountBody { access_token, address_id: address_id.to_string() }, &reply)
+}

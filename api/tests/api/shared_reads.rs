@@ -1,0 +1,59 @@
+//! Responses that are built once for a crowd: each reader still gets what is theirs, and current.
+
+use serde_json::{Value, json};
+
+use crate::buying::path;
+use crate::site::Site;
+
+#[tokio::test]
+async fn staff_and_the_public_never_get_each_others_response() {
+    let site = Site::start().await;
+    let product = site.product("Lamp", 20).await;
+    let sale = site.sale_of(&product, json!({ "units": 20, "disclosure": "hidden" })).await;
+    let draft = site.product_of("Secret", 1, &json!({ "draft": true })).await;
+    let (stock, draft) = (path(&sale, "/v1/sales", "/stock"), path(&draft, "/v1/products", ""));
+    let (staff, customer) = (site.operator(), site.customer(1));
+    for token in [Some(&staff), None, Some(&customer), Some(&staff), None] {
+        let get =
+            |path: &str| token.iter().fold(site.get(path), |ask, token| ask.token(token)).send();
+        let is_staff = token == Some(&staff);
+        let reply = get(&stock).await;
+        assert_eq!(reply.is(200)["available"] == 20, is_staff);
+        assert_eq!(reply.header("cache-control") == Some("no-store"), token.is_some());
+        get(&draft).await.is(if is_staff { 200 } else { 404 });
+        let listed = get("/v1/products").await.is(200)["data"].as_array().unwrap().len();
+        assert_eq!(listed, if is_staff { 2 } else { 1 });
+    }
+}
+
+#[tokio::test]
+async fn a_purchase_shows_in_the_next_read() {
+    let site = Site::start().await;
+    let sale = site.sale(3, 1).await;
+    let (one, mut tags) = (path(&sale, "/v1/sales", "/stock"), Vec::new());
+    for buyer in 0..3_u8 {
+        let (first, again) = (site.get(&one).send().await, site.get(&one).send().await);
+        assert_eq!(first.is(200)["available"], 3 - buyer);
+        assert_eq!((first.header("etag"), first.json()), (again.header("etag"), again.json()));
+        let tag = again.header("etag").unwrap().to_owned();
+        assert_eq!(site.get(&one).header("if-none-match", &tag).send().await.status, 304);
+        assert!(!tags.contains(&tag));
+        tags.push(tag);
+        site.order(u128::from(buyer) + 1, "k", &sale, 1).send().await.is(201);
+    }
+}
+
+#[tokio::test]
+async fn each_query_has_its_own_response() {
+    let site = Site::start().await;
+    site.product("Lamp", 1).await;
+    site.product("Chair", 1).await;
+    for _ in 0..2 {
+        for (query, names) in [("q=lamp", json!(["Lamp"])), ("order=asc", json!(["Lamp", "Chair"]))]
+        {
+            let list = site.get(&format!("/v1/products?{query}")).send().await.is(200);
+            let found = list["data"].as_array().unwrap().iter().map(|it| it["name"].clone());
+            assert_eq!(found.collect::<Value>(), names);
+        }
+    }
+}

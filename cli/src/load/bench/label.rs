@@ -1,0 +1,36 @@
+//! Responses are counted by label: their status and code.
+
+use std::collections::BTreeMap;
+
+/// Counts a response.
+pub(super) fn count(counts: &mut BTreeMap<String, u64>, label: &str) {
+    if let Some(count) = counts.get_mut(label) {
+        *count += 1;
+    } else {
+        counts.insert(label.to_owned(), 1);
+    }
+}
+
+/// `201`, or `409 sold_out`. Searches the body for the code, which is cheaper than parsing it.
+pub(super) fn label(status: u16, body: &[u8]) -> String {
+    const MARK: &[u8] = b"\"code\":\"";
+    if status < 300 {
+        return status.to_string();
+    }
+    let at = body.windows(MARK.len()).position(|window| window == MARK);
+    let rest = at.and_then(|at| body.get(at + MARK.len()..)).unwrap_or_default();
+    let code = rest.split(|byte| *byte == b'"').next().unwrap_or_default();
+    format!("{status} {}", String::from_utf8_lossy(code)).trim_end().to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn labels_contain_the_error_code() {
+        assert_eq!(label(201, b"{}"), "201");
+        assert_eq!(label(409, br#"{"status":409,"code":"sold_out","x":1}"#), "409 sold_out");
+        assert_eq!(label(500, b"oops"), "500");
+    }
+}

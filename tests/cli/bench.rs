@@ -1,0 +1,53 @@
+//! `firstcome bench`: a draw, real buyers and payments, each at a small size.
+
+use std::process::Output;
+
+use serde_json::{Value, json};
+
+use crate::support::process::{code, run, stderr, stdout};
+
+fn bench(flags: &str) -> Output {
+    let here = tempfile::tempdir().expect("a directory");
+    let command = format!("bench --json --nodes 1 --connections 3 {flags}");
+    run(here.path(), &command.split_whitespace().collect::<Vec<_>>())
+}
+
+fn report(flags: &str) -> Value {
+    let output = bench(flags);
+    assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
+    let report: Value = serde_json::from_str(&stdout(&output)).expect("JSON");
+    assert_eq!(report["violations"], json!([]));
+    report
+}
+
+#[test]
+fn bench_runs_a_draw_and_verifies_it() {
+    let draw = &report("--draw 20 --warmup 0 --seconds 1")["draw"];
+    assert_eq!(draw["entries"]["answers"]["201"], 20, "{draw}");
+    assert_eq!(draw["opening"]["winners"], draw["entrants"], "{draw}");
+    assert!(draw["opening"]["randomness_to_first_order_ms"].is_u64(), "{draw}");
+}
+
+/// The product is shipped, so an order without the buyer's own saved address would be refused.
+#[test]
+fn each_real_buyer_orders_and_pays_once_beside_readers_of_the_sale_page() {
+    let report = report(
+        "--real-buyers 12 --pay --warmup 0 --seconds 60 --readers 1 --read-path /sales/{sale}",
+    );
+    assert_eq!(report["purchases"]["answers"], json!({ "201": 12, "paid": 12 }), "{report}");
+    assert_eq!((&report["ledger"]["sold"], &report["flags"]["variants"]), (&json!(12), &json!(10)));
+    assert!(report["purchases"]["seconds"].as_f64() < Some(60.0), "it ends with the last buyer");
+    assert!(report["paid_per_second"].is_number(), "{report}");
+    assert!(report["beside"][0]["path"].as_str().is_some_and(|it| it.starts_with("/sales/sal_")));
+}
+
+#[test]
+fn buyers_who_are_used_up_before_they_are_measured_give_no_figure() {
+    for (flags, advice) in
+        [("--warmup 60", "raise --real-buyers"), ("--readers 1", "one --read-path")]
+    {
+        let output = bench(&format!("--real-buyers 2 {flags}"));
+        assert_eq!(code(&output), 64);
+        assert!(stderr(&output).contains(advice), "{}", stderr(&output));
+    }
+}
