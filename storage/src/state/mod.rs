@@ -622,7 +622,10 @@ impl Shared {
                 wake.wanted = false;
             }
             self.checkpoint()?;
-            last = Instant::now();
+            // Until their first file is complete, a crash would cost a rebuild of the live indexes.
+            if !self.saved.lock().indexes.is_incomplete() {
+                last = Instant::now();
+            }
         }
     }
 }
