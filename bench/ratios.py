@@ -156,6 +156,8 @@ def main() -> None:
     parser.add_argument("--only", help="some of the rows, by name")
     parser.add_argument("--other", type=lambda path: Path(path).resolve(), help="another build, for `plain`")
     args = parser.parse_args()
+    # A shell's background jobs ignore it, and so would the servers that it is meant to stop.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     build = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent / "target")).resolve() / "peers"
     manifest = HERE / "peers/Cargo.toml"
     output("cargo", "build", "--release", "--locked", "--manifest-path", manifest, "--target-dir", build)
