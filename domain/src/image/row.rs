@@ -3,9 +3,8 @@
 use std::fmt;
 use std::ops::Range;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
-use crate::journal::receipt::OutcomeBytes;
 use crate::kernel::id::{ImageId, ProductId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, Stamp};
@@ -56,8 +55,8 @@ pub struct ImageChunk {
 }
 
 /// Bytes that are encoded in one piece, and that `Debug` does not print.
-#[derive(Clone, PartialEq, Eq)]
-pub struct ChunkBytes(pub Vec<u8>);
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChunkBytes(#[serde(with = "serde_bytes")] pub Vec<u8>);
 
 /// The chunks of a picture that is not complete yet.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -92,18 +91,6 @@ impl ImageFormat {
 impl fmt::Debug for ChunkBytes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "ChunkBytes({} bytes)", self.0.len())
-    }
-}
-
-impl Serialize for ChunkBytes {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_bytes(&self.0)
-    }
-}
-
-impl<'de> Deserialize<'de> for ChunkBytes {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        OutcomeBytes::deserialize(deserializer).map(|OutcomeBytes(bytes)| Self(bytes))
     }
 }
 

@@ -280,7 +280,7 @@ pub fn constant_time_eq(a: &[u8; 32], b: &[u8; 32]) -> bool {
 
 /// Authenticated ciphertext, made before proposing; `decide` only copies it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sealed(pub Vec<u8>);
+pub struct Sealed(#[serde(with = "serde_bytes")] pub Vec<u8>);
 
 impl Sealed {
     /// The version of the master key that it names: behind two bytes, for the kind of key and the
