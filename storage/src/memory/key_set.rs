@@ -96,8 +96,7 @@ impl KeySet {
         }
         let is_in_last = last == 0 || chunk_is_before(last - 1);
         let at = if is_in_last { last } else { partition_point(last, chunk_is_before) };
-        let chunk = &self.chunks[at];
-        (at, partition_point(chunk.len(), |position| is_before(chunk.compare(position, bound))))
+        (at, self.chunks[at].partition_point(bound, &is_before))
     }
 
     /// Where a key is, or else where it would be.

@@ -12,11 +12,14 @@ const LEAF_MAX: usize = if cfg!(test) { 4 } else { 32 };
 pub(crate) struct SortedMap<K, V> {
     /// In order; none is empty.
     leaves: Vec<Vec<(K, V)>>,
+    /// The last key of each leaf. A search reads these instead of a cold cache line in each leaf that
+    /// it probes.
+    fences: Vec<K>,
 }
 
 impl<K, V> Default for SortedMap<K, V> {
     fn default() -> Self {
-        Self { leaves: Vec::new() }
+        Self { leaves: Vec::new(), fences: Vec::new() }
     }
 }
 
@@ -24,17 +27,15 @@ impl<K, V> Default for SortedMap<K, V> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Position(usize, usize);
 
-impl<K: Ord, V> SortedMap<K, V> {
+impl<K: Ord + Copy, V> SortedMap<K, V> {
     /// The first entry for whose key `is_before` does not hold.
     fn position(&self, is_before: impl Fn(&K) -> bool) -> Position {
-        let is_all_before = |leaf: &Vec<(K, V)>| leaf.last().is_some_and(|(key, _)| is_before(key));
-        if self.leaves.last().is_none_or(is_all_before) {
-            return Position(self.leaves.len(), 0);
-        }
-        // Each probe of the search is a cache miss, and keys that roughly ascend are in the last leaf.
-        let leaf = match self.leaves.as_slice() {
-            [.., before, _] if is_all_before(before) => self.leaves.len() - 1,
-            leaves => leaves.partition_point(is_all_before),
+        // Keys that roughly ascend are at the end, or in the last leaf.
+        let leaf = match self.fences.as_slice() {
+            [] => return Position(0, 0),
+            [.., last] if is_before(last) => return Position(self.leaves.len(), 0),
+            [.., before, _] if is_before(before) => self.leaves.len() - 1,
+            fences => fences.partition_point(&is_before),
         };
         Position(leaf, self.leaves[leaf].partition_point(|(key, _)| is_before(key)))
     }
@@ -60,12 +61,17 @@ impl<K: Ord, V> SortedMap<K, V> {
         if leaf == self.leaves.len() {
             match self.leaves.last().filter(|last| last.len() < LEAF_MAX) {
                 Some(last) => (leaf, at) = (leaf - 1, last.len()),
-                None => self.leaves.push(Vec::with_capacity(LEAF_MAX)),
+                None => {
+                    self.leaves.push(Vec::with_capacity(LEAF_MAX));
+                    self.fences.push(key);
+                }
             }
+            self.fences[leaf] = key;
         } else if self.leaves[leaf].len() == LEAF_MAX {
             let upper = self.leaves[leaf].split_off(HALF);
             self.leaves.insert(leaf + 1, upper);
-            if at > HALF {
+            self.fences.insert(leaf, self.leaves[leaf][HALF - 1].0);
+            if at >= HALF {
                 (leaf, at) = (leaf + 1, at - HALF);
             }
         }

@@ -9,6 +9,8 @@ use std::cmp::Ordering;
 
 use firstcome_domain::kernel::key::{KEY_BYTES_MAX, Key};
 
+use super::partition_point;
+
 /// A set of positions in a key, one bit each.
 type Columns = u64;
 
@@ -92,6 +94,29 @@ impl Chunk {
         key.copy_from_slice(last);
         positions(self.kept).zip(self.line(at)).for_each(|(to, byte)| key[to] = *byte);
         key_of(key)
+    }
+
+    /// The number of its keys that compare with a bound of any width as `is_before` wants.
+    pub(super) fn partition_point(
+        &self,
+        bound: &Key,
+        is_before: impl Fn(Ordering) -> bool,
+    ) -> usize {
+        let (wanted, last) = (bound.as_slice(), self.last.as_slice());
+        if self.kept == ALL || wanted.len() != last.len() {
+            return partition_point(self.len(), |at| is_before(self.compare(at, bound)));
+        }
+        // Lines are compared as they are, up to the first constant column in which the bound differs.
+        let first = positions(differing(wanted, last) & !self.kept).next();
+        let tie = first.map_or(Ordering::Equal, |at| last[at].cmp(&wanted[at]));
+        let columns = positions(self.kept).take_while(|at| first.is_none_or(|first| *at < first));
+        let (mut line, mut width) = ([0; KEY_BYTES_MAX], 0);
+        for at in columns {
+            line[width] = wanted[at];
+            width += 1;
+        }
+        let compare = |at| self.line(at)[..width].cmp(&line[..width]).then(tie);
+        partition_point(self.len(), |at| is_before(compare(at)))
     }
 
     /// How one of its keys compares with a bound of any width.
