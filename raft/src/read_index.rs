@@ -10,10 +10,9 @@ use std::time::{Duration, Instant};
 use firstcome_domain::Revision;
 use openraft::errors::{LinearizableReadError, RaftError};
 use openraft::raft::ReadPolicy;
-use tokio::sync::mpsc;
 
 use crate::core::Core;
-use crate::core::read_queue::PendingRead;
+use crate::core::read_queue::Rounds;
 use crate::injection::seeded;
 use crate::interface::result::{Failure, FailureReason, not_executed};
 use crate::network::protocol::{PeerError, Request, Response};
@@ -34,12 +33,8 @@ pub(crate) async fn linearize(core: &Arc<Core>) -> Result<Revision, Failure> {
 }
 
 /// Serves readers, one round at a time, until the node ends.
-pub(crate) async fn run(core: Arc<Core>, mut queue: mpsc::UnboundedReceiver<PendingRead>) {
-    while let Some(first) = queue.recv().await {
-        let mut waiting = vec![first];
-        while let Ok(reader) = queue.try_recv() {
-            waiting.push(reader);
-        }
+pub(crate) async fn run(core: Arc<Core>, mut rounds: Rounds) {
+    while let Some(waiting) = rounds.next().await {
         let asked_at = Instant::now();
         core.counters.read_index_rounds.inc();
         let round = tokio::time::timeout(ROUND_MAX, confirmed_index(&core)).await;

@@ -1,11 +1,18 @@
 //! The queue of reads that wait for a read index, and how fresh the local rows are known to be.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::interface::result::Failure;
+
+/// So many readers in one round are a crowd. A round costs as much as ten responses, so the next
+/// one waits for more of them. Fewer readers wait for nothing.
+const CROWD_MIN: usize = 4;
+
+/// From the start of a crowd's round to that of the next. Timers round it up to their next millisecond.
+const CROWD_PAUSE: Duration = Duration::from_micros(1);
 
 /// A confirmed read index, and when it was asked for.
 pub(crate) type Confirmed = Result<(u64, Instant), Failure>;
@@ -20,6 +27,26 @@ impl PendingRead {
     }
 }
 
+/// The other end of the queue, which gives out the readers one round at a time.
+pub(crate) struct Rounds {
+    queue: mpsc::UnboundedReceiver<PendingRead>,
+    not_before: Option<tokio::time::Instant>,
+}
+
+impl Rounds {
+    /// Waits for the readers of the next round. `None`: the node is ending.
+    pub(crate) async fn next(&mut self) -> Option<Vec<PendingRead>> {
+        if let Some(turn) = self.not_before {
+            tokio::time::sleep_until(turn).await;
+        }
+        let mut readers = vec![self.queue.recv().await?];
+        readers.extend(std::iter::from_fn(|| self.queue.try_recv().ok()));
+        let is_crowd = readers.len() >= CROWD_MIN;
+        self.not_before = is_crowd.then(|| tokio::time::Instant::now() + CROWD_PAUSE);
+        Some(readers)
+    }
+}
+
 /// The queue of readers.
 pub(crate) struct ReadQueue {
     queue: mpsc::UnboundedSender<PendingRead>,
@@ -28,9 +55,9 @@ pub(crate) struct ReadQueue {
 
 impl ReadQueue {
     /// With the end that [`crate::read_index::run`] serves.
-    pub(crate) fn new() -> (Self, mpsc::UnboundedReceiver<PendingRead>) {
+    pub(crate) fn new() -> (Self, Rounds) {
         let (queue, waiting) = mpsc::unbounded_channel();
-        (Self { queue, fresh_since: Mutex::new(None) }, waiting)
+        (Self { queue, fresh_since: Mutex::new(None) }, Rounds { queue: waiting, not_before: None })
     }
 
     /// Waits for a read index. `None`: the node is ending.
@@ -50,5 +77,28 @@ impl ReadQueue {
     /// from now on are at least as new.
     pub(crate) fn fresh_since(&self) -> Option<Instant> {
         *self.fresh_since.lock()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_the_round_after_a_crowd_waits() {
+        let (queue, mut rounds) = ReadQueue::new();
+        let arrive = |readers| (0..readers).for_each(|_| drop(queue.wait().now_or_never()));
+        for readers in [1, CROWD_MIN - 1, CROWD_MIN] {
+            arrive(readers);
+            assert_eq!(rounds.next().now_or_never().flatten().unwrap().len(), readers);
+        }
+        arrive(1);
+        assert!(rounds.next().now_or_never().is_none());
+        arrive(1);
+        assert_eq!(rounds.next().await.unwrap().len(), 2);
+        arrive(1);
+        assert!(rounds.next().now_or_never().is_some(), "the crowd has gone");
     }
 }

@@ -143,7 +143,7 @@ impl Node {
                 None => StartError::Raft(error.to_string()),
             },
         )?;
-        let (read_queue, queue) = ReadQueue::new();
+        let (read_queue, rounds) = ReadQueue::new();
         let (proposals, proposed) = tokio::sync::mpsc::channel(batcher::QUEUE_MAX);
         let clock_max = i64::try_from(options.clock_max.as_millis()).unwrap_or(i64::MAX);
         let clock = Clock::new(options.clock_offset_ms, clock_max);
@@ -179,7 +179,7 @@ impl Node {
         });
         let mut tasks = vec![
             tokio::spawn(batcher::run(core.raft.clone(), proposed)),
-            tokio::spawn(read_index::run(Arc::clone(&core), queue)),
+            tokio::spawn(read_index::run(Arc::clone(&core), rounds)),
             tokio::spawn(feature_level::run(Arc::clone(&core))),
             tokio::spawn(outage::run(Arc::clone(&core))),
             tokio::spawn(disk_space::run(Arc::clone(&core))),
