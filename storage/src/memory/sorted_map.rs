@@ -59,14 +59,13 @@ impl<K: Ord + Copy, V> SortedMap<K, V> {
     pub(crate) fn insert(&mut self, Position(mut leaf, mut at): Position, key: K, value: V) {
         const HALF: usize = LEAF_MAX / 2;
         if leaf == self.leaves.len() {
-            match self.leaves.last().filter(|last| last.len() < LEAF_MAX) {
-                Some(last) => (leaf, at) = (leaf - 1, last.len()),
-                None => {
-                    self.leaves.push(Vec::with_capacity(LEAF_MAX));
-                    self.fences.push(key);
-                }
+            if let Some(last) = self.leaves.last().filter(|last| last.len() < LEAF_MAX) {
+                (leaf, at) = (leaf - 1, last.len());
+                self.fences[leaf] = key;
+            } else {
+                self.leaves.push(Vec::with_capacity(LEAF_MAX));
+                self.fences.push(key);
             }
-            self.fences[leaf] = key;
         } else if self.leaves[leaf].len() == LEAF_MAX {
             let upper = self.leaves[leaf].split_off(HALF);
             self.leaves.insert(leaf + 1, upper);
