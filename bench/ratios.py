@@ -30,7 +30,9 @@ HERE = Path(__file__).resolve().parent
 BUYERS_PER_SECOND = 30_000
 RATIOS = [
     ("plain", "redis"),
+    ("other", "redis"),
     ("wrk", "noop"),
+    ("wrk-other", "noop"),
     ("real", "plain"),
     ("sale", "noop"),
     ("sale-local", "noop"),
@@ -154,7 +156,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("--buyers", default="30000", help="accounts of the profile `real`")
     parser.add_argument("--only", help="some of the rows, by name")
-    parser.add_argument("--other", type=lambda path: Path(path).resolve(), help="another build, for `plain`")
+    parser.add_argument("--other", type=lambda path: Path(path).resolve(), help="a second build, for purchases")
     args = parser.parse_args()
     # A shell's background jobs ignore it, and so would the servers that it is meant to stop.
     signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -168,6 +170,7 @@ def main() -> None:
         **({"other": partial(bench, args.other, seconds)} if args.other else {}),
         "real": partial(bench, binary, seconds, "--real-buyers", args.buyers),
         "wrk": partial(with_wrk, binary, seconds),
+        **({"wrk-other": partial(with_wrk, args.other, seconds)} if args.other else {}),
         "noop": partial(peer, peers, "noop", seconds),
         "sale": partial(with_wrk, binary, seconds, "/v1/sales/{sale}"),
         "sale-local": partial(with_wrk, binary, seconds, "/v1/sales/{sale}?consistency=local"),
