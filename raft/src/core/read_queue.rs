@@ -7,11 +7,11 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::interface::result::Failure;
 
-/// So many readers in one round are a crowd. A round costs as much as ten responses, so the next
-/// one waits for more of them. Fewer readers wait for nothing.
+/// If a round has at least this many readers, the next round is delayed to batch more of them: a round
+/// takes about as much CPU time as ten responses. After a smaller round there is no delay.
 const CROWD_MIN: usize = 4;
 
-/// From the start of a crowd's round to that of the next. Timers round it up to their next millisecond.
+/// The delay, measured from the start of the previous round. Tokio rounds it up to the next millisecond.
 const CROWD_PAUSE: Duration = Duration::from_micros(1);
 
 /// A confirmed read index, and when it was asked for.
