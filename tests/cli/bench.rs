@@ -42,6 +42,13 @@ fn each_real_buyer_orders_and_pays_once_beside_readers_of_the_sale_page() {
 }
 
 #[test]
+fn only_seconds_with_load_are_reported() {
+    let report = report("--warmup 1 --seconds 1 --rate 20");
+    let seconds = report["purchases"]["first_seconds"].as_array().map(Vec::len);
+    assert_eq!((seconds, &report["purchases"]["seconds"]), (Some(2), &json!(1.0)), "{report}");
+}
+
+#[test]
 fn buyers_who_are_used_up_before_they_are_measured_give_no_figure() {
     for (flags, advice) in
         [("--warmup 60", "raise --real-buyers"), ("--readers 1", "one --read-path")]

@@ -25,12 +25,12 @@ pub(super) struct Measured {
 }
 
 impl Measured {
-    pub(super) fn new(time: Duration) -> anyhow::Result<Self> {
+    pub(super) fn new() -> anyhow::Result<Self> {
         Ok(Self {
             counted: BTreeMap::new(),
             answers: BTreeMap::new(),
             lost: 0,
-            seconds: time.as_secs_f64(),
+            seconds: 0.0,
             latency: histogram()?,
             first_seconds: (0..FIRST_SECONDS).map(|_| histogram()).collect::<Result<_, _>>()?,
         })
@@ -44,6 +44,12 @@ impl Measured {
         for latency in self.first_seconds.get_mut(second).into_iter().chain(counted) {
             latency.saturating_record(waited);
         }
+    }
+
+    /// Notes that the load ended after `lasted`. Only whole seconds of load have a rate.
+    pub(super) fn end(&mut self, lasted: Duration, warmup: Duration) {
+        self.seconds = lasted.saturating_sub(warmup).as_secs_f64();
+        self.first_seconds.truncate(usize::try_from(lasted.as_secs()).unwrap_or(usize::MAX));
     }
 
     /// Responses and their 99th percentile in milliseconds, for each of the first seconds.

@@ -66,9 +66,9 @@ struct Shared {
 /// Runs one phase.
 pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measured> {
     let connections = load.connections;
-    let end = load.warmup + load.measured + TAIL;
+    let planned = load.warmup + load.measured;
     let shared = Rc::new(Shared {
-        measured: RefCell::new(Measured::new(load.measured)?),
+        measured: RefCell::new(Measured::new()?),
         load,
         tokens,
         run: uuid::Uuid::now_v7().simple().to_string(),
@@ -82,8 +82,7 @@ pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measur
         tasks.spawn_local(connection(Rc::clone(&shared), at));
     }
     let style = ProgressStyle::with_template("{prefix} {wide_bar} {msg}")?;
-    let seconds = (shared.load.warmup + shared.load.measured).as_secs();
-    let bar = ProgressBar::new(shared.load.wanted.unwrap_or(seconds));
+    let bar = ProgressBar::new(shared.load.wanted.unwrap_or(planned.as_secs()));
     let bar = bar.with_style(style).with_prefix(shared.load.path.clone());
     let all = async {
         let mut redraw = interval(REDRAW);
@@ -95,7 +94,7 @@ pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measur
         }
     };
     // Connections that are left after either way to end have a request without a response.
-    drop(tokio::time::timeout(end, all).await);
+    drop(tokio::time::timeout(planned + TAIL, all).await);
     bar.finish_and_clear();
     let unfinished = tasks.len() as u64;
     tasks.shutdown().await;
@@ -104,10 +103,11 @@ pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measur
     };
     let mut measured = shared.measured.into_inner();
     measured.lost += unfinished;
+    let mut lasted = planned;
     if shared.load.wanted.is_some() || shared.tokens.is_used_up() {
-        let took = shared.succeeded_at.get().duration_since(shared.start + shared.load.warmup);
-        measured.seconds = measured.seconds.min(took.as_secs_f64());
+        lasted = lasted.min(shared.succeeded_at.get().duration_since(shared.start));
     }
+    measured.end(lasted, shared.load.warmup);
     Ok(measured)
 }
 
