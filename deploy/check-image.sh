@@ -43,6 +43,8 @@ id() { grep -o "$1_[A-Z0-9]*" | head -n 1; }
 
 mapfile -t command < <(words Cmd)
 mapfile -t check < <(words Healthcheck.Test)
+# The first run makes the mount points, such as /dev. Of two that start together, one can fail at that.
+run firstcome --version
 run firstcome "${command[@]}" 2>"$work/log" &
 deadline=$((SECONDS + 60))
 until run "${check[@]:1}" >"$work/health" 2>&1; do
