@@ -18,6 +18,7 @@ mod tests;
 use std::io;
 use std::sync::Arc;
 
+use firstcome_fault::Bug;
 use parking_lot::RwLock;
 
 pub(crate) use self::batch::Changes;
@@ -26,6 +27,7 @@ use crate::db::stored::StateMeta;
 use crate::dir::{INDEX_FILE, INDEX_FILE_NEW, LockedDir};
 use crate::error::Error;
 use crate::memory::live_index::LiveIndexes;
+use crate::seeded;
 
 /// The file is written anew when its changes take more than this part of its chunks. A change is
 /// twice as long as a key in a chunk, and many times slower to load.
@@ -135,7 +137,8 @@ impl IndexFile {
         }
         // Other names depend on this sync too, so its failure is an error.
         let LockedDir { disk, path, .. } = &*self.dir;
-        disk.sync_dir(path).map_err(|error| Error::io(path, error))
+        seeded::unless(Bug::RenameWithoutDirSync, || disk.sync_dir(path))
+            .map_err(|error| Error::io(path, error))
     }
 
     /// Leaves the room on the disk to the log and the rows.
