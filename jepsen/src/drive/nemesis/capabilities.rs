@@ -26,6 +26,20 @@ const BUG: &str = "FIRSTCOME_FAULT_BUG";
 const SPARES: usize = 2;
 /// Small enough for several snapshots within a minute, and for a node that was away to need one.
 const TEST_SIZES: &[&str] = &["snapshot.entries=100", "snapshot.retain_entries=50"];
+/// Clients on loopback are exempt from these. They reach a namespace from another address, where
+/// most of their requests would get 429.
+const RATE_LIMITS: &[&str] = &[
+    "public_read_ip",
+    "purchase_ip",
+    "purchase_account",
+    "payment_ip",
+    "payment_account",
+    "customer_account",
+    "admin_account",
+    "auth_ip",
+    "auth_account",
+    "verification_ip",
+];
 
 /// Options of a run that say how faults are injected.
 #[derive(Clone, PartialEq, Eq, Debug, Default, clap::Args)]
@@ -109,6 +123,7 @@ pub fn prepare(
     let mut settings: Vec<String> = TEST_SIZES.iter().map(|&text| text.to_owned()).collect();
     if wants_netns {
         settings.push("tls.insecure=true".to_owned());
+        settings.extend(RATE_LIMITS.iter().map(|name| format!("limits.{name}=off")));
     }
     if small_disks {
         // By default, all of such a disk counts as almost full.
@@ -202,6 +217,18 @@ impl Capabilities {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// No workload sends access codes.
+    #[test]
+    fn namespaces_lift_every_rate_limit_of_the_product() {
+        let limits: Vec<&str> = include_str!("../../../../cluster.toml")
+            .lines()
+            .filter_map(|line| line.strip_prefix("limits.")?.split_once(" = "))
+            .filter(|(name, rate)| rate.contains('/') && !name.starts_with("access_code"))
+            .map(|(name, _)| name)
+            .collect();
+        assert_eq!(limits, RATE_LIMITS);
+    }
 
     #[test]
     fn what_cannot_be_broken_is_named() {
