@@ -43,7 +43,7 @@ id() { grep -o "$1_[A-Z0-9]*" | head -n 1; }
 
 mapfile -t command < <(words Cmd)
 mapfile -t check < <(words Healthcheck.Test)
-# The first run makes the mount points, such as /dev. Of two that start together, one can fail at that.
+# Run one command alone first: it creates mount points such as /dev, and concurrent runs race for them.
 run firstcome --version
 run firstcome "${command[@]}" 2>"$work/log" &
 deadline=$((SECONDS + 60))

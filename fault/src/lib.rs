@@ -99,8 +99,8 @@ named! {
         AppliedIndexInSecondTransaction = "applied_index_in_second_transaction",
         /// A checkpoint does not wait for the log.
         CheckpointAheadOfLog = "checkpoint_ahead_of_log",
-        /// A received state gets its name, but the name is not synced. Nor is that of its index file,
-        /// whose sync would repair this at the next checkpoint.
+        /// A received state gets its name, but the directory is not synced. The index file skips
+        /// its directory sync too, which would otherwise hide the bug.
         RenameWithoutDirSync = "rename_without_dir_sync",
         /// The log forgets entries that no checkpoint has.
         PurgeTooFar = "purge_too_far",

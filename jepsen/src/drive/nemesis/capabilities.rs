@@ -26,8 +26,7 @@ const BUG: &str = "FIRSTCOME_FAULT_BUG";
 const SPARES: usize = 2;
 /// Small enough for several snapshots within a minute, and for a node that was away to need one.
 const TEST_SIZES: &[&str] = &["snapshot.entries=100", "snapshot.retain_entries=50"];
-/// Clients on loopback are exempt from these. They reach a namespace from another address, where
-/// most of their requests would get 429.
+/// Turned off under `netns`: nodes exempt only loopback clients, so ours would mostly get 429.
 const RATE_LIMITS: &[&str] = &[
     "public_read_ip",
     "purchase_ip",
@@ -218,7 +217,7 @@ impl Capabilities {
 mod tests {
     use super::*;
 
-    /// No workload sends access codes.
+    /// Except those of access codes, which no workload sends.
     #[test]
     fn namespaces_lift_every_rate_limit_of_the_product() {
         let limits: Vec<&str> = include_str!("../../../../cluster.toml")
