@@ -71,6 +71,10 @@ impl TlsFiles {
                 .with_client_cert_verifier(clients)
                 .with_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+        // Stateless, because the default cache of sessions is far too small for a crowd. The key is
+        // new with each certificate, so no ticket outlives a change of `client_ca`.
+        config.ticketer = aws_lc_rs::Ticketer::new()
+            .map_err(|error| format!("tls.api: cannot make a key for session tickets: {error}"))?;
         Ok((config, infos(own, authorities)))
     }
 
@@ -181,4 +185,50 @@ pub fn certificate_validity(certificate: &[u8]) -> Option<RangeInclusive<Millis>
         let pair = fields(field)?;
         Some(time(pair.first()?)?..=time(pair.last()?)?)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    use rustls::{ClientConfig, HandshakeKind};
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    use tokio_rustls::{TlsAcceptor, TlsConnector};
+
+    use super::*;
+
+    /// Story: a browser's ticket was forgotten after 158 other connections.
+    #[tokio::test]
+    async fn a_session_is_resumed_however_many_others_came_in_between() {
+        let (folder, own) = (tempfile::tempdir().unwrap(), ["localhost".to_owned()]);
+        let own = rcgen::generate_simple_self_signed(own).unwrap();
+        let [cert, key] = ["cert.pem", "key.pem"].map(|name| folder.path().join(name));
+        std::fs::write(&cert, own.cert.pem()).unwrap();
+        std::fs::write(&key, own.signing_key.serialize_pem()).unwrap();
+        std::fs::set_permissions(&key, std::fs::Permissions::from_mode(0o600)).unwrap();
+        let node = TlsFiles { ca: None, cert, key }.for_clients().unwrap().0;
+        let node = TlsAcceptor::from(Arc::new(node));
+        let browser = || {
+            let mut roots = RootCertStore::empty();
+            roots.add(own.cert.der().clone()).unwrap();
+            let config = ClientConfig::builder_with_provider(aws_lc_rs::default_provider().into());
+            let config = config.with_safe_default_protocol_versions().unwrap();
+            TlsConnector::from(Arc::new(config.with_root_certificates(roots).with_no_client_auth()))
+        };
+        let visit = async |browser: &TlsConnector| {
+            let (near, far) = tokio::io::duplex(1 << 16);
+            let connecting = browser.connect("localhost".try_into().unwrap(), near);
+            let (mut near, mut far) = tokio::try_join!(connecting, node.accept(far)).unwrap();
+            // The tickets come before this.
+            far.write_all(b"!").await.unwrap();
+            near.read_u8().await.unwrap();
+            near.get_ref().1.handshake_kind()
+        };
+        let ann = browser();
+        assert_eq!(visit(&ann).await, Some(HandshakeKind::Full));
+        for _ in 0..300 {
+            visit(&browser()).await;
+        }
+        assert_eq!(visit(&ann).await, Some(HandshakeKind::Resumed));
+    }
 }
