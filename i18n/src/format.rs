@@ -21,6 +21,17 @@ impl Locale {
         if amount < 0 { format!("-{number}") } else { number }
     }
 
+    /// A span of time, in the largest unit that keeps it exact: `2 hours`, `90 minutes`.
+    pub fn span(self, seconds: i64) -> String {
+        let (id, unit) = match seconds {
+            all if all % 86_400 == 0 => ("format-days", 86_400),
+            all if all % 3_600 == 0 => ("format-hours", 3_600),
+            all if all % 60 == 0 => ("format-minutes", 60),
+            _ => ("format-seconds", 1),
+        };
+        self.pattern(id, [("count", (seconds / unit).into())])
+    }
+
     /// A rate in hundredths of a percent, with the decimals that it needs: `19%`, `7.7%`.
     pub fn percent(self, basis_points: u16) -> String {
         let number = match u64::from(basis_points) {

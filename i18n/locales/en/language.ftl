@@ -60,3 +60,20 @@ format-date-time =
 
 # A countdown of a day or more. $clock is hours, minutes and seconds.
 countdown-days = { $days }d { $clock }
+
+format-days =
+    { $count ->
+        [one] 1 day
+       *[other] { $count } days
+    }
+format-hours =
+    { $count ->
+        [one] 1 hour
+       *[other] { $count } hours
+    }
+format-minutes =
+    { $count ->
+        [one] 1 minute
+       *[other] { $count } minutes
+    }
+format-seconds = { $count } seconds

@@ -32,23 +32,6 @@ mail-order-reason = Reason: { $reason }
 mail-order-link = View your order
 mail-order-link-pay = Pay for your order
 
-mail-days =
-    { $count ->
-        [one] 1 day
-       *[other] { $count } days
-    }
-mail-hours =
-    { $count ->
-        [one] 1 hour
-       *[other] { $count } hours
-    }
-mail-minutes =
-    { $count ->
-        [one] 1 minute
-       *[other] { $count } minutes
-    }
-mail-seconds = { $count } seconds
-
 ## An order waits for payment
 
 mail-order-promoted-subject = It is your turn at { $shop }: order { $order }

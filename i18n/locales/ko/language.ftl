@@ -40,3 +40,8 @@ format-date-time =
     } { $hour }:{ $minute } { $zone }
 
 countdown-days = { $days }일 { $clock }
+
+format-days = { $count }일
+format-hours = { $count }시간
+format-minutes = { $count }분
+format-seconds = { $count }초

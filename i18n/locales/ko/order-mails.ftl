@@ -22,11 +22,6 @@ mail-order-reason = 사유: { $reason }
 mail-order-link = 주문 내역 보기
 mail-order-link-pay = 결제하러 가기
 
-mail-days = { $count }일
-mail-hours = { $count }시간
-mail-minutes = { $count }분
-mail-seconds = { $count }초
-
 mail-order-promoted-subject = { $shop } 대기하신 상품의 차례가 되었습니다 (주문 { $order })
 mail-order-promoted = { $shop }에서 기다리시던 상품의 구매 차례가 되어 아래 상품을 확보해 두었습니다. 주문 번호는 { $order }입니다.
 mail-order-promoted-pay-by = { $time }까지 결제해 주세요. 그 후에는 다음 대기 고객에게 넘어갑니다.

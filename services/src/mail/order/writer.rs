@@ -48,13 +48,7 @@ impl<'a> Writer<'a> {
 
     /// Adds a message with a `$span` of time, in the largest unit that keeps it exact.
     pub(super) fn say_span(&mut self, id: &str, span_ms: i64) {
-        let span = match span_ms / 1_000 {
-            all if all % 86_400 == 0 => text!(self.locale, "mail-days", count = all / 86_400),
-            all if all % 3_600 == 0 => text!(self.locale, "mail-hours", count = all / 3_600),
-            all if all % 60 == 0 => text!(self.locale, "mail-minutes", count = all / 60),
-            all => text!(self.locale, "mail-seconds", count = all),
-        };
-        self.say_with(id, "span", &span);
+        self.say_with(id, "span", &self.locale.span(span_ms / 1_000));
     }
 
     /// Adds lines under a heading, if there are any.
