@@ -34,9 +34,9 @@ mod telemetry;
 
 pub use app::options::ApiOptions;
 pub use app::setup_token::setup_token;
+pub use limit::capacity::connections_max;
 pub use limit::client::PeerAddress;
 pub use limit::connections::Connections;
-pub use limit::file_limit::fit_file_limit;
 pub use limit::local_proxy::LocalProxies;
 pub use limit::rate::{Rate, RateLimits};
 pub use pipeline::direct::Endpoints;

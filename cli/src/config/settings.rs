@@ -152,7 +152,7 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "raft.election_max" => Span(election_max, Duration::from_millis(100));
     "admission.queue" => Count(queue, 1);
     "admission.deadline" => Span(deadline, MS);
-    "admission.connections" => Count(connections, 1);
+    "admission.connections" => Count(connections, 0);
     "admission.connections_ip" => Count(connections_ip, 1);
     "admission.idle_timeout" => Span(idle_timeout, IDLE_TIMEOUT_MIN);
     "reads.default" => Word(reads, CONSISTENCIES);
@@ -277,7 +277,7 @@ impl Default for Settings {
             election_max: node.election_max,
             queue: node.admission_queue as u64,
             deadline: node.admission_deadline,
-            connections: ApiOptions::default().max_connections as u64,
+            connections: 0,
             connections_ip: ApiOptions::default().max_connections_ip as u64,
             idle_timeout: ApiOptions::default().idle_timeout,
             reads: "linearizable".to_owned(),
@@ -413,9 +413,9 @@ impl Settings {
         self.idle_timeout
     }
 
-    /// `admission.connections`
-    pub fn connections(&self) -> usize {
-        count(self.connections)
+    /// `admission.connections`; `None` for as many as the machine allows.
+    pub fn connections(&self) -> Option<usize> {
+        (self.connections > 0).then(|| count(self.connections))
     }
 
     /// `accounts.country`

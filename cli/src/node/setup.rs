@@ -59,7 +59,7 @@ pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) 
         test_clock: launch.test_clock,
         production: settings.is_production(),
         certificates: Arc::clone(&services.certificates),
-        max_connections: firstcome_api::fit_file_limit(settings.connections()),
+        max_connections: firstcome_api::connections_max(settings.connections()),
         max_connections_ip: settings.connections_ip(),
         idle_timeout: settings.idle_timeout(),
         limits: settings.limits().clone(),
