@@ -1,19 +1,24 @@
-//! Load shedding: when the API's threads fall behind, anonymous reads and clients over their rate
-//! limits give way to purchases.
+//! Load shedding: when the API's threads fall behind, winners and staff come first, then purchases,
+//! then watchers.
 //!
 //! Everything that is ready to run waits in one queue, so a flood of cheap requests delays purchases
 //! even though each of them is quick. The queue is measured by a timer: the later it fires, the longer
-//! everybody waits. As many anonymous reads as it takes are then refused, and refusals are held back
-//! for a second, because a client that gets them at once only asks again. Reads are not refused while
+//! everybody waits. As many watchers as it takes are then refused, and refusals are held back for a
+//! second, because a client that gets them at once only asks again. Watchers are not refused while
 //! there is nobody else to serve.
+//!
+//! Purchases are never refused here. They wait in a [`Lane`], in the order in which they came, so that
+//! the run queue stays short for winners. So do the watchers who are served, in a narrower one.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use firstcome_raft::Node;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, Semaphore};
+use tokio::time::Instant;
 
 /// How often the queue is measured.
 const PERIOD: Duration = Duration::from_millis(10);
@@ -25,22 +30,57 @@ const LATE: Duration = Duration::from_millis(3);
 const FLOOD: u32 = 20;
 /// A queue longer than this is a flood too. Expensive requests are too slow to reach [`FLOOD`].
 const QUEUE_LONG: u32 = 100;
-/// The refused part, in thousandths of all anonymous reads: by how much it rises for each millisecond
+/// The refused part, in thousandths of all watchers: by how much it rises for each millisecond
 /// that the timer is late, and falls in a period in which it is not.
 const RISE: u32 = 30;
 const FALL: u32 = 10;
 const REFUSED_MAX: u32 = 950;
 const HELD_BACK: Duration = Duration::from_secs(1);
-/// For how many periods anonymous reads give way after a request that comes first.
+/// For how many periods others give way after a request that comes before them.
 const GIVE_WAY_PERIODS: u32 = 100;
+/// Purchases that start in one round of the scheduler: about 5 ms of buy forms.
+const PURCHASES_PER_ROUND: usize = 16;
+const WATCHERS_PER_ROUND: usize = 2;
 
-/// How many requests come, and how many of a thousand anonymous reads are refused.
+/// A FIFO queue that lets `WIDTH` tasks go on in each round of the scheduler.
+#[derive(Debug)]
+struct Lane<const WIDTH: usize>(Arc<Semaphore>);
+
+impl<const WIDTH: usize> Default for Lane<WIDTH> {
+    fn default() -> Self {
+        Self(Arc::new(Semaphore::new(WIDTH)))
+    }
+}
+
+impl<const WIDTH: usize> Lane<WIDTH> {
+    fn is_full(&self) -> bool {
+        self.0.available_permits() == 0
+    }
+
+    /// Waits for [`HELD_BACK`] at most, so that nobody starves.
+    async fn pass(&self) {
+        let permit = tokio::time::timeout(HELD_BACK, Arc::clone(&self.0).acquire_owned()).await;
+        // A yield ends once the ready tasks have run and the sockets were polled. The caller cannot
+        // yield itself: tokio resumes those who did in reverse order.
+        tokio::spawn(async move {
+            tokio::task::yield_now().await;
+            drop(permit);
+        });
+    }
+}
+
+/// How many requests come, and how many of a thousand watchers are refused.
 #[derive(Debug, Default)]
 pub struct LoadShedder {
     requests: AtomicU32,
     refused: AtomicU32,
-    /// What is left of [`GIVE_WAY_PERIODS`].
+    /// What is left of [`GIVE_WAY_PERIODS`], for watchers and for purchases.
     gives_way: AtomicU32,
+    purchases_give_way: AtomicU32,
+    purchases: Lane<PURCHASES_PER_ROUND>,
+    watchers: Lane<WATCHERS_PER_ROUND>,
+    /// The longest wait of a purchase in this period. The timer does not see their lane.
+    waited_ms: AtomicU32,
     /// Told of the first request of each period.
     asked: Notify,
 }
@@ -53,12 +93,48 @@ impl LoadShedder {
         }
     }
 
-    /// Notes a request that comes before anonymous reads: a write, or one with a token.
+    /// Notes a request that comes before watchers: a write, or a call of the API with a token.
     pub fn give_way(&self) {
         self.gives_way.store(GIVE_WAY_PERIODS, Ordering::Relaxed);
     }
 
-    /// How many of a thousand anonymous reads are refused now.
+    /// Notes a request that comes before purchases too: of a winner, or of staff.
+    pub fn put_first(&self) {
+        self.give_way();
+        self.purchases_give_way.store(GIVE_WAY_PERIODS, Ordering::Relaxed);
+    }
+
+    /// Waits for the turn of a purchase, if winners need the threads.
+    pub async fn queue_purchase(&self) {
+        self.give_way();
+        let is_needed = self.purchases_give_way.load(Ordering::Relaxed) > 0 && self.load() > 0;
+        // Nobody may overtake those who are still in the lane.
+        if is_needed || self.purchases.is_full() {
+            let began = Instant::now();
+            self.purchases.pass().await;
+            let waited_ms = u32::try_from(began.elapsed().as_millis()).unwrap_or(u32::MAX);
+            self.waited_ms.fetch_max(waited_ms, Ordering::Relaxed);
+        }
+    }
+
+    /// Whether watchers have to wait for their turn.
+    pub fn slows_watchers(&self) -> bool {
+        self.gives_way.load(Ordering::Relaxed) > 0 && (self.load() > 0 || self.watchers.is_full())
+    }
+
+    /// Waits for the turn of a watcher who is going to be served.
+    pub async fn queue_watcher(&self) {
+        if self.slows_watchers() {
+            self.watchers.pass().await;
+        }
+    }
+
+    /// How far the threads are behind, from 0 to 1000.
+    pub fn load(&self) -> u32 {
+        self.refused.load(Ordering::Relaxed)
+    }
+
+    /// How many of a thousand watchers are refused now.
     pub fn refused(&self) -> u32 {
         if self.gives_way.load(Ordering::Relaxed) == 0 {
             0
@@ -67,14 +143,10 @@ impl LoadShedder {
         }
     }
 
-    /// Whether an anonymous read is served. A refusal is delayed.
-    pub async fn admit(&self) -> bool {
+    /// Draws whether one watcher is refused. If so, [`Self::hold_back`] comes before the refusal.
+    pub fn refuses_watcher(&self) -> bool {
         let refused = self.refused();
-        if refused == 0 || rand::random_range(0..1000) >= refused {
-            return true;
-        }
-        self.hold_back().await;
-        false
+        refused > 0 && rand::random_range(0..1000) < refused
     }
 
     /// Waits before a refusal is sent, if the threads are behind.
@@ -88,14 +160,15 @@ impl LoadShedder {
     pub async fn run(&self, node: &Node) {
         let mut applied = None;
         loop {
-            let due = tokio::time::Instant::now() + PERIOD;
+            let due = Instant::now() + PERIOD;
             tokio::time::sleep_until(due).await;
             // Purchases that came through other nodes need this one too.
             let revision = node.applied().revision;
             if applied.replace(revision).is_some_and(|before| before != revision) {
                 self.give_way();
             }
-            self.measured(due.elapsed());
+            let waited = Duration::from_millis(self.waited_ms.swap(0, Ordering::Relaxed).into());
+            self.measured(due.elapsed().max(waited));
             if self.is_idle() {
                 tokio::time::timeout(IDLE, self.asked.notified()).await.ok();
             }
@@ -105,7 +178,7 @@ impl LoadShedder {
     /// Adds the gauge of refused reads.
     pub fn register_metrics(&self, registry: &mut Registry) {
         let refused = f64::from(self.refused()) / 1000.0;
-        let help = "Part of the anonymous reads that is refused because threads are behind";
+        let help = "Part of the anonymous reads and watchers' pages that is refused under load";
         registry.register("anonymous_reads_refused_ratio", help, ConstGauge::new(refused));
     }
 
@@ -114,8 +187,10 @@ impl LoadShedder {
     }
 
     /// Takes note of how late the timer was after a period.
-    fn measured(&self, late: Duration) {
-        self.gives_way.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));
+    pub fn measured(&self, late: Duration) {
+        for periods in [&self.gives_way, &self.purchases_give_way] {
+            periods.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));
+        }
         let requests = self.requests.swap(0, Ordering::Relaxed);
         let refused = self.refused.load(Ordering::Relaxed);
         // In the time that has really passed.
@@ -132,46 +207,74 @@ impl LoadShedder {
 
 #[cfg(test)]
 mod tests {
-    use tokio::time::Instant;
+    use parking_lot::Mutex;
 
     use super::*;
 
     const BEHIND: Duration = Duration::from_millis(20);
 
-    async fn admitted(shedder: &LoadShedder) -> usize {
-        let all = (0..1000).map(|_| shedder.admit());
-        futures_util::future::join_all(all).await.iter().filter(|admitted| **admitted).count()
+    fn admitted(shedder: &LoadShedder) -> usize {
+        (0..1000).filter(|_| !shedder.refuses_watcher()).count()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_winner_passes_purchases_which_keep_their_order_and_pass_watchers() {
+        let (shedder, served) =
+            (Arc::new(LoadShedder::default()), Arc::new(Mutex::new(Vec::new())));
+        (0..500).for_each(|_| shedder.count());
+        shedder.put_first();
+        shedder.measured(BEHIND);
+        let (watchers, purchases, winner) = (0..100, 100..200, 200);
+        let mut tasks = tokio::task::JoinSet::new();
+        for number in 0..=winner {
+            let (shedder, served) = (Arc::clone(&shedder), Arc::clone(&served));
+            tasks.spawn(async move {
+                match number {
+                    0..100 => shedder.queue_watcher().await,
+                    100..200 => shedder.queue_purchase().await,
+                    _ => shedder.put_first(),
+                }
+                served.lock().push(number);
+            });
+        }
+        tasks.join_all().await;
+        let served = served.lock();
+        let before = |number| served.split(|it| *it == number).next().unwrap();
+        assert!(before(winner).len() < 50, "{served:?}");
+        assert!(before(199).iter().filter(|it| watchers.contains(*it)).count() < 50, "{served:?}");
+        let bought = served.iter().copied().filter(|it| purchases.contains(it));
+        assert_eq!(bought.collect::<Vec<_>>(), purchases.clone().collect::<Vec<_>>());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_flood_is_refused_while_the_threads_are_behind() {
         let shedder = LoadShedder::default();
-        assert_eq!(admitted(&shedder).await, 1000);
+        assert_eq!(admitted(&shedder), 1000);
         for _ in 0..20 {
             (0..1000).for_each(|_| shedder.count());
             shedder.measured(BEHIND);
         }
         shedder.give_way();
-        let began = Instant::now();
-        let some = admitted(&shedder).await;
+        let (began, some) = (Instant::now(), admitted(&shedder));
+        shedder.hold_back().await;
         assert!((10..200).contains(&some), "a few still get through: {some}");
         assert_eq!(began.elapsed(), HELD_BACK, "the others wait for their refusals");
         for _ in 0..REFUSED_MAX / FALL {
             shedder.measured(Duration::ZERO);
         }
-        assert_eq!(admitted(&shedder).await, 1000);
+        assert_eq!(admitted(&shedder), 1000);
     }
 
     /// Story: 64 readers of a node that had nothing else to do were refused in turn.
-    #[tokio::test(start_paused = true)]
-    async fn readers_are_not_refused_once_everybody_else_has_left() {
+    #[test]
+    fn readers_are_not_refused_once_everybody_else_has_left() {
         let shedder = LoadShedder::default();
         shedder.give_way();
         for _ in 0..GIVE_WAY_PERIODS {
             (0..1000).for_each(|_| shedder.count());
             shedder.measured(BEHIND);
         }
-        assert_eq!(admitted(&shedder).await, 1000);
+        assert_eq!(admitted(&shedder), 1000);
     }
 
     /// Story: long lists were served too slowly to count as a flood, and each purchase took a second.
@@ -184,13 +287,13 @@ mod tests {
         assert_eq!(shedder.refused(), REFUSED_MAX);
     }
 
-    #[tokio::test]
-    async fn a_slow_machine_alone_refuses_nobody() {
+    #[test]
+    fn a_slow_machine_alone_refuses_nobody() {
         let shedder = LoadShedder::default();
         for _ in 0..100 {
             shedder.give_way();
             shedder.count();
-            assert!(shedder.admit().await);
+            assert!(!shedder.refuses_watcher());
             shedder.measured(BEHIND);
         }
     }

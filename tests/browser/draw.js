@@ -48,6 +48,8 @@ async function enter({ sale, line, code, late }, { page, locale }) {
 }
 
 async function learnPlace({ cluster }, { page, locale, token }) {
+  // The test clock has skipped the wait that the node named. A tab that is looked at again asks at once.
+  await page.evaluate(() => dispatchEvent(new Event("visibilitychange")));
   await page.waitForSelector(".place");
   const entry = await cluster.api(`GET waitlist-entries/${pathOf(page).split("/")[2]}`, undefined, token);
   assert.equal(await page.innerText(".place strong"), `${entry.draw.place + 1}`);

@@ -3,6 +3,7 @@
 
 const assert = require("node:assert/strict");
 const buyer = require("./buyer");
+const click = require("./click");
 const { Cluster, customers, firstcome, run } = require("./cluster");
 const { everyPage } = require("./pages");
 const providers = require("./providers");
@@ -45,6 +46,7 @@ run(async () => {
   const world = { cluster, sessions: {}, paths: {}, screenshots: process.argv[2] };
   for (const step of [
     ...buyer,
+    ...click,
     ...rush,
     providers.providersSendTheBuyerBack,
     staff.aDropOutlivesItsLeader,

@@ -79,12 +79,12 @@ export function showSize() {
 }
 
 /**
- * Takes the checklist and the shipping fee from the buyer's own copy of the page.
+ * Takes the checklist, the shipping fee and its country from the buyer's own copy of the page.
  * @param {Document} page
  */
 export function showOwnCopy(page) {
-  if (!page.querySelector("#ready")) return;
-  for (const part of ["#ready", ".costs"]) all(part)[0]?.replaceWith(...all(part, page));
+  if (!page.querySelector(".conditions")) return;
+  for (const part of ["#ready", ".costs", ".conditions"]) all(part)[0]?.replaceWith(...all(part, page));
   for (const size of sizes()) {
     const costs = all(`.size [value="${size.value}"]`, page)[0]?.dataset.costs;
     if (costs) size.dataset.costs = costs;

@@ -1,10 +1,13 @@
 // The waiting room. It follows the one response that a whole sale shares and any cache may keep, and
 // asks for the buyer's own page only when the draw has happened or their turn may have come.
 
+import { nextInterval, rest } from "./polling.js";
+
 /** @typedef {{ available?: number, held?: number, level?: string, state?: string, revision: number }} Stock */
 /** @typedef {{ sale_id: string, draw: string | null, entries: number, cursor: number, waiting: number, stock: Stock }} Line */
 
 const TIMEOUT_MS = 10_000;
+const HIDDEN_SECONDS = 10;
 /** The speed of the line is measured over this long, and shown after a sixth of it. */
 const WINDOW_MS = 60_000;
 /** After the draw, a crowd asks for its places at about this rate, within a minute. */
@@ -113,9 +116,8 @@ async function readOwnPage() {
   dispatchEvent(new Event("replaced"));
 }
 
-/** @param {DOMStringMap} entry */
-async function step(entry) {
-  const answer = await fetch(`${entry.follow}`, { credentials: "omit", signal: AbortSignal.timeout(TIMEOUT_MS) });
+/** @type {(entry: DOMStringMap, answer: Response) => Promise<void>} */
+async function step(entry, answer) {
   if (!answer.ok) throw new Error(answer.statusText);
   /** @type {{ state: string, lines: Line[] }} */
   const { state, lines } = await answer.json();
@@ -130,20 +132,15 @@ async function step(entry) {
   await readOwnPage();
 }
 
-/**
- * The time until the next look: longer far from the opening, in a hidden tab, and after failures.
- * @type {(entry: DOMStringMap, failures: number) => number}
- */
-function interval(entry, failures) {
-  const early = "undrawn" in entry ? (Date.parse(`${entry.opensAt}`) - Date.now()) / 100 : 0;
-  const usual = Math.max(clamp(early, 2000, 20_000), document.hidden ? 10_000 : 0);
-  return Math.min(usual * 2 ** failures, 40_000) * (1 + Math.random());
-}
-
 async function follow() {
+  let seconds = Number(all("[data-follow]")[0]?.dataset.poll ?? 2);
   for (let failures = 0, entry; (entry = all("[data-follow]")[0]?.dataset); ) {
-    await pause(interval(entry, failures));
-    failures = await step(entry).then(() => 0, () => failures + 1);
+    await rest(Math.max(seconds, document.hidden ? HIDDEN_SECONDS : 0));
+    /** @type {Response | undefined} */
+    const answer = await fetch(`${entry.follow}`, { credentials: "omit", signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => undefined);
+    const isRead = answer && (await step(entry, answer).then(() => true, () => false));
+    failures = isRead ? 0 : failures + 1;
+    seconds = nextInterval(answer, seconds);
     document.querySelector("#offline")?.toggleAttribute("hidden", failures < 2);
   }
 }

@@ -1,6 +1,7 @@
 // Countdowns, live stock and retries. Without this script, the pages are links and forms that work all
 // the same.
 
+import { nextInterval, rest } from "./polling.js";
 import { chosenSize, prepareProduct, showOwnCopy, showSize, showStock } from "./product.js";
 
 const all = (selector, from = document) => [...from.querySelectorAll(selector)];
@@ -56,10 +57,10 @@ function openSale() {
 
 // The cached page does not know who reads it. In the last seconds nobody asks: it is too late to prepare.
 async function showReadiness() {
-  const link = document.querySelector("[data-step=login] a");
+  const link = document.querySelector("[data-step=login] a") ?? document.querySelector("[data-own]");
   if (!link) return;
-  if (msUntil(document.querySelector(".opening [data-until]")) < 10_000) return document.querySelector("#ready").remove();
-  const answer = await fetch(link.href, { redirect: "manual", signal: AbortSignal.timeout(10_000) }).catch(() => {});
+  if (msUntil(document.querySelector(":is(.opening, .timing) [data-until]")) < 10_000) return document.querySelector("#ready")?.remove();
+  const answer = await fetch(link.dataset.own ?? link.href, { redirect: "manual", signal: AbortSignal.timeout(10_000) }).catch(() => {});
   const page = answer?.ok && (await parse(answer).catch(() => {}));
   if (page && link.isConnected) showOwnCopy(page);
 }
@@ -110,16 +111,17 @@ function showSale(page, sale) {
   }
 }
 
-// A page that was refused a stream reads the sale, which any cache may keep for a second. After 30 to
-// 60 s it asks for a stream again.
+// A page that was refused a stream reads the sale, which any cache may keep for a second. After 5 to
+// 10 minutes it asks for a stream again.
 async function poll(page, refused) {
   const isCurrent = () => events === refused && !isSending;
-  for (const end = performance.now() + 30_000 * (1 + Math.random()); performance.now() < end; ) {
-    await pause(2000 + Math.random() * 3000);
+  let seconds = Number(page.dataset.poll);
+  for (const end = performance.now() + 300_000 * (1 + Math.random()); performance.now() < end; ) {
+    await rest(seconds);
     if (!isCurrent()) return;
-    const sale = await fetch(`/v1/sales/${page.dataset.sale}?consistency=local`, { signal: AbortSignal.timeout(10_000) })
-      .then((answer) => answer.ok && answer.json())
-      .catch(() => {});
+    const answer = await fetch(`/v1/sales/${page.dataset.sale}?consistency=local`, { signal: AbortSignal.timeout(10_000) }).catch(() => {});
+    const sale = answer?.ok && (await answer.json().catch(() => {}));
+    seconds = nextInterval(answer, seconds);
     if (sale && isCurrent()) showSale(page, sale);
   }
   if (isCurrent()) watch();
@@ -141,7 +143,7 @@ async function renewSale(page) {
 // A page with `data-live` parts asks for itself, and takes over those that have changed. A part with
 // forms in it has a value there, and is left alone while that stays the same.
 const versionOf = (part) => part.dataset.live || part.outerHTML;
-const versions = all("[data-live]").map(versionOf);
+let versions;
 
 function takeOver(page) {
   const parts = all("[data-live]", page);
@@ -160,14 +162,17 @@ function takeOver(page) {
 }
 
 async function follow() {
+  const own = (versions = all("[data-live]").map(versionOf));
   while (document.querySelector("[data-live]")) {
-    await pause(1000 * (document.querySelector("[data-every]")?.dataset.every ?? 1));
+    await rest(Number(document.querySelector("[data-every]")?.dataset.every ?? 1));
+    // The outcome of a form has replaced the page.
+    if (own !== versions) return;
     if (document.hidden || isSending) continue;
     try {
       const answer = await fetch(location.href, { signal: AbortSignal.timeout(10_000) });
       if (answer.redirected) return loadAgain();
       setOffline(!answer.ok);
-      if (answer.ok) takeOver(await parse(answer));
+      if (answer.ok && own === versions) takeOver(await parse(answer));
     } catch {
       setOffline(true);
     }
@@ -200,12 +205,14 @@ async function order(form) {
 // send next. The pauses grow to 5 to 15 s, and differ, so that a crowd does not come back at once.
 async function sendPassword(form) {
   for (const input of all("input", form)) input.readOnly = true;
+  const headers = { "x-manual-redirect": "true" };
   let next = form;
   for (let tries = 1; ; tries++) {
     try {
       const body = new URLSearchParams(new FormData(next));
-      const answer = await fetch(next.getAttribute("action"), { method: "POST", body, redirect: "manual", signal: AbortSignal.timeout(30_000) });
-      // Scripts cannot see where a redirect leads.
+      const answer = await fetch(next.getAttribute("action"), { method: "POST", body, headers, redirect: "manual", signal: AbortSignal.timeout(30_000) });
+      // Scripts cannot see where a redirect leads, so the node responds with the address instead.
+      if (answer.status === 204) return location.assign(answer.headers.get("location"));
       if (answer.type === "opaqueredirect") return location.assign(form.elements.next.value);
       const page = await parse(answer);
       const pending = page.querySelector("form[data-pending]");
@@ -239,9 +246,28 @@ function showOutcome(answer, page) {
   scrollTo(0, 0);
   isSending = false;
   setOffline(false);
+  start();
   show();
-  prepareProduct();
   if (!isClockSet && main.querySelector("[data-until]")) keepClock();
+}
+
+// What a page does by itself, also one that came as the outcome of a form.
+function start() {
+  // A reload must not send a refused form again.
+  for (const part of all("[data-address]")) history.replaceState(history.state, "", part.dataset.address);
+  for (const form of all("form[data-again]")) setTimeout(() => form.requestSubmit(), form.dataset.again * (750 + Math.random() * 500));
+  for (const text of all("p[data-again]")) setTimeout(loadAgain, text.dataset.again * (750 + Math.random() * 500));
+  for (const picture of all("img[src^='/v1/images/']")) keepLoading(picture);
+  prepareProduct();
+  watch();
+  follow();
+}
+
+// A busy node refuses the pictures of those who only watch.
+function keepLoading(picture) {
+  let seconds = 2;
+  picture.onerror = () => (seconds *= 2) < 64 && rest(seconds).then(() => picture.setAttribute("src", picture.getAttribute("src")));
+  if (picture.complete && !picture.naturalWidth) picture.onerror();
 }
 
 // A second click would do no harm, but nobody should wonder whether it did.
@@ -273,17 +299,13 @@ addEventListener("pageshow", ({ persisted }) => {
   if (persisted || type === "back_forward") location.reload();
 });
 
-for (const form of all("form[data-again]")) setTimeout(() => form.requestSubmit(), form.dataset.again * 1000);
 for (const form of all("form[data-pending]")) waitToResend(form, 1).then(() => form.requestSubmit());
 for (const form of all("form[data-returned]")) if (sessionStorage.paying === location.pathname) form.requestSubmit();
 // A reload must not make another secret.
 if (document.querySelector(".secret")) history.replaceState(null, "", document.querySelector("main a.button").href);
-for (const text of all("p[data-again]")) setTimeout(loadAgain, text.dataset.again * 1000);
 
-prepareProduct();
+start();
 tick();
 // One after the other: both may renew the session, and a refresh token is good for one use.
 if (document.querySelector("[data-until]")) keepClock().then(showReadiness).then(() => all(".opening [data-until]").forEach(renewBefore));
-watch();
 addEventListener("visibilitychange", watch);
-follow();

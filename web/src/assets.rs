@@ -4,8 +4,7 @@ use std::sync::LazyLock;
 
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use bytes::Bytes;
-use firstcome_api::Accept;
+use firstcome_api::{Accept, Content};
 use http::{StatusCode, header};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -14,10 +13,11 @@ use crate::favicon;
 
 const STYLE: &str = "text/css; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
-const FILES: [(&str, &str, &str); 12] = [
+const FILES: [(&str, &str, &str); 13] = [
     ("shop.css", STYLE, include_str!("../assets/shop.css")),
     ("shop.js", SCRIPT, include_str!("../assets/shop.js")),
     ("product.js", SCRIPT, include_str!("../assets/product.js")),
+    ("polling.js", SCRIPT, include_str!("../assets/polling.js")),
     ("room.js", SCRIPT, include_str!("../assets/room.js")),
     ("draw-check.js", SCRIPT, include_str!("../assets/draw-check.js")),
     ("draw-proof.js", SCRIPT, include_str!("../assets/draw-proof.js")),
@@ -31,6 +31,10 @@ const FILES: [(&str, &str, &str); 12] = [
 
 static HASH: LazyLock<u64> =
     LazyLock::new(|| xxh3_64(FILES.map(|(_, _, text)| text).concat().as_bytes()));
+
+/// Every new visitor asks for them, so each is compressed once.
+static CONTENTS: LazyLock<[Content; FILES.len()]> =
+    LazyLock::new(|| FILES.map(|(_, _, text)| Content::from(text).shared()));
 
 /// The address of a file.
 pub(super) fn path(name: &str) -> String {
@@ -47,10 +51,10 @@ pub(super) fn icon_path(accent: Option<Color>) -> String {
     path(&format!("{}.ico", accent.unwrap_or(Color::DEFAULT)))
 }
 
-fn file(address: &str) -> Option<(&'static str, Bytes)> {
+fn file(address: &str) -> Option<(&'static str, Content)> {
     let name = address.strip_prefix(&path(""))?;
-    if let Some((_, media, text)) = FILES.into_iter().find(|file| file.0 == name) {
-        return Some((media, Bytes::from_static(text.as_bytes())));
+    if let Some((file, content)) = FILES.iter().zip(&*CONTENTS).find(|(file, _)| file.0 == name) {
+        return Some((file.1, content.clone()));
     }
     match name.split_once('.')? {
         (color, "css") => Some((STYLE, Color::parse(color)?.stylesheet().into())),
@@ -70,7 +74,7 @@ pub(super) fn response(address: &str, accept: &Accept) -> Response {
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
     let mut response = headers.into_response();
-    let body = accept.grant(&mut response, content.into());
+    let body = accept.grant(&mut response, content);
     *response.body_mut() = Body::from(body);
     response
 }

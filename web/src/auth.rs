@@ -18,7 +18,7 @@ use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
-use crate::{form, retry_form, url};
+use crate::{form, intent, retry_form, url};
 
 /// Shows a form again with what is wrong with it; any other error has a page of its own.
 pub(super) fn redisplay(
@@ -50,6 +50,7 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action="/login" {
             input type="hidden" name="next" value=(next);
+            (intent::marker(v))
             (field(v, &text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "username"))
             (field(v, &text!(v, "auth-password"), "password", "password", "", "current-password"))
             button.big { (text!(v, "auth-log-in")) }
@@ -59,7 +60,7 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
         } }
         p { a href="/password" { (text!(v, "auth-forgot-password")) } }
     };
-    form_page(v, &text!(v, "auth-log-in"), problem, &form)
+    form_page(v, &text!(v, "auth-log-in"), problem, &intent::around(v, &form))
 }
 
 pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
@@ -109,11 +110,12 @@ pub(super) fn email_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action="/sign-up" {
             input type="hidden" name="next" value=(v.next());
+            (intent::marker(v))
             (field(v, &text!(v, "auth-e-mail"), "email", "email", v.form_value("email"), "email"))
             button.big { (text!(v, "auth-send-me-code")) }
         }
     };
-    form_page(v, &text!(v, "auth-sign-up"), problem, &form)
+    form_page(v, &text!(v, "auth-sign-up"), problem, &intent::around(v, &form))
 }
 
 /// The second step. `proof` is there once the code was right.
@@ -122,7 +124,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
         form method="post" action="/sign-up" {
             input type="hidden" name="next" value=(v.next());
             input type="hidden" name="email" value=(v.form_value("email"));
-            (form::key())
+            (form::key()) (intent::marker(v))
             @if let Some(proof) = proof { input type="hidden" name="proof" value=(proof); }
             @else {
                 p { (text!(v, "auth-code-sent", email = v.form_value("email"))) }
@@ -138,7 +140,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
             (text!(v, "auth-send-another-code"))
         } }
     };
-    form_page(v, &text!(v, "auth-sign-up"), problem, &form)
+    form_page(v, &text!(v, "auth-sign-up"), problem, &intent::around(v, &form))
 }
 
 /// Links to the terms and the privacy notice, and the version of the terms that the form accepts.

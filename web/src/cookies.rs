@@ -1,7 +1,8 @@
-//! Session cookies: the tokens of a login, hidden from scripts.
+//! Cookies: the tokens of a login, and the click that waits for one. All are hidden from scripts.
 
 use std::net::IpAddr;
 
+use firstcome_api::BrowserTokens;
 use firstcome_api_types::session::TokensBody;
 use http::{HeaderMap, HeaderValue, header};
 
@@ -10,12 +11,16 @@ const REFRESH: &str = "fc_rt";
 const ACCESS: &str = "fc_at";
 /// Stays when the customer logs out.
 const DEVICE: &str = "fc_dt";
+/// An [`intent`](crate::intent).
+const INTENT: &str = "fc_in";
+const NAMES: [&str; 4] = [ACCESS, REFRESH, DEVICE, INTENT];
 /// No other site can set a cookie with this prefix, not even one below the same domain.
 const PREFIX: &str = "__Host-";
 /// No session lives longer without a visit.
 const REFRESH_SECONDS: u64 = 400 * 24 * 60 * 60;
 
 /// The cookies of one visit.
+#[derive(Default)]
 pub(super) struct Cookies {
     /// Whether they are `Secure` and `__Host-`, which browsers take only over TLS. They are, unless
     /// the site is `localhost` or an address, and nothing says that the browser uses TLS.
@@ -23,7 +28,16 @@ pub(super) struct Cookies {
     pub(super) access: Option<String>,
     pub(super) refresh: Option<String>,
     pub(super) device: Option<String>,
+    pub(super) intent: Option<String>,
+    /// Whether this request has logged the browser in.
+    pub(super) is_new_login: bool,
     set: Vec<HeaderValue>,
+}
+
+/// The session of a request for a picture or a poll.
+pub(super) fn tokens(headers: &HeaderMap) -> BrowserTokens {
+    let Cookies { access, refresh, .. } = Cookies::sent(headers, false);
+    BrowserTokens { access, refresh }
 }
 
 impl Cookies {
@@ -32,15 +46,15 @@ impl Cookies {
         let is_secure = !headers.get(header::HOST).is_some_and(is_local_host)
             || uses_tls(headers)
             || (may_hide_tls && !starts_with(headers, "origin", "http://"));
-        let mut cookies =
-            Self { is_secure, access: None, refresh: None, device: None, set: Vec::new() };
-        let [access, refresh, device] = [ACCESS, REFRESH, DEVICE].map(|name| cookies.name(name));
+        let mut cookies = Self { is_secure, ..Self::default() };
+        let [access, refresh, device, intent] = NAMES.map(|name| cookies.name(name));
         for (name, value) in pairs(headers) {
             let kept = Some(value.trim().to_owned()).filter(|value| !value.is_empty());
             match name.trim() {
                 name if name == access => cookies.access = kept,
                 name if name == refresh => cookies.refresh = kept,
                 name if name == device => cookies.device = kept,
+                name if name == intent => cookies.intent = kept,
                 _ => {}
             }
         }
@@ -62,6 +76,18 @@ impl Cookies {
     /// Keeps what the next login on this device shows.
     pub(super) fn keep_device(&mut self, token: &str) {
         self.set(DEVICE, token, REFRESH_SECONDS);
+    }
+
+    /// Keeps a sealed click.
+    pub(super) fn keep_intent(&mut self, sealed: &str, seconds: u64) {
+        self.set(INTENT, sealed, seconds);
+    }
+
+    /// Forgets the click, if there is one.
+    pub(super) fn clear_intent(&mut self) {
+        if self.intent.take().is_some() {
+            self.set(INTENT, "", 0);
+        }
     }
 
     /// Forgets the session.
@@ -93,7 +119,7 @@ fn pairs(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
 /// Whether the browser uses TLS, whatever a proxy has made of `Host`. A login is a form, which has
 /// an `Origin`; from then on, the names of the cookies tell.
 fn uses_tls(headers: &HeaderMap) -> bool {
-    let is_own = |name: &str| [ACCESS, REFRESH, DEVICE].contains(&name);
+    let is_own = |name: &str| NAMES.contains(&name);
     let is_from_here = starts_with(headers, "sec-fetch-site", "same-origin");
     starts_with(headers, "origin", "https://")
         || starts_with(headers, "x-forwarded-proto", "https")

@@ -2,6 +2,7 @@
 
 use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
+use http::StatusCode;
 
 use crate::problem::Problem;
 
@@ -13,6 +14,8 @@ pub(super) enum PageError {
     Unauthenticated,
     /// The API did not answer in time.
     Timeout,
+    /// The visit was shed.
+    Busy,
     Refused(Box<Problem>),
 }
 
@@ -20,6 +23,28 @@ impl PageError {
     /// The code of a refusal.
     pub(super) fn code(&self) -> Option<&str> {
         if let Self::Refused(problem) = self { Some(&problem.code) } else { None }
+    }
+
+    /// The status, and the seconds to wait, if the node was busy or had no leader.
+    pub(super) fn wait(&self) -> Option<(StatusCode, u32)> {
+        const TRANSIENT: [&str; 9] = [
+            "auth_busy",
+            "no_quorum",
+            "node_draining",
+            "not_ready",
+            "outcome_unknown",
+            "overloaded",
+            "rate_limited",
+            "revision_not_reached",
+            "stale_node",
+        ];
+        match self {
+            Self::Timeout | Self::Busy => Some((StatusCode::SERVICE_UNAVAILABLE, 1)),
+            Self::Refused(problem) if TRANSIENT.contains(&problem.code.as_str()) => {
+                Some((problem.status_code(), problem.retry_after.unwrap_or(1)))
+            }
+            _ => None,
+        }
     }
 
     /// What an order would cost now, if it was refused because that is not what the page showed.

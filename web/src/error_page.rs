@@ -15,10 +15,13 @@ impl PageError {
         if let Some(page) = retry_form::page(v, &self, v.path(), &[]) {
             return page;
         }
+        if let Some(wait) = self.wait().filter(|_| v.method() != Method::POST) {
+            return busy(v, self.code().unwrap_or("overloaded"), wait);
+        }
         let problem = match self {
             Self::Unauthenticated => {
                 let here = if v.method() == Method::POST { v.next() } else { v.uri().to_string() };
-                return Page::Redirect(format!("/login?next={}", url::encode(&here)));
+                return Page::Redirect(url::login(&here));
             }
             Self::NotFound => {
                 return simple(
@@ -28,7 +31,7 @@ impl PageError {
                     &html! { (text!(v, "error-not-found-hint")) },
                 );
             }
-            Self::Timeout => {
+            Self::Timeout | Self::Busy => {
                 return simple(
                     v,
                     StatusCode::SERVICE_UNAVAILABLE,
@@ -51,12 +54,7 @@ impl PageError {
                 h1 { (problem.title) }
                 @if let Some(detail) = &problem.detail { p { (detail) } }
                 (form::errors(v, &problem))
-                @if let Some(id) = &problem.order_id {
-                    p { a.button href={ (v.home().trim_end_matches('/')) "/orders/" (id) } { (text!(v, "error-go-to-this-order")) } }
-                }
-                @if problem.code == "limit_reached" && v.home() == "/" {
-                    p { a.button href="/orders" { (text!(v, "common-my-orders")) } }
-                }
+                (form::related_orders(v, &problem))
                 @if let Some(target) = problem.waitlist_target() { (store::waitlist_form(v, target, false)) }
                 @if problem.retryable { (repeat_form(v)) }
                 p { a href=(v.next()) { (text!(v, "error-back")) } }
@@ -66,6 +64,21 @@ impl PageError {
     }
 }
 
+/// Stands in for a page, and loads it again: with jitter, so that a crowd does not come back at once.
+fn busy(v: &Visit, code: &str, (status, retry_after): (StatusCode, u32)) -> Page {
+    let is_crowd = matches!(code, "overloaded" | "rate_limited");
+    let title = if is_crowd { text!(v, "retry-title") } else { text!(v, "refusal-busy-title") };
+    let seconds = retry_after + rand::random_range(1..=4);
+    let body = html! {
+        section.notice data-code=(code) {
+            h1 { (title) }
+            p role="status" data-again=(seconds) { (text!(v, "retry-page")) }
+        }
+    };
+    let (refresh_seconds, retry_after) = (Some(seconds), Some(retry_after));
+    Page::Html(HtmlPage { status, refresh_seconds, retry_after, ..HtmlPage::new(title, body) })
+}
+
 /// The same form with the same key, which the script sends by itself: whatever became of it, it counts
 /// once. A form without a key is not repeated, and the routes of webhooks take no keys. A password must
 /// never be in a page: [`retry_form`] repeats those forms.
@@ -73,7 +86,7 @@ fn repeat_form(v: &Visit) -> Markup {
     let counts_once = v.form().contains_key("key") && !v.path().starts_with("/console/webhooks");
     html! {
         @if counts_once && !retry_form::has_password(v) {
-            form method="post" action=(v.path()) data-again="2" {
+            form method="post" action=(v.path()) data-again=(rand::random_range(1..=3)) {
                 @for (name, value) in v.form() { input type="hidden" name=(name) value=(value); }
                 button { (text!(v, "common-try-again")) }
             }

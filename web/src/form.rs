@@ -94,6 +94,19 @@ pub(super) fn problem_alert(v: &Visit, problem: Option<&Problem>) -> Markup {
     }
 }
 
+/// A link to the order, or the orders, that a refusal is about.
+pub(super) fn related_orders(v: &Visit, problem: &Problem) -> Markup {
+    let orders = format!("{}/orders", v.home().trim_end_matches('/'));
+    html! {
+        @if let Some(id) = &problem.order_id {
+            p { a.button href={ (orders) "/" (id) } { (text!(v, "error-go-to-this-order")) } }
+        }
+        @if matches!(&*problem.code, "limit_reached" | "too_many_pending_orders") && v.home() == "/" {
+            p { a.button href=(orders) { (text!(v, "common-my-orders")) } }
+        }
+    }
+}
+
 /// The label of a field, with the number of its row. Hidden fields have none.
 fn label(v: &Visit, pointer: &str) -> Option<String> {
     let Place { field, row } = Place::of(pointer);

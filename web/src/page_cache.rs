@@ -1,4 +1,5 @@
 //! Caches public pages for a second, so a crowd that waits for a sale costs as much as one visitor.
+//! A page that cannot be made anew is served older. Its forms carry their prices, so that is safe.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -11,6 +12,10 @@ use tokio::time::Instant;
 const TTL: Duration = Duration::from_secs(1);
 /// A page that nobody asked for in the meantime is made anew for the first who does.
 const AGE_MAX: Duration = Duration::from_secs(3);
+/// The oldest page that is better than a refusal.
+const STALE_MAX: Duration = Duration::from_mins(1);
+/// Pages that are made each second however busy the node is: a few percent of one core.
+const FILLS_UNDER_LOAD: u32 = 50;
 /// More pages than a shop shows at a time; when there are more, the old ones go.
 const PAGES_MAX: usize = 1024;
 
@@ -19,7 +24,11 @@ pub(super) type Key = (String, [Option<String>; 3], Locale, u64);
 
 /// The pages of the last seconds.
 #[derive(Default)]
-pub(super) struct PageCache(Mutex<HashMap<Key, Entry>>);
+pub(super) struct PageCache {
+    pages: Mutex<HashMap<Key, Entry>>,
+    /// When the current second began, and how many of [`FILLS_UNDER_LOAD`] it has had.
+    fills: Mutex<Option<(Instant, u32)>>,
+}
 
 struct Entry {
     made_at: Instant,
@@ -31,7 +40,7 @@ struct Entry {
 impl PageCache {
     /// The page, or `None` for the one who is to make it.
     pub(super) fn get(&self, key: &Key) -> Option<Content> {
-        let mut pages = self.0.lock();
+        let mut pages = self.pages.lock();
         let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < AGE_MAX)?;
         if kept.renewed_at.elapsed() >= TTL {
             kept.renewed_at = Instant::now();
@@ -40,12 +49,34 @@ impl PageCache {
         Some(kept.page.clone())
     }
 
+    /// The old page, for one who could not make it. The next visitor may try.
+    pub(super) fn get_stale(&self, key: &Key) -> Option<Content> {
+        let mut pages = self.pages.lock();
+        let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < STALE_MAX)?;
+        kept.renewed_at = kept.made_at;
+        Some(kept.page.clone())
+    }
+
+    /// Whether a visitor who would be shed may make a page, which then serves everyone.
+    pub(super) fn may_fill_under_load(&self) -> bool {
+        let mut fills = self.fills.lock();
+        let current = fills.filter(|(since, _)| since.elapsed() < TTL);
+        let (since, count) = current.unwrap_or((Instant::now(), 0));
+        *fills = Some((since, count.saturating_add(1)));
+        count < FILLS_UNDER_LOAD
+    }
+
+    /// Forgets a page that no longer exists.
+    pub(super) fn remove(&self, key: &Key) {
+        self.pages.lock().remove(key);
+    }
+
     pub(super) fn put(&self, key: Key, page: Content) {
-        let mut pages = self.0.lock();
+        let mut pages = self.pages.lock();
         if pages.len() >= PAGES_MAX {
             pages.retain(|_, kept| kept.made_at.elapsed() < TTL);
         }
-        if pages.len() < PAGES_MAX {
+        if pages.len() < PAGES_MAX || pages.contains_key(&key) {
             let now = Instant::now();
             pages.insert(key, Entry { made_at: now, renewed_at: now, page });
         }
@@ -70,6 +101,18 @@ mod tests {
         assert_eq!(recent.get(&key(0)), Some(page));
         tokio::time::advance(AGE_MAX).await;
         assert_eq!([recent.get(&key(0)), recent.get(&key(0))], [None, None], "too old for anyone");
+        assert!(recent.get_stale(&key(0)).is_some(), "unless it cannot be made");
+        tokio::time::advance(STALE_MAX).await;
+        assert_eq!(recent.get_stale(&key(0)), None);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_flood_of_addresses_gets_few_pages_made() {
+        let recent = PageCache::default();
+        for _second in 0..2 {
+            assert_eq!((0..1000).filter(|_| recent.may_fill_under_load()).count(), 50);
+            tokio::time::advance(TTL).await;
+        }
     }
 
     #[tokio::test(start_paused = true)]

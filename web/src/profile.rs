@@ -27,6 +27,8 @@ pub(crate) struct Profile {
     pub(crate) details: ShopBody,
     /// Whether the cluster has feature level 2, and with it variants, pictures and this profile.
     pub(crate) has_level_2: bool,
+    /// The time to pay, unless a sale has its own.
+    pub(crate) pay_within_seconds: i64,
     /// For the console; `None` if no provider has a rate limit.
     pub(crate) provider_limit: Option<ProviderLimit>,
 }
@@ -67,22 +69,28 @@ impl ProfileSource {
         let default_name = options.mail.shop_name.to_string();
         let limit = ProviderLimit::tightest(&options.payment_options);
         let empty =
-            with_defaults(ShopBody::default(), false, &default_name, options.country, limit);
+            with_defaults(ShopBody::default(), (false, 0), &default_name, options.country, limit);
         Self { node, default_name, default_country: options.country, latest: RwLock::new(empty) }
     }
 
     /// The profile as this node has it now; the last one, if its rows cannot be read.
     pub(crate) fn current(&self) -> Arc<Profile> {
         let latest = Arc::clone(&self.latest.read());
-        match self.node.read(|rows| (rows.shop(), rows.level() >= Level::SECOND)) {
-            Ok((shop, has_level_2))
-                if (shop.row.version, has_level_2)
-                    != (latest.details.version, latest.has_level_2) =>
+        let read = self.node.read(|rows| {
+            (rows.shop(), (rows.level() >= Level::SECOND, rows.settings().pay_within_ms / 1000))
+        });
+        match read {
+            Ok((shop, settings))
+                if (shop.row.version, settings)
+                    != (
+                        latest.details.version,
+                        (latest.has_level_2, latest.pay_within_seconds),
+                    ) =>
             {
                 let details = ShopBody::of(&shop);
                 let new = with_defaults(
                     details,
-                    has_level_2,
+                    settings,
                     &self.default_name,
                     self.default_country,
                     latest.provider_limit,
@@ -97,7 +105,7 @@ impl ProfileSource {
 
 fn with_defaults(
     details: ShopBody,
-    has_level_2: bool,
+    (has_level_2, pay_within_seconds): (bool, i64),
     name: &str,
     country: Country,
     provider_limit: Option<ProviderLimit>,
@@ -109,6 +117,7 @@ fn with_defaults(
         accent: details.accent_color.as_deref().and_then(Color::parse),
         details,
         has_level_2,
+        pay_within_seconds,
         provider_limit,
     })
 }

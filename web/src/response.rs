@@ -33,7 +33,8 @@ pub(super) fn html(
 /// Sends the browser to another page, which it asks for anew.
 pub(super) fn redirect(v: &Visit, to: &str) -> Response {
     let mut response = Response::new(Body::empty());
-    *response.status_mut() = StatusCode::SEE_OTHER;
+    *response.status_mut() =
+        if v.redirects_by_script() { StatusCode::NO_CONTENT } else { StatusCode::SEE_OTHER };
     let headers = response.headers_mut();
     let to = HeaderValue::from_str(to).unwrap_or(HeaderValue::from_static("/"));
     headers.insert(header::LOCATION, to);

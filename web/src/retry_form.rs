@@ -20,7 +20,7 @@ pub(super) fn page(
     action: &str,
     changes: &[(&str, &str)],
 ) -> Option<Page> {
-    let (status, seconds) = wait_for(error).filter(|_| has_password(v))?;
+    let (status, seconds) = error.wait().filter(|_| has_password(v))?;
     let mut form = v.form().clone();
     form.extend(changes.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
     let sealed = sealed_form::seal(&v.keys, action, &form, sealed_form::now())?;
@@ -42,19 +42,6 @@ pub(super) fn page(
 
 pub(super) fn has_password(v: &Visit) -> bool {
     v.form().keys().any(|name| name.ends_with("password"))
-}
-
-/// The status, and the seconds to wait, if the same form may succeed later.
-fn wait_for(error: &PageError) -> Option<(StatusCode, u32)> {
-    const TRANSIENT: [&str; 6] =
-        ["auth_busy", "overloaded", "no_quorum", "not_ready", "outcome_unknown", "rate_limited"];
-    match error {
-        PageError::Timeout => Some((StatusCode::SERVICE_UNAVAILABLE, 1)),
-        PageError::Refused(problem) if TRANSIENT.contains(&problem.code.as_str()) => {
-            Some((StatusCode::from_u16(problem.status).ok()?, problem.retry_after.unwrap_or(1)))
-        }
-        _ => None,
-    }
 }
 
 /// The page for a form that [`sealed_form::open`] does not take. Its password was not tried.

@@ -24,7 +24,12 @@ pub(super) fn now() -> i64 {
 
 /// The value of the hidden field.
 pub(super) fn seal(keys: &Keys, action: &str, form: &Form, now: i64) -> Option<String> {
-    let plain = Zeroizing::new(serde_json::to_vec(&(now + LIFE_SECONDS, form)).ok()?);
+    seal_until(keys, action, form, now + LIFE_SECONDS)
+}
+
+/// The same with another end.
+pub(super) fn seal_until(keys: &Keys, action: &str, form: &Form, end: i64) -> Option<String> {
+    let plain = Zeroizing::new(serde_json::to_vec(&(end, form)).ok()?);
     Some(URL_SAFE_NO_PAD.encode(seal_form(keys, action, &plain)?.0))
 }
 

@@ -22,6 +22,11 @@ pub(super) fn with_code(page: String, code: Option<&str>) -> String {
     format!("{page}{}code={}", if page.contains('?') { '&' } else { '?' }, encode(code))
 }
 
+/// The login, which leads on to `next`.
+pub(super) fn login(next: &str) -> String {
+    format!("/login?next={}", encode(next))
+}
+
 /// The waiting room of an entry.
 pub(super) fn place(id: &str) -> String {
     format!("/places/{}", encode(id))

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use firstcome_api::{PeerAddress, read_body};
+use firstcome_api::{Admission, PeerAddress, Priority, read_body};
 use firstcome_i18n::{Locale, text};
 use firstcome_input::blank;
 use firstcome_secrets::keys::Keys;
@@ -35,6 +35,11 @@ pub(super) const ACCESS_CODE: &str = "access_code";
 /// A request for a page.
 pub(super) struct Visit {
     api: Router,
+    pub(super) admission: Admission,
+    /// What its calls of the API carry. With `None` it is shed, and may make none.
+    pub(super) priority: Option<Priority>,
+    /// Whether its form is a click that has waited for the login.
+    pub(super) is_resumed: bool,
     pub(super) keys: Arc<Keys>,
     pub(super) shop: Arc<Profile>,
     peer: Option<PeerAddress>,
@@ -48,7 +53,7 @@ pub(super) struct Visit {
     /// The body of a form with a file. It may be large, so it is read only for staff.
     upload: Mutex<Option<Body>>,
     pub(super) locale: Locale,
-    cookies: Mutex<Cookies>,
+    pub(super) cookies: Mutex<Cookies>,
 }
 
 impl Visit {
@@ -91,6 +96,9 @@ impl Visit {
         let may_hide_tls = is_form && peer.is_some_and(PeerAddress::is_bare_proxy);
         Ok(Self {
             api: pages.api.clone(),
+            admission: pages.admission.clone(),
+            priority: None,
+            is_resumed: false,
             keys: Arc::clone(&pages.keys),
             shop: pages.profile.current(),
             peer,
@@ -103,6 +111,16 @@ impl Visit {
             cookies: Mutex::new(Cookies::sent(&parts.headers, may_hide_tls)),
             headers: parts.headers,
         })
+    }
+
+    /// Goes on as if the browser had sent this form.
+    pub(super) fn resume(&mut self, action: Uri, form: Form) {
+        (self.uri, self.form, self.is_resumed) = (action, form, true);
+    }
+
+    /// Whether a script sent it that cannot see where a redirect leads, and goes there by itself.
+    pub(super) fn redirects_by_script(&self) -> bool {
+        self.headers.contains_key("x-manual-redirect")
     }
 
     pub(super) const fn method(&self) -> &Method {
@@ -211,10 +229,14 @@ impl Visit {
 
     /// Where to go on after a step in between, such as a login: a page of this site.
     pub(super) fn next(&self) -> String {
+        url::with_code(self.next_without_code(), self.access_code().as_deref())
+    }
+
+    /// The same without the access code. A form leads back to the size that was chosen.
+    pub(super) fn next_without_code(&self) -> String {
         let next = self.form.get("next").cloned().or_else(|| self.query_param("next"));
         let next = next.filter(|next| is_local_path(next));
-        // A form leads back to the size that was chosen, and the code that was typed.
-        self.offer_url(next.as_deref().unwrap_or_else(|| self.home()), self.chosen_variant())
+        url::with_variant(next.as_deref().unwrap_or_else(|| self.home()), self.chosen_variant())
     }
 }
 

@@ -15,7 +15,9 @@ use firstcome_services::load_shedding::LoadShedder;
 use firstcome_services::mail::{MailOptions, Mailer};
 use firstcome_services::payment::{PaymentOptions, Providers};
 use firstcome_services::webhook::WebhookSender;
+use http::HeaderMap;
 
+use crate::caller::BrowserTokens;
 use crate::limit::connections::{Connections, Slots};
 use crate::limit::local_proxy::LocalProxies;
 use crate::limit::rate::RateLimits;
@@ -52,8 +54,10 @@ pub struct ApiOptions {
     pub local_proxies: Arc<LocalProxies>,
     /// The connections that are open, for `/readyz` and the metrics.
     pub connections: Arc<Connections>,
-    /// What refuses anonymous reads under load.
+    /// What refuses watchers under load.
     pub shedder: Arc<LoadShedder>,
+    /// Finds the session in the cookies of the pages. It gives a read priority, and no permission.
+    pub browser_tokens: fn(&HeaderMap) -> BrowserTokens,
     /// Changes of watched sales. Its worker has to run.
     pub sale_feed: Arc<SaleFeed>,
     /// Where passwords are hashed.
@@ -112,6 +116,7 @@ impl Default for ApiOptions {
             local_proxies: Arc::default(),
             connections: Arc::default(),
             shedder: Arc::default(),
+            browser_tokens: |_| BrowserTokens::default(),
             sale_feed: Arc::default(),
             passwords: Arc::default(),
             purchase_slots: 2048,

@@ -68,6 +68,20 @@ pub(crate) enum Budget {
     Admin,
     /// Files that staff send: each is in memory while it is worked through.
     Import,
+    /// What the pages of winners and staff would draw from the budgets that a crowd fills.
+    Reserved,
+}
+
+impl Budget {
+    /// The budget of a request that may come first.
+    pub(crate) const fn reserved_if(self, is_first: bool) -> Self {
+        match self {
+            Self::PublicRead | Self::Image | Self::Customer | Self::Auth if is_first => {
+                Self::Reserved
+            }
+            other => other,
+        }
+    }
 }
 
 /// A budget of its own.
@@ -97,6 +111,7 @@ pub(crate) struct Budgets {
     auth: Slots,
     admin: Slots,
     import: Slots,
+    reserved: Slots,
     waits: Semaphore,
     public_waits: Semaphore,
     /// Room for larger bodies, in KiB.
@@ -129,6 +144,7 @@ impl Budgets {
             auth: Slots::new(256),
             admin: Slots::new(32),
             import: Slots::new(4),
+            reserved: Slots::new(1024),
             waits: Semaphore::new(1024),
             public_waits: Semaphore::new(128),
             bodies: Semaphore::new(64 * KIB),
@@ -167,6 +183,7 @@ impl Budgets {
             Budget::Auth => (&self.auth, 1000),
             Budget::Admin => (&self.admin, 1000),
             Budget::Import => (&self.import, 1000),
+            Budget::Reserved => (&self.reserved, 3000),
         };
         let place = take(&slots.places, 1, wait_ms).await;
         if place.is_err() {
@@ -191,6 +208,7 @@ impl Budgets {
             ("auth", &self.auth),
             ("admin", &self.admin),
             ("import", &self.import),
+            ("reserved", &self.reserved),
         ] {
             let (labels, number) = ([("budget", name)], |n| i64::try_from(n).unwrap_or(i64::MAX));
             let free = slots.places.available_permits();

@@ -68,6 +68,10 @@ struct Idle {
 }
 
 impl Connections {
+    pub(crate) fn open(&self) -> usize {
+        self.0.lock().open
+    }
+
     /// Whether new connections are being refused, given that `max` may be open.
     pub(crate) fn is_full(&self, max: usize) -> bool {
         let state = self.0.lock();

@@ -33,8 +33,9 @@ const RATE_LIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy"
 /// Clients that one limit remembers: about 10 MB.
 const CLIENTS_MAX: usize = 100_000;
 
-/// How many more pictures than other public reads a client may ask for: a page has many.
-const IMAGES_PER_READ: u32 = 4;
+/// How many more pictures and callbacks than public reads a client may send: a page has many
+/// pictures, and Stripe calls three times for each of its 25 payments a second.
+const PER_READ: u32 = 4;
 
 /// Clients that are spared in one go when the oldest is to be forgotten.
 const SPARED_MAX: usize = 8;
@@ -62,7 +63,8 @@ impl Rate {
 /// The limits of a node. `None`: no limit.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RateLimits {
-    /// Catalogue and stock, per address. Pictures have a limit of their own, four times as high.
+    /// Catalogue and stock, per address. Pictures and the callbacks of payment providers each have a
+    /// limit of their own, four times as high.
     pub public_read_ip: Option<Rate>,
     /// Orders, per address.
     pub purchase_ip: Option<Rate>,
@@ -298,6 +300,7 @@ impl Checked<'_> {
 pub(crate) struct Limits {
     public_read_ip: Option<Limit>,
     image_ip: Option<Limit>,
+    callback_ip: Option<Limit>,
     purchase_ip: Option<Limit>,
     purchase_account: Option<Limit>,
     payment_ip: Option<Limit>,
@@ -314,11 +317,11 @@ pub(crate) struct Limits {
 impl Limits {
     pub(crate) fn new(limits: &RateLimits) -> Self {
         let limit = |name, rate: Option<Rate>| Limit::new(name, rate?, CLIENTS_MAX);
-        let for_images =
-            |rate: Rate| Rate::new(rate.requests.get().saturating_mul(IMAGES_PER_READ), rate.per);
+        let wider = |rate: Rate| Rate::new(rate.requests.get().saturating_mul(PER_READ), rate.per);
         Self {
             public_read_ip: limit("public-read-ip", limits.public_read_ip),
-            image_ip: limit("image-ip", limits.public_read_ip.map(for_images)),
+            image_ip: limit("image-ip", limits.public_read_ip.map(wider)),
+            callback_ip: limit("callback-ip", limits.public_read_ip.map(wider)),
             purchase_ip: limit("purchase-ip", limits.purchase_ip),
             purchase_account: limit("purchase-account", limits.purchase_account),
             payment_ip: limit("payment-ip", limits.payment_ip),
@@ -338,9 +341,16 @@ impl Limits {
         Some(self.of_address(budget)?.check(Client::at(address)))
     }
 
+    /// Counts a public read of a page that comes first. It has the limit of an address to itself, so
+    /// that watchers on the same network cannot use it up.
+    pub(crate) fn check_own_reads(&self, user: UserId) -> Option<Checked<'_>> {
+        Some(self.public_read_ip.as_ref()?.check(Client::Account(user)))
+    }
+
     fn of_address(&self, budget: Budget) -> Option<&Limit> {
         let limit = match budget {
-            Budget::PublicRead | Budget::Callback => &self.public_read_ip,
+            Budget::PublicRead => &self.public_read_ip,
+            Budget::Callback => &self.callback_ip,
             Budget::Image => &self.image_ip,
             Budget::Purchase => &self.purchase_ip,
             Budget::Payment => &self.payment_ip,
@@ -350,7 +360,8 @@ impl Limits {
             | Budget::StateHash
             | Budget::Customer
             | Budget::Admin
-            | Budget::Import => &None,
+            | Budget::Import
+            | Budget::Reserved => &None,
         };
         limit.as_ref()
     }
@@ -369,7 +380,11 @@ impl Limits {
                 &self.admin_account
             }
             Budget::Auth => &self.auth_account,
-            Budget::Unbounded | Budget::PublicRead | Budget::Image | Budget::Callback => &None,
+            Budget::Unbounded
+            | Budget::PublicRead
+            | Budget::Image
+            | Budget::Callback
+            | Budget::Reserved => &None,
         };
         limit.as_ref()
     }

@@ -214,6 +214,13 @@ fn responses(spec: &Spec, schemas: &Schemas) -> Value {
         "example": 918_273,
     });
     let mut success = json!({ "description": text, "headers": { "X-Revision": revision } });
+    if spec.is_polled {
+        success["headers"]["X-Poll-Interval"] = json!({
+            "description": "Seconds until the next poll, by the node's load and the time to the opening. Add up to a quarter of jitter either way.",
+            "schema": { "type": "integer", "format": "int32" },
+            "example": 45,
+        });
+    }
     if let Some((media, content)) = content {
         success["content"] = json!({ media: content });
     }

@@ -188,6 +188,8 @@ pub(crate) struct Spec {
     pub(crate) codes: &'static [Code],
     /// Whether anyone may keep the response for a moment: the public catalogue.
     pub(crate) is_cacheable: bool,
+    /// Whether its response has `X-Poll-Interval`.
+    pub(crate) is_polled: bool,
     /// Whether a crowd asks for it, so that it is found without the router.
     pub(crate) is_direct: bool,
     /// Whether the master key may use it in production during an outage, although it is for admins.
@@ -222,6 +224,7 @@ impl Spec {
         success: Success::Empty,
         codes: &[],
         is_cacheable: false,
+        is_polled: false,
         is_direct: false,
         is_for_outages: false,
         hidden: false,

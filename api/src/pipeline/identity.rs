@@ -86,7 +86,11 @@ async fn of_session(app: &App, claim: SessionClaim) -> Result<Caller, Problem> {
 }
 
 /// The user of an open session with the role that they have now, and the epoch of the session.
-fn in_session(app: &App, id: UserId, session: SessionId) -> Result<(Caller, u32), Problem> {
+pub(super) fn in_session(
+    app: &App,
+    id: UserId,
+    session: SessionId,
+) -> Result<(Caller, u32), Problem> {
     let now = app.node.log_time();
     let (row, user, lacks_second_factor) = app.node.read(|rows| {
         let (row, user) = (rows.get::<Session>(session), rows.get::<User>(id));

@@ -1,5 +1,5 @@
 //! What every request passes through, in one function and in this order: rate limits, token and
-//! permission, query, `Idempotency-Key`, `Min-Revision`, budget, body, handler; then headers,
+//! permission, load shedding, query, `Idempotency-Key`, `Min-Revision`, budget, body, handler; then headers,
 //! counters and one log line. So nobody makes a node wait for a body, or keep one, who may not send
 //! it.
 //!
@@ -13,6 +13,8 @@ pub(crate) mod direct;
 pub(crate) mod idempotency;
 pub(crate) mod identity;
 mod master_key;
+mod polling;
+pub(crate) mod priority;
 pub(crate) mod seeded;
 
 use std::net::IpAddr;
@@ -40,6 +42,7 @@ use crate::limit::client::ClientAddress;
 use crate::limit::rate::{Checked, is_refunded, tighter};
 use crate::openapi::spec::{Spec, Verb};
 use crate::pipeline::call::Call;
+use crate::pipeline::priority::Priority;
 use crate::problem::{Code, Problem};
 use crate::request::query::Query;
 use crate::request::{body, language};
@@ -62,6 +65,7 @@ const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
 /// nginx holds a response back until its buffer is full, unless this says `no`.
 const X_ACCEL_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 const X_LEADER: HeaderName = HeaderName::from_static("x-leader");
+const X_POLL_INTERVAL: HeaderName = HeaderName::from_static("x-poll-interval");
 const X_REVISION: HeaderName = HeaderName::from_static("x-revision");
 const X_SERVED_BY: HeaderName = HeaderName::from_static("x-served-by");
 
@@ -97,7 +101,8 @@ pub(crate) async fn serve(
         }
         let (mut call, place, _room) = admitted?;
         known.leaves_body = !body.is_end_stream();
-        let enter = || app.budgets.enter(route.budget);
+        let budget = route.budget.reserved_if(known.is_first);
+        let enter = || app.budgets.enter(budget);
         let (read, _place) = body::read_in_place(body, bytes_max, place, enter).await?;
         known.leaves_body = false;
         if route.body.is_none() {
@@ -137,6 +142,8 @@ struct ResponseContext<'a> {
     address: Option<ClientAddress>,
     /// The rate limit that is closest to being reached.
     limit: Option<Checked<'a>>,
+    /// It is part of the visit of a winner, or of staff.
+    is_first: bool,
     /// The body was not read to its end.
     leaves_body: bool,
 }
@@ -238,7 +245,11 @@ async fn admit<'a>(
     let address = peer.and_then(|peer| limits.counted(peer, &parts.headers, route.budget));
     known.address = address;
     let limited = address.and_then(|address| limited_address(route, address));
-    known.keep_to(limited.and_then(|ip| app.limits.check_address(route.budget, ip)))?;
+    let visit = parts.extensions.get::<Priority>().copied();
+    known.keep_to(limited.and_then(|ip| match (visit, route.budget) {
+        (Some(Priority::First(user)), Budget::PublicRead) => app.limits.check_own_reads(user),
+        _ => app.limits.check_address(route.budget, ip),
+    }))?;
     if uri_is_too_long(&parts.uri) {
         return Err(Problem::new(Code::UriTooLong));
     }
@@ -248,13 +259,11 @@ async fn admit<'a>(
     if let (Some(caller), Some(_)) = (caller, address) {
         known.keep_to(app.limits.check_account(route.budget, caller))?;
     }
-    if caller.is_some() || route.verb != Verb::Get {
-        app.options.shedder.give_way();
-    } else if matches!(route.budget, Budget::PublicRead | Budget::Image)
-        && !app.options.shedder.admit().await
-    {
-        return Err(Problem::new(Code::Overloaded));
-    }
+    let priority = match visit {
+        Some(priority) => priority,
+        None => shed(app, route, caller, &parts).await?,
+    };
+    known.is_first = matches!(priority, Priority::First(_));
     let body_size = body_size?;
     let query = Query::parse(parts.uri.query(), route)?;
     let key = idempotency::header(&parts.headers, route.key)?;
@@ -264,7 +273,7 @@ async fn admit<'a>(
     }
     // First, because waiting for it must not keep a place from others.
     let room = app.budgets.room(body_size, caller.is_some()).await?;
-    let place = app.budgets.enter(route.budget).await?;
+    let place = app.budgets.enter(route.budget.reserved_if(known.is_first)).await?;
     let call = Call {
         app: Arc::clone(app),
         route,
@@ -280,6 +289,38 @@ async fn admit<'a>(
         fingerprint: OnceLock::new(),
     };
     Ok((call, place, room))
+}
+
+/// Waits for the turn of a request that is no part of a page, or refuses it. Only anonymous reads are
+/// refused, and neither the polls of waiting pages nor the pictures of a winner's page.
+async fn shed(
+    app: &App,
+    route: &Spec,
+    caller: Option<Caller>,
+    request: &Parts,
+) -> Result<Priority, Problem> {
+    let shedder = &app.options.shedder;
+    if route.budget == Budget::Purchase {
+        shedder.queue_purchase().await;
+    } else if caller.is_some_and(|it| it.is_staff() || route.budget == Budget::Payment) {
+        shedder.put_first();
+    } else if caller.is_some() || route.verb != Verb::Get {
+        shedder.give_way();
+    } else if route.is_polled && request.uri.query() == Some("consistency=local") {
+        // It costs no more than its refusal, and tells the client to ask less often.
+        shedder.queue_watcher().await;
+    } else if matches!(route.budget, Budget::PublicRead | Budget::Image)
+        && shedder.refuses_watcher()
+    {
+        let tokens = (app.options.browser_tokens)(&request.headers);
+        let priority = priority::priority_of(app, &tokens).await;
+        if priority == Priority::Watcher {
+            shedder.hold_back().await;
+            return Err(Problem::new(Code::Overloaded));
+        }
+        return Ok(priority);
+    }
+    Ok(Priority::Purchase)
 }
 
 /// The address whose limit a request counts against. All clients of a bare proxy have the same, so
@@ -497,6 +538,9 @@ fn success(
     if answer.immutable_tag.is_some() {
         let control = HeaderValue::from_static("public, max-age=31536000, immutable");
         headers.insert(header::CACHE_CONTROL, control);
+    }
+    if let Some(opens_at) = answer.polled_opening {
+        headers.insert(X_POLL_INTERVAL, polling::interval_seconds(app, Some(opens_at)).into());
     }
     if answer.replayed {
         headers.insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));

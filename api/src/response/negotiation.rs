@@ -27,7 +27,8 @@ const REQUEST_HEADERS: &str = "authorization, content-type, idempotency-key, if-
                                if-none-match, last-event-id, min-revision, request-id, traceparent";
 /// What it may read, besides what every script may.
 const RESPONSE_HEADERS: &str = "etag, idempotency-replayed, location, ratelimit, \
-                                ratelimit-policy, request-id, retry-after, x-revision";
+                                ratelimit-policy, request-id, retry-after, x-poll-interval, \
+                                x-revision";
 
 /// What a read says about the form of its response.
 #[derive(Debug, Default)]

@@ -2,7 +2,7 @@
 
 use axum::body::Body;
 use bytes::Bytes;
-use firstcome_domain::Revision;
+use firstcome_domain::{Millis, Revision};
 use http::{HeaderValue, StatusCode};
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
@@ -32,6 +32,8 @@ pub(crate) struct ApiResponse {
     pub(crate) immutable_tag: Option<String>,
     /// The `ETag`, if it was worked out before.
     pub(crate) known_tag: Option<HeaderValue>,
+    /// Of what a waiting crowd polls: the opening of its sale.
+    pub(crate) polled_opening: Option<Millis>,
 }
 
 /// A JSON response to a public read, for many clients.
@@ -39,11 +41,13 @@ pub(crate) struct SharedResponse {
     body: Content,
     revision: Option<Revision>,
     tag: Option<HeaderValue>,
+    polled_opening: Option<Millis>,
 }
 
 impl From<ApiResponse> for SharedResponse {
     fn from(response: ApiResponse) -> Self {
-        Self { tag: response.tag(), revision: response.revision, body: response.body.shared() }
+        let ApiResponse { revision, polled_opening, .. } = response;
+        Self { tag: response.tag(), revision, polled_opening, body: response.body.shared() }
     }
 }
 
@@ -53,6 +57,7 @@ impl SharedResponse {
             body: self.body.clone(),
             revision: self.revision,
             known_tag: self.tag.clone(),
+            polled_opening: self.polled_opening,
             is_cacheable: true,
             ..ApiResponse::media(&Spec::GET, "application/json", Bytes::new())
         }
@@ -84,6 +89,7 @@ impl ApiResponse {
             stream_bytes: None,
             immutable_tag: None,
             known_tag: None,
+            polled_opening: None,
         }
     }
 
@@ -124,6 +130,13 @@ impl ApiResponse {
     #[must_use]
     pub(crate) fn located(mut self, location: String) -> Self {
         self.location = Some(location);
+        self
+    }
+
+    /// Names the interval at which to poll a sale with this opening.
+    #[must_use]
+    pub(crate) fn polled(mut self, opens_at: Millis) -> Self {
+        self.polled_opening = Some(opens_at);
         self
     }
 

@@ -21,6 +21,7 @@ use crate::app::App;
 use crate::app::options::ApiOptions;
 use crate::openapi::spec::Spec;
 use crate::pipeline::direct::Endpoints;
+use crate::pipeline::priority::Admission;
 
 fn routes() -> Routes {
     let routes = shop::order::register(shop::catalogue::register(Routes::new()));
@@ -67,12 +68,16 @@ pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
 }
 
 /// Like [`router`], for a server. Also returns the node's keys, which follow the keyring of the
-/// cluster as requests are served.
-pub fn endpoints(node: Node, keys: &Keys, options: ApiOptions) -> (Endpoints, Arc<Keys>) {
+/// cluster as requests are served, and what admits the visits of its pages.
+pub fn endpoints(
+    node: Node,
+    keys: &Keys,
+    options: ApiOptions,
+) -> (Endpoints, Arc<Keys>, Admission) {
     let routes = if options.bench_routes { all_routes() } else { routes() };
     let app = Arc::new(App::new(node, keys, options, specs()));
-    let keys = Arc::clone(&app.keys);
-    (routes.into_endpoints(app), keys)
+    let (keys, admission) = (Arc::clone(&app.keys), Admission(Arc::clone(&app)));
+    (routes.into_endpoints(app), keys, admission)
 }
 
 #[cfg(test)]

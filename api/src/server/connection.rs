@@ -36,7 +36,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
-use tokio::time::Instant;
+use tokio::time::{Instant, MissedTickBehavior};
 
 use crate::PeerAddress;
 use crate::limit::connections::{Scope, Slot};
@@ -82,27 +82,30 @@ pub(crate) async fn serve(
     let service = service_fn(|request| requests.respond(request));
     let mut connection = pin!(builder.serve_connection(io, service));
     let (eviction, mut look) = (slot.eviction(), tokio::time::interval(HEAD_TIME / 2));
+    look.set_missed_tick_behavior(MissedTickBehavior::Skip);
     // Polled only when they are woken themselves, and not with each request.
     let mut events = stream::select_all([
         stream::once(eviction.notified()).map(|()| Event::Evicted).boxed(),
         stream::once(stopping.changed()).map(|told| Event::Stopping(told.is_ok())).boxed(),
-        stream::poll_fn(|cx| look.poll_tick(cx).map(|_| Some(Event::Look))).boxed(),
+        stream::once(tokio::time::sleep(LIFE_TIME)).map(|()| Event::Old).boxed(),
     ]);
-    let mut drains = false;
     loop {
         let serving = poll_fn(|cx| {
             let served = connection.as_mut().poll(cx);
             slot.set_idle(phase.idle_after());
-            served
+            // A connection that only waits is never woken, so a crowd of them costs no CPU time.
+            if served.is_pending() && phase.has_deadline() {
+                return look.poll_tick(cx).map(|_| None);
+            }
+            served.map(Some)
         });
         let event = tokio::select! {
             biased;
             Some(event) = events.next() => event,
-            served = serving => {
-                if let Err(error) = served {
-                    tracing::debug!(%error, "a connection ended early");
-                }
-                return;
+            served = serving => match served {
+                None => Event::Look,
+                Some(Ok(())) => return,
+                Some(Err(error)) => return tracing::debug!(%error, "a connection ended early"),
             }
         };
         let is_stream = || phase.is_stream.load(Ordering::Relaxed);
@@ -114,7 +117,6 @@ pub(crate) async fn serve(
                 if served.is_ready() || (is_stream() && event != Event::Evicted) {
                     return;
                 }
-                drains = true;
                 if event != Event::Stopping(false) {
                     connection.as_mut().graceful_shutdown();
                 }
@@ -126,11 +128,8 @@ pub(crate) async fn serve(
                 {
                     return;
                 }
-                if !drains && !is_stream() && phase.born.elapsed() > LIFE_TIME {
-                    drains = true;
-                    connection.as_mut().graceful_shutdown();
-                }
             }
+            Event::Old => connection.as_mut().graceful_shutdown(),
         }
     }
 }
@@ -144,6 +143,8 @@ enum Event {
     Stopping(bool),
     /// It is time to look at its limits.
     Look,
+    /// It closes after the current response.
+    Old,
 }
 
 /// What a connection is in the middle of, and since when: in milliseconds after `born`, plus 1. 0
@@ -200,6 +201,13 @@ impl Phase {
         since != 0 && u128::from(self.now().saturating_sub(since)) > limit.as_millis()
     }
 
+    /// Whether a phase with a time limit runs, or the connection has yet to be used.
+    fn has_deadline(&self) -> bool {
+        let phases = [&self.head_since, &self.unread_since, &self.closed_since];
+        phases.iter().any(|since| since.load(Ordering::Relaxed) != 0)
+            || (self.requests.load(Ordering::Relaxed) == 0 && self.born.elapsed() < UNUSED_TIME)
+    }
+
     fn bytes_arrived(&self) {
         if !self.in_flight.load(Ordering::Relaxed) {
             self.begin(&self.head_since);
@@ -208,13 +216,10 @@ impl Phase {
 
     /// The number of requests so far, if closing the connection now would cut nothing off.
     fn idle_after(&self) -> Option<u64> {
-        let requests = self.requests.load(Ordering::Relaxed);
-        let phases = [&self.head_since, &self.unread_since, &self.closed_since];
         let is_busy = self.in_flight.load(Ordering::Relaxed)
             || self.is_open_ended.load(Ordering::Relaxed)
-            || phases.iter().any(|since| since.load(Ordering::Relaxed) != 0)
-            || (requests == 0 && self.born.elapsed() < UNUSED_TIME);
-        (!is_busy).then_some(requests)
+            || self.has_deadline();
+        (!is_busy).then(|| self.requests.load(Ordering::Relaxed))
     }
 
     fn head_complete(&self) {
@@ -263,7 +268,7 @@ impl Requests {
         let mut response = match (refused, self.gate.routes()) {
             (Some(refused), _) => refused,
             (None, Some(routes)) => routes.respond(request.map(Body::new)).await,
-            (None, None) => self.gate.starting(request.uri().path()),
+            (None, None) => self.gate.starting(&request),
         };
         if self.gate.is_encrypted {
             // A year: browsers do not ask this host without TLS again.
@@ -302,7 +307,7 @@ impl Requests {
                 Some(startup_gate::refusal(&Problem::new(Code::NotFound).detail(detail), path))
             }
             Scope::OverLimit if !startup_gate::is_health(path) => {
-                Some(startup_gate::refusal(&Problem::new(Code::Overloaded).detail(FULL), path))
+                Some(startup_gate::busy(&Problem::new(Code::Overloaded).detail(FULL), request))
             }
             _ => None,
         }
@@ -660,7 +665,7 @@ mod tests {
             let count = client.read(&mut part).await.unwrap();
             assert!(part[..count].starts_with(b"HTTP/1.1 200"));
             tokio::time::sleep(Duration::from_secs(30)).await;
-            if began.elapsed() > LIFE_TIME {
+            if began.elapsed() >= LIFE_TIME {
                 break;
             }
         }

@@ -4,13 +4,14 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::body::Body;
-use firstcome_i18n::Locale;
-use http::{HeaderValue, Response, StatusCode, header};
+use firstcome_i18n::{Locale, text};
+use http::{HeaderValue, Method, Request, Response, StatusCode, header};
 
 use crate::app::options::{ApiOptions, IDLE_TIME};
 use crate::limit::local_proxy::LocalProxies;
 use crate::pipeline::direct::Endpoints;
 use crate::problem::{Code, Problem};
+use crate::request::language;
 
 /// The paths that monitoring asks for.
 const LIVE: &str = "/livez";
@@ -61,15 +62,15 @@ impl StartupGate {
     }
 
     /// The response of a node that is starting.
-    pub(crate) fn starting(&self, path: &str) -> Response<Body> {
-        if path == LIVE {
+    pub(crate) fn starting<B>(&self, request: &Request<B>) -> Response<Body> {
+        if request.uri().path() == LIVE {
             let mut response = Response::new(Body::from("{\"status\":\"live\"}"));
             let media = HeaderValue::from_static("application/json");
             response.headers_mut().insert(header::CONTENT_TYPE, media);
             return response;
         }
         let problem = Problem::new(Code::NotReady).detail("The node is starting.");
-        refusal(&problem.member("failing", vec![(self.inner.waits_for)()]), path)
+        busy(&problem.member("failing", vec![(self.inner.waits_for)()]), request)
     }
 }
 
@@ -83,6 +84,33 @@ impl<R: Into<Endpoints>> From<R> for StartupGate {
 
 pub(crate) fn is_health(path: &str) -> bool {
     HEALTH.contains(&path)
+}
+
+/// The refusal of a node that is full or starting. A browser gets a page that needs no other file,
+/// and loads itself again unless it answers a form.
+pub(crate) fn busy<B>(problem: &Problem, request: &Request<B>) -> Response<Body> {
+    let (path, accepted) = (request.uri().path(), request.headers().get(header::ACCEPT));
+    let mut response = refusal(problem, path);
+    let is_browser = accepted.is_some_and(|media| media.as_bytes().starts_with(b"text/html"));
+    if !is_browser || path.starts_with("/v1/") || is_health(path) {
+        return response;
+    }
+    let locale = language::negotiate(request.headers());
+    let (tag, title) = (locale.tag(), text!(locale, "retry-title"));
+    let (refresh, hint) = if request.method() == Method::GET {
+        let seconds = rand::random_range(3..=10);
+        let refresh = format!("<meta http-equiv=\"refresh\" content=\"{seconds}\">");
+        (refresh, text!(locale, "retry-page"))
+    } else {
+        (String::new(), text!(locale, "retry-reload"))
+    };
+    let media = HeaderValue::from_static("text/html; charset=utf-8");
+    response.headers_mut().insert(header::CONTENT_TYPE, media);
+    *response.body_mut() = Body::from(format!(
+        "<!DOCTYPE html><html lang=\"{tag}\"><meta name=\"viewport\" content=\"width=device-width\">\
+         {refresh}<title>{title}</title><h1>{title}</h1><p>{hint}</p></html>"
+    ));
+    response
 }
 
 /// A problem of which no route knows.
@@ -103,4 +131,30 @@ pub(crate) fn refusal(problem: &Problem, path: &str) -> Response<Body> {
         headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
     response
+}
+
+#[cfg(test)]
+mod tests {
+    use http_body_util::BodyExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_browser_that_is_turned_away_gets_a_page_in_its_language() {
+        let turned_away = async |method, path, accept| {
+            let request = Request::builder().method(method).uri(path).header("accept", accept);
+            let request = request.header("accept-language", "ko").body(()).unwrap();
+            let response = StartupGate::new(String::new).starting(&request);
+            assert_eq!(response.status(), 503);
+            String::from_utf8(response.collect().await.unwrap().to_bytes().into()).unwrap()
+        };
+        for (method, reloads) in [("GET", true), ("POST", false)] {
+            let page = turned_away(method, "/orders", "text/html,*/*").await;
+            assert!(page.contains("<h1>지금 접속자가 많습니다</h1>"), "{page}");
+            assert_eq!(page.contains("http-equiv=\"refresh\""), reloads);
+        }
+        for (path, accept) in [("/orders", "*/*"), ("/v1/time", "text/html")] {
+            assert!(turned_away("GET", path, accept).await.contains("\"not_ready\""));
+        }
+    }
 }

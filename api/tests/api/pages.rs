@@ -12,6 +12,7 @@ mod forms;
 mod guesses;
 mod orders;
 mod pictures;
+mod priority;
 mod refusals;
 mod rush;
 mod second_factor;
@@ -186,9 +187,6 @@ async fn a_buyer_signs_up_buys_and_pays_without_script() {
     // The code was right, and is not asked for again.
     let details = [("name", "Kim"), ("phone", "010-1234-5678"), ("password", PASSWORD)];
     browser.submit("/sign-up", &details).await;
-    assert_eq!(browser.path, page, "{}", browser.page);
-
-    browser.submit("/orders", &[]).await;
     browser.shows("You got it.");
     let address = [("recipient", "Kim"), ("phone", "010-1234-5678"), ("line1", "Sejong-daero 110")];
     browser.submit(&format!("{}/address", browser.path), &address).await;

@@ -102,6 +102,12 @@ common-shop = Shop
 common-try-again = Try again
 common-wishlist = Wishlist
 
+conditions-countries = Ships only to: { $countries }
+conditions-country-count = Ships only to the { $count } countries listed below.
+conditions-everywhere = Ships to all countries.
+conditions-order = Once you have ordered, you have { $time } to pay.
+conditions-turn = If your turn comes, you have { $time } to pay.
+
 confirm-cancel-final = The order ends at once, and its items may go to the next buyer. This cannot be undone.
 confirm-cancel-refund = You get { $amount } back, the way you paid. This can take a few days.
 confirm-cancel-title = Cancel order { $id }?
@@ -164,7 +170,7 @@ error-provider-unavailable = Your payment is not ready yet: many people may be p
 error-retry-later = Try again in a moment.
 error-sale-not-open = The sale has not opened yet.
 error-sent-before = This form was already sent. Check “My orders” before you order again.
-error-size-sold-out = Others were faster, and not enough of this size is left. You have not been charged. Go back to see the other sizes.
+error-size-sold-out = Others were faster, and not enough of this size is left. You have not been charged.
 error-sold-out-detail = Others were faster, and not enough is left. You have not been charged.
 error-timeout = This takes too long
 error-to-start-page = To the start page
@@ -173,6 +179,16 @@ error-version-mismatch = It was changed while you were editing. Go back to see i
 
 gallery-label = Pictures
 gallery-show = Show picture { $number }
+
+intent-buy = As soon as you are logged in, we order this for you, if it is still available at this price:
+intent-each = { $price } each
+intent-enter = As soon as you are logged in, we enter you in the draw for:
+intent-expired = Please press the button again
+intent-expired-hint = You are logged in, but this login did not order or enter anything. Your click is more than 30 minutes old, or you have gone on in another tab.
+intent-join = As soon as you are logged in, we put you in line for:
+intent-wish = As soon as you are logged in, we add this to your wishlist:
+intent-withdraw = I only want to log in
+intent-your-choice = The item that you chose
 
 layout-console = Console
 layout-offline = No answer yet. Trying again…
@@ -253,6 +269,7 @@ order-thanks-parcel = The shop will prepare your parcel. This page shows when it
 order-total = Total
 order-total-before-shipping = Total before shipping
 order-tracking-number = Tracking number: { $number }
+order-unchanged = Nothing was changed: this is no longer possible for this order.
 order-units-refunded = { $count } refunded
 order-withdraw-return = Withdraw the return
 order-won = You got it.
@@ -275,6 +292,8 @@ receipt-title = Receipt
 
 retry-automatic = Many people are logging in. We keep trying for you: just leave this page open.
 retry-manual = Wait a few seconds, then press the button. You do not need to type your password again.
+retry-page = This page tries again by itself in a few seconds. Just leave it open.
+retry-reload = Nothing was done yet. Reload this page in a few seconds to send the form again.
 retry-start-again = Start again
 retry-this-form-has-expired = This form has expired
 retry-title = We are very busy right now

@@ -102,6 +102,12 @@ common-shop = 쇼핑몰
 common-try-again = 다시 시도
 common-wishlist = 위시리스트
 
+conditions-countries = 배송 가능 국가: { $countries }
+conditions-country-count = 아래에 나온 { $count }개 국가로만 배송합니다.
+conditions-everywhere = 모든 국가로 배송합니다.
+conditions-order = 주문 후 { $time } 안에 결제해야 합니다.
+conditions-turn = 차례가 되면 { $time } 안에 결제해야 합니다.
+
 confirm-cancel-final = 주문이 바로 취소되고 상품은 다른 고객에게 판매될 수 있습니다. 취소한 주문은 되돌릴 수 없습니다.
 confirm-cancel-refund = 결제하신 수단으로 { $amount } 환불됩니다. 며칠 걸릴 수 있습니다.
 confirm-cancel-title = 주문 { $id }, 취소하시겠습니까?
@@ -164,7 +170,7 @@ error-provider-unavailable = 결제하는 분이 많아 결제 준비가 늦어�
 error-retry-later = 잠시 후 다시 시도해 주세요.
 error-sale-not-open = 아직 판매가 시작되지 않았습니다.
 error-sent-before = 이미 보낸 요청입니다. 다시 주문하기 전에 ‘내 주문’을 확인해 주세요.
-error-size-sold-out = 선택하신 옵션의 남은 수량이 부족합니다. 결제된 금액은 없습니다. 돌아가서 다른 옵션을 확인해 보세요.
+error-size-sold-out = 선택하신 옵션의 남은 수량이 부족합니다. 결제된 금액은 없습니다.
 error-sold-out-detail = 남은 수량이 부족합니다. 결제된 금액은 없습니다.
 error-timeout = 응답이 늦어지고 있습니다
 error-to-start-page = 처음으로
@@ -173,6 +179,16 @@ error-version-mismatch = 수정하는 동안 내용이 바뀌었습니다. 돌�
 
 gallery-label = 상품 사진
 gallery-show = 사진 { $number } 보기
+
+intent-buy = 로그인하면 아래 상품을 바로 주문합니다. 재고가 있고 가격이 같은 경우에만 주문합니다.
+intent-each = 개당 { $price }
+intent-enter = 로그인하면 아래 상품의 추첨에 바로 응모합니다.
+intent-expired = 버튼을 다시 눌러 주세요
+intent-expired-hint = 로그인했지만 이번 로그인으로 주문하거나 응모한 것은 없습니다. 버튼을 누른 지 30분이 지났거나 다른 탭에서 계속 진행했습니다.
+intent-join = 로그인하면 아래 상품의 대기를 바로 신청합니다.
+intent-wish = 로그인하면 아래 상품을 위시리스트에 담습니다.
+intent-withdraw = 로그인만 하기
+intent-your-choice = 선택한 상품
 
 layout-console = 콘솔
 layout-offline = 응답이 없어 다시 시도하고 있습니다…
@@ -202,7 +218,7 @@ order-delivery-address = 배송지
 order-fee-follows = 배송지 입력 후 계산
 order-go-to-expired = 만료된 주문 보기
 order-go-to-new = 새 주문 보기
-order-held-for = 주문 만료까지 남은 시간: { $countdown }
+order-held-for = 결제 기한까지 남은 시간: { $countdown }
 order-held-until = { $time }까지 결제해 주세요.
 order-i-have-received-it = 구매 확정
 order-id = 주문 번호 { $id }
@@ -253,9 +269,10 @@ order-thanks-parcel = 판매자가 상품을 준비합니다. 발송되면 이 �
 order-total = 합계
 order-total-before-shipping = 합계 (배송비 별도)
 order-tracking-number = 운송장 번호: { $number }
+order-unchanged = 이 주문에서는 더 이상 할 수 없는 작업이어서 변경하지 않았습니다.
 order-units-refunded = { $count }개 환불
 order-withdraw-return = 반품 신청 철회
-order-won = 구매에 성공했습니다.
+order-won = 상품을 잠시 확보해 두었습니다.
 
 ready-address-saved = 배송지가 저장되어 있습니다
 ready-calendar = 캘린더에 추가
@@ -275,6 +292,8 @@ receipt-title = 영수증
 
 retry-automatic = 로그인하는 분이 많아 자동으로 다시 시도하고 있습니다. 이 페이지를 닫지 말고 기다려 주세요.
 retry-manual = 잠시 후 버튼을 눌러 주세요. 비밀번호는 다시 입력하지 않아도 됩니다.
+retry-page = 잠시 후 자동으로 다시 시도합니다. 이 페이지를 닫지 말고 기다려 주세요.
+retry-reload = 아직 처리되지 않았습니다. 잠시 후 페이지를 새로 고쳐 다시 보내 주세요.
 retry-start-again = 다시 입력하기
 retry-this-form-has-expired = 입력한 내용이 만료되었습니다
 retry-title = 지금 접속자가 많습니다

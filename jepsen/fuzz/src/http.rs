@@ -70,7 +70,7 @@ impl Site {
             let keys = Keys::new(&MasterKey::generate().expect("random bytes")).expect("keys");
             let words = words(&node, &keys).await;
             let options = ApiOptions { bench_routes: true, ..ApiOptions::default() };
-            let (router, _) = firstcome_api::endpoints(node, &keys, options.clone());
+            let (router, ..) = firstcome_api::endpoints(node, &keys, options.clone());
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
             let address = listener.local_addr().expect("an address");
             tokio::spawn(firstcome_api::serve(listener, router, options, std::future::pending()));

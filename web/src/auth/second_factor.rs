@@ -14,7 +14,7 @@ use crate::page::Page;
 use crate::problem::Problem;
 use crate::sealed_form::{self, Form};
 use crate::visit::Visit;
-use crate::{form, retry_form, url};
+use crate::{form, intent, retry_form, url};
 
 /// The hidden field with the first step. By its name, [`retry_form`] treats it as a password.
 const FIELD: &str = "sealed_password";
@@ -62,7 +62,7 @@ fn page(v: &Visit, sealed: &str, problem: Option<&Problem>) -> Page {
     let next = v.next();
     let form = html! {
         form method="post" action="/login" {
-            (form::hidden("next", &next)) (form::hidden(FIELD, sealed)) (form::key())
+            (form::hidden("next", &next)) (form::hidden(FIELD, sealed)) (form::key()) (intent::marker(v))
             p { (text!(v, "second-factor-login-intro")) }
             label { (text!(v, "second-factor-code"))
                 input name="code" autocomplete="one-time-code" autocapitalize="none" spellcheck="false" autofocus
@@ -72,7 +72,7 @@ fn page(v: &Visit, sealed: &str, problem: Option<&Problem>) -> Page {
             button.big { (text!(v, "auth-log-in")) }
         }
         p.hint { (text!(v, "second-factor-login-lost")) }
-        p { a href={ "/login?next=" (url::encode(&next)) } { (text!(v, "second-factor-login-other")) } }
+        p { a href=(url::login(&next)) { (text!(v, "second-factor-login-other")) } }
     };
     form_page(v, &text!(v, "second-factor-login-title"), problem, &form)
 }

@@ -164,8 +164,13 @@ fn new_price_page(v: &Visit, quantity: u32, shown: &MoneyBody, subtotal: &MoneyB
 
 /// The buyer's default address, unless the shop does not deliver there.
 pub(super) async fn default_address(v: &Visit) -> Result<Option<AddressBody>, PageError> {
+    Ok(saved_default(v).await?.filter(|it| v.shop.serves(country_of(v, it))))
+}
+
+/// The buyer's default address, wherever it is.
+pub(super) async fn saved_default(v: &Visit) -> Result<Option<AddressBody>, PageError> {
     let saved: List<AddressBody> = v.get("/v1/me/addresses?consistency=local").await?;
-    Ok(saved.data.into_iter().find(|it| it.is_default && v.shop.serves(country_of(v, it))))
+    Ok(saved.data.into_iter().find(|it| it.is_default))
 }
 
 pub(super) fn country_of<'a>(v: &Visit, address: &'a AddressBody) -> &'a str {

@@ -19,7 +19,7 @@ use crate::format::{deadline, money};
 use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::words::{SLOT, lookup, word};
-use crate::{assets, form};
+use crate::{assets, form, url};
 
 const TOSS_SCRIPT: &str = "https://js.tosspayments.com/v2/standard";
 /// The window of Toss goes on to the pages of card issuers, which nobody can list.
@@ -33,6 +33,9 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
     frame-src https://js.stripe.com https://*.js.stripe.com https://hooks.stripe.com; \
     connect-src 'self' https://api.stripe.com; form-action 'self'; style-src 'self' 'unsafe-inline'; \
     img-src 'self' data: https:; base-uri 'none'; frame-ancestors 'none'";
+
+/// The field with the address that the provider returned to, with its query.
+const RETURNED_TO: &str = "returned_to";
 
 /// A button for each way to pay.
 pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> Markup {
@@ -115,12 +118,18 @@ pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
         Err(PageError::Refused(problem)) if problem.status == 422 && has_refused(v, id).await? => {
             return Ok(Page::Redirect(format!("/orders/{id}")));
         }
+        Err(error) if has_moved_on(&error) => return Ok(Page::Redirect(url::order(id))),
         chosen => chosen?,
     };
     if v.form_value("provider") == "sandbox" {
         return confirm(v, id).await;
     }
     Ok(Page::Redirect(format!("/orders/{id}/checkout")))
+}
+
+/// Whether the button was on an old page: the order is paid, being paid, or over.
+fn has_moved_on(error: &PageError) -> bool {
+    matches!(error.code(), Some("order_not_payable" | "payment_in_progress" | "address_required"))
 }
 
 async fn has_refused(v: &Visit, id: &str) -> Result<bool, PageError> {
@@ -165,28 +174,37 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 /// Where the provider sends the buyer. The key is in the address, so a reload is the same attempt.
-pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Page {
+pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError> {
     if v.query_param("redirect_status").is_some_and(|status| status == "failed") {
         // Stripe sends every buyer here. A confirmation would only use up an attempt.
-        return Page::Redirect(format!("/orders/{id}?code=authentication_required"));
+        return Ok(Page::Redirect(format!("/orders/{id}?code=authentication_required")));
     }
+    // The app of a bank may return to another browser.
+    let tokens = v.tokens();
+    tokens.access.or(tokens.refresh).ok_or(PageError::Unauthenticated)?;
     let title = text!(v, "checkout-completing-your-payment");
     let body = html! {
         form.notice method="post" action={ "/orders/" (id) "/confirmations" } data-returned {
             h1 { (title) }
             (hidden("key", key)) (hidden("next", &format!("/orders/{id}")))
+            (hidden(RETURNED_TO, &v.uri().to_string()))
             @for (name, parameter) in [("payment_key", "paymentKey"), ("provider_order_id", "orderId")] {
                 (hidden(name, &v.query_param(parameter).unwrap_or_default()))
             }
             button.big { (text!(v, "checkout-continue")) }
         }
     };
-    Page::private(title, body)
+    Ok(Page::private(title, body))
 }
 
 /// Has the provider take the total of the order, unless the page with the button showed another.
 pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let order: OrderBody = v.get(&format!("/v1/orders/{id}")).await?;
+    let order: OrderBody = match v.get(&format!("/v1/orders/{id}")).await {
+        Err(PageError::Unauthenticated) if v.form().contains_key(RETURNED_TO) => {
+            return Ok(Page::Redirect(url::login(v.form_value(RETURNED_TO))));
+        }
+        order => order?,
+    };
     if form::hidden_number::<i64>(v, "total")?.is_some_and(|shown| shown != order.total.amount) {
         return Ok(Page::Redirect(format!("/orders/{id}?changed=total")));
     }
@@ -198,8 +216,8 @@ pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
     };
     match v.send::<IgnoredAny>(Method::POST, &path, Some(v.form_value("key")), &body).await {
         // The page of the order says what became of it.
-        Err(PageError::Refused(problem))
-            if ["payment_declined", "outcome_unknown"].contains(&problem.code.as_str()) => {}
+        Err(error) if matches!(error.code(), Some("payment_declined" | "outcome_unknown")) => {}
+        Err(error) if has_moved_on(&error) => {}
         Err(error) => return Err(error),
         Ok(_) => {}
     }

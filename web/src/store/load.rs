@@ -5,7 +5,6 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::time::TimeBody;
-use serde::de::DeserializeOwned;
 
 use crate::error::PageError;
 use crate::url;
@@ -31,11 +30,6 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<ProductBody, PageErro
 /// The lines of a whole sale.
 pub(super) async fn lines(v: &Visit, sale: &SaleBody) -> Result<LineBody, PageError> {
     v.get_local(&format!("/v1/sales/{}/line", sale.id)).await
-}
-
-/// Reads something public as the buyer, from this node. A busy node turns anonymous reads away first.
-pub(super) async fn as_buyer<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<T, PageError> {
-    v.get(&format!("{path}?consistency=local")).await
 }
 
 /// The milliseconds until an instant by the cluster's clock; negative once it has passed.

@@ -6,12 +6,14 @@ pub(crate) mod address_form;
 mod buy;
 mod catalogue;
 mod checkout;
+mod click;
 mod draw_check;
 mod email_change;
 mod erasure;
 pub(crate) mod legal;
 mod load;
 mod order;
+mod polling;
 mod product;
 mod room;
 mod shipping;
@@ -27,6 +29,17 @@ use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 
+/// Whether a form at this path races for units or places.
+pub(super) fn is_purchase(path: &str) -> bool {
+    matches!(path.trim_matches('/'), "orders" | "places" | "wishlist/orders")
+}
+
+/// Whether the page at this path is the same for everyone, and made from calls of the API.
+pub(super) fn is_shared(path: &str) -> bool {
+    let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
+    matches!(parts[..], [""] | ["sales" | "products", _] | ["sales", _, "draw"])
+}
+
 /// Routes a request to a page or form of the storefront.
 pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Page, PageError> {
     match (is_form, parts) {
@@ -40,25 +53,25 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["products", id]) => product::product(v, id).await,
 
         (false, ["orders"]) => order::list(v).await,
-        (true, ["orders"]) => buy::place(v).await,
+        (true, ["orders"]) => click::follow(v, buy::place(v).await).await,
         (false, ["orders", id]) => order::show(v, id).await,
         (false, ["orders", id, "receipt"]) => order::receipt::show(v, id).await,
         (true, ["orders", id, "payments"]) => checkout::choose(v, id).await,
         (false, ["orders", id, "checkout"]) => checkout::show(v, id).await,
-        (false, ["orders", id, "confirmations", key]) => Ok(checkout::returned(v, id, key)),
+        (false, ["orders", id, "confirmations", key]) => checkout::returned(v, id, key),
         (true, ["orders", id, "confirmations"]) => checkout::confirm(v, id).await,
         (false, ["orders", id, "address"]) => Ok(Page::Redirect(url::order(id))),
         (true, ["orders", id, "address"]) => order::address::set(v, id).await,
         (false, ["orders", id, step]) => steps::ask(v, id, Step::named(step)?).await,
         (true, ["orders", id, step]) => steps::take(v, id, Step::named(step)?).await,
-        (true, ["places"]) => waitlist::join(v).await,
+        (true, ["places"]) => click::follow(v, waitlist::join(v).await).await,
         (false, ["places", id]) => room::show(v, id).await,
         (false, ["places", id, "check"]) => draw_check::own(v, id).await,
         (false, ["places", id, "receipt"]) => room::receipt(v, id).await,
         (true, ["places", id, "change"]) => room::change(v, id).await,
-        (true, ["places", id, "removal"]) => waitlist::leave(v, id).await,
+        (true, ["places", id, "removal"]) => room::leave(v, id).await,
         (false, ["wishlist"]) => wishlist::show(v).await,
-        (true, ["wishlist"]) => wishlist::set_quantity(v).await,
+        (true, ["wishlist"]) => click::follow(v, wishlist::set_quantity(v).await).await,
         (true, ["wishlist", "orders"]) => wishlist::buy_all(v).await,
 
         (false, ["account"]) => account::show(v).await,

@@ -91,7 +91,7 @@ fn not_found(v: &Visit, id: &str) -> Page {
         section.notice data-code="not_found" {
             h1 { (title) }
             p { (text!(v, "order-not-found-hint")) }
-            p { a.button href={ "/login?next=" (url::encode(&url::order(id))) } {
+            p { a.button href=(url::login(&url::order(id))) {
                 (text!(v, "order-other-account"))
             } }
         }
@@ -116,6 +116,9 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         h1 { (title) }
         p.hint { (text!(v, "order-id", id = order.name())) " · " (time(v, &order.placed_at)) }
         @if order.test { p.waiting { strong { (text!(v, "order-test")) } br; (text!(v, "order-test-hint")) } }
+        @if v.query_param("notice").as_deref() == Some("unchanged") {
+            p.refused role="alert" { (text!(v, "order-unchanged")) }
+        }
         @if !is_confirming { (checkout::failure(v, order)) }
         @if is_held { (hold(v, order)) }
         @if is_confirming {
@@ -134,7 +137,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         @if !is_address_first { (address) }
         (steps::buttons(v, order))
     };
-    let body = html! { div.column { (body) } };
+    let body = html! { div.column data-status=(order.status) { (body) } };
     let status = refusal.map_or(StatusCode::OK, Problem::status_code);
     let refresh_seconds = is_confirming.then_some(REFRESH_SECONDS);
     Ok(Page::Html(HtmlPage { status, refresh_seconds, ..HtmlPage::new(title, body) }))

@@ -4,16 +4,15 @@
 
 pub(super) mod calendar;
 mod checklist;
+mod conditions;
 mod costs;
 pub(super) mod draw;
 mod forms;
 pub(super) mod gallery;
 mod offer;
 
-use firstcome_api_types::address::AddressBody;
 use firstcome_api_types::list::List;
 use firstcome_api_types::product::ProductBody;
-use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_i18n::text;
@@ -21,19 +20,16 @@ use maud::{Markup, html};
 
 use self::checklist::Buyer;
 pub(super) use self::offer::{Offer, is_sale_of, stock_text};
-use super::{buy, load, terms, waitlist};
+use super::{buy, load, polling, terms, waitlist};
 use crate::error::PageError;
 use crate::format::{countdown, time};
 use crate::page::{HtmlPage, Page, Preview};
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
-use crate::{markdown, sealed_form, url};
+use crate::{markdown, url};
 
 /// The states of a sale that still has units for buyers, the most pressing first.
 const CURRENT: [&str; 3] = ["open", "paused", "scheduled"];
-/// Without script, a page that waits for a sale is loaded again, the more often the nearer that is.
-const REFRESH_SECONDS_MIN: u32 = 5;
-const REFRESH_SECONDS_MAX: u32 = 60;
 
 /// The sales that are open, paused or ahead.
 pub(super) async fn current_sales(v: &Visit) -> Result<Vec<SaleBody>, PageError> {
@@ -60,13 +56,19 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// A sale before its opening, for a buyer who is logged in: with what they still lack.
 pub(super) async fn ready(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let address: Option<AddressBody> = buy::default_address(v).await?;
+    let address = buy::saved_default(v).await?;
     let sale = load::sale(v, id).await?;
-    if sale.state != "scheduled" || sale.parent_id.is_some() || sale.opening.is_draw() {
+    if sale.state != "scheduled" || sale.parent_id.is_some() {
         let chosen = v.query_param("variant");
         return Ok(Page::Redirect(v.offer_url(&url::page_of(id), chosen.as_deref())));
     }
-    let buyer = Buyer { country: address.map(|it| buy::country_of(v, &it).to_owned()) };
+    let country = address.map(|it| buy::country_of(v, &it).to_owned());
+    let buyer = match country {
+        Some(country) if !v.shop.serves(&country) => {
+            Buyer { country: None, unserved: Some(country) }
+        }
+        country => Buyer { country, unserved: None },
+    };
     sale_page(v, &sale, &load::product(v, &sale.product_id).await?, Some(&buyer)).await
 }
 
@@ -101,16 +103,16 @@ async fn sale_page(
     product: &ProductBody,
     buyer: Option<&Buyer>,
 ) -> Result<Page, PageError> {
-    let offer = Offer::of_sale(sale).choosing(v.query_param("variant").as_deref());
+    let offer = Offer::of_sale(sale).choosing(chosen(v).as_deref());
     let offer = offer.with_admission(v).await?;
     let (is_early, is_draw) = (sale.state == "scheduled", sale.opening.is_draw());
     let country = buyer.and_then(|it| it.country.as_deref());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
-    let refresh = refresh_seconds(offer.entries_open_at.unwrap_or(&sale.opens_at));
+    let refresh = polling::page_seconds(v, offer.entries_open_at.or(Some(&sale.opens_at)));
     // No instant matters in a draw, so its page needs no event stream: it follows its cached self.
     let panel = html! {
         div.offer data-sale=[(!is_draw).then_some(&sale.id)] data-live=[is_draw.then(|| offer.version())]
-            data-state=(sale.state) data-opens-at=(sale.opens_at)
+            data-state=(sale.state) data-opens-at=(sale.opens_at) data-poll=(polling::seconds(v, sale))
             data-left=(text!(v, "stock-left", count = "{}")) data-plenty=(text!(v, "stock-in-stock"))
             data-low=(text!(v, "stock-almost-gone")) data-none=(text!(v, "catalogue-sold-out")) {
             h1 { (sale.title) }
@@ -128,6 +130,7 @@ async fn sale_page(
             @if matches!(&*sale.state, "scheduled" | "open" | "sold_out") {
                 @if is_draw && !is_early && offer.must_wait() { p { (text!(v, "draw-entries-closed")) } }
                 (forms::all(v, product, &offer, country))
+                (conditions::section(v, product, &offer, buyer))
             }
             @if is_draw || (!is_early && waitlist::has_room(sale)) { (draw::links(v, sale)) }
             (costs::section(v, product, &offer, country))
@@ -141,16 +144,15 @@ async fn sale_page(
     let is_waiting = offer.is_early() || offer.entries_open_at.is_some() || sale.state == "paused";
     Ok(Page::Html(HtmlPage {
         refresh_seconds: is_waiting.then_some(refresh),
-        refresh_to: Some(v.offer_url(v.path(), offer.chosen().map(|it| it.id))),
+        refresh_to: Some(offer.url(v, offer.chosen().map(|it| it.id))),
         is_public: buyer.is_none() && v.access_code().is_none(),
         ..page(v, &sale.title, &sale.id, product, &panel)
     }))
 }
 
-fn refresh_seconds(until: &str) -> u32 {
-    let until = rfc3339::parse(until).map_or(0, |at| at.get() / 1000);
-    let half = u32::try_from((until - sealed_form::now()) / 2).unwrap_or(0);
-    half.clamp(REFRESH_SECONDS_MIN, REFRESH_SECONDS_MAX)
+/// The size that the address names, or the form that was refused.
+fn chosen(v: &Visit) -> Option<String> {
+    v.chosen_variant().map(str::to_owned).or_else(|| v.query_param("variant"))
 }
 
 /// When it opens. The script adds the countdown, and the time where the buyer is if that differs.
@@ -180,7 +182,7 @@ fn state(v: &Visit, state: &str) -> Markup {
 
 /// The general stock. `sales` are those that have units of it.
 fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
-    let offer = Offer::of_product(product, sales).choosing(v.query_param("variant").as_deref());
+    let offer = Offer::of_product(product, sales).choosing(chosen(v).as_deref());
     let is_offered = product.status != "discontinued" && !product.sale_only;
     let country = v.shop.home_country().code();
     // The script replaces the forms only when this changes.
@@ -196,7 +198,7 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
                 };
                 p.won { (fill(&text!(v, "catalogue-limited-sale-link", link = SLOT), &link)) }
             }
-            p.stock data-live data-every="5" {
+            p.stock data-live data-every=(polling::page_seconds(v, None)) {
                 @if product.status == "discontinued" { (text!(v, "catalogue-discontinued")) }
                 @else if product.sale_only { (text!(v, "catalogue-sale-only")) }
                 @else if product.status == "available" {
@@ -205,6 +207,7 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
             }
             @if is_offered {
                 (forms::all(v, product, &offer, country))
+                (conditions::section(v, product, &offer, None))
                 (costs::section(v, product, &offer, country))
             } @else { p { (terms::of_product(v, product)) } }
         }

@@ -8,29 +8,30 @@ mod entry;
 mod standing;
 mod waiting;
 
-use firstcome_api_types::list::List;
-use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
 pub(super) use self::entry::{Entry, receipt};
 use super::product::gallery;
-use super::{buy, load, waitlist};
+use super::{buy, load, polling, waitlist};
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{assets, form, url};
 
-/// Without script, the page of an entry that waits is loaded again.
+/// Without script, the page of an entry that waits is loaded again, at most this often.
 const REFRESH_SECONDS: u32 = 30;
 /// A change of size leaves one list and enters another, which must not straddle the opening.
 const CHANGE_UNTIL_MS: i64 = 10_000;
 
 /// Shows an entry.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let entry = Entry::load(v, id).await?;
-    let product = load::as_buyer(v, &format!("/v1/products/{}", entry.sale.product_id)).await?;
+    let entry = Entry::current(v, id).await?;
+    if entry.body.id != id {
+        return Ok(Page::Redirect(url::place(&entry.body.id)));
+    }
+    let product = load::product(v, &entry.sale.product_id).await?;
     let is_waiting = entry.is_waiting();
     let (title, content) =
         if is_waiting { waiting::view(v, &entry).await? } else { ended::view(v, &entry).await? };
@@ -52,7 +53,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         @if is_waiting { script type="module" src=(assets::path("room.js")) {} }
     };
     Ok(Page::Html(HtmlPage {
-        refresh_seconds: is_waiting.then_some(REFRESH_SECONDS),
+        refresh_seconds: is_waiting.then(|| polling::seconds(v, &entry.sale).max(REFRESH_SECONDS)),
         refresh_to: Some(url::place(id)),
         ..HtmlPage::new(title, body)
     }))
@@ -72,19 +73,9 @@ fn notice(v: &Visit) -> Markup {
 /// Leads from a sale to the buyer's entry in it, or with `/check` as `rest` to the check of that.
 pub(super) async fn find(v: &Visit, id: &str, rest: &str) -> Result<Page, PageError> {
     let sale = load::whole_sale(v, id).await?;
-    let is_own = |entry: &WaitlistEntryBody| {
-        let line = entry.sale_id.as_ref();
-        line == Some(&sale.id) || sale.variants.iter().any(|it| line == Some(&it.sale_id))
-    };
-    for status in ["waiting", "ended"] {
-        let path = format!("/v1/me/waitlist-entries?limit=100&status={status}");
-        let entries: List<WaitlistEntryBody> = v.get(&path).await?;
-        // One that was given up for another size matters least.
-        let own = entries.data.into_iter().filter(is_own).min_by_key(|it| it.status == "left");
-        if let Some(entry) = own {
-            let notice = v.query_string(&["notice"]).replacen('&', "?", 1);
-            return Ok(Page::Redirect(format!("{}{rest}{notice}", url::place(&entry.id))));
-        }
+    if let Some(entry) = entry::own_in(v, &sale).await? {
+        let notice = v.query_string(&["notice"]).replacen('&', "?", 1);
+        return Ok(Page::Redirect(format!("{}{rest}{notice}", url::place(&entry.id))));
     }
     let title = text!(v, "draw-no-entry");
     let body = html! {
@@ -97,10 +88,23 @@ pub(super) async fn find(v: &Visit, id: &str, rest: &str) -> Result<Page, PageEr
     Ok(Page::Html(HtmlPage { status: StatusCode::NOT_FOUND, ..HtmlPage::new(title, body) }))
 }
 
+/// Gives up an entry, or the one that has taken its place.
+pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
+    match Entry::current(v, id).await {
+        Ok(entry) => waitlist::give_up(v, &entry.body.id).await?,
+        // It waits for general stock, which has no room.
+        Err(PageError::NotFound) => waitlist::give_up(v, id).await?,
+        Err(error) => return Err(error),
+    }
+    let has_next = v.form().contains_key("next");
+    Ok(Page::Redirect(if has_next { v.next() } else { "/account#places".to_owned() }))
+}
+
 /// Moves an entry to the draw of another size. If that refuses it, it goes back to its own, where it
 /// has the same leaf as before. Sent again, the form finishes what is left to do.
 pub(super) async fn change(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let (entry, target) = (Entry::load(v, id).await?, buy::target(v)?);
+    let (entry, target) = (Entry::current(v, id).await?, buy::target(v)?);
+    let id = &entry.body.id;
     let back = |notice: &str| Ok(Page::Redirect(format!("{}{notice}", url::place(id))));
     if target == entry.line {
         return back("");

@@ -27,8 +27,8 @@ pub(super) fn has_room(sale: &SaleBody) -> bool {
 pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
     let (target, room) = (target(v)?, v.form_value(ROOM_FIELD));
     // A draw takes one entry per buyer anyway. With the key of a cached page, entering again after
-    // leaving would only repeat the first response.
-    let key = if room == "draw" { form::new_key() } else { key(v) };
+    // leaving would only repeat the first response. A click that has waited has a key of its own.
+    let key = if room == "draw" && !v.is_resumed { form::new_key() } else { key(v) };
     let error = match enter(v, target, quantity(v)?, &key).await {
         Ok(entry) if entry.draw.is_some() || !room.is_empty() => {
             return Ok(Page::Redirect(url::place(&entry.id)));
@@ -83,12 +83,6 @@ fn buy_instead(v: &Visit) -> Page {
 }
 
 /// Leaves a waitlist.
-pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
-    give_up(v, id).await?;
-    let has_next = v.form().contains_key("next");
-    Ok(Page::Redirect(if has_next { v.next() } else { "/account#places".to_owned() }))
-}
-
 pub(super) async fn give_up(v: &Visit, id: &str) -> Result<(), PageError> {
     let path = format!("/v1/waitlist-entries/{}", url::encode(id));
     v.send::<IgnoredAny>(Method::DELETE, &path, None, &()).await.map(drop)

@@ -3,6 +3,7 @@
 use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
+use firstcome_api::BrowserTokens;
 use firstcome_api_types::auth::RefreshRequest;
 use firstcome_api_types::image::ImageBody;
 use firstcome_api_types::session::{LoginBody, TokensBody};
@@ -167,6 +168,18 @@ impl Visit {
         let mut cookies = self.cookies.lock();
         cookies.keep(&login.tokens);
         cookies.keep_device(&login.device_token);
+        cookies.is_new_login = true;
+    }
+
+    /// Whether this request has done that.
+    pub(crate) fn has_logged_in(&self) -> bool {
+        self.cookies.lock().is_new_login
+    }
+
+    /// The browser's session, as it claims.
+    pub(crate) fn tokens(&self) -> BrowserTokens {
+        let cookies = self.cookies.lock();
+        BrowserTokens { access: cookies.access.clone(), refresh: cookies.refresh.clone() }
     }
 
     /// Ends the session, here and in the browser.
@@ -178,6 +191,7 @@ impl Visit {
             }
         }
         self.forget_session();
+        self.cookies.lock().clear_intent();
     }
 
     /// Logs the browser out of a session that has ended.
@@ -245,7 +259,9 @@ impl Visit {
         call: &ApiRequest<'_>,
         token: Option<&str>,
     ) -> Result<Response, PageError> {
-        let mut request = Request::builder().method(&call.method).uri(call.path);
+        let priority = self.priority.ok_or(PageError::Busy)?;
+        let mut request =
+            Request::builder().method(&call.method).uri(call.path).extension(priority);
         request = request.header(header::ACCEPT_LANGUAGE, self.locale.tag());
         // Whom the limits count is decided as if the browser had asked.
         for value in self.headers.get_all("x-forwarded-for") {

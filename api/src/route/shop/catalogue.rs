@@ -116,6 +116,7 @@ const SALE: Spec = Spec {
     operation: "get_sale",
     is_direct: true,
     summary: "Returns a sale with its opening times, state and stock.",
+    is_polled: true,
     success: Success::One(schema_of::<SaleBody>()),
     ..READ
 };
@@ -302,7 +303,7 @@ async fn sale(call: Call) -> Result<ApiResponse, Problem> {
         let sale = view.get::<Sale>(id).ok_or_else(|| missing("sale"))?;
         let shown = show_sale(view, &sale, time, staff, SaleBody::of);
         let response = ApiResponse::json(call.route, &shown.ok_or_else(|| missing("sale"))?)?;
-        Ok(response.tagged(sale.row.version))
+        Ok(response.tagged(sale.row.version).polled(sale.opens_at))
     })
     .await
 }

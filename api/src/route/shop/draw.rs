@@ -62,6 +62,7 @@ const LINE: Spec = Spec {
     path: "/v1/sales/{id}/line",
     operation: "get_line",
     summary: "Returns how the lines of a whole sale move, the same for every buyer. The ID of a variant's sale gives the whole sale.",
+    is_polled: true,
     success: Success::One(schema_of::<LineBody>()),
     codes: &[Code::FeatureUnavailable],
     ..DRAW
@@ -200,14 +201,15 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
         };
         let whole = view.get::<Sale>(sale.whole()).ok_or_else(|| missing("sale"))?;
         let state = SaleContext::read(view, &whole, now, staff, phase);
-        Ok(LineBody {
+        let line = LineBody {
             object: "line".into(),
             sale_id: whole.id.to_string(),
             state: phase_word(state.ok_or_else(|| missing("sale"))?).into(),
             admit_per_second: whole.extra.admission.per_second,
             lines: whole.lines().filter_map(show).collect(),
-        })
+        };
+        Ok((line, whole.opens_at))
     });
-    let read = read.await?;
-    call.shown(&read.value, read.revision)
+    let Read { value: (line, opens_at), revision } = read.await?;
+    Ok(call.shown(&line, revision)?.polled(opens_at))
 }

@@ -40,6 +40,8 @@ const STREAMS_MAX: u32 = 100;
 /// Requests that a client may cancel within one [`LOOK_PERIOD`] (CVE-2023-44487).
 const CANCELED_MAX: u32 = 2 * STREAMS_MAX;
 const LOOK_PERIOD: Duration = Duration::from_secs(2);
+/// The same for a connection that only waits, as those of a crowd do.
+const REST_PERIOD: Duration = Duration::from_secs(15);
 /// How long an evicted connection stays for its client to take note of GOAWAY.
 const EVICTED_TIME: Duration = Duration::from_secs(1);
 const HEAD_BYTES_MAX: u32 = 32 * 1024;
@@ -77,7 +79,7 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
         .max_send_buf_size(PART_BYTES)
         .serve_connection(TokioIo::new(stream), service);
     let mut connection = pin!(connection);
-    let mut look = tokio::time::interval(LOOK_PERIOD);
+    let mut look = pin!(tokio::time::sleep(LOOK_PERIOD));
     let mut told_at: Option<Instant> = None;
     loop {
         tokio::select! {
@@ -97,7 +99,7 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
                 }
             }
             () = shared.changed.notified() => {}
-            _ = look.tick() => {}
+            () = look.as_mut() => {}
         }
         let mut state = shared.state.lock();
         let is_unread = state.unsent.values().next().is_some_and(|at| at.elapsed() > WRITE_TIME);
@@ -109,7 +111,13 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
             state.report_idleness();
         }
         let (closes, begun_at) = (state.closes, state.begun_at);
+        let is_new = begun_at.unwrap_or(born).elapsed() < LOOK_PERIOD;
+        let rests = !is_new && !closes && told_at.is_none() && state.unsent.is_empty();
+        state.rests = rests;
         drop(state);
+        let rest = REST_PERIOD.min(idle_timeout.saturating_sub(idle.unwrap_or_default()));
+        let period = if rests { rest.max(LOOK_PERIOD) } else { LOOK_PERIOD };
+        look.as_mut().reset(Instant::now() + period);
         if let Some(told_at) = told_at {
             // GOAWAY is only a request: a client may stay, or even go on asking.
             let stays = idle.is_some_and(|idle| idle.min(told_at.elapsed()) > LINGER_TIME);
@@ -134,7 +142,7 @@ async fn answer(
     let is_head = request.method() == Method::HEAD;
     let response = if matches!(exchange.place, SlotUse::None) {
         let full = Problem::new(Code::Overloaded).detail("Too many requests are open.");
-        startup_gate::refusal(&full, request.uri().path())
+        startup_gate::busy(&full, &request)
     } else if request.headers().len() > HEADERS_MAX {
         startup_gate::refusal(&Problem::new(Code::HeadTooLarge), request.uri().path())
     } else {
@@ -189,6 +197,8 @@ struct State {
     canceled: u32,
     /// Since when each part waits for the client, the oldest first.
     unsent: BTreeMap<u64, Instant>,
+    /// The next look is a [`REST_PERIOD`] away.
+    rests: bool,
     /// The client is to be sent away.
     closes: bool,
 }
@@ -225,6 +235,9 @@ impl Exchange {
         state.requests += 1;
         state.report_idleness();
         state.begun_at = Some(Instant::now());
+        if std::mem::take(&mut state.rests) {
+            shared.changed.notify_one();
+        }
         let place = if std::mem::replace(&mut state.is_own_place_taken, true) {
             another().map_or(SlotUse::None, |held| SlotUse::Another { _held: Box::new(held) })
         } else {

@@ -127,3 +127,30 @@ async fn staff_decide_about_a_dispute_and_a_failed_refund_in_the_console() {
     buyer.open_until(&order, "₩15,000 was paid back.").await;
     assert!(!buyer.page.contains("could not be refunded"));
 }
+
+/// Story: a bank's app opened the return address in another browser, and the login lost the payment.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_return_into_a_logged_out_browser_keeps_its_query() {
+    let toss = Provider::toss().await;
+    let site = shop_with(&toss.options()).await;
+    let mut first = Browser::new(&site);
+    first.sign_up("kim@example.com").await;
+    for cookie in [None, Some("ended")] {
+        first.open(&path(&site.sale(3, 1).await, "/sales", "")).await;
+        first.submit("/orders", &[]).await;
+        let confirm = format!("{}/confirmations", first.path);
+        first.submit(&format!("{}/payments", first.path), &[]).await;
+        let id = first.after("data-order-id=\"");
+        let key = toss.authenticate(&id, 15_000);
+        let mut other = Browser::new(&site);
+        other.cookies.extend(cookie.map(|it| ("__Host-fc_rt".to_owned(), it.to_owned())));
+        other.open(&format!("{}?paymentKey={key}&orderId={id}", first.after("data-done=\""))).await;
+        if !other.path.starts_with("/login") {
+            other.submit(&confirm, &[]).await;
+        }
+        let login = [("email", "kim@example.com"), ("password", crate::accounts::PASSWORD)];
+        other.submit("/login", &login).await;
+        other.submit(&confirm, &[]).await;
+        other.shows("<h1>Paid</h1>");
+    }
+}

@@ -1,9 +1,11 @@
 //! The storefront of a shop with sizes, shipping fees, tax and a profile.
 
+mod click;
 mod draw;
 mod profile;
 mod shipping;
 mod sizes;
+mod stale;
 
 use serde_json::{Value, json};
 

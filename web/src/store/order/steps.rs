@@ -15,6 +15,9 @@ use crate::store::legal;
 use crate::visit::Visit;
 use crate::{form, url};
 
+/// The refusals of a step that the order no longer offers.
+const OUT_OF_DATE: [&str; 3] = ["not_cancelable", "not_returnable", "wrong_status"];
+
 /// A step that a buyer takes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::store) enum Step {
@@ -55,6 +58,15 @@ impl Step {
                     && order.lines.iter().any(|line| line.returnable && units_left(line) > 0)
             }
             Self::WithdrawReturn => order.status == "return_requested",
+        }
+    }
+
+    fn is_done(self, order: &OrderBody) -> bool {
+        match self {
+            Self::Cancel => order.status == "canceled",
+            Self::Receive => order.status == "confirmed",
+            Self::Return => matches!(&*order.status, "return_requested" | "returned"),
+            Self::WithdrawReturn => matches!(&*order.status, "shipping" | "delivered"),
         }
     }
 
@@ -109,8 +121,17 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
         return Ok(Page::Redirect(step.path(id)));
     }
     let path = format!("/v1{}", step.path(id));
-    v.send::<IgnoredAny>(Method::POST, &path, Some(v.form_value("key")), &()).await?;
-    Ok(Page::Redirect(url::order(id)))
+    let sent = v.send::<IgnoredAny>(Method::POST, &path, Some(v.form_value("key")), &()).await;
+    let is_done = match sent {
+        Ok(_) => true,
+        // The button was on an old page.
+        Err(error) if error.code().is_some_and(|code| OUT_OF_DATE.contains(&code)) => {
+            step.is_done(&load(v, id).await?)
+        }
+        Err(error) => return Err(error),
+    };
+    let notice = if is_done { "" } else { "?notice=unchanged" };
+    Ok(Page::Redirect(format!("{}{notice}", url::order(id))))
 }
 
 /// The page that says what a cancellation or a return leads to, and asks for confirmation.

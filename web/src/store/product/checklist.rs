@@ -15,6 +15,8 @@ const CHOICE: &str = "CHOICE";
 pub(super) struct Buyer {
     /// Of the default address, if the shop delivers there.
     pub(super) country: Option<String>,
+    /// The same, if it does not.
+    pub(super) unserved: Option<String>,
 }
 
 /// The steps, and the calendar file. The cached page knows no `buyer`: its first link leads to the

@@ -69,6 +69,7 @@ fn join_button(v: &Visit, offer: &Offer<'_>) -> Markup {
 fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     let limit = offer.sale.map(|sale| sale.per_customer_limit);
     let most = limit.unwrap_or(QUANTITY_MAX).min(QUANTITY_MAX);
+    let refused = v.form_value("quantity").parse().ok();
     html! {
         (hidden("next", &url::page_of(offer.id))) (form::key())
         (buy::price_fields(offer.price(), product.no_shipping))
@@ -77,7 +78,7 @@ fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
         }
         @if most > 1 {
             label { (text!(v, "common-quantity"))
-                select name="quantity" { @for count in 1..=most { option value=(count) { (count) } } }
+                select name="quantity" { @for count in 1..=most { option value=(count) selected[refused == Some(count)] { (count) } } }
             }
         } @else { (hidden("quantity", "1")) }
         @if offer.needs_code() { (access_code::field(v)) p.hint { (text!(v, "access-code-hint")) } }
@@ -145,7 +146,7 @@ fn size(
             }
             // Without script the page reloads until the opening, so the choice must be in its URL.
             @if offer.is_early() {
-                noscript { a href=(v.offer_url(v.path(), Some(variant.id))) aria-label=(variant.label()) {} }
+                noscript { a href=(offer.url(v, Some(variant.id))) aria-label=(variant.label()) {} }
             }
         }
         (hidden(&price_field_of(variant.id), &variant.price.amount.to_string()))

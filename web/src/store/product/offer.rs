@@ -6,11 +6,13 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::stock::StockBody;
 use firstcome_api_types::variant::Options;
 use firstcome_i18n::text;
+use http::Method;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::error::PageError;
 use crate::format::money;
 use crate::store::{load, waitlist};
+use crate::url;
 use crate::visit::Visit;
 
 /// A sale, or the general stock of a product.
@@ -102,6 +104,12 @@ impl<'a> Offer<'a> {
         let only = (self.variants.len() == 1).then_some(0);
         self.chosen = self.variants.iter().position(is_named).or(only);
         self
+    }
+
+    /// The address that shows this page again, with a variant chosen.
+    pub(super) fn url(&self, v: &Visit, variant: Option<&str>) -> String {
+        let page = if v.method() == Method::POST { &url::page_of(self.id) } else { v.path() };
+        v.offer_url(page, variant)
     }
 
     pub(super) fn chosen(&self) -> Option<&Variant<'a>> {

@@ -1,6 +1,7 @@
 //! A buyer's entry with its sale, and its receipt.
 
 use axum::body::Body;
+use firstcome_api_types::list::List;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
@@ -26,11 +27,22 @@ impl Entry {
         let path = format!("/v1/waitlist-entries/{}", url::encode(id));
         let body: WaitlistEntryBody = v.get(&path).await?;
         let line = body.sale_id.clone().ok_or(PageError::NotFound)?;
-        let mut sale: SaleBody = load::as_buyer(v, &format!("/v1/sales/{line}")).await?;
-        if let Some(parent) = sale.parent_id.take() {
-            sale = load::as_buyer(v, &format!("/v1/sales/{parent}")).await?;
-        }
+        let sale = load::whole_sale(v, &line).await?;
         Ok(Self { body, line, sale })
+    }
+
+    /// The same, or the entry that has taken its place: a change of size gives one up and makes another.
+    pub(super) async fn current(v: &Visit, id: &str) -> Result<Self, PageError> {
+        let named = Self::load(v, id).await?;
+        if named.body.status != "left" {
+            return Ok(named);
+        }
+        match own_in(v, &named.sale).await? {
+            Some(other) if other.status != "left" && other.revision > named.body.revision => {
+                Self::load(v, &other.id).await
+            }
+            _ => Ok(named),
+        }
     }
 
     /// A sale that has closed ends its entries a few at a time.
@@ -60,6 +72,27 @@ impl Entry {
         let (id, draw) = (&self.body.id, self.body.draw.as_ref()?);
         Some(format!("{:#}\n", json!({ "id": id, "sale_id": self.line, "draw": draw })))
     }
+}
+
+/// The buyer's entry in a whole sale.
+pub(super) async fn own_in(
+    v: &Visit,
+    sale: &SaleBody,
+) -> Result<Option<WaitlistEntryBody>, PageError> {
+    let is_own = |entry: &WaitlistEntryBody| {
+        let line = entry.sale_id.as_ref();
+        line == Some(&sale.id) || sale.variants.iter().any(|it| line == Some(&it.sale_id))
+    };
+    for status in ["waiting", "ended"] {
+        let path = format!("/v1/me/waitlist-entries?limit=100&status={status}");
+        let entries: List<WaitlistEntryBody> = v.get(&path).await?;
+        // One that was given up for another size matters least.
+        let own = entries.data.into_iter().filter(is_own).min_by_key(|it| it.status == "left");
+        if own.is_some() {
+            return Ok(own);
+        }
+    }
+    Ok(None)
 }
 
 /// The receipt of an entry, as a file.

@@ -1,7 +1,6 @@
 //! An entry that waits: for the draw, or in line. The script shows the parts that are hidden here when
 //! their time comes.
 
-use firstcome_api_types::draw::LineBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -11,15 +10,15 @@ use super::standing::{self, number};
 use crate::error::PageError;
 use crate::form::{self, hidden};
 use crate::format::money;
-use crate::store::load;
 use crate::store::product::draw::timing;
+use crate::store::{load, polling};
 use crate::url;
 use crate::visit::Visit;
 
 /// The title, and the content with its heading.
 pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), PageError> {
     let path = format!("/v1/sales/{}/line", entry.sale.id);
-    let lines: LineBody = load::as_buyer(v, &path).await?;
+    let lines = load::lines(v, &entry.sale).await?;
     let line = lines.lines.iter().find(|it| it.sale_id == entry.line).ok_or(PageError::NotFound)?;
     let place = entry.body.draw.as_ref().and_then(|draw| draw.place);
     let is_undrawn = entry.body.draw.is_some() && place.is_none();
@@ -30,7 +29,7 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
         if is_undrawn { !is_collecting } else { line.draw.as_deref() == Some("frozen") };
     let content = html! {
         div data-follow={ (path) "?consistency=local" } data-line=(entry.line)
-            data-undrawn[is_undrawn] data-opens-at=(entry.sale.opens_at) data-place=[place] {
+            data-undrawn[is_undrawn] data-poll=(polling::seconds(v, &entry.sale)) data-place=[place] {
             h1 { (title) }
             p.waiting data-when="paused" hidden[!matches!(&*lines.state, "paused" | "discontinued")] {
                 (text!(v, "room-paused"))

@@ -154,7 +154,7 @@ async fn entries_open_in_time_and_a_late_beacon_keeps_everybody_waiting() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_access_code_survives_a_refusal_and_a_login_and_is_in_no_shared_page() {
+async fn an_access_code_survives_a_refusal_and_is_in_no_shared_page() {
     let site = shop().await;
     let more = json!({ "units": 2, "access": "code" });
     let sale = site.sale_of(&site.product("Lamp", 2).await, more).await;
@@ -169,10 +169,6 @@ async fn an_access_code_survives_a_refusal_and_a_login_and_is_in_no_shared_page(
         assert_eq!(reply.header("referrer-policy") == Some("strict-origin"), has_code);
         assert_eq!(String::from_utf8(reply.body).unwrap().contains(code), has_code);
     }
-    let mut stranger = Browser::new(&site);
-    stranger.open(&page).await;
-    stranger.submit("/orders", &[("access_code", code)]).await;
-    assert_eq!(stranger.after("name=\"next\" value=\""), link);
 
     let mut ann = Browser::of_customer(&site, 1);
     ann.open(&page).await;

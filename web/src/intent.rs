@@ -1,0 +1,140 @@
+//! The click of a buyer who is logged out: kept through login, sign-up and password reset, and then
+//! carried out.
+//!
+//! Its form is [sealed](sealed_form) in a cookie, with the price that was shown and an idempotency key
+//! of its own, so it counts once. Only a form of this site records it, and only the form of a login
+//! carries it out: no link does either.
+
+use firstcome_api_types::money::MoneyBody;
+use firstcome_i18n::text;
+use http::Uri;
+use maud::{Markup, html};
+
+use crate::form::{self, hidden};
+use crate::format::money;
+use crate::page::Page;
+use crate::sealed_form::{self, Form};
+use crate::url;
+use crate::visit::{ACCESS_CODE, Visit, price_field_of};
+
+const LIFE_SECONDS: u32 = 30 * 60;
+/// What it is sealed for. No request has this path, so it opens as no other form.
+const PURPOSE: &str = "waiting click";
+/// Browsers drop a cookie above 4096 bytes.
+const SEALED_BYTES_MAX: usize = 3900;
+/// What is kept of the form, besides the price of the chosen size.
+const FIELDS: [&str; 8] =
+    ["target", "quantity", "price", "currency", "no_shipping", "room", "next", ACCESS_CODE];
+/// The field of a login form with the key of the click that it has announced.
+const MARKER: &str = "clicked";
+
+/// A click that waits.
+pub(super) struct Intent {
+    pub(super) action: Uri,
+    pub(super) form: Form,
+}
+
+impl Intent {
+    fn field(&self, name: &str) -> &str {
+        self.form.get(name).map_or("", String::as_str)
+    }
+
+    fn unit_price(&self) -> Option<MoneyBody> {
+        let own = self.form.get(&price_field_of(self.field("target")));
+        let amount = own.or_else(|| self.form.get("price"))?.parse().ok()?;
+        Some(MoneyBody { amount, currency: self.field("currency").to_owned() })
+    }
+}
+
+/// Keeps the form of this request, and leads to the login. `name` says what it is for.
+pub(super) fn record(v: &Visit, name: String, quantity: u32) -> Page {
+    let (page, own_price) = (v.next_without_code(), price_field_of(v.form_value("target")));
+    let mut form = v.form().clone();
+    form.retain(|field, _| FIELDS.contains(&field.as_str()) || *field == own_price);
+    let added = [
+        ("action", v.path().to_owned()),
+        ("key", form::new_key()),
+        ("name", name),
+        ("page", page.clone()),
+        ("quantity", quantity.to_string()),
+    ];
+    form.extend(added.map(|(field, value)| (field.to_owned(), value)));
+    let end = sealed_form::now() + i64::from(LIFE_SECONDS);
+    let sealed = sealed_form::seal_until(&v.keys, PURPOSE, &form, end);
+    match sealed.filter(|sealed| sealed.len() <= SEALED_BYTES_MAX) {
+        Some(sealed) => v.cookies.lock().keep_intent(&sealed, LIFE_SECONDS.into()),
+        None => v.cookies.lock().clear_intent(),
+    }
+    Page::Redirect(url::login(&page))
+}
+
+/// The click that the login of this request is for. A login that leads elsewhere, such as that of
+/// another tab or of the console, leaves it alone.
+fn waiting(v: &Visit) -> Option<Intent> {
+    let sealed = v.cookies.lock().intent.clone()?;
+    let form = sealed_form::open(&v.keys, PURPOSE, &sealed, sealed_form::now())?;
+    let intent = Intent { action: form.get("action")?.parse().ok()?, form };
+    let is_meant = ["/", intent.field("page"), intent.field("next")].contains(&v.next().as_str());
+    is_meant.then_some(intent)
+}
+
+/// The same, to be carried out now, unless the form has announced another.
+pub(super) fn take(v: &Visit) -> Option<Intent> {
+    let announced = v.form().get(MARKER);
+    let mut intent = waiting(v).filter(|it| announced.is_none_or(|key| key == it.field("key")))?;
+    v.cookies.lock().clear_intent();
+    intent.form.retain(|field, _| !["action", "name", "page"].contains(&field.as_str()));
+    Some(intent)
+}
+
+/// Drops the click, at the buyer's wish.
+pub(super) fn withdraw(v: &Visit) -> Page {
+    v.cookies.lock().clear_intent();
+    Page::Redirect(url::login(&v.next()))
+}
+
+/// Puts a form of the login between what is waiting and a button that withdraws it.
+pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
+    let Some(intent) = waiting(v) else { return content.clone() };
+    let (promise, price) = match (intent.action.path(), intent.field("room")) {
+        ("/orders", _) => (text!(v, "intent-buy"), intent.unit_price()),
+        ("/wishlist", _) => (text!(v, "intent-wish"), None),
+        (_, "draw") => (text!(v, "intent-enter"), None),
+        _ => (text!(v, "intent-join"), None),
+    };
+    html! {
+        div.intent {
+            p { (promise) }
+            p {
+                strong { (intent.field("name")) " × " (intent.field("quantity")) }
+                @if let Some(price) = price { br; (text!(v, "intent-each", price = money(v, &price))) }
+            }
+        }
+        (content)
+        form method="post" action="/login/withdrawal" {
+            (hidden("next", &v.next()))
+            button.quiet { (text!(v, "intent-withdraw")) }
+        }
+    }
+}
+
+/// For each form that can end in a login, so that [`expired`] knows what was promised.
+pub(super) fn marker(v: &Visit) -> Markup {
+    let key = waiting(v).map(|it| it.field("key").to_owned());
+    html! { @if let Some(key) = key.or_else(|| v.optional_form_value(MARKER)) { (hidden(MARKER, &key)) } }
+}
+
+/// The page after a login whose click is gone or replaced, if its form has announced one.
+pub(super) fn expired(v: &Visit) -> Option<Page> {
+    v.form().contains_key(MARKER).then(|| {
+        let title = text!(v, "intent-expired");
+        let body = html! {
+            section.notice {
+                h1 { (title) }
+                p { (text!(v, "intent-expired-hint")) }
+                p { a.button href=(v.next()) { (text!(v, "checkout-continue")) } }
+            }
+        };
+        Page::private(title, body)
+    })
+}

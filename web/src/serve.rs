@@ -1,0 +1,140 @@
+//! One request for a page: admission, the cache, the page itself, and the response.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::response::Response;
+use firstcome_api::{Accept, Content, Priority};
+use http::{Method, Request, StatusCode, header};
+
+use crate::error::PageError;
+use crate::page::Page;
+use crate::visit::Visit;
+use crate::{
+    Pages, assets, auth, console, intent, layout, response, retry_form, sealed_form, setup, store,
+};
+
+/// The longest that a page waits for the API.
+const API_TIMEOUT: Duration = Duration::from_secs(20);
+
+pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Response {
+    let accept = Accept::of(request.method(), request.headers());
+    if request.uri().path().starts_with("/assets/") {
+        return assets::response(request.uri().path(), &accept);
+    }
+    let mut visit = match Visit::from_request(&pages, request).await {
+        Ok(visit) => visit,
+        Err(refused) => return refused,
+    };
+    if visit.method() != Method::POST {
+        return read(&pages, visit, &accept).await;
+    }
+    let page = submit(&mut visit).await.unwrap_or_else(|error| error.page(&visit));
+    respond(&pages, &visit, &accept, page)
+}
+
+/// A page that is the same for everyone comes from the cache: fresh, or else in place of a refusal.
+async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
+    let (key, tokens) = (v.cache_key(), v.tokens());
+    if let Some(page) = key.as_ref().and_then(|key| pages.cache.get(key)) {
+        v.admission.cached_page(&tokens).await;
+        return response::html(&v, accept, StatusCode::OK, page, true);
+    }
+    let is_for_all = || store::is_shared(v.path()) && pages.cache.may_fill_under_load();
+    v.priority =
+        v.admission.page(&tokens).await.or_else(|| is_for_all().then_some(Priority::Watcher));
+    let page = in_time(&v).await;
+    if let Some(key) = key.filter(|_| store::is_shared(v.path())) {
+        match &page {
+            Ok(Page::Html(_)) => {}
+            Err(error) if error.wait().is_some() => {
+                if let Some(page) = pages.cache.get_stale(&key) {
+                    return response::html(&v, accept, StatusCode::OK, page, true);
+                }
+            }
+            _ => pages.cache.remove(&key),
+        }
+    }
+    if matches!(page, Err(PageError::Busy)) {
+        v.admission.hold_back().await;
+    }
+    respond(pages, &v, accept, page.unwrap_or_else(|error| error.page(&v)))
+}
+
+/// Forms wait for their turn, and are never shed. A login goes on to the click that waited for it.
+async fn submit(v: &mut Visit) -> Result<Page, PageError> {
+    v.priority = Some(if store::is_purchase(v.path()) {
+        v.admission.purchase(&v.tokens()).await
+    } else {
+        v.admission.form(&v.tokens()).await
+    });
+    if v.path().starts_with("/console/") {
+        // Files may take longer to arrive than a page may take.
+        Box::pin(console::pictures::receive(v)).await?;
+    }
+    let page = in_time(v).await?;
+    if !v.has_logged_in() {
+        return Ok(page);
+    }
+    let Some(click) = intent::take(v) else { return Ok(intent::expired(v).unwrap_or(page)) };
+    v.resume(click.action, click.form);
+    v.priority = Some(v.admission.purchase(&v.tokens()).await);
+    in_time(v).await
+}
+
+async fn in_time(v: &Visit) -> Result<Page, PageError> {
+    tokio::time::timeout(API_TIMEOUT, Box::pin(route(v))).await.unwrap_or(Err(PageError::Timeout))
+}
+
+pub(super) fn respond(pages: &Pages, visit: &Visit, accept: &Accept, page: Page) -> Response {
+    match page {
+        Page::Redirect(to) => response::redirect(visit, &to),
+        Page::Download { name, body } => response::download(visit, name, body),
+        Page::Html(shown) => {
+            let text = Content::from(layout::document(visit, &shown)).shared();
+            let keeps = shown.is_public && shown.status == StatusCode::OK;
+            if let Some(key) = visit.cache_key().filter(|_| keeps) {
+                pages.cache.put(key, text.clone());
+            }
+            let mut response = response::html(visit, accept, shown.status, text, keeps);
+            if let Some(seconds) = shown.retry_after {
+                response.headers_mut().insert(header::RETRY_AFTER, seconds.into());
+            }
+            if let Some(policy) = shown.policy {
+                response::allow_provider(response.headers_mut(), policy);
+            }
+            response
+        }
+    }
+}
+
+/// Routes a request to its page or form.
+async fn route(v: &Visit) -> Result<Page, PageError> {
+    // One that could be opened has been replaced by its content.
+    if v.form().contains_key(sealed_form::FIELD) {
+        return Ok(retry_form::expired(v));
+    }
+    let path = v.path().trim_matches('/').to_owned();
+    let parts: Vec<&str> = path.split('/').collect();
+    let is_form = v.method() == Method::POST;
+    match (is_form, parts.as_slice()) {
+        (false, ["login"]) => Ok(auth::login_page(v, None)),
+        (true, ["login"]) => auth::log_in(v).await,
+        (true, ["login", "renewal"]) => auth::renew(v).await,
+        (true, ["login", "withdrawal"]) => Ok(intent::withdraw(v)),
+        (true, ["logout"]) => auth::log_out(v).await,
+        (false, ["setup"]) => setup::show(v).await,
+        (true, ["setup"]) => setup::submit(v).await,
+        (false, ["sign-up"]) => Ok(auth::email_page(v, None)),
+        (true, ["sign-up"]) => auth::sign_up(v).await,
+        (false, ["password"]) => Ok(auth::forgot_password_page(v, None)),
+        (true, ["password"]) => auth::request_reset(v).await,
+        (false, ["password", token]) => Ok(auth::reset_page(v, token, None)),
+        (true, ["password", token]) => auth::reset(v, token).await,
+        (false, ["legal", name]) => store::legal::page(v, name),
+        (_, ["console", rest @ ..]) => Box::pin(console::page(v, rest, is_form)).await,
+        (_, parts) => store::page(v, parts, is_form).await,
+    }
+}

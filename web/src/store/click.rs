@@ -1,0 +1,73 @@
+//! What follows when the form of an offer does not go through: the login, or the same form again.
+
+use firstcome_api_types::variant::full_name;
+use firstcome_i18n::text;
+use maud::html;
+
+use super::{buy, load, product};
+use crate::error::PageError;
+use crate::page::{HtmlPage, Page};
+use crate::problem::Problem;
+use crate::visit::Visit;
+use crate::{form, intent, url};
+
+/// Takes the result of a purchase, an entry or a wish.
+pub(super) async fn follow(v: &Visit, result: Result<Page, PageError>) -> Result<Page, PageError> {
+    match result {
+        Err(PageError::Unauthenticated) if can_wait(v) => {
+            let name = name_of(v, buy::target(v)?).await;
+            let name = name.unwrap_or_else(|_| text!(v, "intent-your-choice"));
+            Ok(intent::record(v, name, buy::quantity(v)?))
+        }
+        Err(PageError::Refused(problem)) if can_choose_again(v, &problem) => {
+            Box::pin(form_again(v, &problem)).await.ok_or(PageError::Refused(problem))
+        }
+        result => result,
+    }
+}
+
+/// Nothing is bought later at a price that no page has shown.
+fn can_wait(v: &Visit) -> bool {
+    match v.path() {
+        "/orders" => v.optional_form_value("price").is_some(),
+        "/wishlist" => v.form_value("next") != "/wishlist",
+        _ => true,
+    }
+}
+
+async fn name_of(v: &Visit, target: &str) -> Result<String, PageError> {
+    if !url::is_sale(target) {
+        let product = load::product(v, target).await?;
+        return Ok(full_name(&product.name, &product.options));
+    }
+    let sale = load::whole_sale(v, target).await?;
+    let size = sale.variants.iter().find(|it| it.sale_id == target);
+    Ok(size.map_or_else(|| sale.title.clone(), |it| full_name(&sale.title, &it.options)))
+}
+
+/// Most clicks of a rush find no unit at all. If they have nothing to choose, or the node is busy,
+/// they get a short page.
+fn can_choose_again(v: &Visit, problem: &Problem) -> bool {
+    let has_choice = v.chosen_variant().is_some() || buy::quantity(v).is_ok_and(|it| it > 1);
+    problem.is_about_input()
+        && !problem.wants_access_code()
+        && (problem.code != "sold_out" || (has_choice && !v.admission.is_busy()))
+}
+
+/// The page of the offer as it is now, with the refusal on top and the choices as they were made.
+async fn form_again(v: &Visit, problem: &Problem) -> Option<Page> {
+    let page = match v.form_value("next").split('/').collect::<Vec<_>>()[..] {
+        ["", "sales", id] => product::sale(v, id).await,
+        ["", "products", id] => product::product(v, id).await,
+        _ => return None,
+    };
+    let Ok(Page::Html(page)) = page else { return None };
+    let body = html! {
+        div data-address=(v.next_without_code()) {
+            (form::problem_alert(v, Some(problem)))
+            (form::related_orders(v, problem))
+        }
+        (page.body)
+    };
+    Some(Page::Html(HtmlPage { status: problem.status_code(), is_public: false, body, ..page }))
+}

@@ -1,0 +1,23 @@
+//! How often a waiting page asks again. The node names that; `polling.js` adds the jitter.
+
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::sale::SaleBody;
+
+use crate::sealed_form;
+use crate::visit::Visit;
+
+/// A whole page costs more than a poll of the API.
+const PAGE_SECONDS_MIN: u32 = 5;
+
+/// The seconds between two polls of a sale.
+pub(super) fn seconds(v: &Visit, sale: &SaleBody) -> u32 {
+    v.admission.poll_seconds(rfc3339::parse(&sale.opens_at))
+}
+
+/// The same for a whole page that changes at `until`. A page without script has no countdown, so this
+/// does not go far past that time, however busy the node is.
+pub(super) fn page_seconds(v: &Visit, until: Option<&str>) -> u32 {
+    let until = until.and_then(rfc3339::parse);
+    let left = until.and_then(|at| u32::try_from(at.get() / 1000 - sealed_form::now()).ok());
+    v.admission.poll_seconds(until).min(left.unwrap_or(u32::MAX)).max(PAGE_SECONDS_MIN)
+}

@@ -1,0 +1,47 @@
+//! What a buyer must know before the click: how long there is to pay, and where the shop ships.
+
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::shop::REST_OF_WORLD;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::checklist::Buyer;
+use super::offer::Offer;
+use crate::store::shipping;
+use crate::url;
+use crate::visit::Visit;
+
+/// More countries than this are only counted. The table of fees names them all.
+const COUNTRIES_MAX: usize = 8;
+
+/// The cached page knows no `buyer`. Before an opening, the script takes this from the page that does.
+pub(super) fn section(
+    v: &Visit,
+    product: &ProductBody,
+    offer: &Offer<'_>,
+    buyer: Option<&Buyer>,
+) -> Markup {
+    let seconds = offer.sale.and_then(|sale| sale.pay_within_seconds);
+    let time = v.locale.span(seconds.unwrap_or(v.shop.pay_within_seconds));
+    let codes = v.shop.details.shipping.iter().flat_map(|rule| &rule.countries);
+    let names: Vec<_> = codes.map(|code| v.locale.country(code)).collect();
+    let is_limited = !v.shop.serves(REST_OF_WORLD);
+    let asks = is_limited && !product.no_shipping && buyer.is_none() && offer.is_collecting();
+    html! {
+        div.conditions data-own=[asks.then(|| format!("{}/ready", url::page_of(offer.id)))] {
+            @if offer.is_collecting() || offer.must_wait() {
+                @if offer.has_waitlist { p { (text!(v, "conditions-turn", time = time)) } }
+            } @else if offer.price().amount > 0 { p { (text!(v, "conditions-order", time = time)) } }
+            @if !product.no_shipping && !names.is_empty() {
+                p {
+                    @if !is_limited { (text!(v, "conditions-everywhere")) }
+                    @else if names.len() > COUNTRIES_MAX { (text!(v, "conditions-country-count", count = names.len())) }
+                    @else { (text!(v, "conditions-countries", countries = names.join(", "))) }
+                }
+                @if let Some(country) = buyer.and_then(|it| it.unserved.as_ref()) {
+                    p.refused data-code="country_not_served" { (shipping::not_served_text(v, country)) }
+                }
+            }
+        }
+    }
+}
