@@ -116,6 +116,32 @@ fn a_draw_is_compared_with_first_come() {
 }
 
 #[test]
+fn a_drop_goes_through_the_pages_from_code_to_mail() {
+    let here = tempfile::tempdir().expect("a directory");
+    let flags = "--pages --watchers 5 --buyers 6 --units 4 --provider-delay 20ms --mail-delay 20ms \
+                 --patience 1m --set raft.election_min=1500ms --set raft.election_max=2500ms --json";
+    let report = report(&rehearse(here.path(), flags).output().expect("it starts"), 0);
+    assert_eq!(done(&report), "code 6, sign_up 6, page 6, order 6, checkout 4, payment 4, mail 4");
+    assert_eq!(report["money"]["at_provider"], 19600);
+    let pages = &report["pages"];
+    // For each winner: the order, the checkout, the return from the provider, and the order again.
+    assert!(pages["winner_pages"].as_u64() >= Some(16), "{pages}");
+    assert!(pages["winner_seconds"]["p99"].as_f64() > Some(0.0), "{pages}");
+    assert!(pages["streams"].as_u64() >= Some(11), "{pages}");
+}
+
+#[test]
+fn a_draw_goes_through_the_pages_and_losers_of_first_come_try_again() {
+    let here = tempfile::tempdir().expect("a directory");
+    // The provider takes longer than a loser waits.
+    let flags = "--pages --opening draw --provider toss --provider-delay 4s --buyers 5 --units 3 \
+                 --nodes 1 --skip-accounts --together --patience 1m --json";
+    let report = report(&rehearse(here.path(), flags).output().expect("it starts"), 0);
+    assert_eq!(done(&report), "page 5, entry 5, order 5, checkout 3, payment 3");
+    assert!(report["first_come"]["pages"]["repeated_clicks"].as_u64() >= Some(2), "{report}");
+}
+
+#[test]
 fn the_verdict_fails_if_winners_cannot_pay() {
     let here = tempfile::tempdir().expect("a directory");
     let flags = "--provider toss --provider-delay 10m --buyers 2 --units 2 --nodes 1 \
@@ -167,6 +193,9 @@ fn bad_flags_are_refused_before_anything_starts() {
     );
     for (flags, exit, message) in [
         ("--buyers 0", 64, "from 1 to 100000"),
+        ("--watchers 5", 64, "--pages"),
+        ("--pages --watchers many", 64, "from 0 to 100000"),
+        ("--pages --set faces.store=false", 64, "needs the storefront"),
         ("--opening lottery", 64, "first-come, draw"),
         ("--scripts 101", 64, "from 0 to 100"),
         ("--hold 30s", 64, "from 1m to 1d"),

@@ -14,7 +14,8 @@ use crate::parse;
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
-  firstcome rehearse
+  firstcome rehearse --pages
+  firstcome rehearse --pages --buyers 5000 --units 400 --watchers 5000 --skip-accounts
   firstcome rehearse --buyers 1000 --units 400 --hold 5m --chart drop.html
   firstcome rehearse --mail-delay 1s --set mail.connections=64
   firstcome rehearse --provider toss --buyers 3000 --units 3000 --skip-accounts --together
@@ -24,6 +25,9 @@ Examples:
 Starts nodes in a temporary directory, and stand-ins for the payment provider and the mail server on
 loopback. All buyers ask for a code, sign up and log in. Then the sale opens: all order, and the
 winners pay and wait for their mail. No real provider or mail server is ever contacted.
+
+With --pages, buyers use the storefront as browsers do, and losers keep trying. Use it unless your
+buyers come through your own app. A page that is refused to a winner fails the rehearsal.
 
 With --opening draw the sale runs twice, under first come and under a draw, and the report says how
 many units went to scripts each time.
@@ -37,6 +41,12 @@ pub(crate) struct Args {
     /// Units on sale.
     #[arg(long, default_value_t = 100, value_parser = parse::between::<usize>(1, 100_000))]
     units: usize,
+    /// Go through the storefront's pages, and not the API.
+    #[arg(long)]
+    pages: bool,
+    /// Number of people who only keep the page of the sale open.
+    #[arg(long, value_name = "N", requires = "pages", value_parser = parse::between::<usize>(0, 100_000))]
+    watchers: Option<usize>,
     /// How the sale opens. A draw is compared with a second run under first come.
     #[arg(long, value_enum, default_value_t = Opening::FirstCome)]
     opening: Opening,
@@ -106,6 +116,8 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         nodes: args.nodes,
         settings: args.set,
         has_accounts: !args.skip_accounts,
+        has_pages: args.pages,
+        watchers: args.watchers.unwrap_or(0),
         together: args.together,
         patience: args.patience,
         preset: args.provider,

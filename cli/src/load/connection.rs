@@ -1,6 +1,7 @@
 //! One keep-alive connection: sends a request and reads its response without allocating.
 //!
-//! Supports only what our API sends: bodies with `Content-Length`, no chunked encoding.
+//! Supports only what our API sends: bodies with `Content-Length`, no chunked encoding. An event
+//! stream can be kept open, but not read.
 
 use std::io::{self, ErrorKind};
 use std::time::Duration;
@@ -26,14 +27,25 @@ pub(crate) struct Response<'a> {
     pub(crate) retry_after: Option<Duration>,
     /// The body.
     pub(crate) body: &'a [u8],
+    head: &'a [u8],
+}
+
+impl Response<'_> {
+    /// The values of a header, whose name is in lower case.
+    pub(crate) fn headers(&self, name: &str) -> impl Iterator<Item = &str> {
+        let lines = std::str::from_utf8(self.head).unwrap_or_default().lines();
+        lines.filter_map(move |line| line.strip_prefix(name)?.strip_prefix(": "))
+    }
 }
 
 /// A parsed response head.
+#[derive(Default)]
 struct Head {
     status: u16,
     replayed: bool,
     retry_after: Option<Duration>,
     closes: bool,
+    is_chunked: bool,
     end: usize,
     body_len: usize,
 }
@@ -81,16 +93,10 @@ impl Connection {
     /// Sends a request and waits for its response. After an error or a cancelled call, the
     /// connection must not be used again.
     pub(crate) async fn exchange(&mut self, request: &[u8]) -> io::Result<Response<'_>> {
-        self.open = false;
-        self.stream.write_all(request).await?;
-        self.stream.flush().await?;
-        let mut filled = 0;
-        let head = loop {
-            filled += self.receive(filled).await?;
-            if let Some(head) = parse(self.buffer.get(..filled).unwrap_or_default())? {
-                break head;
-            }
-        };
+        let (head, mut filled) = self.send(request).await?;
+        if head.is_chunked {
+            return Err(io::Error::other("chunked responses are not supported"));
+        }
         let end = head.end + head.body_len;
         if end > RESPONSE_BYTES_MAX {
             return Err(io::Error::other("the response is too large"));
@@ -108,7 +114,32 @@ impl Connection {
             replayed: head.replayed,
             retry_after: head.retry_after,
             body,
+            head: self.buffer.get(..head.end).unwrap_or_default(),
         })
+    }
+
+    /// Asks for an event stream, and returns the status of the response.
+    pub(crate) async fn subscribe(&mut self, request: &[u8]) -> io::Result<u16> {
+        Ok(self.send(request).await?.0.status)
+    }
+
+    /// Throws away what comes, until the connection ends.
+    pub(crate) async fn drain(mut self) {
+        while self.receive(0).await.is_ok() {}
+    }
+
+    /// Sends a request. Returns the head of its response, and how many bytes have come.
+    async fn send(&mut self, request: &[u8]) -> io::Result<(Head, usize)> {
+        self.open = false;
+        self.stream.write_all(request).await?;
+        self.stream.flush().await?;
+        let mut filled = 0;
+        loop {
+            filled += self.receive(filled).await?;
+            if let Some(head) = parse(self.buffer.get(..filled).unwrap_or_default())? {
+                return Ok((head, filled));
+            }
+        }
     }
 
     /// Reads more bytes after the `filled` ones.
@@ -134,8 +165,7 @@ fn parse(bytes: &[u8]) -> io::Result<Option<Head>> {
     let parsed = response.parse(bytes).map_err(io::Error::other)?;
     let httparse::Status::Complete(end) = parsed else { return Ok(None) };
     let status = response.code.unwrap_or(0);
-    let mut head =
-        Head { status, replayed: false, retry_after: None, closes: false, end, body_len: 0 };
+    let mut head = Head { status, end, ..Head::default() };
     for header in response.headers.iter() {
         if header.name.eq_ignore_ascii_case("content-length") {
             let length = std::str::from_utf8(header.value).ok().and_then(|v| v.parse().ok());
@@ -148,7 +178,7 @@ fn parse(bytes: &[u8]) -> io::Result<Option<Head>> {
         } else if header.name.eq_ignore_ascii_case("connection") {
             head.closes = header.value.eq_ignore_ascii_case(b"close");
         } else if header.name.eq_ignore_ascii_case("transfer-encoding") {
-            return Err(io::Error::other("chunked responses are not supported"));
+            head.is_chunked = true;
         }
     }
     Ok(Some(head))

@@ -3,7 +3,8 @@
 //! - `plan`: what to run; `settings`: what the nodes are started with
 //! - `provider`, `smtp`: the stand-ins; `meter`: their rate limits and counts
 //! - `sale`: the sale, its opening and its draw; `shares`: how many units went to scripts
-//! - `buyer`: one buyer's way through the stages; `nodes`: the connections that all buyers share
+//! - `buyer`: one buyer's stages, `by_api` or `by_pages`; `crowd`, `nodes`: what all buyers share
+//! - `browser`, `html`, `waiting`: what a browser does with a page
 //! - `timeline`: when each buyer entered and left each stage; `progress` shows it during the run
 //! - `checks`: units, money and mails; `advice`: the bottleneck, and what to change
 //! - `report`: the result as text and JSON; `chart`: as HTML
@@ -11,9 +12,14 @@
 //! Buyers and stand-ins share one thread, which leaves the other cores to the nodes.
 
 mod advice;
+mod browser;
 mod buyer;
+mod by_api;
+mod by_pages;
 mod chart;
 mod checks;
+mod crowd;
+mod html;
 mod meter;
 mod nodes;
 mod plan;
@@ -25,6 +31,7 @@ mod settings;
 mod shares;
 mod smtp;
 mod timeline;
+mod waiting;
 
 use std::fs::{self, OpenOptions};
 use std::io;
@@ -37,13 +44,17 @@ use firstcome_domain::Role;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::task::{LocalSet, spawn_local};
+use tokio::task::{JoinSet, LocalSet, spawn_local};
 use tokio::time::timeout;
 
 pub(crate) use self::plan::{Opening, Plan, Preset, Speed};
 
-use self::buyer::Crowd;
+use self::browser::{Browser, PageFigures, Site};
+use self::buyer::Buyer;
+use self::by_api::ByApi;
+use self::by_pages::ByPages;
 use self::checks::{Evidence, Stock};
+use self::crowd::Crowd;
 use self::nodes::{CONNECTIONS_MAX, Nodes};
 use self::progress::Progress;
 use self::provider::Provider;
@@ -72,6 +83,10 @@ pub(crate) async fn run(plan: Plan, chart: Option<&Path>, json: bool) -> anyhow:
     };
     if let Some(file) = chart {
         try_writing(file).map_err(|error| unwritable(Exit::Usage, file, error))?;
+    }
+    if plan.has_pages && !settings.has_store() {
+        let message = "--pages needs the storefront: remove --set faces.store=false";
+        return Err(ExitError::new(Exit::Usage, message).into());
     }
     allow_open_files(&plan)?;
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -106,10 +121,13 @@ fn try_writing(file: &Path) -> io::Result<()> {
 }
 
 /// Raises the limit of open files for this process and its nodes: each waiting buyer has a
-/// connection, and so has each call to the provider.
+/// connection, and so has each call to the provider. Event streams get all the rest.
 fn allow_open_files(plan: &Plan) -> Result<(), ExitError> {
-    let needed = (2 * plan.buyers.min(CONNECTIONS_MAX) + 512) as u64;
-    let limit = getrlimit(Resource::Nofile);
+    let (needed, limit) = (files_needed(plan) as u64, getrlimit(Resource::Nofile));
+    let all = Rlimit { current: limit.maximum, ..limit };
+    if limit.maximum >= Some(needed) && plan.has_pages && setrlimit(Resource::Nofile, all).is_ok() {
+        return Ok(());
+    }
     if limit.current.is_none_or(|current| current >= needed) {
         return Ok(());
     }
@@ -121,6 +139,10 @@ fn allow_open_files(plan: &Plan) -> Result<(), ExitError> {
         );
         ExitError::new(Exit::Usage, message)
     })
+}
+
+fn files_needed(plan: &Plan) -> usize {
+    2 * (plan.buyers + plan.watchers).min(CONNECTIONS_MAX) + 512
 }
 
 /// Runs the drop. One with a draw runs under first come before, on a cluster of its own.
@@ -153,10 +175,9 @@ async fn play(plan: Rc<Plan>, settings: &NodeSettings, json: bool) -> anyhow::Re
     let mail = MailServer::start(&plan, mail_socket);
     let report = async {
         let sale = Sale::create(&plan, cluster.admin(0, ADMIN_LIMIT)?).await?;
-        let nodes = Nodes::new(&cluster.addresses(), CONNECTIONS_MAX);
-        let crowd = Rc::new(Crowd::new(Rc::clone(&plan), sale, nodes, provider, mail));
-        sell(&crowd, &mut cluster, progress).await?;
-        judge(&crowd, &cluster, settings).await
+        let crowd = Rc::new(Crowd::new(Rc::clone(&plan), sale, provider, mail));
+        let pages = sell(&crowd, &mut cluster, progress).await?;
+        judge(&crowd, &cluster, settings, pages).await
     }
     .await;
     if !report.as_ref().is_ok_and(Report::is_ok) {
@@ -178,10 +199,14 @@ async fn sell(
     crowd: &Rc<Crowd>,
     cluster: &mut LocalCluster,
     mut progress: Progress,
-) -> anyhow::Result<()> {
-    let token = |_| cluster.keys.mint(fresh_user(), Role::Customer, 24 * 3600);
-    let tokens = (!crowd.plan.has_accounts).then(|| (0..crowd.plan.buyers).map(token).collect());
-    let mut buyers = spawn_local(buyer::run_all(Rc::clone(crowd), tokens));
+) -> anyhow::Result<Option<PageFigures>> {
+    let mint = || cluster.keys.mint(fresh_user(), Role::Customer, 24 * 3600);
+    let tokens = (0..crowd.plan.buyers).map(|_| (!crowd.plan.has_accounts).then(mint)).collect();
+    let mut buyers = if crowd.plan.has_pages {
+        spawn_local(through_pages(Rc::clone(crowd), cluster.addresses(), tokens))
+    } else {
+        spawn_local(through_api(Rc::clone(crowd), cluster.addresses(), tokens))
+    };
     loop {
         if let Some((at, status)) = cluster.ended()?.first() {
             let message = format!("node n{} exited during the rehearsal ({status})", at + 1);
@@ -190,9 +215,60 @@ async fn sell(
         let finished = timeout(TICK, &mut buyers).await;
         progress.show(&crowd.timeline);
         if let Ok(finished) = finished {
-            return Ok(finished??);
+            return finished?;
         }
     }
+}
+
+/// Runs a buyer for each of `tokens` to their end. One with a token needs no account.
+async fn through_api(
+    crowd: Rc<Crowd>,
+    addresses: Vec<String>,
+    tokens: Vec<Option<String>>,
+) -> anyhow::Result<Option<PageFigures>> {
+    let (nodes, mut buyers) = (Rc::new(Nodes::new(&addresses, CONNECTIONS_MAX)), JoinSet::new());
+    for (number, token) in tokens.into_iter().enumerate() {
+        let way = ByApi { crowd: Rc::clone(&crowd), nodes: Rc::clone(&nodes), number, token };
+        let mut buyer = Buyer { crowd: Rc::clone(&crowd), number, way };
+        buyers.spawn_local(async move { buyer.run().await });
+    }
+    buyers.join_all().await;
+    Ok(None)
+}
+
+/// The same in browsers. The watchers come first, and stay to the end.
+async fn through_pages(
+    crowd: Rc<Crowd>,
+    addresses: Vec<String>,
+    tokens: Vec<Option<String>>,
+) -> anyhow::Result<Option<PageFigures>> {
+    let files = getrlimit(Resource::Nofile).current.and_then(|it| usize::try_from(it).ok());
+    let streams = files.unwrap_or(usize::MAX).saturating_sub(files_needed(&crowd.plan));
+    let site = Rc::new(Site::new(&addresses, streams));
+    let person = |number, token| {
+        ByPages::new(Rc::clone(&crowd), Browser::new(Rc::clone(&site), number, token))
+    };
+    let mut arriving = JoinSet::new();
+    for number in 0..crowd.plan.watchers {
+        let mut watcher = person(number, None);
+        arriving.spawn_local(async move { watcher.watch(&|_| ()).await.map(|()| watcher) });
+    }
+    let arrived = timeout(crowd.plan.patience, arriving.join_all()).await;
+    let arrived = arrived.unwrap_or_else(|_| vec![Err("no page in time".to_owned())]);
+    let _watchers: Vec<_> = arrived.into_iter().collect::<Result<_, _>>().map_err(|why| {
+        ExitError::new(Exit::Refused, format!("a watcher could not open the sale: {why}"))
+    })?;
+    let mut buyers = JoinSet::new();
+    for (number, token) in tokens.into_iter().enumerate() {
+        let mut buyer = Buyer { crowd: Rc::clone(&crowd), number, way: person(number, token) };
+        buyers.spawn_local(async move {
+            if buyer.run().await {
+                buyer.way.report_as_winner();
+            }
+        });
+    }
+    buyers.join_all().await;
+    Ok(Some(site.figures()))
 }
 
 /// Reads orders, stock and the provider's books, and makes the report.
@@ -200,6 +276,7 @@ async fn judge(
     crowd: &Crowd,
     cluster: &LocalCluster,
     settings: &NodeSettings,
+    pages: Option<PageFigures>,
 ) -> anyhow::Result<Report> {
     crowd.provider.settle(SETTLE_LIMIT.min(crowd.plan.patience)).await;
     let orders = orders::of_sale(&cluster.admin(0, ADMIN_LIMIT)?, &crowd.sale.id).await?;
@@ -213,11 +290,12 @@ async fn judge(
     let evidence = Evidence {
         units: crowd.plan.units as u64,
         stages: crowd.timeline.summaries(),
-        winners: crowd.winners(),
+        winners: crowd.winners.take(),
         orders,
         stocks,
         books: crowd.provider.books(),
         inboxes: crowd.plan.has_accounts.then(|| crowd.mail.inboxes()),
+        pages,
     };
     let traffic = (crowd.provider.traffic(), crowd.mail.traffic());
     let paying = crowd.timeline.paying_time(crowd.plan.together);

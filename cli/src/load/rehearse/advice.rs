@@ -104,7 +104,7 @@ pub(super) fn findings(
             Stage::SignUp | Stage::Login => hashing(summary.stage),
             Stage::Checkout if provider.calls == 1 => machine(summary.stage),
             Stage::Checkout | Stage::Payment => provider.diagnose(summary),
-            Stage::Entry | Stage::Order => machine(summary.stage),
+            Stage::Page | Stage::Entry | Stage::Order => machine(summary.stage),
         };
         let is_unexplained = matches!(finding.cause, Cause::Delay | Cause::Machine);
         let finding =

@@ -3,268 +3,160 @@
 //!
 //! A buyer does not pause to read or type, and stops at the first stage that fails.
 
-use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use firstcome_api_types::auth::{CodeRequest, EmailRequest, LoginRequest, SignUpRequest};
-use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment::{CheckoutBody, NewPayment, PaymentBody};
-use firstcome_api_types::session::{TokensBody, VerificationBody};
-use firstcome_api_types::waitlist::WaitlistEntryBody;
-use serde::Serialize;
-use serde::de::IgnoredAny;
-use tokio::sync::Barrier;
-use tokio::task::{JoinError, JoinSet};
+use firstcome_api_types::payment::{CheckoutBody, Confirmation};
 
 use super::checks::Winner;
-use super::nodes::{Nodes, Response};
-use super::plan::{Opening, Plan};
-use super::provider::Provider;
-use super::sale::Sale;
-use super::smtp::{MailServer, address_of};
-use super::timeline::{Stage, Timeline};
-use crate::load::connection::Post;
-use crate::load::requests;
+use super::crowd::Crowd;
+use super::plan::Opening;
+use super::smtp::address_of;
+use super::timeline::Stage;
 
-const PASSWORD: &str = "a lamp for the rehearsal";
+pub(super) const PASSWORD: &str = "a lamp for the rehearsal";
+pub(super) const PHONE: &str = "01000000000";
 
-/// What all buyers share.
-pub(super) struct Crowd {
-    pub(super) plan: Rc<Plan>,
-    pub(super) sale: Sale,
-    pub(super) provider: Rc<Provider>,
-    pub(super) mail: Rc<MailServer>,
-    pub(super) timeline: Timeline,
-    nodes: Nodes,
-    /// Used with `--together`.
-    confirming: Barrier,
-    winners: RefCell<Vec<Winner>>,
-}
-
-impl Crowd {
-    pub(super) fn new(
-        plan: Rc<Plan>,
-        sale: Sale,
-        nodes: Nodes,
-        provider: Rc<Provider>,
-        mail: Rc<MailServer>,
-    ) -> Self {
-        Self {
-            timeline: Timeline::new(&plan),
-            confirming: Barrier::new(plan.buyers),
-            winners: RefCell::default(),
-            plan,
-            sale,
-            provider,
-            mail,
-            nodes,
-        }
+/// How a buyer reaches the shop: by the API, or through the pages. Each step repeats its requests
+/// until the response is definite, and fails with what the buyer was told.
+pub(super) trait Way {
+    /// Has a code mailed.
+    async fn ask_for_code(&mut self, email: &str) -> Result<(), String>;
+    async fn sign_up(&mut self, email: &str, code: &str) -> Result<(), String>;
+    /// What is left to do before the opening, as the stage that [`Stage::all`] has for this way.
+    async fn prepare(&mut self, email: &str) -> Option<()>;
+    /// Returns the id of the order, or `None` if it is sold out.
+    async fn order(&mut self) -> Result<Option<String>, String>;
+    /// Enters the draw. Returns the id of the entry.
+    async fn enter(&mut self) -> Result<String, String>;
+    /// Returns the id of the order that an entry became, or `None` if it still waits.
+    async fn result(&mut self, entry_id: &str) -> Result<Option<String>, String>;
+    /// What a loser does while others pay. Returns the id of an order that they get after all.
+    async fn linger(&mut self) -> Option<String> {
+        None
     }
-
-    /// The buyers who were told that they have a unit.
-    pub(super) fn winners(&self) -> Vec<Winner> {
-        self.winners.borrow().clone()
-    }
-}
-
-/// Runs all buyers to their end. With `tokens`, one for each, they need no accounts.
-pub(super) async fn run_all(
-    crowd: Rc<Crowd>,
-    tokens: Option<Vec<String>>,
-) -> Result<(), JoinError> {
-    let mut tokens = tokens.into_iter().flatten();
-    let mut buyers = JoinSet::new();
-    for number in 0..crowd.plan.buyers {
-        buyers.spawn_local(Buyer { crowd: Rc::clone(&crowd), number, token: tokens.next() }.run());
-    }
-    while let Some(finished) = buyers.join_next().await {
-        finished?;
-    }
-    Ok(())
-}
-
-struct Buyer {
-    crowd: Rc<Crowd>,
-    number: usize,
-    token: Option<String>,
+    async fn choose_provider(&mut self, order_id: &str) -> Result<Checkout, String>;
+    /// Returns whether the order is paid; `false` if the payment was declined.
+    async fn confirm(&mut self, checkout: &Checkout, agreed: Confirmation) -> Result<bool, String>;
 }
 
 /// An order that can be paid for.
-struct Checkout {
-    /// Its place among the winners.
-    winner: usize,
-    order_id: String,
-    /// As the API shows it.
-    payment_id: String,
-    amount: i64,
-    form: CheckoutBody,
+pub(super) struct Checkout {
+    /// Where its confirmation goes.
+    pub(super) path: String,
+    pub(super) amount: i64,
+    pub(super) form: CheckoutBody,
 }
 
-impl Buyer {
-    async fn run(mut self) {
-        if self.token.is_none() {
-            self.token = self.create_account().await;
-        }
-        let order_id = match self.crowd.plan.opening {
-            Opening::FirstCome => self.race().await,
-            Opening::Draw => self.try_luck().await,
+pub(super) struct Buyer<W> {
+    pub(super) crowd: Rc<Crowd>,
+    pub(super) number: usize,
+    pub(super) way: W,
+}
+
+impl<W: Way> Buyer<W> {
+    /// Goes through all stages. Returns whether the buyer has won.
+    pub(super) async fn run(&mut self) -> bool {
+        let crowd = Rc::clone(&self.crowd);
+        let is_ready = self.get_ready().await.is_some();
+        let result = match crowd.plan.opening {
+            Opening::FirstCome => self.race(is_ready).await,
+            Opening::Draw => self.try_luck(is_ready).await,
         };
-        let checkout = match order_id {
-            Some(order_id) => self.check_out(order_id).await,
-            None => None,
+        let together = async {
+            if crowd.plan.together {
+                crowd.confirming.wait().await;
+            }
         };
-        if self.crowd.plan.together {
-            self.crowd.confirming.wait().await;
-        }
-        let Some(checkout) = checkout else { return };
-        let timeline = &self.crowd.timeline;
-        let is_paid = timeline.pass(Stage::Payment, self.pay(&checkout)).await.is_some();
-        if is_paid && self.crowd.plan.has_accounts {
-            timeline.pass(Stage::Mail, self.crowd.mail.confirmation(self.number)).await;
-        }
-    }
-
-    /// Returns an access token.
-    async fn create_account(&self) -> Option<String> {
-        let (timeline, email) = (&self.crowd.timeline, address_of(self.number));
-        let code = timeline.pass(Stage::Code, self.get_code(&email)).await?;
-        timeline.pass(Stage::SignUp, self.sign_up(&email, &code)).await?;
-        timeline.pass(Stage::Login, self.log_in(&email)).await
-    }
-
-    async fn get_code(&self, email: &str) -> Result<String, String> {
-        let body = EmailRequest { email: email.to_owned() };
-        let response = self.post(Stage::Code, "/v1/auth/email-verifications", &body).await;
-        // 429 means that an attempt whose response was lost has sent the code.
-        if response.status != 429 {
-            response.ok::<IgnoredAny>()?;
-        }
-        self.crowd.mail.code(self.number).await
-    }
-
-    async fn sign_up(&self, email: &str, code: &str) -> Result<IgnoredAny, String> {
-        let (path, body) = (
-            "/v1/auth/email-verifications/confirm",
-            CodeRequest { email: email.to_owned(), code: code.to_owned() },
-        );
-        let verified: VerificationBody<'_> = self.post(Stage::SignUp, path, &body).await.ok()?;
-        let account = SignUpRequest {
-            email: email.to_owned(),
-            password: PASSWORD.to_owned().into(),
-            name: format!("Buyer {}", self.number),
-            phone: "01000000000".to_owned(),
-            verification_token: verified.verification_token.into_owned(),
-            address: None,
-            terms_version: None,
+        let finish = || crowd.unfinished.set(crowd.unfinished.get() - 1);
+        let Some(Some(order_id)) = result else {
+            finish();
+            let lingering = async { if result.is_some() { self.way.linger().await } else { None } };
+            if let (Some(late), ()) = tokio::join!(lingering, together) {
+                self.has_won(late);
+            }
+            return false;
         };
-        self.post(Stage::SignUp, "/v1/auth/sign-up", &account).await.ok()
+        let winner = self.has_won(order_id.clone());
+        let checkout = crowd.timeline.pass(Stage::Checkout, self.way.choose_provider(&order_id));
+        let checkout = checkout.await;
+        together.await;
+        if let Some(checkout) = checkout {
+            let paid = crowd.timeline.pass(Stage::Payment, self.pay(winner, &order_id, &checkout));
+            if paid.await.is_some() && crowd.plan.has_accounts {
+                crowd.timeline.pass(Stage::Mail, crowd.mail.confirmation(self.number)).await;
+            }
+        }
+        finish();
+        true
     }
 
-    async fn log_in(&self, email: &str) -> Result<String, String> {
-        let body = LoginRequest {
-            email: email.to_owned(),
-            password: PASSWORD.to_owned().into(),
-            device_token: None,
-            code: None,
-        };
-        let session: TokensBody = self.post(Stage::Login, "/v1/auth/login", &body).await.ok()?;
-        Ok(session.access_token)
+    async fn get_ready(&mut self) -> Option<()> {
+        let (Crowd { plan, timeline, mail, .. }, email) = (&*self.crowd, address_of(self.number));
+        if plan.has_accounts {
+            let code = async {
+                self.way.ask_for_code(&email).await?;
+                mail.code(self.number).await
+            };
+            let code = timeline.pass(Stage::Code, code).await?;
+            timeline.pass(Stage::SignUp, self.way.sign_up(&email, &code)).await?;
+        }
+        self.way.prepare(&email).await
     }
 
-    /// Orders at the opening. Returns the id of the order.
-    async fn race(&self) -> Option<String> {
+    /// Orders at the opening. `None` if that failed, and `Some(None)` if it is sold out.
+    async fn race(&mut self, is_ready: bool) -> Option<Option<String>> {
         let Crowd { plan, sale, timeline, .. } = &*self.crowd;
-        sale.opening.wait(plan.reaction(self.number)).await;
-        self.token.as_ref()?;
-        timeline.pass(Stage::Order, self.order()).await?
+        let opened = sale.open(plan.reaction(self.number)).await;
+        is_ready.then_some(())?;
+        timeline
+            .pass(Stage::Order, async {
+                opened?;
+                self.way.order().await
+            })
+            .await
     }
 
-    /// Enters the draw, and waits for its result. Returns the id of the order.
-    async fn try_luck(&self) -> Option<String> {
+    /// Enters the draw, and waits for its result.
+    async fn try_luck(&mut self, is_ready: bool) -> Option<Option<String>> {
         let Crowd { plan, sale, timeline, .. } = &*self.crowd;
         sale.entering.wait(plan.reaction(self.number)).await;
-        let has_token = self.token.is_some();
-        let entry_id =
-            if has_token { timeline.pass(Stage::Entry, self.enter()).await } else { None };
+        let entry_id = if is_ready {
+            let entering = async {
+                sale.announce().await?;
+                self.way.enter().await
+            };
+            timeline.pass(Stage::Entry, entering).await
+        } else {
+            None
+        };
         sale.opening.wait(Duration::ZERO).await;
-        timeline.pass(Stage::Order, self.result(&entry_id?)).await?
+        let entry_id = entry_id?;
+        let result = async {
+            sale.serve().await?;
+            self.way.result(&entry_id).await
+        };
+        timeline.pass(Stage::Order, result).await
     }
 
-    /// Returns the id of the entry.
-    async fn enter(&self) -> Result<String, String> {
-        self.crowd.sale.announce().await?;
-        let path = format!("/v1/sales/{}/waitlist-entries", self.crowd.sale.id);
-        let entry: WaitlistEntryBody =
-            self.post(Stage::Entry, &path, &requests::entry()).await.ok()?;
-        entry.draw.map(|_| entry.id).ok_or_else(|| "entered after the opening".to_owned())
+    /// Returns the buyer's place among the winners.
+    fn has_won(&self, order_id: String) -> usize {
+        let mut winners = self.crowd.winners.borrow_mut();
+        winners.push(Winner { buyer: self.number, order_id, ..Winner::default() });
+        winners.len() - 1
     }
 
-    /// Returns the id of the order that an entry became, or `None` if it still waits.
-    async fn result(&self, entry_id: &str) -> Result<Option<String>, String> {
-        let Crowd { sale, nodes, timeline, .. } = &*self.crowd;
-        sale.serve().await?;
-        let path = format!("/v1/waitlist-entries/{entry_id}");
-        let token = self.token.as_deref().unwrap_or_default();
-        let retried = |reason: &str| timeline.retried(Stage::Order, reason);
-        let entry: WaitlistEntryBody = nodes.get(self.number, &path, token, retried).await.ok()?;
-        entry.reason.map_or(Ok(entry.order_id), |why| Err(format!("the entry ended: {why}")))
-    }
-
-    async fn check_out(&self, order_id: String) -> Option<Checkout> {
-        let timeline = &self.crowd.timeline;
-        let winner = self.crowd.winners.borrow().len();
-        let won = Winner { buyer: self.number, order_id: order_id.clone(), ..Winner::default() };
-        self.crowd.winners.borrow_mut().push(won);
-        timeline.pass(Stage::Checkout, self.choose_provider(winner, order_id)).await
-    }
-
-    /// Returns the id of the order, or `None` if it is sold out.
-    async fn order(&self) -> Result<Option<String>, String> {
-        let body = requests::order(&self.crowd.sale.id);
-        let response = self.post(Stage::Order, "/v1/orders", &body).await;
-        if response.label() == "409 sold_out" {
-            return Ok(None);
+    async fn pay(
+        &mut self,
+        winner: usize,
+        order_id: &str,
+        checkout: &Checkout,
+    ) -> Result<(), String> {
+        let agreed = self.crowd.provider.authorize(order_id, checkout.amount, &checkout.form)?;
+        let is_paid = self.way.confirm(checkout, agreed).await?;
+        if let Some(winner) = self.crowd.winners.borrow_mut().get_mut(winner) {
+            (winner.was_told_paid, winner.was_told_declined) = (is_paid, !is_paid);
         }
-        response.ok().map(|order: OrderBody| Some(order.id))
-    }
-
-    async fn choose_provider(&self, winner: usize, order_id: String) -> Result<Checkout, String> {
-        let path = format!("/v1/orders/{order_id}/payments");
-        let body = NewPayment { provider: self.crowd.plan.preset.key().to_owned(), token: None };
-        let payment: PaymentBody = self.post(Stage::Checkout, &path, &body).await.ok()?;
-        let form =
-            payment.checkout.ok_or("the hold ended before the provider's form could be shown")?;
-        Ok(Checkout {
-            winner,
-            order_id,
-            payment_id: payment.id,
-            amount: payment.amount.amount,
-            form,
-        })
-    }
-
-    async fn pay(&self, checkout: &Checkout) -> Result<IgnoredAny, String> {
-        let confirmation =
-            self.crowd.provider.authorize(&checkout.order_id, checkout.amount, &checkout.form)?;
-        let path = format!("/v1/payments/{}/confirmations", checkout.payment_id);
-        let response = self.post(Stage::Payment, &path, &confirmation).await;
-        if let Some(winner) = self.crowd.winners.borrow_mut().get_mut(checkout.winner) {
-            winner.was_told_paid = response.status == 200;
-            winner.was_told_declined = response.status == 402;
-        }
-        response.ok()
-    }
-
-    /// Sends a request, and repeats it with the same key until the response is definite.
-    async fn post(&self, stage: Stage, path: &str, body: &impl Serialize) -> Response {
-        let mut post = Post::json("firstcome", path, body)
-            .header("Accept-Language", "en")
-            .header("Idempotency-Key", &uuid::Uuid::now_v7().to_string());
-        if let Some(token) = &self.token {
-            post = post.header("Authorization", &format!("Bearer {token}"));
-        }
-        let retried = |reason: &str| self.crowd.timeline.retried(stage, reason);
-        self.crowd.nodes.post(self.number, &post, retried).await
+        if is_paid { Ok(()) } else { Err("402 payment_declined".to_owned()) }
     }
 }

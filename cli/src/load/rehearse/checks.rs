@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use firstcome_api_types::stock::{Numbers, StockBody};
 use serde::Serialize;
 
+use super::browser::PageFigures;
 use super::plan::counted;
 use super::provider::ProviderRecords;
 use super::smtp::Inbox;
@@ -23,6 +24,8 @@ pub(super) struct Evidence {
     pub(super) books: ProviderRecords,
     /// By buyer; `None` without accounts.
     pub(super) inboxes: Option<Vec<Inbox>>,
+    /// `None` if the buyers used the API.
+    pub(super) pages: Option<PageFigures>,
 }
 
 /// A buyer who was told that they have a unit.
@@ -77,6 +80,12 @@ impl Evidence {
         ];
         if let Some(inboxes) = &self.inboxes {
             checks.push(check("mail", "each code and confirmation came once", self.mail(inboxes)));
+        }
+        if let Some(pages) = &self.pages {
+            let line =
+                |(why, count): (&String, &usize)| format!("{}: {why}", counted(*count, "request"));
+            let refused = pages.winner_refusals.iter().map(line).collect();
+            checks.push(check("pages", "no page of a winner was refused", refused));
         }
         checks
     }
@@ -242,6 +251,7 @@ mod tests {
             stocks: vec![Stock { node: "n1".to_owned(), sold: 1, held: 0, available: 0 }],
             books: ProviderRecords { charges, ..ProviderRecords::default() },
             inboxes: Some(vec![inbox(1), inbox(0)]),
+            pages: Some(PageFigures::default()),
         }
     }
 
@@ -270,6 +280,13 @@ mod tests {
         finds("money", "ended unpaid", |e| order(e).status = "expired".to_owned());
         finds("money", "charged, but missing", |e| e.orders.clear());
         finds("paid", "was told paid", |e| order(e).status = "expired".to_owned());
+    }
+
+    #[test]
+    fn a_refused_page_of_a_winner_is_found() {
+        finds("pages", "2 requests: 503 overloaded", |e| {
+            e.pages.as_mut().unwrap().winner_refusals = [("503 overloaded".to_owned(), 2)].into();
+        });
     }
 
     #[test]

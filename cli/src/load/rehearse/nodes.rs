@@ -11,10 +11,10 @@ use serde_json::Value;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
-use crate::load::connection::{Connection, Post};
+use crate::load::connection::{self, Connection, Post};
 use crate::load::retry_client::label;
 
-/// Requests of buyers in flight; more wait their turn. A node takes 10 000 connections.
+/// Requests of buyers in flight; more wait their turn. A node takes at least 10 000 connections.
 pub(super) const CONNECTIONS_MAX: usize = 6000;
 /// Timeout of one attempt: longer than a node waits for anything.
 const ATTEMPT_LIMIT: Duration = Duration::from_secs(30);
@@ -94,10 +94,14 @@ impl Nodes {
     }
 
     async fn send(&self, client: usize, request: &[u8], retried: impl Fn(&str)) -> Response {
-        let node = &self.0[client % self.0.len()];
+        let read = |reply: &connection::Response<'_>| Response {
+            status: reply.status,
+            body: serde_json::from_slice(reply.body).unwrap_or_default(),
+            retry_after: reply.retry_after,
+        };
         let mut pause = PAUSE.0;
         loop {
-            let (reason, retry_after) = match node.attempt(request).await {
+            let (reason, retry_after) = match self.attempt(client, request, read).await {
                 Ok(response) if response.is_definite() => return response,
                 Ok(response) => (response.label(), response.retry_after),
                 Err(why) => (why.to_owned(), None),
@@ -107,27 +111,33 @@ impl Nodes {
             pause = (pause * 2).min(PAUSE.1);
         }
     }
-}
 
-impl Node {
-    async fn attempt(&self, request: &[u8]) -> Result<Response, &'static str> {
-        let _permit = self.permits.acquire().await;
-        let idle = self.idle.borrow_mut().pop();
-        let connection = match idle.filter(|(_, since)| since.elapsed() < IDLE_MAX) {
-            Some((connection, _)) => Ok(connection),
-            None => Connection::open(&self.address, ATTEMPT_LIMIT).await,
+    /// Sends a request once, and has `read` take what it needs from the response.
+    pub(super) async fn attempt<T>(
+        &self,
+        client: usize,
+        request: &[u8],
+        read: impl FnOnce(&connection::Response<'_>) -> T,
+    ) -> Result<T, &'static str> {
+        let node = &self.0[client % self.0.len()];
+        let _permit = node.permits.acquire().await;
+        let idle = node.idle.borrow_mut().pop();
+        let mut connection = match idle.filter(|(_, since)| since.elapsed() < IDLE_MAX) {
+            Some((connection, _)) => connection,
+            None => self.connect(client).await?,
         };
-        let mut connection = connection.map_err(|_| "cannot connect")?;
         let exchanged = timeout(ATTEMPT_LIMIT, connection.exchange(request)).await;
         let reply = exchanged.map_err(|_| "no response in time")?.map_err(|_| "connection lost")?;
-        let response = Response {
-            status: reply.status,
-            body: serde_json::from_slice(reply.body).unwrap_or_default(),
-            retry_after: reply.retry_after,
-        };
+        let response = read(&reply);
         if connection.is_open() {
-            self.idle.borrow_mut().push((connection, Instant::now()));
+            node.idle.borrow_mut().push((connection, Instant::now()));
         }
         Ok(response)
+    }
+
+    /// A connection to the node of this client that nobody shares.
+    pub(super) async fn connect(&self, client: usize) -> Result<Connection, &'static str> {
+        let node = &self.0[client % self.0.len()];
+        Connection::open(&node.address, ATTEMPT_LIMIT).await.map_err(|_| "cannot connect")
     }
 }

@@ -23,6 +23,10 @@ pub(crate) struct Plan {
     pub(crate) settings: Vec<String>,
     /// Whether buyers sign up, log in and get mail.
     pub(crate) has_accounts: bool,
+    /// Whether buyers use the pages, and not the API.
+    pub(crate) has_pages: bool,
+    /// People who only keep the page of the sale open.
+    pub(crate) watchers: usize,
     /// Whether all winners confirm their payments at the same moment.
     pub(crate) together: bool,
     /// How long a buyer waits at one stage.

@@ -11,7 +11,7 @@ use super::meter::Traffic;
 use super::plan::{Opening, Plan, Speed, counted, real};
 use super::settings::NodeSettings;
 use super::shares::{self, Shares};
-use super::timeline::{Summary, rounded};
+use super::timeline::{Summary, Waits, rounded};
 use crate::config::value::format_duration;
 use crate::output::table;
 
@@ -69,7 +69,9 @@ impl Report {
         let (buyers, units) = (counted(plan.buyers, "buyer"), counted(plan.units, "unit"));
         let (nodes, hold) = (counted(plan.nodes, "node"), format_duration(plan.hold));
         let by = if plan.opening == Opening::Draw { " by draw" } else { "" };
-        format!("{buyers}, {units}{by}, {nodes}, holds of {hold}, paid with {}", plan.preset.name())
+        let way = if plan.has_pages { " in browsers" } else { "" };
+        let provider = plan.preset.name();
+        format!("{buyers}{way}, {units}{by}, {nodes}, holds of {hold}, paid with {provider}")
     }
 
     /// A heading and a row for each run, if some buyers could be scripts.
@@ -140,6 +142,22 @@ impl Report {
             let (sent, refused) = (counted(mails.calls, "message"), mails.rate_limited);
             totals.push(("mail", format!("{sent}, {refused} throttled, up to {at_once} at once")));
         }
+        if let Some(pages) = &self.evidence.pages {
+            let (Waits { p50, p99, max, .. }, counts) = (pages.winner_seconds, pages.counts);
+            let refused: usize = pages.winner_refusals.values().sum();
+            let winners = format!(
+                "{}, {refused} refused; each took {p50:.2} s (p50), {p99:.2} s (p99), {max:.2} s at most",
+                counted(pages.winner_pages, "page")
+            );
+            let others = [
+                (plan.watchers, "watcher"),
+                (counts.streams, "stream"),
+                (counts.polls, "poll"),
+                (counts.repeated_clicks, "repeated click"),
+            ];
+            let others = others.map(|(count, thing)| counted(count, thing)).join(", ");
+            totals.extend([("winners", winners), ("crowd", others)]);
+        }
         if !plan.settings.is_empty() {
             totals.push(("settings", plan.settings.join(" ")));
         }
@@ -204,6 +222,8 @@ impl Report {
             "first_come": self.first_come.as_deref().map(Self::to_json),
             "nodes": plan.nodes,
             "hold_seconds": plan.hold.as_secs(),
+            "watchers": plan.watchers,
+            "pages": evidence.pages,
             "together": plan.together,
             "settings": plan.settings,
             "stages": evidence.stages,

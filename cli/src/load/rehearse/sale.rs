@@ -3,9 +3,9 @@
 use std::cell::OnceCell;
 use std::time::Duration;
 
-use firstcome_api_types::sale::SaleChange;
+use firstcome_api_types::sale::{NewSale, SaleBody, SaleChange};
 use tokio::sync::{self, Barrier};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::plan::{Opening, Plan};
 use crate::client::{Client, Request};
@@ -18,6 +18,9 @@ const POSTPONED: Duration = Duration::from_hours(24);
 /// minutes by which the time in a webhook of Stripe may be off.
 const ENTERING: Duration = Duration::from_mins(3);
 
+/// From the moment when all pages are open to the opening.
+const COUNTDOWN: Duration = Duration::from_secs(1);
+
 /// A step that the first buyer who needs it takes for all.
 type Step = sync::OnceCell<Result<(), String>>;
 
@@ -27,17 +30,25 @@ pub(super) struct Sale {
     pub(super) entering: Start,
     pub(super) opening: Start,
     admin: Client,
+    /// Whether it opens only once all buyers wait.
+    is_postponed: bool,
     announced: Step,
     served: Step,
 }
 
 impl Sale {
-    /// Creates a product and its sale. Under first come it is open from the start, and the buyers
-    /// keep to the opening.
+    /// Creates a product and its sale. For first come by the API it is open from the start, and the
+    /// buyers keep to the opening.
     pub(super) async fn create(plan: &Plan, admin: Client) -> anyhow::Result<Self> {
         let product =
             requests::product("Lamp", "A limited edition.", plan.preset.price(), plan.units as u64);
         let id = match plan.opening {
+            Opening::FirstCome if plan.has_pages => {
+                let product_id = requests::create_product(&admin, &product).await?;
+                let sale = requests::sale(product_id, product.stock, TITLE, Some(plan.hold))?;
+                let sale = NewSale { opens_at: draw::time_in(POSTPONED)?, ..sale };
+                admin.retry("/v1/admin/sales", &sale).await?.parse::<SaleBody>()?.id
+            }
             Opening::FirstCome => {
                 requests::create_sale(&admin, &product, TITLE, Some(plan.hold), false).await?
             }
@@ -47,19 +58,44 @@ impl Sale {
         };
         requests::lengthen_tokens(&admin).await?;
         let (entering, opening) = (Start::new(plan.buyers), Start::new(plan.buyers));
-        Ok(Self { id, entering, opening, admin, announced: Step::new(), served: Step::new() })
+        Ok(Self {
+            id,
+            entering,
+            opening,
+            admin,
+            is_postponed: plan.has_pages,
+            announced: Step::new(),
+            served: Step::new(),
+        })
+    }
+
+    /// Waits for the opening under first come, and then for one buyer's time to react.
+    pub(super) async fn open(&self, reaction: Duration) -> Result<(), String> {
+        if !self.is_postponed {
+            self.opening.wait(reaction).await;
+            return Ok(());
+        }
+        self.opening.wait(Duration::ZERO).await;
+        once(&self.announced, async || {
+            self.open_in(COUNTDOWN).await?;
+            sleep(COUNTDOWN).await;
+            Ok(())
+        })
+        .await?;
+        sleep(reaction).await;
+        Ok(())
     }
 
     /// Sets the time of the draw, once.
     pub(super) async fn announce(&self) -> Result<(), String> {
-        once(&self.announced, async || {
-            let opens_at = Some(draw::time_in(ENTERING)?);
-            let change = SaleChange { opens_at, ..SaleChange::default() };
-            let etag = self.admin.etag(&format!("/v1/sales/{}", self.id)).await?;
-            let path = format!("/v1/admin/sales/{}", self.id);
-            self.admin.send_ok(Request::patch(&path, &change, etag)).await.map(drop)
-        })
-        .await
+        once(&self.announced, async || self.open_in(ENTERING).await).await
+    }
+
+    async fn open_in(&self, time: Duration) -> anyhow::Result<()> {
+        let etag = self.admin.etag(&format!("/v1/sales/{}", self.id)).await?;
+        let change = SaleChange { opens_at: Some(draw::time_in(time)?), ..SaleChange::default() };
+        let path = format!("/v1/admin/sales/{}", self.id);
+        self.admin.send_ok(Request::patch(&path, &change, etag)).await.map(drop)
     }
 
     /// Opens the sale, once, and waits until its draw has handed out the units.

@@ -61,6 +61,11 @@ impl NodeSettings {
         Ok(Self { assignments: assignments.to_vec(), config })
     }
 
+    /// Whether the nodes serve the storefront.
+    pub(super) fn has_store(&self) -> bool {
+        self.config.settings.faces().store
+    }
+
     /// The value that the nodes have for a setting that is a number.
     pub(super) fn number(&self, key: &str) -> Option<u32> {
         self.config.show().into_iter().find(|setting| setting.key == key)?.value.parse().ok()

@@ -19,6 +19,8 @@ pub(super) enum Stage {
     /// Confirming the code and creating the account.
     SignUp,
     Login,
+    /// Loading the page of the sale, with its files.
+    Page,
     /// Entering the draw.
     Entry,
     /// Until the buyer has a unit, or knows that there is none for them.
@@ -33,14 +35,20 @@ pub(super) enum Stage {
 
 impl Stage {
     /// The stages of a plan.
-    pub(super) const fn all(plan: &Plan) -> &'static [Self] {
-        use Stage::{Checkout, Code, Entry, Login, Mail, Order, Payment, SignUp};
-        match (plan.has_accounts, plan.opening) {
-            (true, Opening::FirstCome) => &[Code, SignUp, Login, Order, Checkout, Payment, Mail],
-            (true, Opening::Draw) => &[Code, SignUp, Login, Entry, Order, Checkout, Payment, Mail],
-            (false, Opening::FirstCome) => &[Order, Checkout, Payment],
-            (false, Opening::Draw) => &[Entry, Order, Checkout, Payment],
-        }
+    pub(super) fn all(plan: &Plan) -> Vec<Self> {
+        let stages = [
+            (Self::Code, plan.has_accounts),
+            (Self::SignUp, plan.has_accounts),
+            // The sign-up form logs in too.
+            (Self::Login, plan.has_accounts && !plan.has_pages),
+            (Self::Page, plan.has_pages),
+            (Self::Entry, plan.opening == Opening::Draw),
+            (Self::Order, true),
+            (Self::Checkout, true),
+            (Self::Payment, true),
+            (Self::Mail, plan.has_accounts),
+        ];
+        stages.into_iter().filter_map(|(stage, is_there)| is_there.then_some(stage)).collect()
     }
 
     pub(super) const fn name(self) -> &'static str {
@@ -48,6 +56,7 @@ impl Stage {
             Self::Code => "code",
             Self::SignUp => "sign-up",
             Self::Login => "login",
+            Self::Page => "page",
             Self::Entry => "entry",
             Self::Order => "order",
             Self::Checkout => "checkout",
@@ -182,7 +191,7 @@ impl Record {
 }
 
 impl Waits {
-    fn of(mut waits: Vec<f64>) -> Self {
+    pub(super) fn of(mut waits: Vec<f64>) -> Self {
         if waits.is_empty() {
             return Self::default();
         }

@@ -1,0 +1,52 @@
+//! What all buyers of a rehearsal share.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+
+use tokio::sync::Barrier;
+
+use super::checks::Winner;
+use super::plan::Plan;
+use super::provider::Provider;
+use super::sale::Sale;
+use super::smtp::MailServer;
+use super::timeline::{Stage, Timeline};
+
+pub(super) struct Crowd {
+    pub(super) plan: Rc<Plan>,
+    pub(super) sale: Sale,
+    pub(super) provider: Rc<Provider>,
+    pub(super) mail: Rc<MailServer>,
+    pub(super) timeline: Timeline,
+    /// Used with `--together`.
+    pub(super) confirming: Barrier,
+    /// The buyers who were told that they have a unit.
+    pub(super) winners: RefCell<Vec<Winner>>,
+    /// The buyers who have neither lost nor come to their end.
+    pub(super) unfinished: Cell<usize>,
+}
+
+impl Crowd {
+    pub(super) fn new(
+        plan: Rc<Plan>,
+        sale: Sale,
+        provider: Rc<Provider>,
+        mail: Rc<MailServer>,
+    ) -> Self {
+        Self {
+            timeline: Timeline::new(&plan),
+            confirming: Barrier::new(plan.buyers),
+            winners: RefCell::default(),
+            unfinished: Cell::new(plan.buyers),
+            plan,
+            sale,
+            provider,
+            mail,
+        }
+    }
+
+    /// Counts the retries of a stage.
+    pub(super) fn retries(&self, stage: Stage) -> impl Fn(&str) {
+        move |reason| self.timeline.retried(stage, reason)
+    }
+}

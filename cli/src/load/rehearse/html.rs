@@ -1,0 +1,57 @@
+//! Reads the little that a simulated browser needs from the shop's own pages.
+
+/// A form with its hidden fields.
+#[derive(Clone)]
+pub(super) struct Form {
+    pub(super) action: String,
+    fields: Vec<(String, String)>,
+}
+
+impl Form {
+    /// The first form of a page whose opening tag contains `mark`.
+    pub(super) fn find(page: &str, mark: &str) -> Option<Self> {
+        let mut forms = page.split("<form").skip(1).filter_map(|rest| rest.split_once('>'));
+        let (tag, rest) = forms.find(|(tag, _)| tag.contains(mark))?;
+        let inputs = rest.split("</form>").next()?.split("<input type=\"hidden\"").skip(1);
+        let field = |input| Some((attribute(input, "name")?, attribute(input, "value")?));
+        Some(Self { action: attribute(tag, "action")?, fields: inputs.filter_map(field).collect() })
+    }
+
+    /// The same with more fields filled in.
+    pub(super) fn with(mut self, typed: &[(&str, &str)]) -> Self {
+        self.fields.extend(typed.iter().map(|(name, value)| ((*name).into(), (*value).into())));
+        self
+    }
+
+    pub(super) fn encoded(&self) -> String {
+        form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.fields).finish()
+    }
+}
+
+/// The value of the first attribute with this name.
+pub(super) fn attribute(html: &str, name: &str) -> Option<String> {
+    let value = html.split_once(&format!(" {name}=\""))?.1.split('"').next()?;
+    let entities = [("&quot;", "\""), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")];
+    Some(entities.into_iter().fold(value.to_owned(), |text, (from, to)| text.replace(from, to)))
+}
+
+/// The addresses in a page that begin like this.
+pub(super) fn links<'p>(page: &'p str, start: &'p str) -> impl Iterator<Item = &'p str> {
+    page.split('"').filter(move |word| word.starts_with(start))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_form_sends_its_own_hidden_fields_and_what_was_typed() {
+        let page = r#"<form action="/a"><input type="hidden" name="x" value="1"></form>
+            <form method="post" action="/b"><input type="hidden" name="next" value="/?a=1&amp;b">
+            <input name="email" value=""></form><input type="hidden" name="y" value="2">"#;
+        let form = Form::find(page, "/b").unwrap().with(&[("email", "a@b")]);
+        assert_eq!(form.action, "/b");
+        assert_eq!(form.encoded(), "next=%2F%3Fa%3D1%26b&email=a%40b");
+        assert!(Form::find(page, "/c").is_none());
+    }
+}

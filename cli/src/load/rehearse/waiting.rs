@@ -1,0 +1,63 @@
+//! What an open page does by itself: it listens to its sale, or polls as often as the node says.
+
+use std::rc::Rc;
+
+use tokio::task::JoinSet;
+
+use super::browser::{Browser, Page, Site, rest};
+use super::html::attribute;
+
+/// The longest interval of the shop's script.
+const SECONDS_MAX: u32 = 45;
+
+/// A page that is open until this is dropped.
+pub(super) struct Tab {
+    _script: JoinSet<()>,
+}
+
+impl Tab {
+    /// Keeps the page of a sale, or a waiting room, open in the browser with this number.
+    pub(super) fn keep(site: &Rc<Site>, number: usize, page: &Page) -> Self {
+        let mut browser = Browser::new(Rc::clone(site), number, None);
+        let sale = attribute(&page.text, "data-sale");
+        let line = attribute(&page.text, "data-follow");
+        let seconds = page.seconds("data-every").or_else(|| page.seconds("data-poll"));
+        let (own, mut script) = (page.path.clone(), JoinSet::new());
+        script.spawn_local(async move {
+            let polled = match sale {
+                Some(sale) => {
+                    listen(&browser, &sale).await;
+                    format!("/v1/sales/{sale}?consistency=local")
+                }
+                None => line.unwrap_or(own),
+            };
+            poll(&mut browser, &polled, seconds.unwrap_or(SECONDS_MAX)).await;
+        });
+        Self { _script: script }
+    }
+}
+
+/// Returns when the stream is refused or ends.
+async fn listen(browser: &Browser, sale: &str) -> Option<()> {
+    let site = &browser.site;
+    let _file = site.streams.try_acquire().ok()?;
+    let mut connection = site.nodes.connect(browser.number).await.ok()?;
+    let request = browser.request(&format!("/v1/sales/{sale}/events?consistency=local"), None);
+    connection.subscribe(request.as_bytes()).await.ok().filter(|status| *status == 200)?;
+    site.count(|counts| counts.streams += 1);
+    connection.drain().await;
+    Some(())
+}
+
+async fn poll(browser: &mut Browser, path: &str, mut seconds: u32) {
+    loop {
+        rest(seconds).await;
+        browser.site.count(|counts| counts.polls += 1);
+        seconds = match browser.attempt(path, None).await {
+            Ok(page) if page.status == 200 => {
+                page.poll_seconds.or_else(|| page.seconds("data-every")).unwrap_or(seconds)
+            }
+            _ => (2 * seconds).min(SECONDS_MAX),
+        };
+    }
+}
