@@ -104,4 +104,13 @@ async function aPageWithoutAStreamPolls({ cluster }) {
   for (const watcher of watchers) watcher.destroy();
 }
 
-module.exports = [loginKeepsTryingInARush, signUpSurvivesAFullNode, aPageWithoutAStreamPolls];
+async function theCountdownOpensAPageWhoseRequestsAreAllRefused({ cluster }) {
+  const sale = await cluster.sale("Tin drum", 2, { opens_at: new Date(Date.now() + 5000).toISOString() });
+  const page = await visitor(cluster.nodes[0]);
+  await page.route("**/v1/**", (route) => route.fulfill({ status: 503, headers: { date: new Date().toUTCString() }, json: { code: "overloaded" } }));
+  await page.goto(`/sales/${sale.id}`);
+  await page.waitForSelector("[data-buy]:enabled");
+  await page.close();
+}
+
+module.exports = [loginKeepsTryingInARush, signUpSurvivesAFullNode, aPageWithoutAStreamPolls, theCountdownOpensAPageWhoseRequestsAreAllRefused];

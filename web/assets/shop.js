@@ -20,7 +20,12 @@ let isClockSet = false;
 async function setClock() {
   const sent = Date.now();
   const answer = await fetch("/v1/time?consistency=local");
-  if (!answer.ok) throw new Error(answer.statusText);
+  if (!answer.ok) {
+    // A refusal has the time too, rounded down to a second. That must do until the node answers.
+    const rough = Date.parse(answer.headers.get("date")) - Date.now();
+    if (!Number.isNaN(rough)) [ahead, isClockSet] = [rough, true];
+    throw new Error(answer.statusText);
+  }
   const { now } = await answer.json();
   ahead = Date.parse(now) - (sent + Date.now()) / 2;
   isClockSet = true;
