@@ -16,7 +16,7 @@ fix:
 test:
     cargo test --workspace
 
-# Runs the tests that need third-party tools: docs/testing.md lists them.
+# Runs the tests that need third-party tools: docs/internals/testing.md lists them.
 test-tools:
     cargo test --workspace --test tools
 

@@ -1,7 +1,7 @@
 //! The program's allocator, and its one setting. This is a crate of its own because the setting takes
 //! a call into C, and all other crates forbid unsafe code.
 //!
-//! `docs/adr/0018-speed-what-was-kept-and-rejected.md` says what both gain.
+//! `docs/internals/adr/0018-speed-what-was-kept-and-rejected.md` says what both gain.
 
 use std::ffi::c_long;
 

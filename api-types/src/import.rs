@@ -62,7 +62,7 @@ pub struct ImportedLine {
 /// A remark on some lines.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct ImportNote {
-    /// See `docs/csv.md`.
+    /// See `docs/sell/csv.md`.
     #[schema(example = "stock_ignored")]
     pub code: Cow<'static, str>,
     /// The remark, for people.
@@ -89,7 +89,7 @@ impl ImportNote {
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct RefusedLine {
     pub line: usize,
-    /// See `docs/errors.md`.
+    /// See `docs/reference/errors.md`.
     #[schema(example = "wrong_status")]
     pub code: Cow<'static, str>,
 }

@@ -9,7 +9,7 @@ use crate::money::MoneyBody;
 pub struct ProblemBody {
     #[serde(default)]
     pub status: u16,
-    /// A stable word; docs/errors.md lists them.
+    /// A stable word; docs/reference/errors.md lists them.
     pub code: String,
     /// In the language of the request, like `detail`.
     #[serde(default)]

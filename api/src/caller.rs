@@ -1,6 +1,6 @@
 //! Authorization: the permissions of each role, and the caller that a token names.
 //!
-//! Every route names one [`Permission`]; there is no default. `docs/permissions.md` shows the
+//! Every route names one [`Permission`]; there is no default. `docs/reference/permissions.md` shows the
 //! roles and the routes. `decide` checks the role again for every change of state.
 
 use firstcome_domain::command::Scopes;
@@ -89,7 +89,7 @@ mod tests {
     #[test]
     fn permission_matrix_matches_document() {
         let roles = ROLES.map(Role::as_str).join(" | ");
-        let (_, table) = include_str!("../../docs/permissions.md")
+        let (_, table) = include_str!("../../docs/reference/permissions.md")
             .split_once(&format!("| permission | {roles} |\n"))
             .expect("a table with every role");
         let rows = table.lines().skip(1).take_while(|line| !line.is_empty()).map(|line| {

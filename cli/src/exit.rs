@@ -46,7 +46,7 @@ impl Exit {
     }
 
     /// What the operator should do next, if the error message alone does not say it. See
-    /// docs/operations/failures.md.
+    /// docs/operate/failures.md.
     pub fn advice(self) -> Option<&'static str> {
         (self == Self::Corrupt).then_some(
             "do not restart this node: keep the data directory as evidence and replace the node",

@@ -8,8 +8,8 @@
 //!
 //! Reading order: [`kernel`] (values, ids, keys, what a row is), one folder per aggregate with its
 //! row, commands and rules ([`order`] is the one that matters most), [`registry`] and [`command`]
-//! (the lists of rows and of commands), then [`decide`](mod@decide) on top. `docs/extending.md`
-//! shows how to add an aggregate, `docs/rules.md` explains numbers such as S1 and D8.
+//! (the lists of rows and of commands), then [`decide`](mod@decide) on top. `docs/internals/extending.md`
+//! shows how to add an aggregate, `docs/internals/rules.md` explains numbers such as S1 and D8.
 //!
 //! # Glossary (one word per thing, from URL to disk)
 //!

@@ -3,7 +3,7 @@
 //! A row kind is one name in `rows!`. From it follow a variant of [`AnyRow`] (a row of any kind),
 //! its description in [`TABLES`], and an arm of [`visit_kind`], which calls generic code with the
 //! type behind a table's number. A kind whose rows have due times is also one name in `timers!`. An
-//! index is one line in [`INDEXES`]. `docs/extending.md` shows how to add an aggregate.
+//! index is one line in [`INDEXES`]. `docs/internals/extending.md` shows how to add an aggregate.
 
 use std::sync::Arc;
 

@@ -448,7 +448,7 @@ mod tests {
     fn what_pages_and_recipes_type_is_understood() {
         let places = [
             ("jepsen/README.md", include_str!("../README.md"), 9),
-            ("docs/testing.md", include_str!("../../docs/testing.md"), 2),
+            ("docs/internals/testing.md", include_str!("../../docs/internals/testing.md"), 2),
             ("justfile", include_str!("../../justfile"), 4),
         ];
         for (place, text, at_least) in places {

@@ -96,7 +96,7 @@ const CHECKS: &[Check] = &[
     Check {
         name: "payment_review",
         test: Test::Rows(payment::alarms::review),
-        remedy: "Decide about each of `firstcome payment list --attention review`: docs/payments.md",
+        remedy: "Decide about each of `firstcome payment list --attention review`: docs/sell/payments.md",
     },
     Check {
         name: "member_behind",
@@ -180,7 +180,7 @@ const CHECKS: &[Check] = &[
             let missing = report.order_archive.missing;
             (missing > 0).then(|| format!("files missing or damaged: {missing}"))
         }),
-        remedy: "Wait if the number falls. If not, run `firstcome archive verify`: docs/order-archive.md",
+        remedy: "Wait if the number falls. If not, run `firstcome archive verify`: docs/operate/order-archive.md",
     },
     Check {
         name: "archive_stale",
@@ -371,7 +371,7 @@ mod tests {
     #[test]
     fn every_alarm_is_documented_and_its_page_exists() {
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        let page = std::fs::read_to_string(root.join("docs/operations/monitoring.md")).unwrap();
+        let page = std::fs::read_to_string(root.join("docs/operate/monitoring.md")).unwrap();
         for Check { name, remedy, .. } in CHECKS {
             assert!(page.contains(&format!("\n| `{name}` |")), "{name}");
             let mut pages = remedy.split(' ').filter(|word| word.starts_with("docs/"));

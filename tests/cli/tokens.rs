@@ -1,4 +1,4 @@
-//! Tokens of a shop's own issuer: the Rust recipe of docs/tokens.md, and keys that change.
+//! Tokens of a shop's own issuer: the Rust recipe of docs/integrate/tokens.md, and keys that change.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -14,7 +14,7 @@ use crate::support::certs::pem;
 use crate::support::issuer::{MASTER_KEY, NODE, SERVE, Shop, settings};
 use crate::support::process::{code, firstcome, stderr};
 
-#[path = "../../docs/tokens/rust.rs"]
+#[path = "../../docs/integrate/tokens/rust.rs"]
 #[expect(
     unreachable_pub,
     clippy::print_stdout,

@@ -297,7 +297,7 @@ fn files_named_in_documents_exist() {
 
 #[test]
 fn tests_named_in_the_asvs_table_exist() {
-    let page = read("docs/asvs.md");
+    let page = read("docs/internals/asvs.md");
     let rows = page.lines().map(|line| line.split('|').map(str::trim).collect::<Vec<_>>());
     let mut seen = 0;
     for row in rows {
@@ -306,7 +306,7 @@ fn tests_named_in_the_asvs_table_exist() {
         for link in tests.split('[').skip(1) {
             let (name, rest) = link.split_once("](").expect("a link");
             let file = rest.split_once(')').expect("a link").0;
-            let source = read(Path::new("docs").join(file));
+            let source = read(Path::new("docs/internals").join(file));
             let is_script = file.ends_with(&format!("/{name}.txt"));
             assert!(is_script || source.contains(&format!("fn {name}()")), "{file} has no {name}");
             seen += 1;

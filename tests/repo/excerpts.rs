@@ -32,7 +32,7 @@ fn stands_in(lines: &[String], text: &str) -> bool {
 
 #[test]
 fn excerpts_stand_in_the_files_they_come_from() {
-    let excerpts = excerpts(&read("docs/extending.md"));
+    let excerpts = excerpts(&read("docs/internals/extending.md"));
     assert!(!excerpts.is_empty(), "found no excerpts: is the search broken?");
     for (file, lines) in excerpts {
         assert!(stands_in(&lines, &read(&file)), "{file} has no such lines:\n{}", lines.join("\n"));
@@ -52,7 +52,7 @@ fn the_tokens_page_shows_every_recipe_as_it_is() {
         let path = entry.unwrap().path();
         let text = std::fs::read_to_string(&path).unwrap();
         let shown = PAGE.contains(&format!("\n{text}```\n"));
-        assert!(shown, "docs/tokens.md does not show {} as it is", path.display());
+        assert!(shown, "docs/integrate/tokens.md does not show {} as it is", path.display());
         looked_at += 1;
     }
     assert!(looked_at > 0, "found no recipes");

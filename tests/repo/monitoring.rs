@@ -29,7 +29,7 @@ fn monitoring_names_only_metrics_that_a_cluster_has() {
     let mut texts = queries();
     texts.push(read(ALERTS));
     // Elsewhere, such words are also crates, cookies and packages.
-    let is_for_operators = |page: &&PathBuf| page.to_string_lossy().starts_with("docs/operations");
+    let is_for_operators = |page: &&PathBuf| page.to_string_lossy().starts_with("docs/operate");
     texts.extend(pages().iter().filter(is_for_operators).map(read));
     let wanted: BTreeSet<_> = texts.iter().flat_map(|text| named(text)).collect();
     let unknown: Vec<_> = wanted.difference(&known).collect();

@@ -13,7 +13,7 @@ use crate::support::http::Request;
 use crate::support::process::{Running, firstcome, ok, run};
 use crate::support::serve::{SERVE, serving};
 
-pub(crate) const PAGE: &str = include_str!("../../docs/fairness.md");
+pub(crate) const PAGE: &str = include_str!("../../docs/sell/fairness.md");
 
 pub(crate) struct DrawShop {
     pub(crate) node: Option<Running>,

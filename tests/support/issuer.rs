@@ -1,4 +1,4 @@
-//! A node that accepts tokens of a shop's own issuer, set up as docs/tokens.md says.
+//! A node that accepts tokens of a shop's own issuer, set up as docs/integrate/tokens.md says.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,7 +10,7 @@ use crate::support::http::{Request, Response};
 use crate::support::process::{Running, firstcome, stdout};
 use crate::support::serve::serving;
 
-pub(crate) const PAGE: &str = include_str!("../../docs/tokens.md");
+pub(crate) const PAGE: &str = include_str!("../../docs/integrate/tokens.md");
 /// The user `alice` of the issuer that all recipes name, as the page says.
 pub(crate) const ALICE: &str = "usr_0651DA7N9WHKH8KRPKGSAMDZ35";
 pub(crate) const MASTER_KEY: &str = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
@@ -24,7 +24,7 @@ pub(crate) const SERVE: &[&str] =
 const NOTICED_MAX: Duration = Duration::from_secs(30);
 
 pub(crate) fn recipes() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/tokens")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/integrate/tokens")
 }
 
 /// The settings that the page shows for this algorithm.
@@ -32,7 +32,7 @@ pub(crate) fn settings(algorithm: &str) -> &'static str {
     let wanted = format!("algorithms = [\"{algorithm}\"]");
     let blocks = PAGE.split("```toml\n").skip(1).filter_map(|rest| rest.split("```").next());
     let mut blocks = blocks.filter(|block| block.contains(&wanted));
-    blocks.next().unwrap_or_else(|| panic!("docs/tokens.md shows no {wanted}"))
+    blocks.next().unwrap_or_else(|| panic!("docs/integrate/tokens.md shows no {wanted}"))
 }
 
 /// A node of its own, with the settings of the page, in a directory with the keys of a recipe.

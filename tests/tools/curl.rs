@@ -51,7 +51,8 @@ fn https_responses_have_http2_and_the_security_headers() {
 fn the_scenario_from_sign_up_to_purchase_runs_as_it_is_written() {
     require("curl --version", "curl");
     let cluster = Cluster::start(&[]);
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/scenarios/sign-up-to-purchase.sh");
+    let script =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/docs/integrate/scenarios/sign-up-to-purchase.sh");
     let nodes: Vec<_> = (0..3).map(|at| format!("http://{}", cluster.api(at))).collect();
     let bin = Path::new(OWN).parent().expect("a directory").display().to_string();
     let path = std::env::var("PATH").unwrap_or_default();

@@ -1,4 +1,4 @@
-//! `docs/first-hour.md`: every command of it, in its order, prints what the page says.
+//! `docs/sell/first-hour.md`: every command of it, in its order, prints what the page says.
 
 use std::net::TcpListener;
 use std::process::Stdio;
@@ -19,7 +19,7 @@ fn every_command_of_the_first_hour_prints_what_the_page_says() {
     let here = tempfile::tempdir().expect("a directory");
     let mut shell = Shell::open(here.path());
     let mut node: Option<Running> = None;
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/first-hour.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/sell/first-hour.md");
     let steps = steps(&std::fs::read_to_string(page).expect("the page"));
     assert!(steps.len() > 30, "{}", steps.len());
     for Step { is_node, command, printed } in steps {

@@ -1,4 +1,4 @@
-//! `docs/going-live.md`, command by command; the questions of `init`; and its service file.
+//! `docs/operate/going-live.md`, command by command; the questions of `init`; and its service file.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -60,7 +60,7 @@ fn every_command_of_going_live_prints_what_the_page_says() {
          > payments.stripe.url = \"http://127.0.0.1:1\"\n> disk.slow = \"1m\"",
         relay()
     );
-    let page = include_str!("../../docs/going-live.md")
+    let page = include_str!("../../docs/operate/going-live.md")
         .replace("$ firstcome init ", &format!("$ firstcome init {ports} "))
         .replace("$ firstcome login ", "$ firstcome login --password-file password ")
         .replace("\"smtp.example.com\"", &on_loopback)

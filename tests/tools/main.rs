@@ -1,4 +1,4 @@
-//! Tests that need third-party tools: `cargo test --workspace --test tools`. docs/testing.md lists them.
+//! Tests that need third-party tools: `cargo test --workspace --test tools`. docs/internals/testing.md lists them.
 
 mod bucket;
 mod curl;

@@ -205,10 +205,10 @@ fn linters_find_nothing_in_the_document() {
     passes(here, &format!("{spectral} --fail-severity warn openapi.json"));
 }
 
-/// A node for a client of `docs/scenarios`, which goes from sign-up to a paid order.
+/// A node for a client of `docs/integrate/scenarios`, which goes from sign-up to a paid order.
 fn client_buys(here: &Path, client: &str, generate: &[&str], buy: &str) {
     let (_node, address) = documented_node(here);
-    let scenario = format!("{}/docs/scenarios/{client}", env!("CARGO_MANIFEST_DIR"));
+    let scenario = format!("{}/docs/integrate/scenarios/{client}", env!("CARGO_MANIFEST_DIR"));
     std::fs::copy(scenario, here.join(client)).expect("the scenario");
     for line in generate {
         let text = passes(here, line).to_lowercase();

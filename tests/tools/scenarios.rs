@@ -1,4 +1,4 @@
-//! The scenarios of docs/scenarios that need third-party programs, as their readers run them.
+//! The scenarios of docs/integrate/scenarios that need third-party programs, as their readers run them.
 
 use std::path::Path;
 use std::process::Command;
@@ -9,7 +9,7 @@ use crate::support::serve::development_node;
 
 /// The path of a scenario.
 fn scenario(name: &str) -> String {
-    format!("{}/docs/scenarios/{name}", env!("CARGO_MANIFEST_DIR"))
+    format!("{}/docs/integrate/scenarios/{name}", env!("CARGO_MANIFEST_DIR"))
 }
 
 #[test]

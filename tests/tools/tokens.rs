@@ -1,4 +1,4 @@
-//! The recipes of docs/tokens.md for the shell, Node and Python make tokens that a node accepts.
+//! The recipes of docs/integrate/tokens.md for the shell, Node and Python make tokens that a node accepts.
 
 use std::path::Path;
 use std::process::Command;

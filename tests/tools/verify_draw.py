@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Verify a draw, using only what docs/fairness.md says.
+"""Verify a draw, using only what docs/sell/fairness.md says.
 
 Usage: verify_draw.py DRAW.json LEAVES.txt [RECEIPT.json]
 

@@ -11,7 +11,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// Files kept for storage, peers, health checks, and calls to providers, mail servers and webhooks.
 const RESERVED: usize = 2048;
-/// A connection with TLS, HTTP/2 and an event stream, with its socket; see docs/performance.md.
+/// A connection with TLS, HTTP/2 and an event stream, with its socket; see docs/operate/performance.md.
 const CONNECTION_BYTES: usize = 64 * 1024;
 /// The default is never lower, however little memory there is or can be found.
 const DEFAULT_MIN: usize = 10_000;

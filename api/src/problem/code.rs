@@ -179,11 +179,11 @@ mod tests {
 
     use super::*;
 
-    /// The headings of `docs/errors.md`: `## STATUS`, and below it a `` ### `code` `` for each.
+    /// The headings of `docs/reference/errors.md`: `## STATUS`, and below it a `` ### `code` `` for each.
     fn documented() -> BTreeMap<&'static str, u16> {
         let mut status = 0;
         let mut codes = BTreeMap::new();
-        for line in include_str!("../../../docs/errors.md").lines() {
+        for line in include_str!("../../../docs/reference/errors.md").lines() {
             if let Some(code) = line.strip_prefix("### ") {
                 let code = code.trim().trim_matches('`');
                 assert_eq!(codes.insert(code, status), None, "{code} has two paragraphs");

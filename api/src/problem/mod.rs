@@ -1,7 +1,7 @@
 //! Error responses, as RFC 9457 problem documents.
 //!
 //! [`code`] lists the error codes, [`text`] has their titles and details, and [`document`] is the
-//! document. [`refusal`] and [`convert`] turn the errors of other crates into one. `docs/errors.md`
+//! document. [`refusal`] and [`convert`] turn the errors of other crates into one. `docs/reference/errors.md`
 //! explains each code; tests keep that page, the codes and the domain's refusals in step.
 
 mod code;

@@ -136,7 +136,7 @@ mod tests {
 
     #[test]
     fn every_route_declares_permission() {
-        let (_, table) = include_str!("../../../docs/permissions.md")
+        let (_, table) = include_str!("../../../docs/reference/permissions.md")
             .split_once("| route | permission |\n")
             .expect("a table of routes");
         let rows = table.lines().skip(1).take_while(|line| !line.is_empty());

@@ -547,7 +547,7 @@ mod tests {
         }
     }
 
-    /// The table in docs/operations/traffic.md.
+    /// The table in docs/operate/traffic.md.
     #[tokio::test(start_paused = true)]
     async fn strange_requests_are_answered_as_documented() {
         let ask = "GET /livez HTTP/1.1\r\nhost: x\r\n";
@@ -586,7 +586,7 @@ mod tests {
             let after = if after < 1 { "at once".to_owned() } else { format!("after {after} s") };
             table.extend(["| ", what, " | ", &answers, " | ", &after, " |\n"]);
         }
-        let documented = include_str!("../../../docs/operations/traffic.md");
+        let documented = include_str!("../../../docs/operate/traffic.md");
         assert!(documented.contains(&table), "traffic.md has another table than\n{table}");
     }
 

@@ -248,7 +248,7 @@ async fn sale_before_its_window_is_not_open() {
     let sale = site.sale_of(&product, json!({ "opens_at": opens_at })).await;
     let json = site.order(1, "k", &sale, 1).send().await.is_problem(409, "sale_not_open");
     assert_eq!(json["opens_at"], opens_at);
-    // Answered from rows: see docs/adr/0005-early-refusal-runs-the-rules-on-a-read.md.
+    // Answered from rows: see docs/internals/adr/0005-early-refusal-runs-the-rules-on-a-read.md.
     assert_eq!((&json["early"], &json["ticket"]), (&json!(true), &Value::Null));
     assert!(json["revision"].is_u64());
 }

@@ -508,7 +508,7 @@ async fn wrong_input_is_refused_field_by_field() {
 
 #[test]
 fn the_documents_list_every_type_of_event() {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/events.md");
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/integrate/events.md");
     let page = std::fs::read_to_string(page).unwrap();
     let (_, list) = page.split_once("### Types of events\n").unwrap();
     let lines = list.lines().filter(|line| line.starts_with("- "));

@@ -139,7 +139,7 @@ async fn verify(client: &Client, format: Format) -> anyhow::Result<Exit> {
     }
     if !lacking.is_empty() {
         let advice = "members fetch what they lack from each other: verify again in a minute, then \
-                      see docs/order-archive.md";
+                      see docs/operate/order-archive.md";
         return Err(ExitError::new(
             Exit::Corrupt,
             format!("the archive is incomplete\n  {advice}"),

@@ -51,7 +51,7 @@ Examples:
 
 It asks only on a terminal, and only if it gets no option but --dir. What it writes starts in
 production mode as it is; relay, provider and backups can follow later. It overwrites nothing, and
-prints the commands to run next. See docs/going-live.md.")]
+prints the commands to run next. See docs/operate/going-live.md.")]
 pub(crate) struct Args {
     /// Directory for the files and the data; it is created if needed.
     #[arg(long, value_name = "DIR", default_value = ".")]

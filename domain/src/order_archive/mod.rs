@@ -2,7 +2,7 @@
 //!
 //! The leader [selects](select) rows and has a majority store them as a file. Then one log entry
 //! records the file, removes exactly those rows, and carries their sums forward. If one of them has
-//! changed in the meantime, the entry does nothing. See `docs/adr/0016-old-orders-move-to-files.md`.
+//! changed in the meantime, the entry does nothing. See `docs/internals/adr/0016-old-orders-move-to-files.md`.
 
 pub mod command;
 pub mod row;

@@ -125,7 +125,7 @@ pub fn name_part(text: &str) -> NamePart {
 }
 
 /// The words of a name or of a search, in lower case. What a letter is depends on the version of
-/// Unicode; `docs/extending.md` says what a newer one needs.
+/// Unicode; `docs/internals/extending.md` says what a newer one needs.
 #[expect(clippy::disallowed_methods, reason = "index keys decide nothing")]
 pub fn words(text: &str) -> Vec<String> {
     let lower = text.to_lowercase();

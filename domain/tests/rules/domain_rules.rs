@@ -1,4 +1,4 @@
-//! D1 to D14 of docs/rules.md, as far as products, stock, sales and orders go.
+//! D1 to D14 of docs/internals/rules.md, as far as products, stock, sales and orders go.
 
 use std::collections::BTreeMap;
 

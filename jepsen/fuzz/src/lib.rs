@@ -5,7 +5,7 @@
 //! same, limits hold, a second and simpler opinion agrees. It says which side it reached, so that
 //! the replay of the corpus (`tests/replay`) can show that both were.
 //!
-//! The programs under `fuzz_targets/` run these under libFuzzer; `docs/testing.md` has the
+//! The programs under `fuzz_targets/` run these under libFuzzer; `docs/internals/testing.md` has the
 //! commands. `examples/seeds.rs` writes the corpus anew when a format changes.
 
 #![cfg(feature = "sim")]

@@ -1,6 +1,6 @@
 //! The error codes of the REST contract, by status. A response with any other code breaks it.
 
-/// The codes of `docs/errors.md` that clients of the harness can meet.
+/// The codes of `docs/reference/errors.md` that clients of the harness can meet.
 const CODES: &[(u16, &[&str])] = &[
     (
         400,
@@ -133,7 +133,7 @@ mod tests {
 
     #[test]
     fn the_codes_are_the_documented_ones_of_these_statuses() {
-        let page = include_str!("../../../docs/errors.md");
+        let page = include_str!("../../../docs/reference/errors.md");
         let mut status = 0;
         let mut documented = BTreeSet::new();
         for line in page.lines() {

@@ -14,7 +14,7 @@ use crate::format::types::Proposal;
 use crate::store::state_machine::Raft;
 
 /// Batches that may be undecided at once; see
-/// docs/adr/0018-speed-what-was-kept-and-rejected.md.
+/// docs/internals/adr/0018-speed-what-was-kept-and-rejected.md.
 const UNDECIDED_MAX: usize = 1;
 
 /// The longest that a batch waits for its turn, so that slow disks and distant peers still get a full

@@ -3,7 +3,7 @@
 //! Log time is the leader's, so a leader must not follow a clock that jumps. Between two checks
 //! against the other voters the clock is carried by this machine's monotonic one: a step of more
 //! than `max_ms` against it is not used until the voters' median confirms it. See
-//! docs/adr/0006-a-clock-that-is-off-does-not-lead.md.
+//! docs/internals/adr/0006-a-clock-that-is-off-does-not-lead.md.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::Instant;

@@ -7,7 +7,7 @@ use firstcome_storage::Error;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// The exit codes of docs/operations/failures.md that this crate decides.
+/// The exit codes of docs/operate/failures.md that this crate decides.
 pub(crate) mod exit {
     pub(crate) const CORRUPT: i32 = 65;
     pub(crate) const BUG: i32 = 70;

@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 
 use crate::cluster::{Cluster, command, eventually, insist, key, open_sale, order, staff};
 
-/// The age of rows from which an early refusal may be answered: docs/adr/0005-early-refusal-runs-the-rules-on-a-read.md.
+/// The age of rows from which an early refusal may be answered: docs/internals/adr/0005-early-refusal-runs-the-rules-on-a-read.md.
 const AGE_MAX: Duration = Duration::from_millis(200);
 
 /// Asks as ever new buyers until a refusal comes early: the node has fresh rows of a sold-out sale.

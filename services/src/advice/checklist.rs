@@ -65,7 +65,7 @@ fn payments(providers: &Providers, options: &PaymentOptions) -> Vec<ChecklistFin
     let mut found = Vec::new();
     if !providers.offers(Provider::Toss) && !providers.offers(Provider::Stripe) {
         let advice = "No payment provider is set up: set payments.stripe.* or payments.toss.* \
-                      (docs/payments.md).";
+                      (docs/sell/payments.md).";
         found.push(finding("provider", advice));
     }
     if providers.offers(Provider::Sandbox) {
@@ -90,7 +90,7 @@ fn payments(providers: &Providers, options: &PaymentOptions) -> Vec<ChecklistFin
 fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
     if options.transport != MailTransport::Smtp {
         let advice = "No mail is sent, so buyers cannot sign up: set mail.transport = \"smtp\", \
-                      mail.from and mail.smtp.* (docs/mail.md).";
+                      mail.from and mail.smtp.* (docs/sell/mail.md).";
         return vec![finding("relay", advice)];
     }
     let sender = (options.from == Sender::default())

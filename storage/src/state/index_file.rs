@@ -9,7 +9,7 @@
 //! That does no harm: the last change of a key says whether it is there.
 //!
 //! The file only saves time. Without a batch for exactly these rows and this build, the indexes are
-//! rebuilt; and if it cannot be written, the node goes on. `docs/disk-format.md` has its layout.
+//! rebuilt; and if it cannot be written, the node goes on. `docs/internals/disk-format.md` has its layout.
 
 mod batch;
 #[cfg(test)]

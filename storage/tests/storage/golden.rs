@@ -102,7 +102,7 @@ fn every_outcome_and_every_fact_is_on_record() {
 
 #[test]
 fn the_format_page_has_every_table() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/disk-format.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/internals/disk-format.md");
     let page = std::fs::read_to_string(page).unwrap();
     let kind = |kind| match kind {
         IndexKind::Stored => "stored",

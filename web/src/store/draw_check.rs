@@ -1,5 +1,5 @@
 //! The page on which anybody checks a draw. It has the words; `draw-check.js` fetches the draw, does
-//! the arithmetic and marks each step. `docs/fairness.md` has the formats.
+//! the arithmetic and marks each step. `docs/sell/fairness.md` has the formats.
 
 use firstcome_api_types::draw::{BeaconBody, DrawBody};
 use firstcome_api_types::sale::SaleBody;

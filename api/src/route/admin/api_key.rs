@@ -123,7 +123,8 @@ fn scopes(names: &[String], fields: &mut Fields) -> Scopes {
         if let Some(scope) = known.find(|known| known.as_str() == name) {
             scopes = scopes.with(scope);
         } else {
-            let detail = "is no permission that an API key may have; see docs/permissions.md";
+            let detail =
+                "is no permission that an API key may have; see docs/reference/permissions.md";
             fields.wrong(format!("/scopes/{at}"), "invalid", detail);
         }
     }

@@ -98,7 +98,8 @@ async fn file(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn errors(call: Call) -> Result<ApiResponse, Problem> {
     static PAGE: OnceLock<Bytes> = OnceLock::new();
-    let page = PAGE.get_or_init(|| errors_page(include_str!("../../../../docs/errors.md")).into());
+    let page = PAGE
+        .get_or_init(|| errors_page(include_str!("../../../../docs/reference/errors.md")).into());
     Ok(ApiResponse::media(call.route, HTML, page.clone()))
 }
 

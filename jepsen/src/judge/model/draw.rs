@@ -1,4 +1,4 @@
-//! The arithmetic of a draw, as `docs/fairness.md` states it: leaves, root, seed and shuffle.
+//! The arithmetic of a draw, as `docs/sell/fairness.md` states it: leaves, root, seed and shuffle.
 
 use sha2::{Digest as _, Sha256};
 

@@ -70,7 +70,7 @@ pub(crate) fn register(routes: Routes) -> Routes {
 }
 
 /// A CSV file or an `.xlsx` workbook with the columns `name`, `price`, `stock` and others that
-/// `docs/csv.md` lists, or a product export of this shop, Shopify or `WooCommerce`. At most 10 MiB and
+/// `docs/sell/csv.md` lists, or a product export of this shop, Shopify or `WooCommerce`. At most 10 MiB and
 /// 10000 lines.
 #[derive(ToSchema)]
 #[schema(example = "name,price,stock\nLamp,12.50EUR,100\n")]
