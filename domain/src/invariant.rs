@@ -2,7 +2,7 @@
 //!
 //! `inspect check`, simulation and the property tests run [`check`] over all rows. Pools and usages
 //! are held in memory while it runs; the journal and the orders are streamed once each, and of an
-//! order only its units in held and sold are kept between the two. `docs/internals/rules.md` names the tests.
+//! order only its units in held and sold are kept between the two. `docs/internals/rules.md` has all rules.
 //!
 //! | Rule | What holds |
 //! |---|---|

@@ -112,7 +112,7 @@ fn refresh_eight_tabs_three_nodes() {
 }
 
 #[test]
-fn ref53_closed_session_refused_on_every_node() {
+fn every_node_refuses_a_closed_session() {
     let cluster = Cluster::start(&[]);
     let tokens = logged_in(&cluster, "out@example.com");
     let token = text(&tokens, "access_token");

@@ -326,7 +326,7 @@ fn a_directory_in_use_exits_with_75() {
 }
 
 #[test]
-fn ref60_load_run_ends_with_invariants() {
+fn a_load_run_ends_by_checking_the_invariants() {
     let here = tempfile::tempdir().expect("a directory");
     let output = run(here.path(), &["demo", "--buyers", "60", "--units", "20", "--json"]);
     assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));

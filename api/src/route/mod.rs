@@ -93,7 +93,7 @@ mod tests {
     use crate::pipeline::direct::Pattern;
 
     #[test]
-    fn ref05_every_route_declares_its_sender() {
+    fn every_route_declares_its_sender() {
         for spec in specs() {
             let open = spec.permission.is_public();
             let write = spec.verb != Verb::Get;

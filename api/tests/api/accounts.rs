@@ -83,7 +83,7 @@ async fn from_a_mail_to_a_purchase_and_out_again() {
 }
 
 #[tokio::test]
-async fn ref48_code_never_in_a_reply() {
+async fn a_code_is_never_in_a_response() {
     let site = Site::start().await;
     let body = json!({ "email": "a@example.com" });
     let asked = post(&site, "/v1/auth/email-verifications", &body).send().await;

@@ -106,7 +106,7 @@ async fn an_address_has_the_documented_shape() {
 }
 
 #[tokio::test]
-async fn ref44_line2_is_optional() {
+async fn the_second_line_of_an_address_is_optional() {
     let site = Site::start().await;
     let address = saved(&site, 1, "Kim").await;
     has(&address, &json!({ "line1": "Sejong-daero 110", "country": "KR" }));
@@ -123,7 +123,7 @@ async fn ref44_line2_is_optional() {
 }
 
 #[tokio::test]
-async fn ref45_fifty_korean_letters_fit() {
+async fn fifty_korean_letters_fit() {
     let site = Site::start().await;
     let letters = |count| "\u{d55c}".repeat(count);
     let mut body = least(&letters(50));
@@ -404,7 +404,7 @@ async fn a_customer_has_twenty_addresses_at_most_in_pages_of_both_directions() {
 }
 
 #[tokio::test]
-async fn ref01_another_customers_address_is_not_found() {
+async fn another_customers_address_is_not_found() {
     let site = Site::start().await;
     let (address, product) = (saved(&site, 1, "Kim").await, shipped(&site, 3).await);
     for (method, path) in
@@ -470,7 +470,7 @@ async fn an_order_keeps_the_address_it_was_sent_to() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn ref56_no_plain_personal_data_on_disk() {
+async fn no_personal_data_is_on_disk_in_plain_text() {
     let site = Site::start().await;
     let product = shipped(&site, 5).await;
     let body = json!({

@@ -92,7 +92,7 @@ Bowl,10000000001EUR,1,,
 }
 
 #[tokio::test]
-async fn ref22_retry_after_partial_work_is_safe() {
+async fn retry_after_partial_work_is_safe() {
     let site = Site::start().await;
     let line = |number| format!("Lamp {number},12.50EUR,{number}\r\n");
     let lines = |count| (1..=count).map(line).collect::<String>();

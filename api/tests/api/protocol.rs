@@ -224,7 +224,7 @@ impl Write for Log {
 }
 
 #[tokio::test]
-async fn ref57_no_secret_in_output() {
+async fn no_secret_appears_in_output() {
     let log = Log::default();
     let writer = log.clone();
     let subscriber = tracing_subscriber::fmt()

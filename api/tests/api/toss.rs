@@ -216,7 +216,7 @@ async fn another_customers_payment_pays_for_nothing() {
 
 /// Asked to wait, the shop repeats the same call.
 #[tokio::test]
-async fn ref58_effect_retry_keeps_provider_key() {
+async fn a_retried_call_keeps_its_provider_key() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let payment = choose(&site, &order(&site).await, "c").await;
@@ -229,7 +229,7 @@ async fn ref58_effect_retry_keeps_provider_key() {
 
 /// A declined card says nothing about the provider: others can still pay.
 #[tokio::test]
-async fn ref59_refusal_never_trips_breaker() {
+async fn refusal_never_trips_breaker() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let sale = site.sale(10, 10).await;

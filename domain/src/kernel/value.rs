@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn ref45_fifty_korean_letters_fit() {
+    fn fifty_korean_letters_fit() {
         let name = "\u{d55c}".repeat(50);
         assert_eq!(clean_text(&name, 50, false), Some(name));
     }

@@ -213,7 +213,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ref25_pay_within_is_fifteen_minutes() {
+    fn pay_within_is_fifteen_minutes() {
         assert_eq!(Settings::default().pay_within_ms, 15 * 60 * 1000);
         assert_eq!(Settings::default().out_of_range(), None);
     }

@@ -20,8 +20,9 @@ use firstcome_domain::{
 
 use crate::shop::*;
 
+/// Rule D1.
 #[test]
-fn d01_one_log_entry_decides_everything() {
+fn one_log_entry_decides_everything() {
     let mut shop = Shop::with_sale(1);
     let decision = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
     let changes = &decision.changes;
@@ -36,8 +37,9 @@ fn d01_one_log_entry_decides_everything() {
     assert_eq!(shop.row(1).ticket, decision.decided);
 }
 
+/// Rule D2.
 #[test]
-fn d02_lines_are_summed_before_the_check() {
+fn lines_are_summed_before_the_check() {
     let mut shop = Shop::with_sale(3);
     let twice = order_of(1, &[(S, 1), (S, 1)]);
     let limit = shop.refused(customer(1), twice);
@@ -53,8 +55,9 @@ fn d02_lines_are_summed_before_the_check() {
     assert_eq!(lines, [(P, 7), (S, 1)]);
 }
 
+/// Rule D3.
 #[test]
-fn d03_repeat_clicks_never_touch_stock() {
+fn repeat_clicks_never_touch_stock() {
     let mut shop = Shop::with_sale(1);
     let first = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
     let again = shop.ask_with_key(customer(1), key(1, 1), order_of(2, &[(S, 1)]));
@@ -66,8 +69,9 @@ fn d03_repeat_clicks_never_touch_stock() {
     assert_eq!(shop.units(S), [0, 0, 1]);
 }
 
+/// Rule D4.
 #[test]
-fn d04_every_refusal_has_code_and_ticket() {
+fn every_refusal_has_code_and_ticket() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let asked = [
@@ -92,8 +96,9 @@ fn d04_every_refusal_has_code_and_ticket() {
     assert_eq!((code(&decision), decision.changes.len()), ("permission_denied", 0));
 }
 
+/// Rule D6.
 #[test]
-fn d06_only_log_time_decides() {
+fn only_log_time_decides() {
     let mut shop = Shop::with_product();
     let ask = SaleCreate {
         opens_at: Millis::new(1_000),
@@ -121,8 +126,9 @@ fn d06_only_log_time_decides() {
     assert_eq!(shop.code(customer(1), order_of(1, &[(S, 1)])), "sale_closed");
 }
 
+/// Rule D7.
 #[test]
-fn d07_hold_ends_exactly_once() {
+fn hold_ends_exactly_once() {
     let mut shop = Shop::with_sale(1);
     let pay_by = shop.order(1, S, 1).pay_by;
     for now in [1, MINUTE, PAY_WITHIN - 1] {
@@ -161,8 +167,9 @@ fn staff_order_for_a_customer_by_the_customers_rules() {
     assert_eq!(shop.code(SUPPORT, order_for(8, 5, &[(S, 1)])), "invalid_field");
 }
 
+/// Rule D8.
 #[test]
-fn d08_own_hold_never_competes() {
+fn own_hold_never_competes() {
     let mut shop = Shop::with_sale(1);
     let order = shop.order(1, S, 1);
     let refusal = shop.refused(customer(1), order_of(2, &[(P, 1), (S, 1)]));
@@ -301,8 +308,9 @@ fn an_overdue_order_expires_before_it_is_paid_behind_any_backlog() {
     assert_eq!((order.status, shop.units(S)), (Status::Expired, [1, 0, 0]));
 }
 
+/// Rule D9.
 #[test]
-fn d09_ledger_rebuilds_every_balance() {
+fn ledger_rebuilds_every_balance() {
     let mut shop = Shop::with_sale(4);
     for id in 1..=4 {
         shop.order(id, S, 1);
@@ -327,8 +335,9 @@ fn d09_ledger_rebuilds_every_balance() {
     assert_eq!(rows[&P].available, 8);
 }
 
+/// Rule D11.
 #[test]
-fn d11_one_payment_path() {
+fn every_payment_report_takes_one_path() {
     let mut outside = Shop::with_sale(1);
     let mut provider = Shop::with_sale(1);
     outside.order(1, S, 1);
@@ -342,8 +351,9 @@ fn d11_one_payment_path() {
     assert_eq!(provider.code(STAFF, paid_outside(1)), "order_not_payable");
 }
 
+/// Rule D12.
 #[test]
-fn d12_late_capture_is_refunded() {
+fn late_capture_is_refunded() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.now = PAY_WITHIN;
@@ -369,8 +379,9 @@ fn a_declined_payment_ends_the_order() {
     assert_eq!(again, order, "the same report again changes nothing");
 }
 
+/// Rule D13.
 #[test]
-fn d13_unsettled_money_is_visible() {
+fn unsettled_money_is_visible() {
     let mut shop = Shop::with_sale(2);
     for id in 1..=2 {
         shop.order(id, S, 1);
@@ -403,8 +414,9 @@ fn with_backlog(orders: u128) -> Shop {
     shop
 }
 
+/// Rule D14.
 #[test]
-fn d14_work_is_bounded() {
+fn work_is_bounded() {
     let mut shop = with_backlog(60);
     let tick =
         Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) };
@@ -424,10 +436,12 @@ fn d14_work_is_bounded() {
     assert!(shop.memory.orders().all(|order| order.status == Status::Expired));
 }
 
+/// Rule D14.
+///
 /// The largest steps of level 2: a return of 20 lines on closed sales, or of all but one, with a mail
 /// and a refund.
 #[test]
-fn d14_returns_by_timer_fit_their_bound() {
+fn returns_by_timer_fit_their_bound() {
     for final_lines in [0, 1] {
         let mut shop = Shop::empty();
         crate::payment_facts::finalize(&mut shop);

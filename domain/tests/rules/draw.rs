@@ -252,8 +252,9 @@ fn a_long_walk_is_spread_over_log_entries() {
     assert_eq!(row(&shop, last).status, EntryStatus::Promoted);
 }
 
+/// Rule W2.
 #[test]
-fn w2_a_missing_leaf_and_a_wrong_count_are_found() {
+fn a_missing_leaf_and_a_wrong_count_are_found() {
     let mut shop = shop_with(1, fixture::local_draw());
     enters(&mut shop, 1, 1);
     let right = draw(&shop);

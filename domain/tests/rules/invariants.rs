@@ -72,14 +72,16 @@ fn a_sound_state_has_no_violations() {
     assert_eq!(rules(&busy()), []);
 }
 
+/// Rule S1.
 #[test]
-fn s01_units_from_nowhere_are_found() {
+fn units_from_nowhere_are_found() {
     let memory = with_pool(|pool| pool.balances.scrapped += 1);
     assert_eq!(rules(&memory), [Rule::S1, Rule::S2]);
 }
 
+/// Rule S1.
 #[test]
-fn s01_no_account_gives_what_it_has_not() {
+fn no_account_gives_what_it_has_not() {
     let movement = |from, to| Movement { from, to, quantity: 2, reason: Reason::Hold };
     let some = Balances { available: 1, held: u64::MAX, ..Balances::default() };
     assert_eq!(some.after(movement(Bucket::Available, Bucket::Sold)), None);
@@ -87,16 +89,18 @@ fn s01_no_account_gives_what_it_has_not() {
     assert!(some.after(movement(Bucket::Held, Bucket::Outside)).is_some());
 }
 
+/// Rule S1.
 #[test]
-fn s01_a_ledger_without_its_pool_is_found() {
+fn a_ledger_without_its_pool_is_found() {
     let mut memory = busy();
     let first = movements(&memory).next().unwrap();
     enter(&mut memory, LedgerEntry { pool: PoolId::Product(ProductId::new(404)), ..first });
     assert_eq!(rules(&memory), [Rule::S1]);
 }
 
+/// Rule S2.
 #[test]
-fn s02_a_balance_off_its_ledger_is_found() {
+fn a_balance_off_its_ledger_is_found() {
     let memory = with_pool(|pool| {
         pool.balances.available -= 1;
         pool.balances.scrapped += 1;
@@ -104,8 +108,9 @@ fn s02_a_balance_off_its_ledger_is_found() {
     assert_eq!(rules(&memory), [Rule::S2], "the sum still fits");
 }
 
+/// Rule S3.
 #[test]
-fn s03_held_units_without_an_unpaid_order_are_found() {
+fn held_units_without_an_unpaid_order_are_found() {
     let memory = with_pool(|pool| {
         pool.balances.available -= 1;
         pool.balances.held += 1;
@@ -113,8 +118,9 @@ fn s03_held_units_without_an_unpaid_order_are_found() {
     assert_eq!(rules(&memory), [Rule::S2, Rule::S3]);
 }
 
+/// Rule S4.
 #[test]
-fn s04_sold_units_without_a_paid_order_are_found() {
+fn sold_units_without_a_paid_order_are_found() {
     let memory = with_pool(|pool| {
         pool.balances.available -= 1;
         pool.balances.sold += 1;
@@ -122,8 +128,9 @@ fn s04_sold_units_without_a_paid_order_are_found() {
     assert_eq!(rules(&memory), [Rule::S2, Rule::S4]);
 }
 
+/// Rule S5.
 #[test]
-fn s05_a_wrong_usage_is_found() {
+fn a_wrong_usage_is_found() {
     let wrong = |change: fn(&mut Usage)| {
         let mut memory = busy();
         let mut usage = *memory.usage(SALE, UserId::new(1)).unwrap();
@@ -136,8 +143,9 @@ fn s05_a_wrong_usage_is_found() {
     assert_eq!(wrong(|usage| usage.customer = UserId::new(55)), [Rule::S5]);
 }
 
+/// Rule S5.
 #[test]
-fn s05_units_without_a_usage_are_found() {
+fn units_without_a_usage_are_found() {
     let mut memory = busy();
     let mut order = order(&memory, 1);
     order.customer = UserId::new(55);
@@ -147,8 +155,9 @@ fn s05_units_without_a_usage_are_found() {
     assert!(details.iter().any(|detail| detail.contains("but no usage")), "{details:?}");
 }
 
+/// Rule S6.
 #[test]
-fn s06_oversold_units_are_found() {
+fn oversold_units_are_found() {
     let memory = with_pool(|pool| {
         pool.balances.available = 0;
         pool.balances.held = 9;
@@ -156,8 +165,9 @@ fn s06_oversold_units_are_found() {
     assert!(rules(&memory).contains(&Rule::S6));
 }
 
+/// Rule S9.
 #[test]
-fn s09_a_released_order_that_holds_again_is_found() {
+fn a_released_order_that_holds_again_is_found() {
     let mut memory = busy();
     let mut order = order(&memory, 3);
     order.status = Status::PaymentPending;
@@ -166,16 +176,18 @@ fn s09_a_released_order_that_holds_again_is_found() {
     assert!(rules(&memory).contains(&Rule::S9));
 }
 
+/// Rule S9.
 #[test]
-fn s09_units_released_twice_are_found() {
+fn units_released_twice_are_found() {
     let mut memory = busy();
     let release = movements(&memory).find(|entry| entry.movement.reason == Reason::Release);
     enter(&mut memory, release.unwrap());
     assert!(rules(&memory).contains(&Rule::S9));
 }
 
+/// Rule S9.
 #[test]
-fn s09_wrong_timers_are_found() {
+fn wrong_timers_are_found() {
     let with_timer = |id, due_at| {
         let mut memory = busy();
         let mut order = order(&memory, id);
@@ -193,8 +205,9 @@ fn s09_wrong_timers_are_found() {
     assert_eq!(rules(&memory), [Rule::S9], "an unpaid order has another timer than its pay_by");
 }
 
+/// Rule S9.
 #[test]
-fn s09_movements_of_no_order_are_found() {
+fn movements_of_no_order_are_found() {
     let mut memory = busy();
     let pays = |entry: &LedgerEntry| entry.movement.reason == Reason::Pay;
     let row = memory.journal().find(|row| row.movements.iter().any(pays)).unwrap();
@@ -204,8 +217,9 @@ fn s09_movements_of_no_order_are_found() {
     assert!(rules(&memory).contains(&Rule::S9));
 }
 
+/// Rule S10.
 #[test]
-fn s10_an_unpaid_payment_of_a_paid_order_is_found() {
+fn an_unpaid_payment_of_a_paid_order_is_found() {
     let mut memory = busy();
     let mut order = order(&memory, 2);
     order.payment.status = PaymentStatus::Pending;
@@ -213,8 +227,9 @@ fn s10_an_unpaid_payment_of_a_paid_order_is_found() {
     assert_eq!(rules(&memory), [Rule::S10]);
 }
 
+/// Rule S11.
 #[test]
-fn s11_money_kept_for_nothing_is_found() {
+fn money_kept_for_nothing_is_found() {
     let mut memory = busy();
     let mut order = order(&memory, 2);
     // Paid outside: no provider has to be asked.
@@ -237,8 +252,9 @@ fn with_a_line() -> Memory {
     shop.memory
 }
 
+/// Rule S8.
 #[test]
-fn s08_a_waiting_customer_beside_a_unit_is_found() {
+fn a_waiting_customer_beside_a_unit_is_found() {
     let mut memory = with_a_line();
     let mut pool = *memory.pool(S).unwrap();
     pool.balances.available += 1;
@@ -250,8 +266,9 @@ fn s08_a_waiting_customer_beside_a_unit_is_found() {
     assert_eq!(rules(&memory), [Rule::S1, Rule::S2], "promotion is due");
 }
 
+/// Rule S12.
 #[test]
-fn s12_a_line_behind_a_closed_sale_is_found() {
+fn a_line_behind_a_closed_sale_is_found() {
     let mut memory = with_a_line();
     let mut sale = (*memory.sale(SALE).unwrap()).clone();
     sale.closed = true;
@@ -259,8 +276,9 @@ fn s12_a_line_behind_a_closed_sale_is_found() {
     assert_eq!(rules(&memory), [Rule::S12]);
 }
 
+/// Rule S13.
 #[test]
-fn s13_refunds_beyond_their_capture_are_found() {
+fn refunds_beyond_their_capture_are_found() {
     let mut shop = Shop::with_sale(1);
     crate::payment_facts::finalize(&mut shop);
     shop.order(1, S, 1);
@@ -272,8 +290,9 @@ fn s13_refunds_beyond_their_capture_are_found() {
     assert_eq!(rules(&shop.memory), [Rule::S13]);
 }
 
+/// Rule S14.
 #[test]
-fn s14_a_parent_with_units_is_found() {
+fn a_parent_with_units_is_found() {
     let mut memory = busy();
     let mut product = (*memory.product(PRODUCT).unwrap()).clone();
     product.extra.variants.push(ProductId::new(42));
@@ -287,8 +306,9 @@ fn s14_a_parent_with_units_is_found() {
     assert_eq!(rules(&memory), [Rule::S14]);
 }
 
+/// Rule S15.
 #[test]
-fn s15_a_total_that_does_not_add_up_is_found() {
+fn a_total_that_does_not_add_up_is_found() {
     let mut memory = busy();
     let mut unpaid = order(&memory, 1);
     unpaid.extra.shipping.amount = 300;
@@ -298,8 +318,9 @@ fn s15_a_total_that_does_not_add_up_is_found() {
     assert_eq!(rules(&memory), []);
 }
 
+/// Rule W1.
 #[test]
-fn w1_a_wrong_count_and_a_second_place_are_found() {
+fn a_wrong_count_and_a_second_place_are_found() {
     let mut memory = with_a_line();
     let first = memory.all::<WaitlistEntry>().next().unwrap().clone();
     memory.put(WaitlistEntry { id: WaitlistEntryId::new(10), ..first });
@@ -307,8 +328,9 @@ fn w1_a_wrong_count_and_a_second_place_are_found() {
     assert_eq!(violations.iter().filter(|found| found.rule == Rule::W1).count(), 2);
 }
 
+/// Rule E1.
 #[test]
-fn e1_a_forgotten_or_needless_call_is_found() {
+fn a_forgotten_or_needless_call_is_found() {
     let mut memory = busy();
     let mut order = order(&memory, 2);
     order.payment.has_news = true;
@@ -336,8 +358,9 @@ fn e1_a_forgotten_or_needless_call_is_found() {
     assert_eq!(rules(&memory), [Rule::E1], "there is nothing to void");
 }
 
+/// Rule S12.
 #[test]
-fn s12_leftover_in_a_closed_sale_is_found() {
+fn leftover_in_a_closed_sale_is_found() {
     let mut memory = busy();
     let mut sale = (*memory.sale(SALE).unwrap()).clone();
     sale.closed = true;
@@ -345,8 +368,9 @@ fn s12_leftover_in_a_closed_sale_is_found() {
     assert_eq!(rules(&memory), [Rule::S12]);
 }
 
+/// Rule A1.
 #[test]
-fn a1_none_or_two_default_addresses_are_found() {
+fn none_or_two_default_addresses_are_found() {
     let mut shop = Shop::empty();
     shop.done(customer(1), save(1, 3));
     shop.done(customer(1), save(2, 3));
@@ -363,8 +387,9 @@ fn a1_none_or_two_default_addresses_are_found() {
     }
 }
 
+/// Rules U1 and U2.
 #[test]
-fn u1_and_u2_addresses_are_unique_and_logins_few() {
+fn email_addresses_are_unique_and_logins_are_limited() {
     let user = |id: u128, email: u8| {
         let account = Some(account(email));
         User { account, ..User::unknown(UserId::new(id)) }

@@ -33,7 +33,7 @@ fn declined_once(attempt: u32, is_final: bool) -> Action {
 }
 
 #[test]
-fn ref04_payment_uses_stored_order_only() {
+fn payment_uses_stored_order_only() {
     let mut shop = shop_with(Provider::Sandbox);
     for amount in [PRICE - 1, PRICE + 1, 0, -PRICE] {
         let refusal = shop.refused(customer(1), begin(1, amount));

@@ -81,8 +81,9 @@ fn sound(memory: &Memory) -> Verdict {
     Ok(())
 }
 
+/// Rule P1.
 #[test]
-fn p01_replay_is_identical() {
+fn replay_is_identical() {
     try_histories(|steps| {
         let first = Run::of(steps);
         let mut second = Memory::new();
@@ -95,8 +96,9 @@ fn p01_replay_is_identical() {
     });
 }
 
+/// Rule P2.
 #[test]
-fn p02_duplicate_any_command() {
+fn a_repeated_command_gets_the_first_outcome() {
     try_histories(|steps| {
         let mut run = Run::new();
         for (place, step) in steps.iter().enumerate() {
@@ -127,8 +129,9 @@ fn p02_duplicate_any_command() {
     });
 }
 
+/// Rule P3.
 #[test]
-fn p03_snapshot_at_any_cut() {
+fn a_state_rebuilt_at_any_point_decides_alike() {
     let mut runner = TestRunner::new(config());
     let cut = any::<prop::sample::Index>();
     let property = |(steps, cut): (Vec<Step>, prop::sample::Index)| {
@@ -151,8 +154,9 @@ fn p03_snapshot_at_any_cut() {
     runner.run(&(prop_oneof![steps(), level_2_steps()], cut), property).unwrap();
 }
 
+/// Rules P4 and S7.
 #[test]
-fn p04_invariants_hold_after_every_command() {
+fn invariants_hold_after_every_command() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     try_histories(|steps| {
         let mut run = Run::new();
@@ -216,8 +220,9 @@ fn no_undersell(memory: &Memory, outcome: &Outcome, entry: &Entry) -> Verdict {
     Ok(())
 }
 
+/// Rule P5.
 #[test]
-fn p05_enough_demand_sells_every_unit() {
+fn enough_demand_sells_every_unit() {
     let sold = RefCell::new(0u64);
     try_histories(|steps| {
         let mut run = Run::of(steps);
@@ -326,8 +331,9 @@ fn compare_with_the_model(steps: impl Strategy<Value = Vec<Step>>) -> BTreeMap<&
     met.into_inner()
 }
 
+/// Rule P6.
 #[test]
-fn p06_money_and_units_agree_with_a_naive_model() {
+fn money_and_units_agree_with_a_naive_model() {
     enough(
         &compare_with_the_model(level_2_steps()),
         &[
@@ -353,9 +359,11 @@ fn p06_money_and_units_agree_with_a_naive_model() {
     );
 }
 
+/// Rule P7.
+///
 /// Encoding panics if a field of level 2 is set.
 #[test]
-fn p07_level_1_writes_nothing_of_level_2() {
+fn level_1_writes_nothing_of_level_2() {
     let encoded = RefCell::new(0);
     try_each(level_2_steps(), |steps| {
         let before = |step: &&Step| !matches!(step.operation, Operation::Raise { .. });

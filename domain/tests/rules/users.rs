@@ -115,7 +115,7 @@ fn generation(done: Done) -> u32 {
 }
 
 #[test]
-fn ref47_sign_up_needs_confirmed_code() {
+fn sign_up_needs_confirmed_code() {
     let mut shop = Shop::empty();
     assert_eq!(shop.refused(Actor::Anyone, sign_up(1, 0)), Refusal::EmailUnverified);
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
@@ -149,7 +149,7 @@ fn a_proof_lasts_half_an_hour() {
 }
 
 #[test]
-fn ref49_code_expires_counts_and_survives() {
+fn a_code_expires_counts_its_tries_and_survives_a_restart() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     shop.now = 10 * MINUTE - 1;
@@ -303,7 +303,7 @@ fn a_repeat_of_a_sign_up_with_its_key_is_the_same_account() {
 }
 
 #[test]
-fn ref06_role_comes_from_the_user_row() {
+fn role_comes_from_the_user_row() {
     let mut shop = with_user();
     let create = || Action::ProductCreate(product_of(firstcome_domain::ProductId::new(2), 1));
     assert_eq!(shop.refused(in_session(1, 1), create()), Refusal::PermissionDenied);
@@ -344,7 +344,7 @@ fn a_session_that_is_renewed_ends_after_thirty_days() {
 }
 
 #[test]
-fn ref50_refresh_lifetime() {
+fn a_refresh_token_has_a_limited_lifetime() {
     let settings = firstcome_domain::settings::Settings::default();
     assert_eq!(settings.refresh_idle_ms, 7 * DAY);
     assert_eq!(settings.refresh_absolute_ms, 30 * DAY);
@@ -458,7 +458,7 @@ fn erasure_waits_for_owed_money_from_level_2_on() {
 }
 
 #[test]
-fn ref51_refresh_reuse_closes_session() {
+fn refresh_reuse_closes_session() {
     for (generation, after) in [(0, 30 * SECOND), (7, 0), (u32::MAX, 0)] {
         let mut shop = with_user();
         shop.done(Actor::Anyone, rotate(1, 0));
@@ -477,7 +477,7 @@ fn ref51_refresh_reuse_closes_session() {
 }
 
 #[test]
-fn ref52_logout_verified_and_repeatable() {
+fn a_logout_verifies_its_token_and_can_be_repeated() {
     let mut shop = with_user();
     shop.done(Actor::Anyone, log_in(2, 1));
     shop.done(Actor::Anyone, log_out(1, 2));

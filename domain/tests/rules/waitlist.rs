@@ -49,8 +49,9 @@ fn add(shop: &mut Shop, pool: PoolId, quantity: u64) {
     shop.done(STAFF, Action::StockAdjust(ask));
 }
 
+/// Rule D10.
 #[test]
-fn d10_promotion_rechecks_everything() {
+fn promotion_rechecks_everything() {
     let mut shop = sold_out(1);
     for id in 10..=16 {
         shop.done(customer(id), join(id, S, if id == 12 { 2 } else { 1 }));
@@ -87,8 +88,9 @@ fn d10_promotion_rechecks_everything() {
     assert_eq!(ended(&shop, 16), (EntryStatus::Closed, Some(EntryEnd::SaleClosed)));
 }
 
+/// Rule D16.
 #[test]
-fn d16_waitlist_follows_stock() {
+fn waitlist_follows_stock() {
     // Whatever frees a unit serves the line, in the same entry.
     type Free = fn(&mut Shop);
     let ways: [(&str, Free); 8] = [
@@ -151,8 +153,9 @@ fn whoever_joined_first_is_served_first() {
     assert_eq!(ended(&shop, 11).0, EntryStatus::Waiting);
 }
 
+/// Rule D16.
 #[test]
-fn d16_what_a_closed_sale_leaves_goes_to_the_line_of_its_product() {
+fn what_a_closed_sale_leaves_goes_to_the_line_of_its_product() {
     let mut shop = sold_out(1);
     shop.done(customer(10), join(10, P, 1));
     shop.done(STAFF, close(SALE));
@@ -161,8 +164,9 @@ fn d16_what_a_closed_sale_leaves_goes_to_the_line_of_its_product() {
     assert_eq!(ended(&shop, 10).0, EntryStatus::Promoted);
 }
 
+/// Rule D17.
 #[test]
-fn d17_position_never_grows() {
+fn position_never_grows() {
     let mut shop = sold_out(3);
     let ids = || 10..=19u128;
     let mut last: Vec<u32> = Vec::new();

@@ -121,13 +121,13 @@ pub const CANARY: &str = "canary";
 pub const SILENT_NEMESIS: &str = "silent_nemesis";
 
 const MODEL: &str = "properties::decide_agrees_with_a_naive_model";
-const P01: &str = "properties::p01_replay_is_identical";
-const P02: &str = "properties::p02_duplicate_any_command";
-const P04: &str = "properties::p04_invariants_hold_after_every_command";
-const P05: &str = "properties::p05_enough_demand_sells_every_unit";
-const P06: &str = "properties::p06_money_and_units_agree_with_a_naive_model";
+const SAME_ROWS: &str = "properties::replay_is_identical";
+const FIRST_OUTCOME: &str = "properties::a_repeated_command_gets_the_first_outcome";
+const ALL_INVARIANTS: &str = "properties::invariants_hold_after_every_command";
+const SELL_OUT: &str = "properties::enough_demand_sells_every_unit";
+const MONEY_MODEL: &str = "properties::money_and_units_agree_with_a_naive_model";
 const TIME: &str = "properties::log_time_never_goes_back";
-const CRASH: &str = "crash::ref16_crash_leaves_all_or_nothing";
+const CRASH: &str = "crash::crash_leaves_all_or_nothing";
 const FAILING: &str = "crash::a_failing_call_is_an_error_never_an_acknowledgement";
 const BARRIER: &str = "crash::checkpoint_never_runs_ahead_of_the_log";
 const REPLAY: &str = "apply::replay_after_a_restart_reaches_the_same_hash";
@@ -136,26 +136,26 @@ const REPLAY: &str = "apply::replay_after_a_restart_reaches_the_same_hash";
 pub const ROWS: &[Row] = &[
     rule("oversell_off_by_one", MODEL),
     live("oversell_off_by_one", "flash_sale", "kill", "oversell"),
-    rule("expiry_loses_unit", P05),
+    rule("expiry_loses_unit", SELL_OUT),
     live("expiry_loses_unit", "conservation", "clock", "undersell"),
-    rule("cancel_and_expire_both_release", P04),
+    rule("cancel_and_expire_both_release", ALL_INVARIANTS),
     rule("late_capture_revives_order", MODEL),
     live("late_capture_revives_order", "deadline", "clock", "witness"),
-    rule("limit_before_receipt", P02),
+    rule("limit_before_receipt", FIRST_OUTCOME),
     live("limit_before_receipt", "orders_once", "kill", "once"),
-    rule("no_receipt", P02),
+    rule("no_receipt", FIRST_OUTCOME),
     live("no_receipt", "orders_once", "kill", "once"),
     rule("receipt_ignores_body", MODEL),
     live("receipt_ignores_body", "orders_once", "kill", "once"),
     disk("receipt_not_in_snapshot", "snapshot::a_used_key_is_known_after_a_snapshot"),
     simulated("receipt_not_in_snapshot", "rows or once or hash"),
-    rule("refund_forgotten", P04),
+    rule("refund_forgotten", ALL_INVARIANTS),
     rule("stamp_goes_back", TIME),
     simulated("stamp_goes_back", "clock"),
     simulated("expire_by_local_time", "hash or clock"),
     disk("apply_reads_wall_clock", REPLAY),
     simulated("apply_reads_wall_clock", "hash"),
-    rule("unordered_iteration", P01),
+    rule("unordered_iteration", SAME_ROWS),
     disk("unordered_iteration", REPLAY),
     simulated("unordered_iteration", "hash"),
     disk("ack_before_fsync", CRASH),
@@ -193,9 +193,9 @@ pub const ROWS: &[Row] = &[
     live("revocation_on_one_node", "accounts", "kill", "revocation"),
     rule("grace_forgotten", "users::tabs_that_renew_at_once_get_the_same_successor"),
     live("grace_forgotten", "accounts", "kill", "renewal"),
-    rule("tries_per_node", "users::ref49_code_expires_counts_and_survives"),
+    rule("tries_per_node", "users::a_code_expires_counts_its_tries_and_survives_a_restart"),
     live("tries_per_node", "accounts", "kill", "tries"),
-    rule("email_checked_outside_log", "users::ref47_sign_up_needs_confirmed_code"),
+    rule("email_checked_outside_log", "users::sign_up_needs_confirmed_code"),
     live("email_checked_outside_log", "accounts", "kill", "one_account"),
     rule("reset_keeps_epoch", "users::a_reset_needs_the_link_and_ends_every_session"),
     live("reset_keeps_epoch", "accounts", "kill", "revocation"),
@@ -204,17 +204,17 @@ pub const ROWS: &[Row] = &[
         "backlog_decides",
         "domain_rules::nothing_is_decided_while_more_is_due_than_one_entry_can_settle",
     ),
-    rule("settle_twice", "reference::ref20_repeated_report_changes_nothing"),
+    rule("settle_twice", "pitfalls::repeated_report_changes_nothing"),
     rule("fence_ignored", "payments::fence_refuses_after_pay_by"),
     services("new_key_on_retry", "payment::worker::tests::effect_retry_keeps_provider_key"),
     services("deposed_leader_acts", "payment::worker::tests::deposed_runner_cannot_start"),
     rule("waiter_overtaken", "waitlist::whoever_joined_first_is_served_first"),
-    rule("promotion_unchecked", "waitlist::d10_promotion_rechecks_everything"),
-    rule("event_before_order", "reference::ref21_event_never_precedes_its_order"),
-    rule("timer_from_creation", "reference::ref26_outage_does_not_collapse_states"),
-    rule("partial_refund_sends_rest", P06),
+    rule("promotion_unchecked", "waitlist::promotion_rechecks_everything"),
+    rule("event_before_order", "pitfalls::event_never_precedes_its_order"),
+    rule("timer_from_creation", "pitfalls::an_outage_skips_no_timer_step"),
+    rule("partial_refund_sends_rest", MONEY_MODEL),
     live("partial_refund_sends_rest", "payments", "kill", "refunds"),
-    rule("refunded_units_stay_sold", P06),
+    rule("refunded_units_stay_sold", MONEY_MODEL),
     live("refunded_units_stay_sold", "payments", "kill", "refunds"),
     rule("limit_per_variant", "variants::the_limit_holds_for_the_whole_sale_in_every_history"),
     live("limit_per_variant", "variants", "kill", "limit"),

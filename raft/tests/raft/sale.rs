@@ -33,7 +33,7 @@ async fn three_nodes_sell_exactly_what_is_stocked() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ref18_unknown_outcome_same_key_recovers() {
+async fn the_same_key_recovers_an_unknown_outcome() {
     let cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 5).await;
     let first = insist(&cluster.node(0), order(1)).await;
@@ -44,8 +44,9 @@ async fn ref18_unknown_outcome_same_key_recovers() {
     assert_eq!(balances(&cluster.node(2)).held, 1);
 }
 
+/// Rule D5.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn d05_done_survives_any_minority_loss() {
+async fn a_confirmed_order_survives_the_loss_of_any_minority() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 30).await;
     for round in 0..3_u128 {
@@ -63,8 +64,9 @@ async fn d05_done_survives_any_minority_loss() {
     cluster.assert_equal_hashes().await;
 }
 
+/// Rule D15.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn d15_minority_refuses_writes() {
+async fn minority_refuses_writes() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 5).await;
     insist(&cluster.node(0), order(1)).await;
@@ -89,7 +91,7 @@ async fn d15_minority_refuses_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ref09_restart_keeps_holds() {
+async fn restart_keeps_holds() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 5).await;
     insist(&cluster.node(1), order(1)).await;

@@ -122,7 +122,7 @@ fn every_purpose_and_owner_has_its_own_key() {
 }
 
 #[test]
-fn ref57_no_secret_in_output() {
+fn no_secret_appears_in_output() {
     let master = MasterKey::parse(ONE).unwrap();
     let keys = Keys::new(&master).unwrap();
     let printed = format!("{master:?} {keys:?}");

@@ -25,7 +25,7 @@ fn alice() -> DataKey {
 }
 
 #[test]
-fn ref55_sealing_differs_and_detects_change() {
+fn sealing_differs_and_detects_change() {
     let alice = alice();
     let one = alice.seal_address(&address()).unwrap();
     let two = alice.seal_address(&address()).unwrap();

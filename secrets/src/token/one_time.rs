@@ -82,9 +82,9 @@ mod tests {
     use super::*;
     use crate::keys::mac;
 
-    /// The reference service drew codes from a tenth of the range.
+    /// Codes from only a part of the range would be easier to guess.
     #[test]
-    fn ref_code_uses_full_range() {
+    fn code_uses_full_range() {
         const DRAWS: u32 = 100_000;
         let mut at_place = [[0_u32; 10]; CODE_CHARS];
         for _ in 0..DRAWS {

@@ -305,7 +305,7 @@ fn check(run: &Run, disk: &SimDisk, calls: usize, told: &str) {
 }
 
 #[test]
-fn ref16_crash_leaves_all_or_nothing() {
+fn crash_leaves_all_or_nothing() {
     let run = Run::new();
     run.perform().unwrap();
     let mut point = run.disk.crash_points();
@@ -326,7 +326,7 @@ fn ref16_crash_leaves_all_or_nothing() {
 /// Events are part of the entry that caused them: after a crash, and what the log still has, the
 /// feed is what it would have been.
 #[test]
-fn ref19_events_survive_any_crash() {
+fn events_survive_any_crash() {
     let run = Run::new();
     run.perform().unwrap();
     let feed = |state: &State| -> Vec<_> {

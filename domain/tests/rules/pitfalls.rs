@@ -1,4 +1,4 @@
-//! Defects of the reference service that the domain owns: each must stay impossible.
+//! Mistakes that shops commonly make, and that the rules must keep impossible.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ fn cancel(id: u128) -> Action {
 }
 
 #[test]
-fn ref01_other_users_rows_are_not_found() {
+fn other_users_rows_are_not_found() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let before = shop.memory.clone();
@@ -64,7 +64,7 @@ fn ref01_other_users_rows_are_not_found() {
 }
 
 #[test]
-fn ref02_sale_commands_need_operator() {
+fn sale_commands_need_operator() {
     let mut shop = Shop::with_sale(1);
     let product = Some(won(2)).map(|price| ProductUpdate {
         id: PRODUCT,
@@ -127,7 +127,7 @@ fn ref02_sale_commands_need_operator() {
 }
 
 #[test]
-fn ref07_release_and_hold_in_any_order() {
+fn releases_and_holds_add_up_in_any_order() {
     // Two releases and one hold of the same units, in each order: the sums are the same.
     let orders = [["c1", "c2", "o3"], ["c1", "o3", "c2"], ["o3", "c1", "c2"], ["c2", "o3", "c1"]];
     for steps in orders {
@@ -146,7 +146,7 @@ fn ref07_release_and_hold_in_any_order() {
 }
 
 #[test]
-fn ref08_no_second_copy_of_stock() {
+fn there_is_no_second_copy_of_stock() {
     // The cache was refilled from a number read before a decrement. Here new units are added to
     // what is there, and nothing is ever set.
     let mut shop = Shop::with_sale(2);
@@ -159,7 +159,7 @@ fn ref08_no_second_copy_of_stock() {
 }
 
 #[test]
-fn ref09_restart_keeps_holds() {
+fn restart_keeps_holds() {
     let mut shop = Shop::with_sale(1);
     let mut copy = Memory::new();
     let decision = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
@@ -185,7 +185,7 @@ fn ref09_restart_keeps_holds() {
 }
 
 #[test]
-fn ref10_late_success_never_revives() {
+fn a_late_payment_never_revives_an_order() {
     for end in ["expired", "canceled", "declined"] {
         let mut shop = Shop::with_sale(1);
         shop.order(1, S, 1);
@@ -202,7 +202,7 @@ fn ref10_late_success_never_revives() {
 }
 
 #[test]
-fn ref11_failure_and_expiry_release_once() {
+fn failure_and_expiry_release_once() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     shop.order(2, S, 1);
@@ -217,7 +217,7 @@ fn ref11_failure_and_expiry_release_once() {
 }
 
 #[test]
-fn ref12_repeated_tick_releases_once() {
+fn repeated_tick_releases_once() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.now = PAY_WITHIN;
@@ -230,7 +230,7 @@ fn ref12_repeated_tick_releases_once() {
 }
 
 #[test]
-fn ref13_pay_and_expiry_have_one_winner() {
+fn pay_and_expiry_have_one_winner() {
     for (paid_at, status) in [(PAY_WITHIN - 1, Status::Paid), (PAY_WITHIN, Status::Expired)] {
         let mut shop = Shop::with_sale(1);
         shop.order(1, S, 1);
@@ -243,7 +243,7 @@ fn ref13_pay_and_expiry_have_one_winner() {
 }
 
 #[test]
-fn ref14_quantity_below_one_refused() {
+fn a_quantity_below_one_is_refused() {
     let mut shop = Shop::with_sale(1);
     for lines in [&[(S, 0)][..], &[(S, 1), (P, 0)], &[], &[(P, 101)]] {
         assert_eq!(shop.code(customer(1), order_of(1, lines)), "invalid_field");
@@ -258,7 +258,7 @@ fn ref14_quantity_below_one_refused() {
 }
 
 #[test]
-fn ref15_double_cancel_releases_once() {
+fn double_cancel_releases_once() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.pay(1);
@@ -269,7 +269,7 @@ fn ref15_double_cancel_releases_once() {
 }
 
 #[test]
-fn ref17_multi_line_all_or_nothing() {
+fn an_order_of_several_lines_is_all_or_nothing() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let before = shop.memory.clone();
@@ -280,7 +280,7 @@ fn ref17_multi_line_all_or_nothing() {
 }
 
 #[test]
-fn ref20_repeated_report_changes_nothing() {
+fn repeated_report_changes_nothing() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     shop.order(2, S, 1);
@@ -292,7 +292,7 @@ fn ref20_repeated_report_changes_nothing() {
 }
 
 #[test]
-fn ref21_event_never_precedes_its_order() {
+fn event_never_precedes_its_order() {
     let mut shop = Shop::with_sale(1);
     let decision = shop.ask(customer(1), order_of(1, &[(S, 1)]));
     let place = |table| decision.changes.iter().position(|change| change.table == table).unwrap();
@@ -310,7 +310,7 @@ fn ref21_event_never_precedes_its_order() {
 }
 
 #[test]
-fn ref23_accounts_equal_ledger() {
+fn accounts_equal_ledger() {
     let mut shop = Shop::with_sale(5);
     for id in 1..=5 {
         shop.order(id, S, 1);
@@ -326,7 +326,7 @@ fn ref23_accounts_equal_ledger() {
 }
 
 #[test]
-fn ref24_decline_reaches_the_order() {
+fn decline_reaches_the_order() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let decision = shop.ask(Actor::Node, declined(1));
@@ -338,7 +338,7 @@ fn ref24_decline_reaches_the_order() {
 }
 
 #[test]
-fn ref26_outage_does_not_collapse_states() {
+fn an_outage_skips_no_timer_step() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.pay(1);
@@ -357,7 +357,7 @@ fn ref26_outage_does_not_collapse_states() {
 }
 
 #[test]
-fn ref27_tick_reads_only_due_rows() {
+fn tick_reads_only_due_rows() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 1_000)));
     for id in 1..=3 {
@@ -396,7 +396,7 @@ fn ref27_tick_reads_only_due_rows() {
 }
 
 #[test]
-fn ref28_ticks_from_two_leaders_are_harmless() {
+fn ticks_from_two_leaders_are_harmless() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     shop.order(2, S, 1);
@@ -411,7 +411,7 @@ fn ref28_ticks_from_two_leaders_are_harmless() {
 }
 
 #[test]
-fn ref29_window_is_an_instant_range() {
+fn a_window_is_a_range_of_instants() {
     let mut shop = Shop::with_product();
     let mut ask = sale_of(SALE, 1);
     ask.opens_at = Millis::new(10);
@@ -432,7 +432,7 @@ fn ref29_window_is_an_instant_range() {
 }
 
 #[test]
-fn ref30_discontinued_is_refused() {
+fn a_discontinued_product_cannot_be_bought() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     let ask = ProductSetStatus { id: PRODUCT, if_version: 1, discontinued: true };
@@ -445,7 +445,7 @@ fn ref30_discontinued_is_refused() {
 }
 
 #[test]
-fn ref31_price_change_is_announced() {
+fn an_unexpected_total_is_refused() {
     let mut shop = Shop::with_product();
     let seen = |total| match order_of(1, &[(P, 2)]) {
         Action::OrderCreate(ask) => {
@@ -464,7 +464,7 @@ fn ref31_price_change_is_announced() {
 }
 
 #[test]
-fn ref32_unpaid_order_can_be_canceled() {
+fn unpaid_order_can_be_canceled() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     assert_eq!(code(&shop.cancel(1)), "done");
@@ -474,7 +474,7 @@ fn ref32_unpaid_order_can_be_canceled() {
 }
 
 #[test]
-fn ref33_cancel_and_return_refund() {
+fn cancellations_and_returns_are_refunded() {
     let mut shop = Shop::with_sale(3);
     for id in 1..=3 {
         shop.order(id, S, 1);
@@ -497,7 +497,7 @@ fn ref33_cancel_and_return_refund() {
 }
 
 #[test]
-fn ref34_one_payment_exact_amount() {
+fn an_order_is_paid_once_with_the_exact_amount() {
     let mut shop = Shop::with_sale(3);
     for id in 1..=3 {
         shop.order(id, S, 1);
@@ -515,7 +515,7 @@ fn ref34_one_payment_exact_amount() {
 }
 
 #[test]
-fn ref35_same_key_same_outcome() {
+fn the_same_key_gets_the_same_outcome() {
     let mut shop = Shop::with_sale(1);
     let first = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
     let lost = shop.ask_with_key(customer(2), key(2, 1), order_of(2, &[(S, 1)]));
@@ -537,7 +537,7 @@ fn ref35_same_key_same_outcome() {
 }
 
 #[test]
-fn ref36_limit_counts_unpaid_orders() {
+fn limit_counts_unpaid_orders() {
     let mut shop = Shop::with_product();
     shop.done(STAFF, Action::SaleCreate(SaleCreate { per_customer_limit: 3, ..sale_of(SALE, 9) }));
     let ask = |id, quantity| order_of(id, &[(S, quantity)]);
@@ -568,7 +568,7 @@ fn unpaid_orders_of_one_customer_are_bounded() {
 }
 
 #[test]
-fn ref37_out_of_stock_follows_units() {
+fn out_of_stock_follows_units() {
     let mut shop = Shop::with_sale(2);
     let phase = |shop: &Shop| {
         let sale = shop.sale();
@@ -585,7 +585,7 @@ fn ref37_out_of_stock_follows_units() {
 }
 
 #[test]
-fn ref38_reads_show_window_and_phase() {
+fn reads_show_window_and_phase() {
     let mut shop = Shop::with_product();
     let ask = SaleCreate {
         opens_at: Millis::new(10),
@@ -611,7 +611,7 @@ fn ref38_reads_show_window_and_phase() {
 }
 
 #[test]
-fn ref41_lost_race_is_sold_out() {
+fn lost_race_is_sold_out() {
     let mut shop = Shop::with_sale(1);
     let outcomes: Vec<_> =
         (1..=5).map(|id| shop.code(customer(id), order_of(id, &[(S, 1)]))).collect();
@@ -619,7 +619,7 @@ fn ref41_lost_race_is_sold_out() {
 }
 
 #[test]
-fn ref43_empty_wishlist_is_refused() {
+fn empty_wishlist_is_refused() {
     let mut shop = Shop::with_sale(1);
     assert_eq!(shop.refused(customer(1), order_wishes(1)), Refusal::WishlistEmpty);
     shop.done(customer(1), wish(S, 1));
@@ -628,7 +628,7 @@ fn ref43_empty_wishlist_is_refused() {
 }
 
 #[test]
-fn ref54_exactly_one_default_address() {
+fn saved_addresses_have_exactly_one_default() {
     let mut shop = Shop::with_product();
     let defaults = |shop: &Shop| -> Vec<u128> {
         let default = shop.memory.all::<Address>().filter(|address| address.is_default);
@@ -656,7 +656,7 @@ fn ref54_exactly_one_default_address() {
 }
 
 #[test]
-fn ref62_every_row_is_stamped() {
+fn every_row_is_stamped() {
     let mut shop = Shop::with_sale(1);
     shop.now = 5;
     let created = shop.ask(customer(1), order_of(1, &[(S, 1)])).decided;
