@@ -55,5 +55,12 @@ pub struct FieldErrorBody {
     pub pointer: String,
     /// A stable word: `required`, `out_of_range`, `too_long`, ...
     pub code: String,
+    /// For people. Programs read the other members.
     pub detail: String,
+    /// The least value, or the fewest characters or items, if the field broke a limit.
+    pub min: Option<i64>,
+    /// The greatest value, or the most characters or items.
+    pub max: Option<i64>,
+    /// Of an `invalid` text: `hidden_characters` if it has control characters, or none that can be seen.
+    pub cause: Option<String>,
 }

@@ -1,31 +1,234 @@
-//! Field validation: the limits of a command's fields, checked again because `decide` trusts no
-//! sender.
+//! The limits of a command's fields.
 //!
-//! The edge checked the same limits to answer early; a command that fails here was built by a
-//! broken or a hostile node. The pointer is the JSON pointer into the client's request.
+//! A command states them once, in its `check`, which needs no rows and lists every invalid field. A
+//! route answers with the whole list before it proposes. `decide` trusts no sender, so it runs the
+//! same check and refuses with the first error. Which refusal comes first is part of a feature level:
+//! where a rule reads rows between two fields, it takes the list in parts.
 
-use crate::kernel::value::{Millis, Money, RowStamp, TAX_BASIS_POINTS_MAX, is_text};
+use std::borrow::Cow;
+use std::fmt::Display;
+use std::ops::RangeInclusive;
+
+use serde::Serialize;
+
+use crate::kernel::value::{
+    LINE_QUANTITY_MAX, LINES_MAX, Millis, Money, RowStamp, SEALED_BYTES_MAX, STOCK_QUANTITY_MAX,
+    TAX_BASIS_POINTS_MAX, VARIANTS_MAX, is_text,
+};
+use crate::keyring::rules::{CLUSTER_KEYS_MAX, MASTER_VERSIONS_MAX};
 use crate::outcome::Refusal;
+use crate::shop::row::{RULE_COUNTRIES_MAX, SHIPPING_RULES_MAX};
+use crate::{api_key, session};
+
+/// The cause of an `invalid` text that has control characters, or nothing that can be seen.
+pub const HIDDEN_CHARACTERS: &str = "hidden_characters";
+
+/// One invalid field.
+#[derive(Clone, Default, PartialEq, Eq, Debug, Serialize)]
+pub struct Invalid {
+    /// JSON pointer into the client's request.
+    pub pointer: String,
+    /// A stable word: `required`, `out_of_range`, `too_long`, ...
+    pub code: Cow<'static, str>,
+    /// The least value, or the fewest characters or items, in the unit of the request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub min: Option<i64>,
+    /// The greatest value, or the most characters or items.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max: Option<i64>,
+    /// A stable word that says more than the code.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<&'static str>,
+}
+
+impl Invalid {
+    /// An error without limits.
+    pub fn new(pointer: impl Display, code: impl Into<Cow<'static, str>>) -> Self {
+        Self { pointer: pointer.to_string(), code: code.into(), ..Self::default() }
+    }
+
+    /// The same, with the limits that the field broke.
+    #[must_use]
+    pub fn within<T: TryInto<i64>>(self, limits: RangeInclusive<T>) -> Self {
+        let (min, max) = limits.into_inner();
+        Self { min: min.try_into().ok(), max: max.try_into().ok(), ..self }
+    }
+
+    /// A text with control characters, or with nothing that can be seen.
+    pub fn hidden(pointer: impl Display) -> Self {
+        Self { cause: Some(HIDDEN_CHARACTERS), ..Self::new(pointer, "invalid") }
+    }
+
+    /// The error of a stored refusal, which has no limits. Restores those that only `decide` enforces.
+    pub fn stored(pointer: &str, code: &str) -> Self {
+        let error = Self::new(pointer, code.to_owned());
+        match (code, error.name()) {
+            ("too_long", "" | "address") => error.within(0..=SEALED_BYTES_MAX),
+            ("too_long", "wishlist") => error.within(1..=LINES_MAX),
+            ("too_long", "shipping") => error.within(0..=SHIPPING_RULES_MAX),
+            ("too_many", "networks") => error.within(0..=api_key::rules::NETWORKS_MAX),
+            ("too_many", "keys") => error.within(1..=CLUSTER_KEYS_MAX),
+            ("too_many", "versions") => error.within(1..=MASTER_VERSIONS_MAX),
+            ("too_many_variants", _) => error.within(0..=VARIANTS_MAX),
+            ("out_of_range", "countries") => error.within(1..=RULE_COUNTRIES_MAX),
+            ("out_of_range", "quantity") => error.within(1..=LINE_QUANTITY_MAX),
+            ("out_of_range", "ttl_seconds") => {
+                error.within(1..=session::rules::ISSUED_LIFE_MAX_MS / 1000)
+            }
+            _ => error,
+        }
+    }
+
+    /// The last part of the pointer.
+    pub fn name(&self) -> &str {
+        self.pointer.rsplit('/').next().unwrap_or_default()
+    }
+
+    /// The refusal that is stored for it. That names a whole price, and not its amount.
+    pub fn refusal(&self) -> Refusal {
+        let price = self.pointer.strip_suffix("/amount").filter(|price| !price.is_empty());
+        invalid(price.unwrap_or(&self.pointer), &self.code)
+    }
+}
+
+/// Starts a check.
+pub fn check() -> Errors {
+    Errors(Vec::new())
+}
+
+/// The invalid fields of a command, in the order of its check. A value that is absent is valid.
+#[must_use]
+#[derive(Debug)]
+pub struct Errors(pub Vec<Invalid>);
+
+impl Errors {
+    fn unless(mut self, ok: bool, error: impl FnOnce() -> Invalid) -> Self {
+        self.0.extend((!ok).then(error));
+        self
+    }
+
+    /// Reports `code` unless `ok`.
+    pub(crate) fn require(self, ok: bool, pointer: &str, code: &'static str) -> Self {
+        self.unless(ok, || Invalid::new(pointer, code))
+    }
+
+    /// A number within limits.
+    pub fn range<T: PartialOrd + TryInto<i64>>(
+        self,
+        pointer: impl Display,
+        value: impl Into<Option<T>>,
+        limits: RangeInclusive<T>,
+    ) -> Self {
+        let ok = value.into().is_none_or(|value| limits.contains(&value));
+        self.unless(ok, || Invalid::new(pointer, "out_of_range").within(limits))
+    }
+
+    /// A span in milliseconds, which a request has in seconds.
+    pub(crate) fn span(self, pointer: &str, ms: Option<i64>, limits: RangeInclusive<i64>) -> Self {
+        let seconds = limits.start() / 1000..=limits.end() / 1000;
+        let ok = ms.is_none_or(|ms| limits.contains(&ms));
+        self.unless(ok, || Invalid::new(pointer, "out_of_range").within(seconds))
+    }
+
+    /// A list of at most `max` items.
+    pub(crate) fn list<T>(self, pointer: &str, items: &[T], max: usize) -> Self {
+        self.unless(items.len() <= max, || Invalid::new(pointer, "too_long").within(0..=max))
+    }
+
+    /// One line of 1 to `chars_max` characters, without spaces around it. The edge also brings it to
+    /// NFC; see [`clean_text`](crate::value::clean_text) why rules do not ask for that.
+    pub(crate) fn line(self, pointer: &str, text: Option<&str>, chars_max: usize) -> Self {
+        self.text(pointer, text, chars_max, false)
+    }
+
+    /// The same, but with line feeds and tabs if `multiline`.
+    pub fn text(
+        self,
+        pointer: &str,
+        text: Option<&str>,
+        chars_max: usize,
+        multiline: bool,
+    ) -> Self {
+        let Some(text) = text else { return self };
+        self.unless(is_text(text, chars_max, multiline), || match text.chars().count() {
+            0 => Invalid::new(pointer, "required").within(1..=chars_max),
+            count if count > chars_max => Invalid::new(pointer, "too_long").within(1..=chars_max),
+            _ => Invalid::hidden(pointer),
+        })
+    }
+
+    /// The price of one unit.
+    pub fn price(self, pointer: &str, price: Option<Money>) -> Self {
+        self.unless(price.is_none_or(Money::is_unit_price), || {
+            Invalid::new(format!("{pointer}/amount"), "out_of_range")
+                .within(0..=Money::UNIT_PRICE_MAX)
+        })
+    }
+
+    /// An amount that was paid or is paid back.
+    pub fn amount(self, amount: Option<i64>) -> Self {
+        let error = || Invalid { min: Some(1), ..Invalid::new("/amount", "out_of_range") };
+        self.unless(amount.is_none_or(|amount| amount > 0), error)
+    }
+
+    /// The units of one line of an order, or of what becomes one.
+    pub fn quantity(self, pointer: impl Display, quantity: u32) -> Self {
+        self.range(pointer, quantity, 1..=LINE_QUANTITY_MAX)
+    }
+
+    /// The first units of a pool.
+    pub fn units(self, pointer: &str, units: u64) -> Self {
+        self.range(pointer, units, 0..=STOCK_QUANTITY_MAX)
+    }
+
+    /// Units that move. A request gives them a sign for the direction.
+    pub(crate) fn delta(self, pointer: &str, quantity: u64) -> Self {
+        let max = STOCK_QUANTITY_MAX.cast_signed();
+        let error = || Invalid::new(pointer, "out_of_range").within(max.saturating_neg()..=max);
+        self.unless((1..=STOCK_QUANTITY_MAX).contains(&quantity), error)
+    }
+
+    /// The tax rate of a product or of the shop.
+    pub(crate) fn tax_rate(self, basis_points: Option<u16>) -> Self {
+        self.range("/tax_basis_points", basis_points, 0..=TAX_BASIS_POINTS_MAX)
+    }
+
+    /// An instant that rows may carry.
+    pub(crate) fn instant(self, pointer: &str, at: Option<Millis>) -> Self {
+        self.require(at.is_none_or(Millis::is_valid), pointer, "out_of_range")
+    }
+
+    /// Refuses with the first error.
+    pub fn refuse(&self) -> Result<(), Refusal> {
+        self.refuse_except(&[])
+    }
+
+    /// Refuses with the first error at or under a pointer.
+    pub(crate) fn refuse_at(&self, pointer: &str) -> Result<(), Refusal> {
+        let first = self.0.iter().find(|error| error.pointer.starts_with(pointer));
+        first.map_or(Ok(()), |error| Err(error.refusal()))
+    }
+
+    /// Refuses with the first error, but not with one at or under the pointers that come `later`.
+    pub(crate) fn refuse_except(&self, later: &[&str]) -> Result<(), Refusal> {
+        let first = self.0.iter().find(|it| !later.iter().any(|at| it.pointer.starts_with(at)));
+        first.map_or(Ok(()), |error| Err(error.refusal()))
+    }
+}
 
 /// `invalid_field` at `pointer`.
 pub(crate) fn invalid(pointer: impl Into<String>, code: &str) -> Refusal {
     Refusal::InvalidField { pointer: pointer.into(), code: code.into() }
 }
 
-/// Refuses with `code` unless `ok`.
+/// Refuses with `code` unless `ok`: for what depends on rows, or what no client sends.
 pub(crate) fn require(ok: bool, pointer: &str, code: &str) -> Result<(), Refusal> {
     if ok { Ok(()) } else { Err(invalid(pointer, code)) }
 }
 
-/// One line of 1 to `chars_max` characters, without spaces around it. The edge also brings it to
-/// NFC; see [`clean_text`](crate::value::clean_text) why rules do not ask for that.
+/// Refuses a text that is not one line of 1 to `chars_max` characters.
 pub(crate) fn text(pointer: &str, text: &str, chars_max: usize) -> Result<(), Refusal> {
-    checked(pointer, text, chars_max, false)
-}
-
-/// Several lines of 1 to `chars_max` characters: line feeds and tabs are allowed.
-pub(crate) fn long_text(pointer: &str, text: &str, chars_max: usize) -> Result<(), Refusal> {
-    checked(pointer, text, chars_max, true)
+    check().line(pointer, Some(text), chars_max).refuse()
 }
 
 /// A text that may be absent.
@@ -35,34 +238,6 @@ pub(crate) fn text_if_any(
     chars_max: usize,
 ) -> Result<(), Refusal> {
     value.map_or(Ok(()), |value| text(pointer, value, chars_max))
-}
-
-fn checked(pointer: &str, text: &str, chars_max: usize, multiline: bool) -> Result<(), Refusal> {
-    let code = if is_text(text, chars_max, multiline) {
-        return Ok(());
-    } else if text.is_empty() {
-        "required"
-    } else if text.chars().count() > chars_max {
-        "too_long"
-    } else {
-        "invalid"
-    };
-    Err(invalid(pointer, code))
-}
-
-/// The price of one unit.
-pub(crate) fn price(pointer: &str, price: Money) -> Result<(), Refusal> {
-    require(price.is_unit_price(), pointer, "out_of_range")
-}
-
-/// The tax rate of a product or of the shop.
-pub(crate) fn tax_rate(basis_points: Option<u16>) -> Result<(), Refusal> {
-    require(basis_points <= Some(TAX_BASIS_POINTS_MAX), "/tax_basis_points", "out_of_range")
-}
-
-/// An instant that rows may carry.
-pub(crate) fn instant(pointer: &str, at: Millis) -> Result<(), Refusal> {
-    require(at.is_valid(), pointer, "out_of_range")
 }
 
 /// `version_mismatch` unless the row is as the editor saw it.

@@ -107,7 +107,7 @@ pub mod command;
 pub mod decide;
 mod draft;
 pub mod expiry;
-mod field;
+pub mod field;
 pub mod invariant;
 mod level1;
 #[cfg(feature = "next")]

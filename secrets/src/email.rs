@@ -54,7 +54,8 @@ impl EmailAddress {
         const INVALID: Invalid =
             Invalid::new("invalid", "must be an e-mail address, like ann@example.com");
         const TOO_LONG: Invalid =
-            Invalid::new("too_long", "must have at most 254 bytes, of which 64 before the @");
+            Invalid::new("too_long", "must have at most 254 bytes, of which 64 before the @")
+                .within(1, BYTES_MAX);
         let typed = typed.trim();
         if typed.is_empty() {
             return Err(Invalid::new("required", "must not be empty"));

@@ -8,10 +8,16 @@ pub struct Invalid {
     pub code: &'static str,
     /// What the text must be like, for people.
     pub detail: &'static str,
+    /// The least and the greatest length, if the text broke one of them.
+    pub limits: Option<(usize, usize)>,
 }
 
 impl Invalid {
     pub(crate) const fn new(code: &'static str, detail: &'static str) -> Self {
-        Self { code, detail }
+        Self { code, detail, limits: None }
+    }
+
+    pub(crate) const fn within(self, min: usize, max: usize) -> Self {
+        Self { limits: Some((min, max)), ..self }
     }
 }

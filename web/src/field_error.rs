@@ -1,17 +1,18 @@
 //! An invalid field of the API, as a form shows it: which input it is, and a sentence in the visitor's
 //! language.
 //!
-//! The sentence follows from the field and the error's code. The API states a limit only in its
-//! English detail, so the numbers are taken from there; `api/tests/api/pages/refusals.rs` checks them.
+//! The sentence follows from the field, the error's code and its limits, and never from its detail.
 
 use firstcome_api_types::problem::FieldErrorBody;
-use firstcome_domain::value::STOCK_QUANTITY_MAX;
+use firstcome_domain::field::HIDDEN_CHARACTERS;
 use firstcome_i18n::{Locale, text};
 
 /// Members that only hold others, which a form has as inputs of their own.
 const CONTAINERS: [&str; 4] = ["query", "address", "lines", "shipping"];
 /// Fields that a form has once in each of several rows.
 const IN_ROWS: [&str; 5] = ["size", "units", "countries", "fee", "free_from"];
+/// Fields whose length is in items, and not in characters.
+const LISTS: [&str; 3] = ["/images", "/shipping", "/wishlist"];
 
 /// What a JSON pointer names in a form.
 #[derive(PartialEq, Eq, Debug)]
@@ -52,53 +53,50 @@ impl Place {
 pub(super) fn sentence(locale: Locale, page: &str, error: &FieldErrorBody) -> String {
     let (Place { field, .. }, code) = (Place::of(&error.pointer), error.code.as_str());
     let name = field.rsplit('.').next().unwrap_or_default();
-    let digits = error.detail.split(|c: char| !c.is_ascii_digit()).filter(|it| !it.is_empty());
-    let numbers: Vec<&str> = digits.collect();
-    match (code, name, &numbers[..]) {
-        (_, "provider", _) => text!(locale, "field-provider"),
-        (_, "terms_version" | "provider_order_id" | "payment_key" | "token" | "header", _) => {
+    match (code, name, error.min, error.max) {
+        (_, "provider", ..) => text!(locale, "field-provider"),
+        (_, "terms_version" | "provider_order_id" | "payment_key" | "token" | "header", ..) => {
             text!(locale, "field-reload")
         }
-        ("required", "scopes", _) => text!(locale, "field-choose-one"),
+        ("required", "scopes", ..) => text!(locale, "field-choose-one"),
         ("required", ..) => text!(locale, "field-required"),
-        ("too_long", "email" | "to", _) => text!(locale, "field-email-too-long"),
-        ("too_long", "images", [max, ..]) if error.pointer == "/images" => {
-            text!(locale, "field-too-many", max = *max)
+        ("too_long", "email" | "to", ..) => text!(locale, "field-email-too-long"),
+        ("too_long" | "too_many" | "too_many_variants", _, _, Some(max))
+            if code != "too_long" || LISTS.contains(&error.pointer.as_str()) =>
+        {
+            text!(locale, "field-too-many", max = max)
         }
-        ("too_many_variants", _, [max, ..]) => text!(locale, "field-too-many", max = *max),
-        ("too_long", _, [max, ..]) => text!(locale, "field-too-long", max = *max),
+        ("too_long", _, _, Some(max)) => text!(locale, "field-too-long", max = max),
         ("too_long", ..) => text!(locale, "field-too-long-whole"),
-        ("too_short", _, [min, ..]) => text!(locale, "field-too-short", min = *min),
-        ("out_of_range", ..) | ("invalid_type", _, [_, ..]) => {
-            range(locale, name, &error.pointer, &numbers)
-        }
-        ("invalid", ..) => invalid(locale, page, &field, &error.detail),
+        ("too_short", _, Some(min), _) => text!(locale, "field-too-short", min = min),
+        ("out_of_range", ..) | ("invalid_type", _, Some(_), _) => range(locale, name, error),
+        ("invalid", ..) => invalid(locale, page, &field, error.cause.as_deref()),
         _ => by_code(locale, code),
     }
 }
 
-fn range(locale: Locale, name: &str, pointer: &str, numbers: &[&str]) -> String {
-    match (name, numbers) {
-        ("closes_at", _) => text!(locale, "field-closing"),
-        ("delta", _) => text!(locale, "field-number-signed", max = STOCK_QUANTITY_MAX),
-        ("options", [min, max, ..]) => text!(locale, "field-options-count", min = *min, max = *max),
-        (_, [_, max, ..]) if pointer.ends_with("/amount") => {
-            text!(locale, "field-amount-range", max = *max)
+fn range(locale: Locale, name: &str, error: &FieldErrorBody) -> String {
+    match (name, error.min, error.max) {
+        ("closes_at", ..) => text!(locale, "field-closing"),
+        ("delta", _, Some(max)) => text!(locale, "field-number-signed", max = max),
+        ("options", Some(min), Some(max)) => {
+            text!(locale, "field-options-count", min = min, max = max)
         }
-        (_, [min, max, ..]) => text!(locale, "field-number-range", min = *min, max = *max),
-        (_, [min]) if name != "amount" => text!(locale, "field-number-least", min = *min),
+        (_, _, Some(max)) if error.pointer.ends_with("/amount") => {
+            text!(locale, "field-amount-range", max = max)
+        }
+        (_, Some(min), Some(max)) => text!(locale, "field-number-range", min = min, max = max),
+        (_, Some(min), None) if name != "amount" => text!(locale, "field-number-least", min = min),
         _ => text!(locale, "field-out-of-range"),
     }
 }
 
 /// A value of the wrong form: the sentence shows the right one.
-fn invalid(locale: Locale, page: &str, field: &str, detail: &str) -> String {
+fn invalid(locale: Locale, page: &str, field: &str, cause: Option<&str>) -> String {
     match field {
         "email" | "to" | "seller.email" => text!(locale, "field-email"),
         "phone" => text!(locale, "field-phone"),
-        _ if detail.contains("control") || detail.contains("invisible") => {
-            text!(locale, "field-invisible")
-        }
+        _ if cause == Some(HIDDEN_CHARACTERS) => text!(locale, "field-invisible"),
         "country" | "countries" => text!(locale, "field-country"),
         "time_zone" | "currency" | "role" | "status" | "disclosure" | "scopes" => {
             text!(locale, "field-choice")

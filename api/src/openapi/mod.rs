@@ -7,6 +7,7 @@ pub(crate) mod spec;
 use std::collections::BTreeMap;
 
 use firstcome_domain::Permission;
+use firstcome_domain::field::Invalid;
 use firstcome_domain::kernel::version::RELEASE;
 use firstcome_i18n::Locale;
 use schemas::{Schemas, describe, id_of, list_name, reference};
@@ -256,7 +257,9 @@ fn json_content(name: &str, schemas: &Schemas) -> (&'static str, Value) {
 /// The document that a client gets.
 fn problem(code: Code) -> Value {
     let problem = match code {
-        Code::ValidationFailed => Problem::field("/lines/0/quantity", "out_of_range", "1 to 100"),
+        Code::ValidationFailed => {
+            Problem::invalid(Invalid::new("/lines/0/quantity", "out_of_range").within(1..=100))
+        }
         Code::OutcomeUnknown => Problem::outcome_unknown(),
         code => Problem::new(code),
     };
@@ -309,6 +312,9 @@ fn problem_schema() -> Value {
                         "pointer": { "type": "string", "description": "A JSON pointer into the body." },
                         "code": { "type": "string", "description": "Such as `out_of_range`." },
                         "detail": { "type": "string", "description": "For people." },
+                        "min": { "type": "integer", "format": "int64", "description": "The least value or length." },
+                        "max": { "type": "integer", "format": "int64", "description": "The greatest value or length." },
+                        "cause": { "type": "string", "description": "`hidden_characters` for an `invalid` text that has them." },
                     },
                 },
             },

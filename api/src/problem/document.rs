@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use firstcome_domain::field::Invalid;
 use firstcome_domain::{Millis, Revision};
 use firstcome_i18n::Locale;
 use firstcome_raft::Executed;
@@ -11,18 +12,8 @@ use serde::ser::{SerializeMap as _, Serializer};
 use serde_json::Value;
 
 use super::code::Code;
+use super::field::FieldError;
 use super::text::Text;
-
-/// One invalid field.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
-pub(crate) struct FieldError {
-    /// JSON pointer into the body; `/query/NAME` or `/header/NAME` for the rest of a request.
-    pub(crate) pointer: String,
-    /// A stable word: `required`, `out_of_range`, `too_long`, ...
-    pub(crate) code: Cow<'static, str>,
-    /// A sentence for people.
-    pub(crate) detail: String,
-}
 
 /// An error response. Boxed, because it is rare and large.
 #[derive(Debug)]
@@ -85,15 +76,19 @@ impl Problem {
         problem
     }
 
-    /// One invalid field.
+    /// One invalid field, which the catalogue words.
+    pub(crate) fn invalid(invalid: Invalid) -> Self {
+        Self::validation(vec![invalid.into()])
+    }
+
+    /// One invalid field, with a sentence of its own.
     pub(crate) fn field(
         pointer: impl Into<String>,
         code: impl Into<Cow<'static, str>>,
         detail: impl Into<String>,
     ) -> Self {
-        let error =
-            FieldError { pointer: pointer.into(), code: code.into(), detail: detail.into() };
-        Self::validation(vec![error])
+        let invalid = Invalid::new(pointer.into(), code);
+        Self::validation(vec![FieldError { invalid, detail: Some(detail.into()) }])
     }
 
     /// Whether the request may have taken effect.
@@ -193,7 +188,8 @@ impl Serialize for Document<'_> {
         map.serialize_entry("executed", executed)?;
         map.serialize_entry("retryable", &inner.code.is_retryable())?;
         if !inner.errors.is_empty() {
-            map.serialize_entry("errors", &inner.errors)?;
+            let errors: Vec<_> = inner.errors.iter().map(|it| it.worded(self.locale)).collect();
+            map.serialize_entry("errors", &errors)?;
         }
         for (name, value) in &inner.members {
             map.serialize_entry(name, value)?;

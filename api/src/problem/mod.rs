@@ -13,4 +13,5 @@ mod text;
 
 pub use code::CODES;
 pub(crate) use code::Code;
-pub(crate) use document::{FieldError, Problem};
+pub(crate) use document::Problem;
+pub(crate) use field::FieldError;

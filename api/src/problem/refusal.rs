@@ -2,6 +2,7 @@
 
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::words::payment_word;
+use firstcome_domain::field::Invalid;
 use firstcome_domain::order::Status;
 use firstcome_domain::outcome::Kind;
 use firstcome_domain::stock::PoolId;
@@ -39,9 +40,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
     match refusal {
         Refusal::PermissionDenied => new(C::PermissionDenied),
         Refusal::IdempotencyKeyReused => new(C::IdempotencyKeyReused),
-        Refusal::InvalidField { pointer, code } => {
-            Problem::field(pointer.clone(), code.clone(), super::field::detail(pointer, code))
-        }
+        Refusal::InvalidField { pointer, code } => Problem::invalid(Invalid::stored(pointer, code)),
         Refusal::NotFound(kind) => new(C::NotFound).detail(match kind {
             Kind::Product => "There is no such product.",
             Kind::Sale => "There is no such sale.",

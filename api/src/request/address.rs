@@ -4,6 +4,7 @@ use std::fmt::Display;
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
+use firstcome_domain::field::Invalid;
 use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
 use firstcome_secrets::seal::{DataKey, SealError};
 
@@ -54,8 +55,7 @@ pub(crate) fn seal_address(
 ) -> Result<Sealed, Problem> {
     owner.seal_address(address).map_err(|error| match error {
         SealError::TooLong => {
-            let detail = format!("must have at most {SEALED_BYTES_MAX} bytes when it is encrypted");
-            Problem::field(at, "too_long", detail)
+            Problem::invalid(Invalid::new(at, "too_long").within(0..=SEALED_BYTES_MAX))
         }
         other => other.into(),
     })

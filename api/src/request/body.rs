@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use axum::body::{Body, HttpBody as _};
 use bytes::{Bytes, BytesMut};
+use firstcome_domain::field::Invalid;
 use http::{HeaderMap, header};
 use http_body_util::BodyExt as _;
 use serde::de::DeserializeOwned;
@@ -15,7 +16,7 @@ use serde_path_to_error::Segment;
 use utoipa::ToSchema;
 
 use crate::openapi::spec::JSON_BYTES_MAX;
-use crate::problem::{Code, Problem};
+use crate::problem::{Code, FieldError, Problem};
 use crate::request::json::Json;
 use crate::request::tidy;
 
@@ -186,8 +187,7 @@ fn typed<T: DeserializeOwned>(tree: &Json<'_>) -> Result<T, Problem> {
     T::deserialize(tree).or_else(|_| {
         serde_path_to_error::deserialize(tree).map_err(|error| {
             let message = error.inner().to_string();
-            let (code, detail) = explain(&message);
-            Problem::field(pointer(error.path(), &message), code, detail)
+            Problem::validation(vec![explain(&pointer(error.path(), &message), &message)])
         })
     })
 }
@@ -221,9 +221,16 @@ fn pointer(path: &serde_path_to_error::Path, message: &str) -> String {
 }
 
 /// A code and a sentence for what serde found. They never repeat what was sent.
-fn explain(message: &str) -> (&'static str, String) {
+fn explain(pointer: &str, message: &str) -> FieldError {
     // From the right: what was sent comes before it and could contain the same words.
     let expected = message.rsplit_once(", expected ").map_or("another value", |(_, rest)| rest);
+    let max = match expected {
+        "u8" => Some(u8::MAX.into()),
+        "u16" => Some(u16::MAX.into()),
+        "u32" => Some(u32::MAX.into()),
+        _ => None,
+    };
+    let min = (max.is_some() || matches!(expected, "u64" | "usize")).then_some(0);
     let expected = match expected.split(' ').next() {
         Some("struct" | "map") => "an object",
         _ if expected.starts_with("a sequence") => "a list",
@@ -237,7 +244,7 @@ fn explain(message: &str) -> (&'static str, String) {
         Some("f32" | "f64") => "a number",
         _ => expected,
     };
-    if message.starts_with("unknown field") {
+    let (code, detail) = if message.starts_with("unknown field") {
         ("unknown_field", "unknown field".to_owned())
     } else if message.starts_with("missing field") {
         ("required", "this field is required".to_owned())
@@ -249,6 +256,10 @@ fn explain(message: &str) -> (&'static str, String) {
         ("invalid", format!("must be {expected}"))
     } else {
         ("invalid_type", format!("must be {expected}"))
+    };
+    FieldError {
+        invalid: Invalid { min, max, ..Invalid::new(pointer, code) },
+        detail: Some(detail),
     }
 }
 

@@ -1,16 +1,24 @@
-//! Limits of request fields, checked early so that one response lists every invalid field.
-//! `decide` checks them again.
+//! Reads the fields of a request, so that one response lists every invalid one.
+//!
+//! Limits belong to the `check` of a command, which [`Fields::merge`] joins with what could not be
+//! read. A field that cannot be read gets a placeholder, so that the others are still checked.
+
+use std::fmt::Display;
+use std::ops::RangeInclusive;
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::rfc3339;
+use firstcome_domain::field::{self, Errors, Invalid};
 use firstcome_domain::kernel::currency::currencies;
 use firstcome_domain::kernel::date::Date;
+use firstcome_domain::product::Options;
 use firstcome_domain::value::{
-    Currency, Money, STOCK_QUANTITY_MAX, TAX_BASIS_POINTS_MAX, clean_text, is_visible,
+    Currency, Money, OPTION_CHARS_MAX, OPTIONS_MAX, TRACKING_CHARS_MAX, clean_text, is_visible,
 };
 use firstcome_domain::{ImageId, Millis};
-use firstcome_input::{blank, code, phone, tracking};
-use firstcome_secrets::invalid::Invalid;
+use firstcome_input::tracking::{self, TrackingError};
+use firstcome_input::{blank, code, phone};
+use firstcome_secrets::invalid::Invalid as Refused;
 
 use crate::problem::{FieldError, Problem};
 
@@ -22,6 +30,8 @@ const LISTED_MAX: usize = 100;
 pub(crate) struct Fields {
     errors: Vec<FieldError>,
     unlisted: usize,
+    /// Texts that became longer when they were tidied, with the characters that were typed.
+    grown: Vec<(String, usize)>,
 }
 
 impl Fields {
@@ -30,15 +40,54 @@ impl Fields {
         self.errors.len() + self.unlisted
     }
 
+    /// Whether the field at `pointer` was invalid.
+    pub(crate) fn is_wrong(&self, pointer: &str) -> bool {
+        self.errors.iter().any(|error| error.invalid.pointer == pointer)
+    }
+
     /// Records an invalid field.
-    pub(crate) fn wrong(&mut self, pointer: impl Into<String>, code: &'static str, detail: &str) {
-        if self.errors.len() == LISTED_MAX {
+    pub(crate) fn push(&mut self, error: impl Into<FieldError>) {
+        if self.errors.len() < LISTED_MAX {
+            self.errors.push(error.into());
+        } else {
             self.unlisted += 1;
-            return;
         }
-        let error =
-            FieldError { pointer: pointer.into(), code: code.into(), detail: detail.to_owned() };
-        self.errors.push(error);
+    }
+
+    /// Records an invalid field, with a sentence of its own.
+    pub(crate) fn wrong(&mut self, pointer: impl Display, code: &'static str, detail: &str) {
+        self.push(FieldError { invalid: Invalid::new(pointer, code), detail: Some(detail.into()) });
+    }
+
+    /// Records the errors of a check.
+    pub(crate) fn add(&mut self, errors: Errors) {
+        for error in errors.0 {
+            // A text is not called too long for characters that nobody typed or sees.
+            let typed = self.grown.iter().find(|(pointer, _)| *pointer == error.pointer);
+            let did_fit = typed.is_some_and(|(_, count)| i64::try_from(*count).ok() <= error.max);
+            self.push(if did_fit { Invalid::hidden(error.pointer) } else { error });
+        }
+    }
+
+    /// Records the errors of a check, and sorts all errors by the names in `order`. Clients may rely on
+    /// that order, and it is not the order of the rules. Names that are not listed come first.
+    pub(crate) fn merge(&mut self, mut errors: Errors, order: &str) {
+        let read = std::mem::take(&mut self.errors);
+        let rank = |part: &str| part.parse().ok().or(order.split(' ').position(|it| it == part));
+        let key = |pointer: &str| pointer.split('/').map(rank).collect::<Vec<_>>();
+        errors.0.sort_by_cached_key(|error| key(&error.pointer));
+        self.add(errors);
+        self.errors.splice(..0, read);
+        self.errors.sort_by_cached_key(|error| key(&error.invalid.pointer));
+        self.unlisted += self.errors.drain(LISTED_MAX.min(self.errors.len())..).len();
+    }
+
+    /// Records a number that is outside its limits.
+    pub(crate) fn range<T>(&mut self, pointer: &str, value: T, limits: RangeInclusive<T>)
+    where
+        T: PartialOrd + TryInto<i64>,
+    {
+        self.add(field::check().range(pointer, value, limits));
     }
 
     /// Records a field as invalid unless `right`.
@@ -49,8 +98,8 @@ impl Fields {
     }
 
     /// The value, or `None` after recording why the field is invalid.
-    pub(crate) fn accept<T>(&mut self, pointer: &str, parsed: Result<T, Invalid>) -> Option<T> {
-        parsed.inspect_err(|invalid| self.wrong(pointer, invalid.code, invalid.detail)).ok()
+    pub(crate) fn accept<T>(&mut self, pointer: &str, parsed: Result<T, Refused>) -> Option<T> {
+        parsed.map_err(|why| self.push(refused(pointer, why))).ok()
     }
 
     /// A field that only some kinds of a request must have.
@@ -59,39 +108,51 @@ impl Fields {
         value
     }
 
-    /// A text, trimmed and checked as rows store it.
+    /// A text in the form that rows store, for a command that checks it.
+    pub(crate) fn tidy(&mut self, pointer: &str, text: &str, multiline: bool) -> String {
+        let trimmed = blank::trim(text);
+        let lines = (multiline && trimmed.contains('\r')).then(|| trimmed.replace("\r\n", "\n"));
+        let trimmed = lines.as_deref().unwrap_or(trimmed);
+        let is_seen = text.chars().any(is_visible);
+        let as_typed = || if is_seen { trimmed } else { text.trim() }.to_owned();
+        let tidy = clean_text(trimmed, usize::MAX, multiline).unwrap_or_else(as_typed);
+        let typed = if is_seen { trimmed.chars().count() } else { 0 };
+        if tidy.chars().count() > typed {
+            self.grown.push((pointer.to_owned(), typed));
+        }
+        tidy
+    }
+
+    /// The same for an optional text. A blank one is none.
+    pub(crate) fn tidy_if_any(
+        &mut self,
+        pointer: &str,
+        text: Option<String>,
+        multiline: bool,
+    ) -> Option<String> {
+        text.filter(|text| blank::filled(text).is_some())
+            .map(|it| self.tidy(pointer, &it, multiline))
+    }
+
+    /// A text that is checked here, such as one that is sealed before the rules see it.
     pub(crate) fn text(
         &mut self,
-        pointer: impl Into<String>,
+        pointer: impl AsRef<str>,
         text: &str,
         chars_max: usize,
         multiline: bool,
     ) -> String {
-        let trimmed = blank::trim(text);
-        let lines = (multiline && trimmed.contains('\r')).then(|| trimmed.replace("\r\n", "\n"));
-        let trimmed = lines.as_deref().unwrap_or(trimmed);
-        if let Some(clean) = clean_text(trimmed, chars_max, multiline) {
-            return clean;
-        }
-        let (code, detail) = if text.trim().is_empty() {
-            ("required", "must not be empty".to_owned())
-        } else if !text.chars().any(is_visible) {
-            ("invalid", "has invisible characters only".to_owned())
-        } else if trimmed.chars().count() > chars_max {
-            ("too_long", format!("must have at most {chars_max} characters"))
-        } else {
-            let detail =
-                "must not contain control characters, or characters that turn its direction";
-            ("invalid", detail.to_owned())
-        };
-        self.wrong(pointer, code, &detail);
-        String::new()
+        let (pointer, before, grown) = (pointer.as_ref(), self.count(), self.grown.len());
+        let text = self.tidy(pointer, text, multiline);
+        self.add(field::check().text(pointer, Some(&text), chars_max, multiline));
+        self.grown.truncate(grown);
+        if self.count() == before { text } else { String::new() }
     }
 
     /// An optional text. A blank one is none.
     pub(crate) fn optional_text(
         &mut self,
-        pointer: impl Into<String>,
+        pointer: impl AsRef<str>,
         text: Option<String>,
         chars_max: usize,
         multiline: bool,
@@ -101,7 +162,7 @@ impl Fields {
     }
 
     /// A phone number, as it is stored.
-    pub(crate) fn phone(&mut self, pointer: impl Into<String>, text: &str) -> String {
+    pub(crate) fn phone(&mut self, pointer: impl Display, text: &str) -> String {
         let number = phone::read(text);
         number
             .inspect_err(|why| self.wrong(pointer, "invalid", &why.to_string()))
@@ -110,21 +171,36 @@ impl Fields {
 
     /// A tracking number.
     pub(crate) fn tracking_no(&mut self, pointer: &str, text: &str) -> Option<String> {
-        tracking::read(text)
-            .inspect_err(|why| self.wrong(pointer, why.code(), &why.to_string()))
-            .ok()
+        tracking::read(text).map_err(|why| self.push(bad_tracking_no(pointer, &why))).ok()
+    }
+
+    /// The options of a variant. Two names may be the same once they are tidied.
+    pub(crate) fn options<'t>(
+        &mut self,
+        pointer: &str,
+        sent: impl ExactSizeIterator<Item = (&'t String, &'t String)>,
+    ) -> Options {
+        let count = sent.len();
+        if !(1..=OPTIONS_MAX).contains(&count) {
+            self.push(Invalid::new(pointer, "out_of_range").within(1..=OPTIONS_MAX));
+            return Options::new();
+        }
+        let mut clean = |text| self.text(pointer, text, OPTION_CHARS_MAX, false);
+        let options: Options = sent.map(|(name, value)| (clean(name), clean(value))).collect();
+        self.check(options.len() == count, pointer, "duplicate", "names an option twice");
+        options
     }
 
     /// An optional address on the web, for browsers.
     pub(crate) fn optional_url(
         &mut self,
-        pointer: impl Into<String>,
+        pointer: &str,
         text: Option<String>,
         chars_max: usize,
     ) -> Option<String> {
-        let (pointer, before) = (pointer.into(), self.count());
-        let text = self.optional_text(pointer.clone(), text, chars_max, false)?;
-        if self.count() == before && !is_web_url(&text) {
+        let text =
+            self.optional_text(pointer, text, chars_max, false).filter(|it| !it.is_empty())?;
+        if !is_web_url(&text) {
             let detail = "must be a URL such as https://shop.example/cup.jpg, with letters outside \
                           ASCII percent-encoded";
             self.wrong(pointer, "invalid", detail);
@@ -147,26 +223,10 @@ impl Fields {
         date
     }
 
-    /// The price of one unit.
-    pub(crate) fn unit_price(&mut self, pointer: &str, price: &MoneyBody) -> Option<Money> {
-        let currency = self.currency(pointer, &price.currency);
-        if !(0..=Money::UNIT_PRICE_MAX).contains(&price.amount) {
-            self.wrong(format!("{pointer}/amount"), "out_of_range", "must be 0 to 1000000000000");
-        }
-        currency.map(|currency| Money { amount: price.amount, currency })
-    }
-
-    /// The total the buyer saw. Any amount is valid: one that is wrong is a changed price.
-    pub(crate) fn total(&mut self, pointer: &str, total: &MoneyBody) -> Option<Money> {
-        let currency = self.currency(pointer, &total.currency);
-        currency.map(|currency| Money { amount: total.amount, currency })
-    }
-
-    /// A tax rate.
-    pub(crate) fn tax_rate(&mut self, basis_points: u16) -> u16 {
-        let fits = basis_points <= TAX_BASIS_POINTS_MAX;
-        self.check(fits, "/tax_basis_points", "out_of_range", "must be 0 to 10000; 1900 is 19 %");
-        basis_points
+    /// An amount in a known currency. Any amount is valid here.
+    pub(crate) fn money(&mut self, pointer: &str, money: &MoneyBody) -> Money {
+        let currency = self.currency(pointer, &money.currency).unwrap_or(Currency::NONE);
+        Money { amount: money.amount, currency }
     }
 
     /// The id of a picture.
@@ -185,14 +245,10 @@ impl Fields {
         currency
     }
 
-    /// The units of a stock command.
-    pub(crate) fn units(&mut self, pointer: &str, units: u64, least: u64) {
-        self.check(
-            (least..=STOCK_QUANTITY_MAX).contains(&units),
-            pointer,
-            "out_of_range",
-            &format!("must be {least} to {STOCK_QUANTITY_MAX} units"),
-        );
+    /// Finishes with the errors of a command's check; see [`Fields::merge`] for `order`.
+    pub(crate) fn finish_with(mut self, errors: Errors, order: &str) -> Result<(), Problem> {
+        self.merge(errors, order);
+        self.finish()
     }
 
     /// Nothing if all fields are valid, else one problem that lists the invalid ones.
@@ -207,14 +263,32 @@ impl Fields {
                 "and {} more; only the first {LISTED_MAX} errors are listed",
                 self.unlisted
             );
-            self.errors.push(FieldError {
-                pointer: String::new(),
-                code: "more_errors".into(),
-                detail,
-            });
+            let invalid = Invalid::new("", "more_errors");
+            self.errors.push(FieldError { invalid, detail: Some(detail) });
         }
         Problem::validation(self.errors)
     }
+}
+
+/// Refuses a request with the errors of a check, if it has any.
+pub(crate) fn require(errors: Errors) -> Result<(), Problem> {
+    Fields::default().finish_with(errors, "")
+}
+
+/// The error of an e-mail address or a password.
+pub(crate) fn refused(pointer: &str, why: Refused) -> FieldError {
+    let invalid = Invalid::new(pointer, why.code);
+    let invalid = why.limits.into_iter().fold(invalid, |it, (min, max)| it.within(min..=max));
+    FieldError { invalid, detail: Some(why.detail.into()) }
+}
+
+fn bad_tracking_no(pointer: &str, why: &TrackingError) -> FieldError {
+    let invalid = match why {
+        TrackingError::TooLong => Invalid::new(pointer, why.code()).within(1..=TRACKING_CHARS_MAX),
+        TrackingError::Invalid => Invalid::hidden(pointer),
+        _ => Invalid::new(pointer, why.code()),
+    };
+    FieldError { invalid, detail: Some(why.to_string()) }
 }
 
 fn is_web_url(text: &str) -> bool {

@@ -4,28 +4,32 @@ use firstcome_api_types::country::Country;
 use firstcome_api_types::shop::{
     PagesChange, REST_OF_WORLD, SellerChange, ShippingRuleBody, ShopChange,
 };
-use firstcome_domain::shop::row::{
-    NAME_CHARS_MAX, PAGE_CHARS_MAX, SELLER_CHARS_MAX, URL_CHARS_MAX,
-};
+use firstcome_domain::shop::row::URL_CHARS_MAX;
 use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule};
 use firstcome_domain::value::CountryCode;
 use firstcome_input::blank;
 use firstcome_secrets::email::EmailAddress;
 
 use super::fields::Fields;
+use crate::problem::Problem;
 
-/// Makes a change to a profile, and records invalid fields in `fields`.
-pub(crate) fn apply(change: ShopChange, profile: &mut Profile, fields: &mut Fields) {
-    merge(&mut profile.name, change.name, |it| {
-        Some(fields.text("/name", &it, NAME_CHARS_MAX, false))
-    });
+/// The order in which a response lists invalid fields.
+const ORDER: &str = "name url time_zone currency country logo accent_color tax_basis_points seller \
+    legal_name address phone registration email pages terms privacy returns shipping countries fee \
+    free_from amount";
+
+/// Makes a change to a profile, unless a field is invalid.
+pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Problem> {
+    let mut errors = Fields::default();
+    let fields = &mut errors;
+    merge(&mut profile.name, change.name, |it| Some(fields.tidy("/name", &it, false)));
     merge(&mut profile.url, change.url, |url| base_url(url, fields));
     merge(&mut profile.time_zone, change.time_zone, |name| time_zone(&name, fields));
     merge(&mut profile.currency, change.currency, |code| fields.currency("", &code));
     merge(&mut profile.country, change.country, |code| country("/country", &code, fields));
     merge(&mut profile.logo, change.logo, |id| fields.image("/logo", &id));
     merge(&mut profile.accent_color, change.accent_color, |text| color(&text, fields));
-    merge(&mut profile.tax_basis_points, change.tax_basis_points, |it| Some(fields.tax_rate(it)));
+    merge(&mut profile.tax_basis_points, change.tax_basis_points, Some);
     match change.seller {
         Some(Some(change)) => seller(change, &mut profile.seller, fields),
         Some(None) => profile.seller = Seller::default(),
@@ -38,8 +42,9 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile, fields: &mut Fiel
     }
     if let Some(rules) = change.shipping {
         let rules = rules.iter().flatten().enumerate();
-        profile.shipping = rules.filter_map(|(at, rule)| shipping(at, rule, fields)).collect();
+        profile.shipping = rules.map(|(at, rule)| shipping(at, rule, fields)).collect();
     }
+    errors.finish_with(profile.check(), ORDER)
 }
 
 /// Keeps a field that was not sent, removes one that is `null`, and else sets what `read` makes of it.
@@ -57,9 +62,7 @@ fn seller(change: SellerChange, seller: &mut Seller, fields: &mut Fields) {
         ("phone", &mut seller.phone, change.phone, false),
         ("registration", &mut seller.registration, change.registration, true),
     ] {
-        merge(kept, sent, |text| {
-            fields.optional_text(format!("/seller/{name}"), Some(text), SELLER_CHARS_MAX, multiline)
-        });
+        merge(kept, sent, |it| fields.tidy_if_any(&format!("/seller/{name}"), Some(it), multiline));
     }
     merge(&mut seller.email, change.email, |text| {
         Some(fields.accept("/seller/email", EmailAddress::parse(&text))?.as_str().to_owned())
@@ -67,31 +70,25 @@ fn seller(change: SellerChange, seller: &mut Seller, fields: &mut Fields) {
 }
 
 fn pages(change: PagesChange, pages: &mut Pages, fields: &mut Fields) {
-    for (name, kept, sent) in [
-        ("terms", &mut pages.terms, change.terms),
-        ("privacy", &mut pages.privacy, change.privacy),
-        ("returns", &mut pages.returns, change.returns),
-    ] {
-        merge(kept, sent, |text| {
-            Some(fields.text(format!("/pages/{name}"), &text, PAGE_CHARS_MAX, true))
-        });
-    }
+    merge(&mut pages.terms, change.terms, |it| Some(fields.tidy("/pages/terms", &it, true)));
+    merge(&mut pages.privacy, change.privacy, |it| Some(fields.tidy("/pages/privacy", &it, true)));
+    merge(&mut pages.returns, change.returns, |it| Some(fields.tidy("/pages/returns", &it, true)));
 }
 
-fn shipping(at: usize, rule: &ShippingRuleBody, fields: &mut Fields) -> Option<ShippingRule> {
+fn shipping(at: usize, rule: &ShippingRuleBody, fields: &mut Fields) -> ShippingRule {
     let pointer = |name: &str| format!("/shipping/{at}/{name}");
     let countries = rule.countries.iter().enumerate().map(|(at, code)| {
         let pointer = pointer(&format!("countries/{at}"));
         (code != REST_OF_WORLD).then(|| country(&pointer, code, fields)).flatten()
     });
     let countries = countries.collect();
-    let fee = fields.unit_price(&pointer("fee"), &rule.fee);
-    let free_from = rule.free_from.as_ref().and_then(|least| {
+    let fee = fields.money(&pointer("fee"), &rule.fee);
+    let free_from = rule.free_from.as_ref().map(|least| {
         let (is_same, detail) = (least.currency == rule.fee.currency, "must be that of the fee");
         fields.check(is_same, &pointer("free_from/currency"), "other_currency", detail);
-        fields.unit_price(&pointer("free_from"), least)
+        fields.money(&pointer("free_from"), least).amount
     });
-    Some(ShippingRule { countries, fee: fee?, free_from: free_from.map(|least| least.amount) })
+    ShippingRule { countries, fee, free_from }
 }
 
 fn country(pointer: &str, code: &str, fields: &mut Fields) -> Option<CountryCode> {
@@ -121,5 +118,5 @@ fn base_url(text: String, fields: &mut Fields) -> Option<String> {
     let url = fields.optional_url("/url", Some(text), URL_CHARS_MAX)?;
     let is_plain = !url.contains(['?', '#']);
     fields.check(is_plain, "/url", "invalid", "must have no query and no fragment");
-    Some(url.trim_end_matches('/').to_owned())
+    (!fields.is_wrong("/url")).then(|| url.trim_end_matches('/').to_owned())
 }

@@ -5,13 +5,13 @@
 use std::str::FromStr;
 
 use firstcome_api_types::rfc3339;
-use firstcome_domain::Millis;
+use firstcome_domain::{Millis, field};
 use firstcome_input::blank;
 use firstcome_storage::query::Direction;
 
 use crate::openapi::spec::Spec;
 use crate::problem::{Code, Problem};
-use crate::request::tidy;
+use crate::request::{fields, tidy};
 
 /// How fresh a read must be when the request does not say.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -83,11 +83,7 @@ impl Query {
     /// Page size.
     pub(crate) fn limit(&self) -> Result<usize, Problem> {
         let limit = self.typed::<usize>("limit", "a number from 1 to 100")?.unwrap_or(20);
-        if (1..=100).contains(&limit) {
-            Ok(limit)
-        } else {
-            Err(wrong("limit", "out_of_range", "must be a number from 1 to 100"))
-        }
+        fields::require(field::check().range("/query/limit", limit, 1..=100)).map(|()| limit)
     }
 
     /// The direction of the list. Only sortable routes let `order` through [`Query::parse`].

@@ -3,7 +3,7 @@
 use super::command::{AccessCodesAdd, CODES_MAX, USES_MAX};
 use super::row::AccessCode;
 use crate::draft::Draft;
-use crate::field;
+use crate::field::{self, Errors};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
@@ -14,6 +14,13 @@ use crate::sale::rules::require_not_over;
 use crate::sale::variant::require_whole;
 use crate::view::View;
 
+impl AccessCodesAdd {
+    /// The invalid fields of a batch, before its codes are made.
+    pub fn check(count: usize, uses: u32) -> Errors {
+        field::check().range("/count", count, 1..=CODES_MAX).range("/uses", uses, 1..=USES_MAX)
+    }
+}
+
 impl Rule for AccessCodesAdd {
     const SINCE: Level = Level::SECOND;
 
@@ -23,8 +30,7 @@ impl Rule for AccessCodesAdd {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         let Self { sale, batch, uses, .. } = *self;
-        field::require((1..=CODES_MAX).contains(&self.hashes.len()), "/count", "out_of_range")?;
-        field::require((1..=USES_MAX).contains(&uses), "/uses", "out_of_range")?;
+        Self::check(self.hashes.len(), uses).refuse()?;
         let row = draft.get::<Sale>(sale).ok_or(Refusal::NotFound(Kind::Sale))?;
         require_whole(&row)?;
         require_not_over(&row, draft.now())?;

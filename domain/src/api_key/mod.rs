@@ -9,4 +9,4 @@ pub mod row;
 pub(crate) mod rules;
 
 pub use row::{ApiKey, Network};
-pub use rules::granted;
+pub use rules::{LIFE_MAX_MS, granted};

@@ -15,11 +15,11 @@ use crate::user::row::User;
 use crate::view::View;
 
 /// The longest life: 365 days.
-const LIFE_MAX_MS: i64 = 365 * 24 * 60 * 60 * 1000;
+pub const LIFE_MAX_MS: i64 = 365 * 24 * 60 * 60 * 1000;
 /// Keys of a cluster, expired ones included while they are listed.
 const KEYS_MAX: usize = 1_000;
 /// Networks of one key.
-const NETWORKS_MAX: usize = 32;
+pub(crate) const NETWORKS_MAX: usize = 32;
 
 impl Rule for ApiKeyCreate {
     fn needs(&self) -> Needs {

@@ -113,6 +113,9 @@ impl RowStamp {
 pub struct Currency([u8; 3]);
 
 impl Currency {
+    /// The code that ISO 4217 has for "no currency".
+    pub const NONE: Self = Self(*b"XXX");
+
     /// Reads three capital letters; `None` for anything else.
     pub fn new(code: &str) -> Option<Self> {
         let letters: [u8; 3] = code.as_bytes().try_into().ok()?;

@@ -22,9 +22,9 @@ use crate::user::row::{Account, User, UsersByEmailKey};
 use crate::view::View;
 
 /// Versions of the master key, retired ones included.
-const MASTER_VERSIONS_MAX: usize = 256;
+pub(crate) const MASTER_VERSIONS_MAX: usize = 256;
 /// Keys of the cluster.
-const CLUSTER_KEYS_MAX: usize = 64;
+pub(crate) const CLUSTER_KEYS_MAX: usize = 64;
 /// Nodes of which it is kept that they have a version. Those that reported first go first: a member
 /// among them reports again.
 const NODES_MAX: usize = 128;

@@ -223,9 +223,7 @@ fn resolve_lines<V: View>(
     field::require(!command.lines.is_empty(), "/lines", "required")?;
     field::require(command.lines.len() <= LINES_MAX, "/lines", "too_long")?;
     for (place, line) in command.lines.iter().enumerate() {
-        if !(1..=LINE_QUANTITY_MAX).contains(&line.quantity) {
-            return Err(field::invalid(format!("/lines/{place}/quantity"), "out_of_range"));
-        }
+        field::check().quantity(format_args!("/lines/{place}/quantity"), line.quantity).refuse()?;
     }
     require_fits(command.address.as_ref())?;
     let mut wanted = Vec::with_capacity(command.lines.len());

@@ -9,7 +9,7 @@ use super::row::{EndReason, Order, Status};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
-use crate::field;
+use crate::field::{self, Errors};
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::{CARRIER_CHARS_MAX, TRACKING_CHARS_MAX};
@@ -60,6 +60,17 @@ impl Rule for OrderCancel {
 
 /// Records that the parcel left, or corrects what was recorded. Level 1 can only add a tracking number
 /// that is missing.
+impl OrderShip {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        field::check().line("/tracking_no", self.tracking_no.as_deref(), TRACKING_CHARS_MAX).line(
+            "/carrier",
+            self.carrier.as_deref(),
+            CARRIER_CHARS_MAX,
+        )
+    }
+}
+
 impl Rule for OrderShip {
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::OrdersAct)
@@ -74,8 +85,7 @@ impl Rule for OrderShip {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
-        field::text_if_any("/tracking_no", self.tracking_no.as_ref(), TRACKING_CHARS_MAX)?;
-        field::text_if_any("/carrier", self.carrier.as_ref(), CARRIER_CHARS_MAX)?;
+        self.check().refuse()?;
         let mut order = load(draft, self.id)?;
         if order.status != Status::Paid && draft.level() >= Level::SECOND {
             return correct_shipment(draft, order, self);

@@ -12,7 +12,7 @@ use crate::effect::rules::notify_of_change;
 use crate::field;
 use crate::journal::event::{Event, EventLine, OrderEvent};
 use crate::kernel::actor::{Actor, Permission, Role};
-use crate::kernel::value::{LINE_QUANTITY_MAX, LINES_MAX, Money, NOTE_CHARS_MAX};
+use crate::kernel::value::{LINES_MAX, Money, NOTE_CHARS_MAX};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::payment::facts::{RefundReason, Review};
@@ -56,11 +56,10 @@ const fn is_partial(command: &OrderRefund) -> bool {
 }
 
 fn require_fields(command: &OrderRefund) -> Result<(), Refusal> {
-    field::require(command.amount.is_none_or(|amount| amount > 0), "/amount", "out_of_range")?;
+    field::check().amount(command.amount).refuse()?;
     field::require(command.lines.len() <= LINES_MAX, "/lines", "too_long")?;
     for (at, line) in command.lines.iter().enumerate() {
-        let fits = (1..=LINE_QUANTITY_MAX).contains(&line.quantity);
-        field::require(fits, &format!("/lines/{at}/quantity"), "out_of_range")?;
+        field::check().quantity(format_args!("/lines/{at}/quantity"), line.quantity).refuse()?;
     }
     field::text_if_any("/reason", command.reason.as_ref(), NOTE_CHARS_MAX)
 }

@@ -9,7 +9,7 @@ use super::row::{BeforeReturn, Line, Order, Status};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
-use crate::field;
+use crate::field::{self, Errors};
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::NOTE_CHARS_MAX;
@@ -75,6 +75,13 @@ impl Rule for ReturnReceive {
     }
 }
 
+impl ReturnReject {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        field::check().line("/reason", Some(&self.reason), NOTE_CHARS_MAX)
+    }
+}
+
 impl Rule for ReturnReject {
     const SINCE: Level = Level::SECOND;
 
@@ -87,7 +94,7 @@ impl Rule for ReturnReject {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
-        field::text("/reason", &self.reason, NOTE_CHARS_MAX)?;
+        self.check().refuse()?;
         let mut order = load(draft, self.id)?;
         undo_request(draft, &mut order)?;
         order.extra.return_rejection = Some(self.reason.clone());

@@ -183,7 +183,7 @@ fn require_fields(settlement: &Settlement) -> Result<(), Refusal> {
         }
         Settlement::Captured { provider_ref, amount, .. } => {
             reference(provider_ref)?;
-            field::require(*amount > 0, "/amount", "out_of_range")
+            field::check().amount(Some(*amount)).refuse()
         }
         Settlement::Declined { code, .. } => field::text("/code", code, CODE_CHARS_MAX),
         Settlement::Created { reference: text, client_secret } => {
@@ -336,7 +336,7 @@ fn resolve<V: View>(draft: &mut Draft<'_, V>, command: &PaymentResolve) -> Resul
     match &command.resolution {
         Resolution::Captured { provider_ref, amount } => {
             field::text("/provider_ref", provider_ref, PROVIDER_REF_CHARS_MAX)?;
-            field::require(*amount > 0, "/amount", "out_of_range")?;
+            field::check().amount(Some(*amount)).refuse()?;
             let provider = order.payment.method.as_ref().map(|method| method.provider);
             // Under another name, the provider's own report of this money would be a second payment.
             let is_name = provider.is_none_or(|provider| provider.may_name(provider_ref));

@@ -1,23 +1,74 @@
 //! Checks of the fields that products and variants share.
 
+use super::command::{ProductCreate, ProductUpdate, VariantCreate};
 use super::row::{Options, ProductImage, ProductsBySku, sku_key};
 use crate::draft::Draft;
-use crate::field;
+use crate::field::{self, Errors};
 use crate::image::Image;
 use crate::kernel::date::Date;
 use crate::kernel::id::ProductId;
 use crate::kernel::value::{
-    ALT_CHARS_MAX, DESCRIPTION_CHARS_MAX, IMAGES_MAX, OPTION_CHARS_MAX, OPTIONS_MAX, SKU_CHARS_MAX,
+    ALT_CHARS_MAX, DESCRIPTION_CHARS_MAX, IMAGE_URL_CHARS_MAX, IMAGES_MAX, NAME_CHARS_MAX,
+    OPTION_CHARS_MAX, OPTIONS_MAX, SKU_CHARS_MAX,
 };
 use crate::outcome::Refusal;
 use crate::view::View;
 
-pub(super) fn description(description: Option<&String>) -> Result<(), Refusal> {
-    description.map_or(Ok(()), |text| field::long_text("/description", text, DESCRIPTION_CHARS_MAX))
+impl ProductCreate {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        let extra = &self.extra;
+        let errors = texts(Some(&self.name), self.description.as_ref(), self.image_url.as_ref())
+            .price("/price", Some(self.price))
+            .instant("/ships_from", extra.ships_from.map(Date::start))
+            .tax_rate(extra.tax_basis_points);
+        pictures(errors, &extra.images)
+            .line("/sku", extra.sku.as_deref(), SKU_CHARS_MAX)
+            .units("/stock", self.stock)
+    }
 }
 
-pub(super) fn ships_from(date: Option<Date>) -> Result<(), Refusal> {
-    date.map_or(Ok(()), |date| field::instant("/ships_from", date.start()))
+impl ProductUpdate {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        let Self { name, description, image_url, extra, .. } = self;
+        let errors = texts(
+            name.as_ref(),
+            description.iter().flatten().next(),
+            image_url.iter().flatten().next(),
+        )
+        .price("/price", self.price)
+        .instant("/ships_from", extra.ships_from.flatten().map(Date::start))
+        .tax_rate(extra.tax_basis_points.flatten());
+        let sku = extra.sku.as_ref().and_then(Option::as_deref);
+        pictures(errors, extra.images.as_deref().unwrap_or_default()).line(
+            "/sku",
+            sku,
+            SKU_CHARS_MAX,
+        )
+    }
+}
+
+impl VariantCreate {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        let errors = field::check().price("/price", self.price).units("/stock", self.stock);
+        errors.line("/sku", self.sku.as_deref(), SKU_CHARS_MAX)
+    }
+}
+
+fn texts(name: Option<&String>, description: Option<&String>, url: Option<&String>) -> Errors {
+    field::check()
+        .line("/name", name.map(String::as_str), NAME_CHARS_MAX)
+        .text("/description", description.map(String::as_str), DESCRIPTION_CHARS_MAX, true)
+        .line("/image_url", url.map(String::as_str), IMAGE_URL_CHARS_MAX)
+}
+
+fn pictures(errors: Errors, images: &[ProductImage]) -> Errors {
+    let each = images.iter().take(IMAGES_MAX).enumerate();
+    each.fold(errors.list("/images", images, IMAGES_MAX), |errors, (at, image)| {
+        errors.line(&format!("/images/{at}/alt"), image.alt.as_deref(), ALT_CHARS_MAX)
+    })
 }
 
 pub(super) fn options(options: &Options) -> Result<(), Refusal> {
@@ -26,13 +77,14 @@ pub(super) fn options(options: &Options) -> Result<(), Refusal> {
     texts.try_for_each(|text| field::text("/options", text, OPTION_CHARS_MAX))
 }
 
+/// Refuses the first picture that has an invalid text or was not uploaded.
 pub(super) fn images<V: View>(
     draft: &mut Draft<'_, V>,
     images: &[ProductImage],
+    errors: &Errors,
 ) -> Result<(), Refusal> {
-    field::require(images.len() <= IMAGES_MAX, "/images", "too_long")?;
     for (at, image) in images.iter().enumerate() {
-        field::text_if_any(&format!("/images/{at}/alt"), image.alt.as_ref(), ALT_CHARS_MAX)?;
+        errors.refuse_at(&format!("/images/{at}/alt"))?;
         let exists = draft.get::<Image>(image.id).is_some();
         field::require(exists, &format!("/images/{at}/id"), "not_found")?;
     }
@@ -46,7 +98,6 @@ pub(super) fn sku<V: View>(
     owner: ProductId,
 ) -> Result<(), Refusal> {
     let Some(sku) = sku else { return Ok(()) };
-    field::text("/sku", sku, SKU_CHARS_MAX)?;
     let key = sku_key(sku);
     let (first, last) = ((key, ProductId::new(0)), (key, ProductId::new(u128::MAX)));
     match draft.base().scan::<ProductsBySku>(first, last, 1).pop() {

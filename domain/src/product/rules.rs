@@ -8,7 +8,7 @@ use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::ProductEvent;
 use crate::kernel::actor::{Actor, Permission};
-use crate::kernel::value::{IMAGE_URL_CHARS_MAX, NAME_CHARS_MAX, RowStamp, STOCK_QUANTITY_MAX};
+use crate::kernel::value::RowStamp;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
@@ -58,16 +58,12 @@ impl Rule for ProductSetStatus {
 
 /// Creates a product, its pool and its first units.
 fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<Done, Refusal> {
-    field::text("/name", &command.name, NAME_CHARS_MAX)?;
-    fields::description(command.description.as_ref())?;
-    field::text_if_any("/image_url", command.image_url.as_ref(), IMAGE_URL_CHARS_MAX)?;
-    field::price("/price", command.price)?;
-    let extra = &command.extra;
-    fields::ships_from(extra.ships_from)?;
-    field::tax_rate(extra.tax_basis_points)?;
-    fields::images(draft, &extra.images)?;
+    let (errors, extra) = (command.check(), &command.extra);
+    errors.refuse_except(&["/images/", "/sku", "/stock"])?;
+    fields::images(draft, &extra.images, &errors)?;
+    errors.refuse_at("/sku")?;
     fields::sku(draft, extra.sku.as_ref(), command.id)?;
-    field::require(command.stock <= STOCK_QUANTITY_MAX, "/stock", "out_of_range")?;
+    errors.refuse()?;
     if draft.get::<Product>(command.id).is_some() {
         return Err(Refusal::IdInUse);
     }
@@ -98,21 +94,16 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<
 
 /// Changes what is offered; existing orders keep their copies.
 fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<Done, Refusal> {
-    field::text_if_any("/name", command.name.as_ref(), NAME_CHARS_MAX)?;
-    fields::description(command.description.as_ref().and_then(Option::as_ref))?;
-    let image_url = command.image_url.as_ref().and_then(Option::as_ref);
-    field::text_if_any("/image_url", image_url, IMAGE_URL_CHARS_MAX)?;
-    command.price.map_or(Ok(()), |price| field::price("/price", price))?;
-    let changes = &command.extra;
-    fields::ships_from(changes.ships_from.flatten())?;
-    field::tax_rate(changes.tax_basis_points.flatten())?;
-    fields::images(draft, changes.images.as_deref().unwrap_or_default())?;
+    let (errors, changes) = (command.check(), &command.extra);
+    errors.refuse_except(&["/images/", "/sku"])?;
+    fields::images(draft, changes.images.as_deref().unwrap_or_default(), &errors)?;
     let mut product = load(draft, command.id)?;
     field::version(product.row, Some(command.if_version))?;
     if command.price.is_some_and(|price| price.currency != product.price.currency) {
         return Err(Refusal::CurrencyFixed);
     }
     variant_rules::require_own_fields(draft, &product, command)?;
+    errors.refuse()?;
     fields::sku(draft, changes.sku.as_ref().and_then(Option::as_ref), product.id)?;
     if let Some(name) = &command.name {
         product.name.clone_from(name);

@@ -13,7 +13,7 @@ use crate::journal::event::ProductEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::row::REVISIONS;
-use crate::kernel::value::{STOCK_QUANTITY_MAX, VARIANTS_MAX};
+use crate::kernel::value::VARIANTS_MAX;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
@@ -31,13 +31,14 @@ impl Rule for VariantCreate {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
-        self.price.map_or(Ok(()), |price| field::price("/price", price))?;
-        field::require(self.stock <= STOCK_QUANTITY_MAX, "/stock", "out_of_range")?;
+        let errors = self.check();
+        errors.refuse_except(&["/sku"])?;
         let mut parent = load(draft, self.parent)?;
         require_room(draft, &parent)?;
         require_distinct(draft, &parent, self.id, &self.options)?;
         let price = self.price.unwrap_or(parent.price);
         field::require(price.currency == parent.price.currency, "/price/currency", "invalid")?;
+        errors.refuse()?;
         fields::sku(draft, self.sku.as_ref(), self.id)?;
         if draft.get::<Product>(self.id).is_some() {
             return Err(Refusal::IdInUse);

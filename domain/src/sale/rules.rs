@@ -12,14 +12,13 @@ use super::row::{Sale, SaleExtra};
 use super::variant;
 use crate::draft::Draft;
 use crate::draw::list as draw;
-use crate::draw::plan::{BEACON_BYTES_MAX, Randomness};
-use crate::field;
+use crate::draw::plan::{BEACON_BYTES_MAX, DrawPlan, Randomness};
+use crate::field::{self, Errors};
 use crate::journal::event::{Event, SaleEvent};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::id::SaleId;
 use crate::kernel::value::{
-    LINE_QUANTITY_MAX, Millis, Money, NOTE_CHARS_MAX, RowStamp, STOCK_QUANTITY_MAX,
-    TITLE_CHARS_MAX, VARIANTS_MAX,
+    LINE_QUANTITY_MAX, Millis, Money, NOTE_CHARS_MAX, RowStamp, TITLE_CHARS_MAX, VARIANTS_MAX,
 };
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
@@ -29,8 +28,7 @@ use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
 use crate::stock::movements::{
-    Cause, open_pool, pool_of, require_stock_quantity, require_units, return_leftover, shift,
-    transfer,
+    Cause, open_pool, pool_of, require_units, return_leftover, shift, transfer,
 };
 use crate::stock::row::{Bucket, PoolId, Reason};
 use crate::view::View;
@@ -45,6 +43,24 @@ const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * DAY;
 const FORGET_CHANGES_MAX: usize = 1_000;
 
 const DAY: i64 = 24 * 60 * 60 * 1000;
+
+impl SaleCreate {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        let errors = field::check()
+            .line("/title", Some(&self.title), TITLE_CHARS_MAX)
+            .units("/units", self.units)
+            .price("/price", self.price)
+            .instant("/opens_at", Some(self.opens_at))
+            .require(is_window(self.opens_at, self.closes_at), "/closes_at", "out_of_range");
+        let errors = check_holds(errors, Some(self.per_customer_limit), self.pay_within_ms);
+        let Admission { per_second, draw, .. } = &self.admission;
+        let errors = check_admission(errors, *per_second, draw.as_deref(), Some(self.opens_at));
+        self.variants.iter().enumerate().fold(errors, |errors, (at, (_, units))| {
+            errors.units(&format!("/variants/{at}/units"), *units)
+        })
+    }
+}
 
 impl Rule for SaleCreate {
     fn since(&self) -> Level {
@@ -70,6 +86,23 @@ impl Rule for SaleCreate {
     }
 }
 
+impl SaleUpdate {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        let errors = field::check()
+            .line("/title", self.title.as_deref(), TITLE_CHARS_MAX)
+            .price("/price", self.price)
+            .instant("/opens_at", self.opens_at)
+            .instant("/closes_at", self.closes_at.flatten());
+        let errors = check_holds(errors, self.per_customer_limit, self.pay_within_ms.flatten());
+        let draw = self.admission.draw.as_ref().and_then(Option::as_deref);
+        let has_line = draw.is_none() || self.waitlist != Some(false);
+        let errors =
+            check_admission(errors, self.admission.per_second.flatten(), draw, self.opens_at);
+        errors.require(has_line, "/waitlist", "needed_by_draw")
+    }
+}
+
 impl Rule for SaleUpdate {
     fn since(&self) -> Level {
         Level::second_if(
@@ -88,6 +121,18 @@ impl Rule for SaleUpdate {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         update(draft, self)
+    }
+}
+
+impl SaleAllot {
+    /// Its invalid fields, under the names that they have in a request.
+    pub fn check(&self) -> Errors {
+        self.check_as("/delta", "/reason")
+    }
+
+    fn check_as(&self, quantity: &str, note: &str) -> Errors {
+        let errors = field::check().delta(quantity, self.quantity);
+        errors.line(note, self.note.as_deref(), NOTE_CHARS_MAX)
     }
 }
 
@@ -157,17 +202,12 @@ impl Rule for SaleClose {
 
 /// Creates a sale; its units leave the product's available stock.
 fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Done, Refusal> {
-    field::text("/title", &command.title, TITLE_CHARS_MAX)?;
-    field::require(command.units <= STOCK_QUANTITY_MAX, "/units", "out_of_range")?;
-    require_price(command.price)?;
-    field::instant("/opens_at", command.opens_at)?;
-    require_window(command.opens_at, command.closes_at)?;
+    let errors = command.check();
+    errors.refuse_except(&["/per_customer", "/pay_within", "/admit", "/opening", "/variants"])?;
     if !command.allow_past {
         require_likely(command, draft.now())?;
     }
-    require_limit(command.per_customer_limit)?;
-    require_pay_within(command.pay_within_ms)?;
-    require_admission(&command.admission, command.opens_at)?;
+    errors.refuse_except(&["/variants"])?;
     let product = draft.get::<Product>(command.product).ok_or(Refusal::NotFound(Kind::Product))?;
     if draft.get::<Sale>(command.id).is_some() {
         return Err(Refusal::IdInUse);
@@ -177,7 +217,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Don
     if product.discontinued {
         return Err(Refusal::ProductDiscontinued { product: product.id });
     }
-    let variants = variant::named(draft, command, &product)?;
+    let variants = variant::named(draft, command, &product, &errors)?;
     require_units(&pool_of(draft, PoolId::Product(product.id)), Bucket::Available, command.units)?;
     let ids: Vec<_> = variants.iter().map(|_| SaleId::new(draft.new_id())).collect();
     let sale = Sale {
@@ -219,12 +259,8 @@ fn stock<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, units: u64) {
 
 /// Changes a sale. Once it is open, what buyers rely on stays as it is.
 fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Done, Refusal> {
-    field::text_if_any("/title", command.title.as_ref(), TITLE_CHARS_MAX)?;
-    require_price(command.price)?;
-    command.opens_at.map_or(Ok(()), |at| field::instant("/opens_at", at))?;
-    command.closes_at.flatten().map_or(Ok(()), |at| field::instant("/closes_at", at))?;
-    command.per_customer_limit.map_or(Ok(()), require_limit)?;
-    require_pay_within(command.pay_within_ms.flatten())?;
+    // Admission is checked below, together with what the sale has already.
+    command.check().refuse_except(&["/admit", "/opening", "/waitlist"])?;
     let mut sale = load_whole(draft, command.id)?;
     field::version(sale.row, Some(command.if_version))?;
     require_not_over(&sale, draft.now())?;
@@ -242,11 +278,11 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
     if (is_new_draw || opens_at != sale.opens_at) && draw::is_entered(draft, &sale) {
         return Err(Refusal::DrawEntered);
     }
-    require_admission(&admission, opens_at)?;
-    let has_draw = admission.draw.is_some();
+    let plan = admission.draw.as_deref();
+    check_admission(field::check(), admission.per_second, plan, Some(opens_at)).refuse()?;
+    let has_draw = plan.is_some();
     field::require(!has_draw || command.waitlist != Some(false), "/waitlist", "needed_by_draw")?;
-    require_window(opens_at, closes_at)?;
-    let closes_later = closes_at.is_none_or(|end| draft.now() < end);
+    let closes_later = is_window(opens_at.max(draft.now()), closes_at);
     field::require(closes_later, "/closes_at", "out_of_range")?;
     if let Some(title) = &command.title {
         sale.title.clone_from(title);
@@ -264,8 +300,8 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
 
 /// Moves units between a sale and its product's general stock, or brings new ones in.
 fn allot<V: View>(draft: &mut Draft<'_, V>, command: &SaleAllot) -> Result<Done, Refusal> {
-    require_stock_quantity("/quantity", command.quantity)?;
-    field::text_if_any("/note", command.note.as_ref(), NOTE_CHARS_MAX)?;
+    // Stored refusals have the names of the command's own fields.
+    command.check_as("/quantity", "/note").refuse()?;
     let sale = load(draft, command.id)?;
     if sale.is_parent() {
         return Err(Refusal::VariantRequired);
@@ -432,17 +468,12 @@ pub(crate) fn require_not_over(sale: &Sale, now: Millis) -> Result<(), Refusal> 
     Ok(())
 }
 
-fn require_price(price: Option<Money>) -> Result<(), Refusal> {
-    price.map_or(Ok(()), |price| field::price("/price", price))
-}
-
 fn require_currency(price: Money, kept: Money) -> Result<(), Refusal> {
     field::require(price.currency == kept.currency, "/price/currency", "invalid")
 }
 
-fn require_window(opens_at: Millis, closes_at: Option<Millis>) -> Result<(), Refusal> {
-    let fits = closes_at.is_none_or(|end| opens_at < end && end.is_valid());
-    field::require(fits, "/closes_at", "out_of_range")
+fn is_window(opens_at: Millis, closes_at: Option<Millis>) -> bool {
+    closes_at.is_none_or(|end| opens_at < end && end.is_valid())
 }
 
 /// Refuses a window that is over, or an opening so far away that it is most likely a typo.
@@ -453,29 +484,29 @@ fn require_likely(command: &SaleCreate, now: Millis) -> Result<(), Refusal> {
     field::require(likely.contains(&command.opens_at), "/opens_at", NEEDS_ALLOW_PAST)
 }
 
-fn require_admission(admission: &Admission, opens_at: Millis) -> Result<(), Refusal> {
-    let fits = admission.per_second.is_none_or(|pace| ADMIT_PER_SECOND.contains(&pace));
-    field::require(fits, "/admit_per_second", "out_of_range")?;
-    let Some(plan) = &admission.draw else { return Ok(()) };
+fn check_admission(
+    errors: Errors,
+    per_second: Option<u32>,
+    draw: Option<&DrawPlan>,
+    opens_at: Option<Millis>,
+) -> Errors {
+    let mut errors = errors.range("/admit_per_second", per_second, ADMIT_PER_SECOND);
+    let Some(plan) = draw else { return errors };
     if let Randomness::Beacon(chain) = &plan.randomness {
         let fits = chain.public_key.len() <= BEACON_BYTES_MAX && chain.period_seconds > 0;
-        field::require(fits, "/opening/randomness", "invalid")?;
+        errors = errors.require(fits, "/opening/randomness", "invalid");
     }
-    let is_earlier = plan.entries_open_at.is_none_or(|at| at.is_valid() && at < opens_at);
-    field::require(is_earlier, "/opening/entries_open_at", "after_opening")
+    let entries = plan.entries_open_at.zip(opens_at);
+    let is_earlier = entries.is_none_or(|(from, until)| from.is_valid() && from < until);
+    errors.require(is_earlier, "/opening/entries_open_at", "after_opening")
 }
 
-fn require_limit(limit: u32) -> Result<(), Refusal> {
-    let fits = (1..=LINE_QUANTITY_MAX).contains(&limit);
-    field::require(fits, "/per_customer_limit", "out_of_range")
+fn check_holds(errors: Errors, limit: Option<u32>, pay_within_ms: Option<i64>) -> Errors {
+    let errors = errors.range("/per_customer_limit", limit, 1..=LINE_QUANTITY_MAX);
+    errors.span("/pay_within_seconds", pay_within_ms, PAY_WITHIN_MS)
 }
 
 /// Free units and holds of more than a day came with level 2.
 fn needs_level_2(price: Option<Money>, pay_within_ms: Option<i64>) -> bool {
     price.is_some_and(|price| price.amount == 0) || pay_within_ms > Some(LEVEL_1_HOLD_MS)
-}
-
-fn require_pay_within(pay_within_ms: Option<i64>) -> Result<(), Refusal> {
-    let fits = pay_within_ms.is_none_or(|ms| PAY_WITHIN_MS.contains(&ms));
-    field::require(fits, "/pay_within_seconds", "out_of_range")
 }

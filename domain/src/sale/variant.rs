@@ -10,9 +10,9 @@ use super::command::SaleCreate;
 use super::lookup::product_of;
 use super::row::{Sale, SaleExtra};
 use crate::draft::Draft;
-use crate::field;
+use crate::field::{self, Errors};
 use crate::kernel::id::SaleId;
-use crate::kernel::value::{Money, STOCK_QUANTITY_MAX, VARIANTS_MAX};
+use crate::kernel::value::{Money, VARIANTS_MAX};
 use crate::outcome::Refusal;
 use crate::product::row::Product;
 use crate::product::variant::Variant;
@@ -71,6 +71,7 @@ pub(super) fn named<V: View>(
     draft: &mut Draft<'_, V>,
     command: &SaleCreate,
     parent: &Product,
+    errors: &Errors,
 ) -> Result<Vec<(Arc<Product>, u64)>, Refusal> {
     let named = &command.variants;
     field::require(!parent.is_parent() || !named.is_empty(), "/variants", "required")?;
@@ -82,8 +83,7 @@ pub(super) fn named<V: View>(
         let product = draft.get::<Product>(*id).filter(|it| it.extra.parent == Some(parent.id));
         let product = product.ok_or_else(|| field::invalid(&pointer, "not_a_variant"))?;
         field::require(seen.insert(*id), &pointer, "duplicate")?;
-        let fits = *units <= STOCK_QUANTITY_MAX;
-        field::require(fits, &format!("/variants/{at}/units"), "out_of_range")?;
+        errors.refuse_at(&format!("/variants/{at}/units"))?;
         if product.discontinued {
             return Err(Refusal::ProductDiscontinued { product: *id });
         }

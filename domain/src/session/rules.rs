@@ -25,7 +25,7 @@ use crate::user::row::{Account, User};
 use crate::view::View;
 
 /// The longest life of an issued session.
-const ISSUED_LIFE_MAX_MS: i64 = 60 * 60 * 1000;
+pub(crate) const ISSUED_LIFE_MAX_MS: i64 = 60 * 60 * 1000;
 
 impl Rule for SessionOpen {
     fn needs(&self) -> Needs {

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
+use crate::field::{self, Errors};
 use crate::kernel::identity::LimitBy;
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::{Revision, RowStamp};
@@ -111,15 +112,6 @@ pub const WAITLIST_CAP_MAX: u32 = 5_000_000;
 /// The longest line at level 1.
 pub(crate) const LEVEL_1_WAITLIST_CAP: u32 = 1_000_000;
 
-/// A field with a value that it may not have.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct OutOfRange {
-    /// Its name on the wire.
-    pub field: &'static str,
-    /// What it may be, in the unit that its name says.
-    pub allowed: RangeInclusive<i64>,
-}
-
 impl Settings {
     /// What a new cluster starts with: no timer reports a shipment or a return that nobody saw, and
     /// a draw has room for everybody.
@@ -134,44 +126,30 @@ impl Settings {
         }
     }
 
-    /// The first field that is out of range, if one is.
-    pub fn out_of_range(&self) -> Option<OutOfRange> {
+    /// The fields that are out of range.
+    pub fn check(&self) -> Errors {
         const MONTH: i64 = 30 * DAY;
         const CENTURY: i64 = 36_500 * DAY;
-        let spans = [
-            ("pay_within_seconds", Some(self.pay_within_ms), PAY_WITHIN_MS),
-            ("confirm_grace_seconds", Some(self.confirm_grace_ms), MINUTE..=10 * MINUTE),
-            ("outage_grace_min_seconds", Some(self.outage_grace_min_ms), SECOND..=HOUR),
-            ("outage_grace_max_seconds", Some(self.outage_grace_max_ms), 0..=DAY),
-            ("ship_after_seconds", self.ship_after_ms, MINUTE..=MONTH),
-            ("deliver_after_seconds", self.deliver_after_ms, MINUTE..=MONTH),
-            ("return_window_seconds", Some(self.return_window_ms), MINUTE..=3 * MONTH),
-            ("return_after_seconds", self.return_after_ms, MINUTE..=MONTH),
-            ("receipt_retention_seconds", Some(self.receipt_retention_ms), HOUR..=7 * DAY),
-            ("event_retention_seconds", Some(self.event_retention_ms), HOUR..=3 * MONTH),
-            ("access_token_seconds", Some(self.access_token_ms), MINUTE..=HOUR),
-            ("refresh_idle_seconds", Some(self.refresh_idle_ms), HOUR..=3 * MONTH),
-            ("refresh_absolute_seconds", Some(self.refresh_absolute_ms), HOUR..=365 * DAY),
-            ("order_retention_seconds", self.order_retention_ms, DAY..=CENTURY),
-            ("ledger_retention_seconds", self.ledger_retention_ms, DAY..=CENTURY),
-        ];
-        let counts = [
-            ("pay_attempts", self.pay_attempts, 1..=10),
-            ("max_pending_orders", self.max_pending_orders, 1..=100),
-            ("waitlist_cap", self.waitlist_cap, 1..=WAITLIST_CAP_MAX.into()),
-        ];
-        let spans = spans.map(|(field, span, range)| {
-            let allowed = range.start() / SECOND..=range.end() / SECOND;
-            (span.is_none_or(|span| range.contains(&span)), OutOfRange { field, allowed })
-        });
-        let counts = counts.map(|(field, count, allowed)| {
-            (allowed.contains(&i64::from(count)), OutOfRange { field, allowed })
-        });
-        let allowed = 0..=TOTAL_MAX;
-        let limit_is_fine = self.refund_limit.is_none_or(|limit| allowed.contains(&limit));
-        let limit = (limit_is_fine, OutOfRange { field: "refund_limit", allowed });
-        let mut fields = spans.into_iter().chain(counts).chain([limit]);
-        fields.find_map(|(is_fine, wrong)| (!is_fine).then_some(wrong))
+        field::check()
+            .span("/pay_within_seconds", Some(self.pay_within_ms), PAY_WITHIN_MS)
+            .span("/confirm_grace_seconds", Some(self.confirm_grace_ms), MINUTE..=10 * MINUTE)
+            .span("/outage_grace_min_seconds", Some(self.outage_grace_min_ms), SECOND..=HOUR)
+            .span("/outage_grace_max_seconds", Some(self.outage_grace_max_ms), 0..=DAY)
+            .span("/ship_after_seconds", self.ship_after_ms, MINUTE..=MONTH)
+            .span("/deliver_after_seconds", self.deliver_after_ms, MINUTE..=MONTH)
+            .span("/return_window_seconds", Some(self.return_window_ms), MINUTE..=3 * MONTH)
+            .span("/return_after_seconds", self.return_after_ms, MINUTE..=MONTH)
+            .span("/receipt_retention_seconds", Some(self.receipt_retention_ms), HOUR..=7 * DAY)
+            .span("/event_retention_seconds", Some(self.event_retention_ms), HOUR..=3 * MONTH)
+            .span("/access_token_seconds", Some(self.access_token_ms), MINUTE..=HOUR)
+            .span("/refresh_idle_seconds", Some(self.refresh_idle_ms), HOUR..=3 * MONTH)
+            .span("/refresh_absolute_seconds", Some(self.refresh_absolute_ms), HOUR..=365 * DAY)
+            .span("/order_retention_seconds", self.order_retention_ms, DAY..=CENTURY)
+            .span("/ledger_retention_seconds", self.ledger_retention_ms, DAY..=CENTURY)
+            .range("/pay_attempts", self.pay_attempts, 1..=10)
+            .range("/max_pending_orders", self.max_pending_orders, 1..=100)
+            .range("/waitlist_cap", u64::from(self.waitlist_cap), 1..=u64::from(WAITLIST_CAP_MAX))
+            .range("/refund_limit", self.refund_limit, 0..=TOTAL_MAX)
     }
 
     /// How long an order stays in a status that it enters after `payment_pending`, if time ends it.
@@ -215,6 +193,6 @@ mod tests {
     #[test]
     fn pay_within_is_fifteen_minutes() {
         assert_eq!(Settings::default().pay_within_ms, 15 * 60 * 1000);
-        assert_eq!(Settings::default().out_of_range(), None);
+        assert_eq!(Settings::default().check().0, []);
     }
 }

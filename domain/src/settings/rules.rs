@@ -41,9 +41,7 @@ fn update<V: View>(
     command: &SettingsUpdate,
     actor: Actor,
 ) -> Result<Done, Refusal> {
-    if let Some(wrong) = command.settings.out_of_range() {
-        return Err(field::invalid(format!("/{}", wrong.field), "out_of_range"));
-    }
+    command.settings.check().refuse()?;
     field::version(draft.settings().row, Some(command.if_version))?;
     let second_factor_since = second_factor_since(draft, &command.settings, actor)?;
     let settings = draft.put(Settings { second_factor_since, ..command.settings });

@@ -9,7 +9,7 @@ use super::row::{
 };
 use super::terms::Terms;
 use crate::draft::Draft;
-use crate::field;
+use crate::field::{self, Errors};
 use crate::image::Image;
 use crate::journal::event::Event;
 use crate::kernel::actor::{Actor, Permission};
@@ -35,9 +35,10 @@ impl Rule for ShopUpdate {
             return Err(Refusal::PermissionDenied);
         }
         field::version(row, Some(self.if_version))?;
-        require_texts(&self.profile)?;
-        require_shipping(&self.profile)?;
-        field::tax_rate(self.profile.tax_basis_points)?;
+        let errors = self.profile.check();
+        errors.refuse_except(&["/shipping", "/tax_basis_points"])?;
+        require_shipping(&self.profile, &errors)?;
+        errors.refuse()?;
         let has_logo = self.profile.logo.is_none_or(|id| draft.get::<Image>(id).is_some());
         field::require(has_logo, "/logo", "not_found")?;
         let terms = &self.profile.pages.terms;
@@ -51,32 +52,33 @@ impl Rule for ShopUpdate {
     }
 }
 
-fn require_texts(profile: &Profile) -> Result<(), Refusal> {
-    let Profile { seller, pages, .. } = profile;
-    for (pointer, text, chars_max) in [
-        ("/url", &profile.url, URL_CHARS_MAX),
-        ("/name", &profile.name, NAME_CHARS_MAX),
-        ("/time_zone", &profile.time_zone, NAME_CHARS_MAX),
-        ("/seller/legal_name", &seller.legal_name, SELLER_CHARS_MAX),
-        ("/seller/email", &seller.email, SELLER_CHARS_MAX),
-        ("/seller/phone", &seller.phone, SELLER_CHARS_MAX),
-    ] {
-        field::text_if_any(pointer, text.as_ref(), chars_max)?;
+impl Profile {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        let Self { seller, pages, .. } = self;
+        let mut errors = field::check()
+            .line("/url", self.url.as_deref(), URL_CHARS_MAX)
+            .line("/name", self.name.as_deref(), NAME_CHARS_MAX)
+            .line("/time_zone", self.time_zone.as_deref(), NAME_CHARS_MAX)
+            .line("/seller/legal_name", seller.legal_name.as_deref(), SELLER_CHARS_MAX)
+            .line("/seller/email", seller.email.as_deref(), SELLER_CHARS_MAX)
+            .line("/seller/phone", seller.phone.as_deref(), SELLER_CHARS_MAX)
+            .text("/seller/address", seller.address.as_deref(), SELLER_CHARS_MAX, true)
+            .text("/seller/registration", seller.registration.as_deref(), SELLER_CHARS_MAX, true)
+            .text("/pages/terms", pages.terms.as_deref(), PAGE_CHARS_MAX, true)
+            .text("/pages/privacy", pages.privacy.as_deref(), PAGE_CHARS_MAX, true)
+            .text("/pages/returns", pages.returns.as_deref(), PAGE_CHARS_MAX, true);
+        for (at, rule) in self.shipping.iter().enumerate() {
+            let free_from = rule.free_from.map(|amount| Money { amount, ..rule.fee });
+            errors = errors.price(&format!("/shipping/{at}/fee"), Some(rule.fee));
+            errors = errors.price(&format!("/shipping/{at}/free_from"), free_from);
+        }
+        errors.tax_rate(self.tax_basis_points)
     }
-    for (pointer, text, chars_max) in [
-        ("/seller/address", &seller.address, SELLER_CHARS_MAX),
-        ("/seller/registration", &seller.registration, SELLER_CHARS_MAX),
-        ("/pages/terms", &pages.terms, PAGE_CHARS_MAX),
-        ("/pages/privacy", &pages.privacy, PAGE_CHARS_MAX),
-        ("/pages/returns", &pages.returns, PAGE_CHARS_MAX),
-    ] {
-        text.as_ref().map_or(Ok(()), |text| field::long_text(pointer, text, chars_max))?;
-    }
-    Ok(())
 }
 
 /// Each country has one rule, and all fees are in one currency: the shop's, if it has one.
-fn require_shipping(profile: &Profile) -> Result<(), Refusal> {
+fn require_shipping(profile: &Profile, errors: &Errors) -> Result<(), Refusal> {
     field::require(profile.shipping.len() <= SHIPPING_RULES_MAX, "/shipping", "too_long")?;
     let currency = profile.currency.or(profile.shipping.first().map(|rule| rule.fee.currency));
     let mut named = BTreeSet::new();
@@ -86,11 +88,10 @@ fn require_shipping(profile: &Profile) -> Result<(), Refusal> {
         field::require(fits, &pointer("countries"), "out_of_range")?;
         let are_new = rule.countries.iter().all(|country| named.insert(*country));
         field::require(are_new, &pointer("countries"), "duplicate")?;
-        field::price(&pointer("fee"), rule.fee)?;
+        errors.refuse_at(&pointer("fee"))?;
         let is_same = Some(rule.fee.currency) == currency;
         field::require(is_same, &pointer("fee/currency"), "other_currency")?;
-        let free_from = rule.free_from.map(|amount| Money { amount, ..rule.fee });
-        free_from.map_or(Ok(()), |least| field::price(&pointer("free_from"), least))?;
+        errors.refuse_at(&pointer("free_from"))?;
     }
     Ok(())
 }

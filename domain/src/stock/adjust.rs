@@ -1,10 +1,10 @@
 //! Stock adjustments by staff.
 
 use super::command::{Adjustment, StockAdjust};
-use super::movements::{Cause, pool_of, require_stock_quantity, require_units, shift};
+use super::movements::{Cause, pool_of, require_units, shift};
 use super::row::{PoolId, Reason};
 use crate::draft::Draft;
-use crate::field;
+use crate::field::{self, Errors};
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::value::NOTE_CHARS_MAX;
 use crate::outcome::{Done, Kind, Refusal};
@@ -14,6 +14,14 @@ use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::sale::rules::require_not_over;
 use crate::view::View;
+
+impl StockAdjust {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        let errors = field::check().delta("/delta", self.quantity);
+        errors.line("/reason", self.note.as_deref(), NOTE_CHARS_MAX)
+    }
+}
 
 impl Rule for StockAdjust {
     fn needs(&self) -> Needs {
@@ -41,8 +49,7 @@ impl Rule for StockAdjust {
 
 /// Adds, takes, scraps or unscraps units of a pool.
 fn adjust<V: View>(draft: &mut Draft<'_, V>, command: &StockAdjust) -> Result<Done, Refusal> {
-    require_stock_quantity("/delta", command.quantity)?;
-    field::text_if_any("/reason", command.note.as_ref(), NOTE_CHARS_MAX)?;
+    command.check().refuse()?;
     let sale = match command.pool {
         PoolId::Product(id) => {
             let product = draft.get::<Product>(id).ok_or(Refusal::NotFound(Kind::Product))?;

@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use super::row::{Balances, Bucket, Movement, Pool, PoolId, Reason};
 use crate::draft::Draft;
-use crate::field;
 use crate::journal::row::LedgerEntry;
 use crate::kernel::id::OrderId;
-use crate::kernel::value::{RowStamp, STOCK_QUANTITY_MAX};
+use crate::kernel::value::RowStamp;
 use crate::outcome::Refusal;
 use crate::sale::row::Sale;
 use crate::view::View;
@@ -99,11 +98,6 @@ pub(crate) fn open_pool<V: View>(draft: &mut Draft<'_, V>, id: PoolId) {
 pub(crate) fn require_units(pool: &Pool, bucket: Bucket, quantity: u64) -> Result<(), Refusal> {
     let available = pool.balances.units(bucket);
     if available < quantity { Err(Refusal::NotEnoughUnits { available }) } else { Ok(()) }
-}
-
-/// Whether a stock command may name this many units.
-pub(crate) fn require_stock_quantity(pointer: &str, quantity: u64) -> Result<(), Refusal> {
-    field::require((1..=STOCK_QUANTITY_MAX).contains(&quantity), pointer, "out_of_range")
 }
 
 /// Sends what is available in a closed sale on to its product (S12).

@@ -6,3 +6,4 @@ pub mod row;
 mod rules;
 
 pub use row::TestClock;
+pub use rules::AHEAD_MAX_MS;

@@ -13,7 +13,7 @@ use crate::rule::Rule;
 use crate::view::View;
 
 /// Ten years: more than any deadline of a shop.
-const AHEAD_MAX_MS: i64 = 3_650 * 24 * 60 * 60 * 1_000;
+pub const AHEAD_MAX_MS: i64 = 3_650 * 24 * 60 * 60 * 1_000;
 
 impl Rule for ClockAdvance {
     fn needs(&self) -> Needs {

@@ -13,7 +13,7 @@ use crate::draw::row::{DrawState, Entrant};
 use crate::field;
 use crate::kernel::actor::Actor;
 use crate::kernel::id::UserId;
-use crate::kernel::value::{LINE_QUANTITY_MAX, RowStamp, Sealed, WAITLIST_ENTRIES_MAX};
+use crate::kernel::value::{RowStamp, Sealed, WAITLIST_ENTRIES_MAX};
 use crate::kernel::version::Level;
 use crate::order::command::{RequestedLine, ShipTo};
 use crate::order::create;
@@ -76,7 +76,7 @@ fn join<V: View>(
     let WaitlistJoin { id, target, quantity, address, pass, salt } = command;
     let buyer = Buyer { id: customer, claim: pass.claim };
     let (target, quantity) = (*target, *quantity);
-    field::require((1..=LINE_QUANTITY_MAX).contains(&quantity), "/quantity", "out_of_range")?;
+    field::check().quantity("/quantity", quantity).refuse()?;
     require_fits(address.as_ref())?;
     let (product, sale) = create::target(draft, target)?;
     field::require(address.is_some() || product.no_shipping, "/address", "required")?;

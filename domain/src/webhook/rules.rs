@@ -8,7 +8,7 @@ use super::command::{
 };
 use super::row::{DELIVERIES_MAX, Delivery, DisabledBy, Missed, Webhook, WebhookProgress};
 use crate::draft::Draft;
-use crate::field;
+use crate::field::{self, Errors};
 use crate::journal::event::EventPosition;
 use crate::journal::row::Retention;
 use crate::kernel::actor::{Actor, Permission};
@@ -115,6 +115,13 @@ impl Rule for WebhookRemove {
     }
 }
 
+impl WebhookRotate {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        field::check().span("/overlap_seconds", Some(self.overlap_ms), 0..=OVERLAP_MAX_MS)
+    }
+}
+
 impl Rule for WebhookRotate {
     fn needs(&self) -> Needs {
         WRITE
@@ -122,8 +129,7 @@ impl Rule for WebhookRotate {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
         check_secret(&self.secret)?;
-        let in_range = (0..=OVERLAP_MAX_MS).contains(&self.overlap_ms);
-        field::require(in_range, "/overlap_seconds", "out_of_range")?;
+        self.check().refuse()?;
         let (webhook, progress) = existing(draft, self.id)?;
         let until = draft.now().plus(self.overlap_ms);
         let webhook = draft.put(Webhook {

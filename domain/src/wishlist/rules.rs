@@ -8,7 +8,7 @@ use crate::field;
 use crate::kernel::actor::Actor;
 use crate::kernel::id::{ProductId, SaleId, UserId};
 use crate::kernel::row::REVISIONS;
-use crate::kernel::value::{LINE_QUANTITY_MAX, LINES_MAX, RowStamp, Sealed, WISHLIST_ITEMS_MAX};
+use crate::kernel::value::{LINES_MAX, RowStamp, Sealed, WISHLIST_ITEMS_MAX};
 use crate::kernel::version::Level;
 use crate::order::command::{OrderCreate, RequestedLine, ShipTo};
 use crate::order::create;
@@ -80,7 +80,7 @@ fn set<V: View>(
     command: &WishlistSet,
 ) -> Result<Done, Refusal> {
     let WishlistSet { target, quantity } = *command;
-    field::require((1..=LINE_QUANTITY_MAX).contains(&quantity), "/quantity", "out_of_range")?;
+    field::check().quantity("/quantity", quantity).refuse()?;
     let (product, sale) = create::target(draft, target)?;
     if product.discontinued {
         return Err(Refusal::ProductDiscontinued { product: product.id });

@@ -23,9 +23,11 @@ const COMMON: &str = include_str!("common.txt");
 pub fn check(password: &str, context: &[&str]) -> Result<(), Invalid> {
     let chars = password.chars().count();
     if chars < CHARS_MIN {
-        Err(Invalid::new("too_short", "must have at least 8 characters"))
+        Err(Invalid::new("too_short", "must have at least 8 characters")
+            .within(CHARS_MIN, CHARS_MAX))
     } else if chars > CHARS_MAX {
-        Err(Invalid::new("too_long", "must have at most 128 characters"))
+        Err(Invalid::new("too_long", "must have at most 128 characters")
+            .within(CHARS_MIN, CHARS_MAX))
     } else if is_common(password, context) {
         Err(Invalid::new("too_common", "is among the first that an attacker tries"))
     } else {

@@ -19,7 +19,7 @@ pub(crate) struct Errors(Vec<FieldErrorBody>);
 impl Errors {
     /// Records a field. `name` may have a row: `size/0` is the input `size0`, and reads "Size 1".
     pub(crate) fn add(&mut self, name: &str, detail: String) {
-        self.0.push(FieldErrorBody { pointer: format!("/{name}"), detail, code: String::new() });
+        self.0.push(FieldErrorBody { pointer: format!("/{name}"), detail, ..Default::default() });
     }
 
     /// The value, or `None` after recording why there is none.

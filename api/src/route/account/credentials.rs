@@ -18,7 +18,7 @@ use firstcome_secrets::seal::{AccountField, DataKey};
 use crate::limit::rate::is_refunded;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::request::fields::Fields;
+use crate::request::fields::{Fields, refused};
 use crate::response::success::ApiResponse;
 
 /// Does the work of a request that names an e-mail address, within the limit of that address. It
@@ -59,7 +59,7 @@ async fn indexed(
     call: &Call,
     read: Result<EmailAddress, Invalid>,
 ) -> Result<(EmailAddress, EmailIndex), Problem> {
-    let email = read.map_err(|it| Problem::field("/email", it.code, it.detail))?;
+    let email = read.map_err(|it| Problem::validation(vec![refused("/email", it)]))?;
     let index = email_index(call, &email).await?;
     Ok((email, index))
 }

@@ -1,7 +1,7 @@
 //! Staff: access codes for a presale.
 
 use firstcome_api_types::access_code::{AccessCodesBody, NewAccessCodes};
-use firstcome_domain::access_code::command::{AccessCodesAdd, CODES_MAX, USES_MAX};
+use firstcome_domain::access_code::command::AccessCodesAdd;
 use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_secrets::access_code::{codes, hash};
 
@@ -9,7 +9,7 @@ use crate::limit::budget::Budget;
 use crate::openapi::spec::{Spec, Success, schema_of};
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
-use crate::request::fields::Fields;
+use crate::request::fields;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
@@ -34,11 +34,7 @@ pub(crate) fn register(routes: Routes) -> Routes {
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let sale = call.id()?;
     let NewAccessCodes { count, uses } = call.json()?;
-    let mut fields = Fields::default();
-    let fits = usize::try_from(count).is_ok_and(|count| (1..=CODES_MAX).contains(&count));
-    fields.check(fits, "/count", "out_of_range", "must be 1 to 10000");
-    fields.check((1..=USES_MAX).contains(&uses), "/uses", "out_of_range", "must be 1 to 1000000");
-    fields.finish()?;
+    fields::require(AccessCodesAdd::check(count.try_into().unwrap_or(usize::MAX), uses))?;
     let ring = call.ring()?;
     let keys = &ring.own.fairness;
     let batch = rand::random();

@@ -3,9 +3,9 @@
 use firstcome_api_types::admission::{
     Access, Identity, NewOpening, OpeningMode, RandomnessKind, limit_by,
 };
+use firstcome_domain::SaleId;
 use firstcome_domain::draw::{DrawPlan, Randomness};
-use firstcome_domain::sale::admission::{ADMIT_PER_SECOND, AdmissionChanges};
-use firstcome_domain::{Millis, SaleId};
+use firstcome_domain::sale::admission::AdmissionChanges;
 
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
@@ -23,17 +23,14 @@ pub(super) struct AdmissionFields {
 }
 
 impl AdmissionFields {
-    /// What they change in a whole sale. `opens_at` is that of the same request, if it has a valid one.
-    pub(super) fn check(
+    /// What they change in a whole sale. Call it after reading `opens_at`.
+    pub(super) fn read(
         self,
         call: &Call,
         sale: SaleId,
-        opens_at: Option<Millis>,
         fields: &mut Fields,
     ) -> Result<AdmissionChanges, Problem> {
-        let draw = self.opening.map(|opening| draw(call, sale, &opening, opens_at, fields));
-        let fits = self.admit_per_second.flatten().is_none_or(|it| ADMIT_PER_SECOND.contains(&it));
-        fields.check(fits, "/admit_per_second", "out_of_range", "must be 1 to 100000");
+        let draw = self.opening.map(|opening| draw(call, sale, &opening, fields));
         Ok(AdmissionChanges {
             draw: draw.transpose()?,
             per_second: self.admit_per_second,
@@ -48,7 +45,6 @@ fn draw(
     call: &Call,
     sale: SaleId,
     opening: &NewOpening,
-    opens_at: Option<Millis>,
     fields: &mut Fields,
 ) -> Result<Option<Box<DrawPlan>>, Problem> {
     if opening.mode == OpeningMode::FirstCome {
@@ -59,8 +55,8 @@ fn draw(
     }
     let entries_open_at =
         opening.entries_open_at.as_ref().map(|at| fields.instant(ENTRIES_OPEN_AT, at));
-    let is_earlier = entries_open_at.zip(opens_at).is_none_or(|(from, until)| from < until);
-    fields.check(is_earlier, ENTRIES_OPEN_AT, "after_opening", "must be earlier than opens_at");
+    // It cannot be compared with an opening that is unreadable.
+    let entries_open_at = entries_open_at.filter(|_| !fields.is_wrong("/opens_at"));
     let randomness = match opening.randomness.unwrap_or_default() {
         RandomnessKind::Beacon => Randomness::Beacon(call.app.options.beacon_chain.clone()),
         RandomnessKind::Local => {

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use firstcome_api_types::api_key::{ApiKeyBody, ApiKeyRequest, NewApiKeyBody};
-use firstcome_domain::api_key::{ApiKey, Network};
+use firstcome_domain::api_key::{ApiKey, LIFE_MAX_MS, Network};
 use firstcome_domain::command::{ApiKeyCreate, ApiKeyRevoke, Scopes};
 use firstcome_domain::value::NAME_CHARS_MAX;
 use firstcome_domain::{Action, ApiKeyId, Done, Outcome, Permission, View as _};
@@ -72,7 +72,6 @@ const REVOKE: Spec = Spec {
 
 /// How long a key lasts unless the request says: 90 days.
 const TTL_SECONDS: i64 = 90 * 24 * 60 * 60;
-const TTL_SECONDS_MAX: i64 = 365 * 24 * 60 * 60;
 
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {
@@ -89,8 +88,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let owner = body.owner_id.map_or(Some(caller.id), |id| id.parse().ok());
     fields.check(owner.is_some(), "/owner_id", "invalid", "must be a usr_... id");
     let ttl_seconds = body.ttl_seconds.unwrap_or(TTL_SECONDS);
-    let in_range = (1..=TTL_SECONDS_MAX).contains(&ttl_seconds);
-    fields.check(in_range, "/ttl_seconds", "out_of_range", "must be 1 to 31536000");
+    fields.range("/ttl_seconds", ttl_seconds, 1..=LIFE_MAX_MS / 1000);
     let is_user = caller.session.is_some();
     let has_password = !is_user || body.current_password.is_some();
     fields.check(has_password, "/current_password", "required", "must be your password");

@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use firstcome_api_types::time::{Advance, TimeBody};
 use firstcome_domain::command::ClockAdvance;
-use firstcome_domain::{Action, Permission, View};
+use firstcome_domain::test_clock::AHEAD_MAX_MS;
+use firstcome_domain::{Action, Permission, View, field};
 use tokio::time::Instant;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Spec, Success, schema_of};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::request::fields::Fields;
+use crate::request::fields;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 use crate::route::shop::catalogue::time_body;
@@ -38,18 +39,12 @@ pub(crate) fn register(routes: Routes) -> Routes {
 const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// The longest step: ten years.
-const SECONDS_MAX: i64 = 315_360_000;
-
 async fn advance(call: Call) -> Result<ApiResponse, Problem> {
     if !call.app.options.test_clock {
         return Err(Problem::new(Code::TestClockOff));
     }
     let Advance { seconds } = call.json()?;
-    let mut fields = Fields::default();
-    let is_fine = (1..=SECONDS_MAX).contains(&seconds);
-    fields.check(is_fine, "/seconds", "out_of_range", "must be 1 to 315360000");
-    fields.finish()?;
+    fields::require(field::check().range("/seconds", seconds, 1..=AHEAD_MAX_MS / 1000))?;
     let by_ms = seconds.saturating_mul(1_000);
     let wanted = call.now().plus(by_ms);
     let reply = call.propose(Action::ClockAdvance(ClockAdvance { by_ms })).await?;

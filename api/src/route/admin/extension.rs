@@ -56,8 +56,7 @@ fn more(call: &Call) -> Result<ExtensionLength, Problem> {
             at.map(ExtensionLength::Until)
         }
         (None, Some(seconds)) => {
-            let right = (1..=PAY_WITHIN_MS.end() / 1000).contains(&seconds);
-            fields.check(right, "/add_seconds", "out_of_range", "must be 1 to 1209600");
+            fields.range("/add_seconds", seconds, 1..=PAY_WITHIN_MS.end() / 1000);
             Some(ExtensionLength::Add(seconds.saturating_mul(1000)))
         }
         (Some(_), Some(_)) => {

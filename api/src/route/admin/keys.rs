@@ -7,6 +7,7 @@ use std::time::Duration;
 use firstcome_api_types::keyring::{KeyringBody, RotationRequest};
 use firstcome_domain::command::{ClusterKeyAdd, MasterVersionActivate, MasterVersionRetire};
 use firstcome_domain::effect::{Effect, Mail, Work};
+use firstcome_domain::field;
 use firstcome_domain::keyring::{Keyring, MasterVersion, Purpose};
 use firstcome_domain::registry::Declared;
 use firstcome_domain::user::row::UsersByMaster;
@@ -21,6 +22,7 @@ use crate::openapi::spec::{Form, Parameter, Spec, Success, parameter, schema_of}
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::body::EmptyBody;
+use crate::request::fields;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
@@ -99,9 +101,7 @@ async fn rotate(call: Call) -> Result<ApiResponse, Problem> {
     let purpose = purposes.find(|purpose| purpose.as_str() == name);
     let purpose = purpose.ok_or_else(|| Problem::new(Code::NotFound))?;
     let RotationRequest { after_seconds } = call.json()?;
-    if !(1..=604_800).contains(&after_seconds) {
-        return Err(Problem::field("/after_seconds", "out_of_range", "must be 1 to 604800"));
-    }
+    fields::require(field::check().range("/after_seconds", after_seconds, 1..=604_800))?;
     call.app.node.linearize().await?;
     let row = call.app.node.read(keyring)?;
     let key = next_key(&call.app.keys, &row, purpose);

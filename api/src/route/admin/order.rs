@@ -10,7 +10,7 @@ use firstcome_domain::command::{
 use firstcome_domain::id::OrderId;
 use firstcome_domain::order::Order;
 use firstcome_domain::user::User;
-use firstcome_domain::value::{CARRIER_CHARS_MAX, NOTE_CHARS_MAX};
+use firstcome_domain::value::NOTE_CHARS_MAX;
 use firstcome_domain::{Action, Permission, View as _};
 use firstcome_secrets::account::external_name;
 
@@ -244,9 +244,10 @@ async fn ship(call: Call) -> Result<ApiResponse, Problem> {
     let body: Shipment = call.json()?;
     let mut fields = Fields::default();
     let tracking_no = body.tracking_no.and_then(|it| fields.tracking_no("/tracking_no", &it));
-    let carrier = fields.optional_text("/carrier", body.carrier, CARRIER_CHARS_MAX, false);
-    fields.finish()?;
-    act(&call, Action::OrderShip(OrderShip { id, tracking_no, carrier })).await
+    let carrier = fields.tidy_if_any("/carrier", body.carrier, false);
+    let command = OrderShip { id, tracking_no, carrier };
+    fields.finish_with(command.check(), "tracking_no carrier")?;
+    act(&call, Action::OrderShip(command)).await
 }
 
 async fn receive(call: Call) -> Result<ApiResponse, Problem> {
@@ -259,7 +260,7 @@ async fn reject(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.order_id().await?;
     let ReturnRejection { reason } = call.json()?;
     let mut fields = Fields::default();
-    let reason = fields.text("/reason", &reason, NOTE_CHARS_MAX, false);
-    fields.finish()?;
-    act(&call, Action::ReturnReject(ReturnReject { id, reason })).await
+    let command = ReturnReject { id, reason: fields.tidy("/reason", &reason, false) };
+    fields.finish_with(command.check(), "reason")?;
+    act(&call, Action::ReturnReject(command)).await
 }

@@ -13,6 +13,7 @@ use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, Page, ReadVi
 use crate::openapi::spec::{Form, Parameter, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
+use crate::request::fields::refused;
 use crate::request::query::wrong;
 use crate::route::shop::order::{STATUS, status_of};
 
@@ -118,7 +119,8 @@ async fn account_of(call: &Call, typed: &str) -> Result<Option<UserId>, Problem>
         let detail = "Searching by e-mail address needs the permission pii:reveal.";
         return Err(Problem::new(Code::PermissionDenied).detail(detail));
     }
-    let email = EmailAddress::for_lookup(typed).map_err(|it| wrong("email", it.code, it.detail))?;
+    let invalid = |why| Problem::validation(vec![refused("/query/email", why)]);
+    let email = EmailAddress::for_lookup(typed).map_err(invalid)?;
     let find = |rows: &ReadView| {
         let ring = call.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))?;
         Ok(account::find(rows, &ring.own, &email).map(|user| user.id))

@@ -6,6 +6,7 @@ use firstcome_api_types::payment::{
 use firstcome_domain::command::{
     PaymentLook, PaymentResolve, PaymentReview, RefundRetry, Resolution,
 };
+use firstcome_domain::field;
 use firstcome_domain::id::{OrderId, PaymentId};
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Action, Done, Outcome, Permission};
@@ -129,7 +130,7 @@ fn resolution_of(body: &NewResolution, fields: &mut Fields) -> Resolution {
         ResolutionKind::Captured => {
             let reference = body.provider_ref.clone().unwrap_or_default();
             let amount = body.amount.unwrap_or_default();
-            fields.check(amount > 0 || !given.1, "/amount", "out_of_range", "must be above 0");
+            fields.add(field::check().amount(body.amount));
             Resolution::Captured { provider_ref: reference, amount }
         }
         ResolutionKind::NotCaptured => Resolution::NotCaptured,

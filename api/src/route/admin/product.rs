@@ -1,20 +1,18 @@
 //! Staff: products.
 
+use std::iter;
+
 use firstcome_api_types::product::{
     NewProduct, NewProductImage, ProductBody, ProductChange, ProductStatus,
 };
 use firstcome_domain::command::{
     ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate, VariantCreate,
 };
-use firstcome_domain::id::ProductId;
+use firstcome_domain::id::{ImageId, ProductId};
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
-use firstcome_domain::value::{
-    ALT_CHARS_MAX, DESCRIPTION_CHARS_MAX, IMAGE_URL_CHARS_MAX, IMAGES_MAX, NAME_CHARS_MAX,
-    OPTION_CHARS_MAX, OPTIONS_MAX, SKU_CHARS_MAX,
-};
+use firstcome_domain::value::{Currency, IMAGE_URL_CHARS_MAX, IMAGES_MAX, Money};
 use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_raft::Reply;
-use serde_json::json;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
@@ -69,41 +67,39 @@ pub(crate) fn register(routes: Routes) -> Routes {
 }
 
 /// The command, with a new id, unless a field is wrong.
-fn product_command(body: NewProduct, fields: &mut Fields) -> Option<ProductCreate> {
-    let name = fields.required("/name", body.name);
-    let name = name.map(|name| fields.text("/name", &name, NAME_CHARS_MAX, false));
-    let (text, chars_max) = (body.description, DESCRIPTION_CHARS_MAX);
-    let description = fields.optional_text("/description", text, chars_max, true);
-    let image_url = fields.optional_url("/image_url", body.image_url, IMAGE_URL_CHARS_MAX);
-    let price = fields.required("/price", body.price);
-    let price = price.and_then(|price| fields.unit_price("/price", &price));
-    fields.units("/stock", body.stock, 0);
-    let ships_from = body.ships_from.and_then(|text| fields.date("/ships_from", &text));
+fn product_command(body: NewProduct) -> Result<ProductCreate, Problem> {
+    let mut fields = Fields::default();
     fields.check(body.options.is_none(), "/options", "needs_parent", "needs a parent_id");
+    let price = fields.required("/price", body.price);
+    let no_price = Money { amount: 0, currency: Currency::NONE };
     let extra = ProductExtra {
         is_final_sale: body.returnable == Some(false),
-        ships_from,
-        sku: fields.optional_text("/sku", body.sku, SKU_CHARS_MAX, false),
+        ships_from: body.ships_from.and_then(|text| fields.date("/ships_from", &text)),
+        sku: fields.tidy_if_any("/sku", body.sku, false),
         is_draft: body.draft,
         is_sale_only: body.sale_only,
-        images: images(body.images, fields),
-        tax_basis_points: body.tax_basis_points.map(|rate| fields.tax_rate(rate)),
+        images: images(body.images, &mut fields),
+        tax_basis_points: body.tax_basis_points,
         ..ProductExtra::default()
     };
-    Some(ProductCreate {
+    let command = ProductCreate {
         id: fresh_id(),
-        name: name?,
-        description,
-        image_url,
+        name: fields.tidy("/name", &body.name.unwrap_or_default(), false),
+        description: fields.tidy_if_any("/description", body.description, true),
+        image_url: fields.optional_url("/image_url", body.image_url, IMAGE_URL_CHARS_MAX),
         no_shipping: body.no_shipping,
-        price: price?,
+        price: price.map_or(no_price, |price| fields.money("/price", &price)),
         stock: body.stock,
         waitlist: body.waitlist,
         extra,
-    })
+    };
+    let order = "name description image_url price amount stock ships_from options sku images alt id \
+                 tax_basis_points";
+    fields.finish_with(command.check(), order).map(|()| command)
 }
 
-fn variant_command(body: NewProduct, parent: &str, fields: &mut Fields) -> Option<VariantCreate> {
+fn variant_command(body: NewProduct, parent: &str) -> Result<VariantCreate, Problem> {
+    let mut fields = Fields::default();
     for (pointer, is_sent) in [
         ("/name", body.name.is_some()),
         ("/description", body.description.is_some()),
@@ -119,53 +115,41 @@ fn variant_command(body: NewProduct, parent: &str, fields: &mut Fields) -> Optio
     ] {
         fields.check(!is_sent, pointer, "inherited", "a variant has that of its parent");
     }
-    fields.units("/stock", body.stock, 0);
     let sent = fields.required("/options", body.options);
-    Some(VariantCreate {
+    let mut command = VariantCreate {
         id: fresh_id(),
         // Text that is not an id names no product either: none has this one.
         parent: parent.parse().unwrap_or(ProductId::new(0)),
-        sku: fields.optional_text("/sku", body.sku, SKU_CHARS_MAX, false),
-        price: body.price.and_then(|price| fields.unit_price("/price", &price)),
+        sku: fields.tidy_if_any("/sku", body.sku, false),
+        price: body.price.map(|price| fields.money("/price", &price)),
         stock: body.stock,
-        options: options(&sent?, fields),
-    })
+        options: Options::new(),
+    };
+    fields.merge(command.check(), "stock options sku price amount");
+    command.options = sent.map(|sent| fields.options("/options", sent.iter())).unwrap_or_default();
+    fields.finish().map(|()| command)
 }
 
 fn fresh_id() -> ProductId {
     ProductId::new(Uuid::now_v7().as_u128())
 }
 
-fn options(sent: &Options, fields: &mut Fields) -> Options {
-    if !(1..=OPTIONS_MAX).contains(&sent.len()) {
-        fields.wrong("/options", "out_of_range", "must have 1 to 3 options, such as Size");
-        return Options::new();
-    }
-    let mut clean = |text| fields.text("/options", text, OPTION_CHARS_MAX, false);
-    let options: Options = sent.iter().map(|(name, value)| (clean(name), clean(value))).collect();
-    fields.check(options.len() == sent.len(), "/options", "duplicate", "names an option twice");
-    options
-}
-
 fn images(sent: Vec<NewProductImage>, fields: &mut Fields) -> Vec<ProductImage> {
-    fields.check(sent.len() <= IMAGES_MAX, "/images", "too_long", "must have at most 8 pictures");
-    let images = sent.into_iter().take(IMAGES_MAX).enumerate().filter_map(|(at, image)| {
-        let alt =
-            fields.optional_text(format!("/images/{at}/alt"), image.alt, ALT_CHARS_MAX, false);
-        Some(ProductImage { id: fields.image(&format!("/images/{at}/id"), &image.id)?, alt })
+    let (count, none) = (sent.len(), ImageId::new(0));
+    let read = sent.into_iter().take(IMAGES_MAX).enumerate().map(|(at, image)| ProductImage {
+        id: fields.image(&format!("/images/{at}/id"), &image.id).unwrap_or(none),
+        alt: fields.tidy_if_any(&format!("/images/{at}/alt"), image.alt, false),
     });
-    images.collect()
+    // Those beyond the limit are only counted.
+    read.chain(iter::repeat(ProductImage { id: none, alt: None })).take(count).collect()
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let mut body: NewProduct = call.json()?;
-    let mut fields = Fields::default();
     let action = match body.parent_id.take() {
-        Some(parent) => variant_command(body, &parent, &mut fields).map(Action::VariantCreate),
-        None => product_command(body, &mut fields).map(Action::ProductCreate),
+        Some(parent) => Action::VariantCreate(variant_command(body, &parent)?),
+        None => Action::ProductCreate(product_command(body)?),
     };
-    fields.finish()?;
-    let action = action.ok_or_else(|| Problem::new(Code::Internal))?;
     answer(&call, &call.propose(action).await?)
 }
 
@@ -195,36 +179,31 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         return set_status(&call, ProductSetStatus { id, if_version, discontinued }).await;
     }
     let mut fields = Fields::default();
-    let description = body
-        .description
-        .map(|text| fields.optional_text("/description", text, DESCRIPTION_CHARS_MAX, true));
-    let image_url =
-        body.image_url.map(|url| fields.optional_url("/image_url", url, IMAGE_URL_CHARS_MAX));
-    let name = body.name.map(|name| fields.text("/name", &name, NAME_CHARS_MAX, false));
-    let price = body.price.and_then(|price| fields.unit_price("/price", &price));
-    let ships_from = body.ships_from.map(|text| fields.date("/ships_from", &text?));
     let extra = ProductChanges {
         is_final_sale: body.returnable.map(|it| !it),
-        ships_from,
-        sku: body.sku.map(|sku| fields.optional_text("/sku", sku, SKU_CHARS_MAX, false)),
+        ships_from: body.ships_from.map(|text| fields.date("/ships_from", &text?)),
+        sku: body.sku.map(|sku| fields.tidy_if_any("/sku", sku, false)),
         is_draft: body.draft,
         is_sale_only: body.sale_only,
         images: body.images.map(|sent| images(sent, &mut fields)),
-        tax_basis_points: body.tax_basis_points.map(|rate| rate.map(|it| fields.tax_rate(it))),
-        options: body.options.map(|sent| options(&sent, &mut fields)),
+        tax_basis_points: body.tax_basis_points,
+        options: body.options.map(|sent| fields.options("/options", sent.iter())),
     };
-    fields.finish()?;
+    let url = body.image_url.map(|it| fields.optional_url("/image_url", it, IMAGE_URL_CHARS_MAX));
     let command = ProductUpdate {
         id,
         if_version,
-        name,
-        description,
-        image_url,
+        name: body.name.map(|name| fields.tidy("/name", &name, false)),
+        description: body.description.map(|text| fields.tidy_if_any("/description", text, true)),
+        image_url: url,
         no_shipping: body.no_shipping,
-        price,
+        price: body.price.map(|price| fields.money("/price", &price)),
         waitlist: body.waitlist,
         extra,
     };
+    let order = "description image_url name price amount ships_from sku images alt id \
+                 tax_basis_points options";
+    fields.finish_with(command.check(), order)?;
     answer(&call, &call.propose(Action::ProductUpdate(command)).await?)
 }
 

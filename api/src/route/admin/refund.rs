@@ -4,7 +4,7 @@ use firstcome_api_types::order::{NewLine, OrderBody};
 use firstcome_api_types::refund::NewRefund;
 use firstcome_domain::command::{OrderRefund, RequestedLine};
 use firstcome_domain::value::{LINES_MAX, NOTE_CHARS_MAX};
-use firstcome_domain::{Action, Permission};
+use firstcome_domain::{Action, Permission, field};
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
@@ -46,7 +46,7 @@ async fn refund(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.order_id().await?;
     let NewRefund { amount, lines, restock, reason } = call.json()?;
     let mut fields = Fields::default();
-    fields.check(amount.is_none_or(|it| it > 0), "/amount", "out_of_range", "must be above 0");
+    fields.add(field::check().amount(amount));
     let lines = lines.map(|lines| refunded_lines(&lines, &mut fields)).unwrap_or_default();
     let reason = fields.optional_text("/reason", reason, NOTE_CHARS_MAX, false);
     fields.finish()?;
@@ -56,8 +56,7 @@ async fn refund(call: Call) -> Result<ApiResponse, Problem> {
 
 /// A list that is empty or names nothing is refused: without lines, everything would go back.
 fn refunded_lines(lines: &[NewLine], fields: &mut Fields) -> Vec<RequestedLine> {
-    let fits = (1..=LINES_MAX).contains(&lines.len());
-    fields.check(fits, "/lines", "out_of_range", "must have 1 to 20 lines");
+    fields.range("/lines", lines.len(), 1..=LINES_MAX);
     let lines = lines.iter().enumerate().filter_map(|(at, line)| {
         let errors = fields.count();
         let line = requested_line(line, at, fields);

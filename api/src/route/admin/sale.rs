@@ -10,8 +10,7 @@ use firstcome_domain::command::{
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::sale::admission::Admission;
 use firstcome_domain::sale::{Disclosure, Sale};
-use firstcome_domain::settings::PAY_WITHIN_MS;
-use firstcome_domain::value::{NOTE_CHARS_MAX, TITLE_CHARS_MAX, VARIANTS_MAX};
+use firstcome_domain::value::VARIANTS_MAX;
 use firstcome_domain::{Action, Done, Outcome, Permission, View as _};
 use firstcome_raft::Reply;
 use http::header::IF_MATCH;
@@ -124,34 +123,21 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&ALLOT_OF_PRODUCT, allot_of_product)
 }
 
-fn limit(fields: &mut Fields, limit: u32) {
-    let right = (1..=100).contains(&limit);
-    fields.check(right, "/per_customer_limit", "out_of_range", "must be 1 to 100");
-}
-
-fn pay_within(fields: &mut Fields, seconds: i64) -> i64 {
-    let ms = seconds.saturating_mul(1000);
-    let right = PAY_WITHIN_MS.contains(&ms);
-    fields.check(right, "/pay_within_seconds", "out_of_range", "must be 60 to 1209600");
-    ms
-}
+/// The order in which a response lists invalid fields.
+const ORDER: &str = "title variants units price amount opens_at closes_at per_customer_limit \
+    pay_within_seconds opening admit_per_second waitlist delta from sale_id reason";
 
 fn variants(named: &[NewSaleVariant], fields: &mut Fields) -> Vec<(ProductId, u64)> {
-    let fits = (1..=VARIANTS_MAX).contains(&named.len());
-    fields.check(fits, "/variants", "out_of_range", "must have 1 to 100 variants");
-    let variants = named.iter().take(VARIANTS_MAX).enumerate().map(|(at, variant)| {
-        fields.units(&format!("/variants/{at}/units"), variant.units, 0);
-        // Text that is not an id names no variant either: none has this one.
-        (variant.product_id.parse().unwrap_or(ProductId::new(0)), variant.units)
-    });
-    variants.collect()
+    fields.range("/variants", named.len(), 1..=VARIANTS_MAX);
+    // Text that is not an id names no variant either: none has this one.
+    let read = |it: &NewSaleVariant| (it.product_id.parse().unwrap_or(ProductId::new(0)), it.units);
+    named.iter().take(VARIANTS_MAX).map(read).collect()
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let body: NewSale = call.json()?;
     let id = SaleId::new(Uuid::now_v7().as_u128());
     let mut fields = Fields::default();
-    let title = fields.text("/title", &body.title, TITLE_CHARS_MAX, false);
     let variants = body.variants.as_deref().map(|named| variants(named, &mut fields));
     let units = if variants.is_some() {
         fields.check(body.units.is_none(), "/units", "invalid", "must not be sent with variants");
@@ -159,38 +145,25 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     } else {
         fields.required("/units", body.units).unwrap_or(0)
     };
-    fields.units("/units", units, 0);
-    let price = body.price.and_then(|price| fields.unit_price("/price", &price));
-    let before = fields.count();
     let opens_at = fields.instant("/opens_at", &body.opens_at);
-    let valid_opens_at = (fields.count() == before).then_some(opens_at);
-    let closes_at = body.closes_at.map(|at| fields.instant("/closes_at", &at));
-    let ordered = closes_at.is_none_or(|end| opens_at < end);
-    fields.check(ordered, "/closes_at", "out_of_range", "must be later than opens_at");
-    limit(&mut fields, body.per_customer_limit);
-    let pay_within_ms = body.pay_within_seconds.map(|seconds| pay_within(&mut fields, seconds));
     let admission = AdmissionFields {
         opening: body.opening,
         admit_per_second: body.admit_per_second.map(Some),
         limit_by: body.limit_by.map(Some),
         access: body.access,
     };
-    let admission = admission.check(&call, id, valid_opens_at, &mut fields)?;
-    fields.finish()?;
-    let product = body
-        .product_id
-        .parse()
-        .map_err(|_| Problem::new(Code::NotFound).detail("There is no such product."))?;
+    let admission = admission.read(&call, id, &mut fields)?;
+    let product = body.product_id.parse().ok();
     let command = SaleCreate {
         id,
-        product,
-        title,
+        product: product.unwrap_or(ProductId::new(0)),
+        title: fields.tidy("/title", &body.title, false),
         units,
-        price,
+        price: body.price.map(|price| fields.money("/price", &price)),
         opens_at,
-        closes_at,
+        closes_at: body.closes_at.map(|at| fields.instant("/closes_at", &at)),
         per_customer_limit: body.per_customer_limit,
-        pay_within_ms,
+        pay_within_ms: body.pay_within_seconds.map(|seconds| seconds.saturating_mul(1000)),
         disclosure: body.disclosure.into(),
         waitlist: body.waitlist,
         allow_past: body.allow_past,
@@ -202,6 +175,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
             needs_code: admission.needs_code.unwrap_or_default(),
         },
     };
+    fields.finish_with(command.check(), ORDER)?;
+    product.ok_or_else(|| Problem::new(Code::NotFound).detail("There is no such product."))?;
     answer(&call, &call.propose(Action::SaleCreate(command)).await?)
 }
 
@@ -232,42 +207,26 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let if_version = call.if_match()?;
     let body: SaleChange = call.json()?;
     let mut fields = Fields::default();
-    let title = body.title.map(|it| fields.text("/title", &it, TITLE_CHARS_MAX, false));
-    let price = body.price.and_then(|price| fields.unit_price("/price", &price));
-    let before = fields.count();
-    let opens_at = body.opens_at.map(|at| fields.instant("/opens_at", &at));
-    let valid_opens_at = opens_at.filter(|_| fields.count() == before);
-    let closes_at = body.closes_at.map(|at| at.map(|at| fields.instant("/closes_at", &at)));
-    if let Some(units) = body.per_customer_limit {
-        limit(&mut fields, units);
-    }
-    let pay_within_ms = body
-        .pay_within_seconds
-        .map(|seconds| seconds.map(|seconds| pay_within(&mut fields, seconds)));
     let admission = AdmissionFields {
         opening: body.opening,
         admit_per_second: body.admit_per_second,
         limit_by: body.limit_by,
         access: body.access,
     };
-    let admission = admission.check(&call, id, valid_opens_at, &mut fields)?;
-    if matches!(admission.draw, Some(Some(_))) && body.waitlist == Some(false) {
-        fields.wrong("/waitlist", "needed_by_draw", "a sale with a draw has a waitlist");
-    }
-    fields.finish()?;
     let command = SaleUpdate {
         id,
         if_version,
-        title,
-        price,
-        opens_at,
-        closes_at,
+        title: body.title.map(|title| fields.tidy("/title", &title, false)),
+        price: body.price.map(|price| fields.money("/price", &price)),
+        opens_at: body.opens_at.map(|at| fields.instant("/opens_at", &at)),
+        closes_at: body.closes_at.map(|at| at.map(|at| fields.instant("/closes_at", &at))),
         per_customer_limit: body.per_customer_limit,
-        pay_within_ms,
+        pay_within_ms: body.pay_within_seconds.map(|it| it.map(|it| it.saturating_mul(1000))),
         disclosure: body.disclosure.map(Disclosure::from),
         waitlist: body.waitlist,
-        admission,
+        admission: admission.read(&call, id, &mut fields)?,
     };
+    fields.finish_with(command.check(), ORDER)?;
     answer(&call, &call.propose(Action::SaleUpdate(command)).await?)
 }
 
@@ -287,18 +246,16 @@ async fn allot(call: Call) -> Result<ApiResponse, Problem> {
     let id: SaleId = call.id()?;
     let body: AllotmentChange = call.json()?;
     let mut fields = Fields::default();
-    let quantity = body.delta.unsigned_abs();
-    fields.units("/delta", quantity, 1);
     let backwards = body.delta < 0 && body.from == AllotFrom::New;
     fields.check(!backwards, "/from", "invalid", "units can only be returned to general stock");
-    let note = fields.optional_text("/reason", body.reason, NOTE_CHARS_MAX, false);
-    fields.finish()?;
+    let note = fields.tidy_if_any("/reason", body.reason, false);
     let allotment = match (body.delta > 0, body.from) {
         (true, AllotFrom::General) => Allotment::UpFromGeneral,
         (true, AllotFrom::New) => Allotment::UpFromNew,
         (false, _) => Allotment::Down,
     };
-    let command = SaleAllot { id, allotment, quantity, note };
+    let command = SaleAllot { id, allotment, quantity: body.delta.unsigned_abs(), note };
+    fields.finish_with(command.check(), ORDER)?;
     answer(&call, &call.propose(Action::SaleAllot(command)).await?)
 }
 
@@ -310,14 +267,12 @@ async fn allot_of_product(call: Call) -> Result<ApiResponse, Problem> {
         .parse()
         .map_err(|_| Problem::new(Code::NotFound).detail("There is no such sale."))?;
     let mut fields = Fields::default();
-    let quantity = body.delta.unsigned_abs();
-    fields.units("/delta", quantity, 1);
     let row = call.app.node.read(|rows| rows.get::<Sale>(sale))?;
     let is_its_sale = row.is_none_or(|row| row.product == product);
     fields.check(is_its_sale, "/sale_id", "invalid", "must be a sale of this product");
-    let note = fields.optional_text("/reason", body.reason, NOTE_CHARS_MAX, false);
-    fields.finish()?;
+    let note = fields.tidy_if_any("/reason", body.reason, false);
     let allotment = if body.delta > 0 { Allotment::Down } else { Allotment::UpFromGeneral };
-    let command = SaleAllot { id: sale, allotment, quantity, note };
+    let command = SaleAllot { id: sale, allotment, quantity: body.delta.unsigned_abs(), note };
+    fields.finish_with(command.check(), ORDER)?;
     answer(&call, &call.propose(Action::SaleAllot(command)).await?)
 }

@@ -2,7 +2,6 @@
 
 use firstcome_api_types::settings::{SettingsBody, SettingsChange};
 use firstcome_domain::command::SettingsUpdate;
-use firstcome_domain::settings::OutOfRange;
 use firstcome_domain::{Action, Done, Outcome, Permission, View};
 
 use crate::limit::budget::Budget;
@@ -54,9 +53,8 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     call.app.node.linearize().await?;
     let mut settings = call.app.node.read(View::settings)?;
     change.apply(&mut settings);
-    if let Some(OutOfRange { field, allowed }) = settings.out_of_range() {
-        let detail = format!("must be {} to {}", allowed.start(), allowed.end());
-        return Err(Problem::field(format!("/{field}"), "out_of_range", detail));
+    if let Some(first) = settings.check().0.into_iter().next() {
+        return Err(Problem::invalid(first));
     }
     let action = Action::SettingsUpdate(SettingsUpdate { if_version, settings });
     let reply = call.propose(action).await?;

@@ -5,7 +5,6 @@ use std::str::FromStr;
 use firstcome_api_types::stock::{StockBody, StockChange};
 use firstcome_domain::command::{Adjustment, StockAdjust};
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::value::NOTE_CHARS_MAX;
 use firstcome_domain::{Action, Done, Outcome, Permission};
 
 use crate::limit::budget::Budget;
@@ -51,17 +50,15 @@ async fn adjust<T: FromStr>(call: Call, pool: fn(T) -> PoolId) -> Result<ApiResp
     let pool = pool(call.id()?);
     let body: StockChange = call.json()?;
     let mut fields = Fields::default();
-    let quantity = body.delta.unsigned_abs();
-    fields.units("/delta", quantity, 1);
-    let note = fields.text("/reason", &body.reason, NOTE_CHARS_MAX, false);
-    fields.finish()?;
+    let note = Some(fields.tidy("/reason", &body.reason, false));
     let adjustment = match (body.delta > 0, body.scrap) {
         (true, false) => Adjustment::In,
         (false, false) => Adjustment::Out,
         (false, true) => Adjustment::Scrap,
         (true, true) => Adjustment::Unscrap,
     };
-    let command = StockAdjust { pool, adjustment, quantity, note: Some(note) };
+    let command = StockAdjust { pool, adjustment, quantity: body.delta.unsigned_abs(), note };
+    fields.finish_with(command.check(), "delta reason")?;
     let reply = call.propose(Action::StockAdjust(command)).await?;
     let Outcome::Done(Done::Stock(pool)) = &reply.outcome else { return Err(unexpected(&reply)) };
     let answer = call.wrote(&StockBody::exact(pool), &reply)?;

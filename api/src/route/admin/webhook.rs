@@ -24,7 +24,7 @@ use crate::limit::budget::Budget;
 use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
-use crate::request::fields::Fields;
+use crate::request::fields::{self, Fields};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
@@ -136,7 +136,6 @@ const REPLAY: Spec = Spec {
 
 /// How long an old secret signs unless the request says: a day.
 const OVERLAP_SECONDS: i64 = 24 * 60 * 60;
-const OVERLAP_SECONDS_MAX: i64 = 7 * 24 * 60 * 60;
 
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {
@@ -253,13 +252,11 @@ async fn rotate(call: Call) -> Result<ApiResponse, Problem> {
     let id: WebhookId = call.id()?;
     let body: Rotation = call.json()?;
     let overlap = body.overlap_seconds.unwrap_or(OVERLAP_SECONDS);
-    if !(0..=OVERLAP_SECONDS_MAX).contains(&overlap) {
-        return Err(Problem::field("/overlap_seconds", "out_of_range", "must be 0 to 604800"));
-    }
     let secret = random_key().map_err(|_| Problem::new(Code::Internal))?;
     let sealed = seal_webhook_secret(&call.app.keys, id, &secret)?;
     let overlap_ms = overlap.saturating_mul(1_000);
     let ask = WebhookRotate { id, secret: sealed, overlap_ms };
+    fields::require(ask.check())?;
     with_secret(&call, &call.propose(Action::WebhookRotate(ask)).await?, &secret)
 }
 

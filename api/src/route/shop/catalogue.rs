@@ -9,6 +9,7 @@ use firstcome_api_types::sale::{SaleBody, SaleContext, phase, stock};
 use firstcome_api_types::stock::StockBody;
 use firstcome_api_types::time::TimeBody;
 use firstcome_api_types::words::PHASES;
+use firstcome_domain::field::Invalid;
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::kernel::currency::currencies;
 use firstcome_domain::product::row::words;
@@ -194,7 +195,7 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
         return Err(wrong("q", "invalid", "must contain a letter or a digit"));
     }
     if part.as_ref().is_some_and(|part| part.chars().count() > 100) {
-        return Err(wrong("q", "too_long", "must have at most 100 characters"));
+        return Err(Problem::invalid(Invalid::new("/query/q", "too_long").within(0..=100)));
     }
     let PageRequest { list, direction, after, limit } =
         call.page_of(ListName::new("products"), &["status", "q"])?;

@@ -10,6 +10,7 @@ use firstcome_api_types::draw::{DrawBody, LeafBody, LineBody, LineStateBody};
 use firstcome_api_types::sale::{SaleContext, phase, stock};
 use firstcome_api_types::words::phase_word;
 use firstcome_domain::draw::{Draw, DrawLeaf, Randomness};
+use firstcome_domain::field;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::{SaleId, View as _};
@@ -23,8 +24,8 @@ use crate::app::App;
 use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
 use crate::pipeline::call::{Call, Read};
 use crate::problem::{Code, Problem};
+use crate::request::fields;
 use crate::request::paging::ListName;
-use crate::request::query::wrong;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
@@ -134,9 +135,7 @@ fn rows(view: &ReadView, sale: SaleId, indexes: Range<u32>) -> Vec<Arc<DrawLeaf>
 /// Even a frozen page is cached for a moment only: its cursor ends with the key that signed it.
 async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
     let limit = call.query.typed("limit", "a number from 1 to 1000")?.unwrap_or(LEAVES_MAX);
-    if !(1..=LEAVES_MAX).contains(&limit) {
-        return Err(wrong("limit", "out_of_range", "must be a number from 1 to 1000"));
-    }
+    fields::require(field::check().range("/query/limit", limit, 1..=LEAVES_MAX))?;
     let list = ListName::new("draw leaves").filter("sale", Some(&call.path_id));
     let first: Option<u64> = list.after(&call.app.keys, call.query.get("cursor"))?;
     let first = u32::try_from(first.unwrap_or(0)).unwrap_or(u32::MAX);

@@ -11,8 +11,8 @@ use firstcome_domain::id::OrderId;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::value::{LINE_QUANTITY_MAX, LINES_MAX};
-use firstcome_domain::{Action, Done, Outcome, UserId, View as _};
+use firstcome_domain::value::LINES_MAX;
+use firstcome_domain::{Action, Done, Outcome, UserId, View as _, field};
 use firstcome_raft::Reply;
 use firstcome_storage::query::{Direction, OrderCursor, OrderFilter, ReadView};
 use uuid::Uuid;
@@ -150,7 +150,7 @@ pub(crate) fn requested_line(
     at: usize,
     fields: &mut Fields,
 ) -> Option<RequestedLine> {
-    check_quantity(fields, &format!("/lines/{at}/quantity"), body.quantity);
+    fields.add(field::check().quantity(format_args!("/lines/{at}/quantity"), body.quantity));
     let target = match (&body.sale_id, &body.product_id) {
         (Some(id), None) => id.parse().map(PoolId::Sale).ok(),
         (None, Some(id)) => id.parse().map(PoolId::Product).ok(),
@@ -170,14 +170,12 @@ pub(crate) fn order_command(
     customer: Customer,
 ) -> Result<OrderCreate, Problem> {
     let mut fields = Fields::default();
-    let some = (1..=LINES_MAX).contains(&body.lines.len());
-    fields.check(some, "/lines", "out_of_range", "must have 1 to 20 lines");
+    fields.range("/lines", body.lines.len(), 1..=LINES_MAX);
     let wanted = body.lines.iter().enumerate();
     let wanted: Vec<_> = wanted.map(|(at, line)| requested_line(line, at, &mut fields)).collect();
     let delivery = Delivery::clean(call, body.address_id, body.address, &mut fields);
     let delivery = delivery.or_later(body.address_later, &mut fields);
-    let expected_total =
-        body.expected_total.and_then(|total| fields.total("/expected_total", &total));
+    let expected_total = body.expected_total.map(|total| fields.money("/expected_total", &total));
     fields.finish()?;
     // Text that is not an id of its kind names no target either.
     let lines = wanted.into_iter().collect::<Option<Vec<_>>>();
@@ -185,12 +183,6 @@ pub(crate) fn order_command(
     let pass = call.pass_of(customer.id, body.access_code.as_deref())?;
     let address = delivery.ship_to(call, customer)?;
     Ok(OrderCreate { id: fresh_id(), lines, address, expected_total, pass })
-}
-
-/// Records a quantity that no line may have.
-pub(crate) fn check_quantity(fields: &mut Fields, pointer: &str, quantity: u32) {
-    let right = (1..=LINE_QUANTITY_MAX).contains(&quantity);
-    fields.check(right, pointer, "out_of_range", "must be 1 to 100");
 }
 
 /// The target does not exist.

@@ -2,6 +2,7 @@
 
 use firstcome_api_types::payment_method::{MethodBody, MethodsBody};
 use firstcome_domain::Permission;
+use firstcome_domain::field;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::value::{Currency, Money};
@@ -10,6 +11,7 @@ use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, Reads, Spec, Success, parameter, schema_of};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
+use crate::request::fields;
 use crate::request::query::wrong;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
@@ -65,9 +67,8 @@ fn total(call: &Call) -> Result<Option<Money>, Problem> {
         (None, Some(_)) => Err(wrong("amount", "required", "is required with currency")),
         (Some(_), None) => Err(wrong("currency", "required", "is required with amount")),
         (Some(amount), Some(code)) => {
-            let amount = i64::try_from(amount).ok().filter(|_| amount <= AMOUNT_MAX);
-            let detail = format!("must be at most {AMOUNT_MAX}");
-            let amount = amount.ok_or_else(|| wrong("amount", "out_of_range", &detail))?;
+            fields::require(field::check().range("/query/amount", amount, 0..=AMOUNT_MAX))?;
+            let amount = amount.cast_signed();
             let invalid = || wrong("currency", "invalid", "must be three letters, such as EUR");
             Ok(Some(Money { amount, currency: Currency::new(code).ok_or_else(invalid)? }))
         }

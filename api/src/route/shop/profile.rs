@@ -10,7 +10,6 @@ use crate::limit::budget::Budget;
 use crate::openapi::spec::{Spec, Success, schema_of};
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
-use crate::request::fields::Fields;
 use crate::request::profile;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
@@ -78,9 +77,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let change: ShopChange = call.json()?;
     // If the profile has changed since the editor read it, the decision refuses by its version.
     let mut profile = call.read_current(View::shop).await?.value.profile.clone();
-    let mut fields = Fields::default();
-    profile::apply(change, &mut profile, &mut fields);
-    fields.finish()?;
+    profile::apply(change, &mut profile)?;
     let reply = call.propose(Action::ShopUpdate(ShopUpdate { if_version, profile })).await?;
     let Outcome::Done(Done::Shop(shop)) = &reply.outcome else { return Err(unexpected(&reply)) };
     Ok(call.wrote(&ShopBody::of(shop), &reply)?.tagged(shop.row.version))

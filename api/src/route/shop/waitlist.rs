@@ -6,6 +6,7 @@ use firstcome_domain::address::Address;
 use firstcome_domain::command::{WaitlistJoin, WaitlistLeave};
 use firstcome_domain::draw::tree::{self, Tree as _};
 use firstcome_domain::draw::{Draw, Lot, tree_of};
+use firstcome_domain::field;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::PoolId;
@@ -18,7 +19,7 @@ use firstcome_storage::query::ReadView;
 use uuid::Uuid;
 
 use super::delivery::Delivery;
-use super::order::{check_quantity, no_target};
+use super::order::no_target;
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, IfMatch, Spec, Success, parameter, schema_of};
 use crate::pipeline::call::{Call, Customer, PageRequest, unexpected};
@@ -133,7 +134,7 @@ async fn join(call: Call, target: Option<PoolId>) -> Result<ApiResponse, Problem
         let NewWaitlistEntry { quantity, address_id, address, address_later, access_code } =
             call.json()?;
         let mut fields = Fields::default();
-        check_quantity(&mut fields, "/quantity", quantity);
+        fields.add(field::check().quantity("/quantity", quantity));
         let delivery = Delivery::clean(&call, address_id, address, &mut fields);
         let delivery = delivery.or_later(address_later, &mut fields);
         fields.finish()?;

@@ -4,6 +4,7 @@ use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_api_types::words;
 use firstcome_domain::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
+use firstcome_domain::field;
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::PoolId;
@@ -13,12 +14,12 @@ use firstcome_storage::query::ReadView;
 
 use super::catalogue::{is_staff, pool_of};
 use super::delivery::Delivery;
-use super::order::{self, check_quantity, fresh_id};
+use super::order::{self, fresh_id};
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
 use crate::pipeline::call::{Call, Customer, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
-use crate::request::fields::Fields;
+use crate::request::fields::{self, Fields};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
@@ -126,9 +127,7 @@ fn target(call: &Call) -> Result<PoolId, Problem> {
 async fn set(call: Call) -> Result<ApiResponse, Problem> {
     let target = target(&call)?;
     let NewQuantity { quantity } = call.json()?;
-    let mut fields = Fields::default();
-    check_quantity(&mut fields, "/quantity", quantity);
-    fields.finish()?;
+    fields::require(field::check().quantity("/quantity", quantity))?;
     let reply = call.propose(Action::WishlistSet(WishlistSet { target, quantity })).await?;
     let Outcome::Done(Done::Wish(wish)) = &reply.outcome else { return Err(unexpected(&reply)) };
     // Without a tag: what is shown changes with stock, and nobody else edits the list.
@@ -153,8 +152,7 @@ async fn order(call: Call) -> Result<ApiResponse, Problem> {
         let mut fields = Fields::default();
         let delivery = Delivery::clean(&call, address_id, address, &mut fields);
         let delivery = delivery.or_later(address_later, &mut fields);
-        let expected_total =
-            expected_total.and_then(|total| fields.total("/expected_total", &total));
+        let expected_total = expected_total.map(|total| fields.money("/expected_total", &total));
         fields.finish()?;
         let address = delivery.ship_to(&call, Customer::caller(&call)?)?;
         let pass = call.pass(access_code.as_deref())?;

@@ -2,11 +2,9 @@
 
 use std::fmt::{Display, Write as _};
 
-use firstcome_api_types::money::MoneyBody;
+use firstcome_domain::field;
 use firstcome_domain::product::Options;
-use firstcome_domain::value::{
-    Currency, IMAGE_URL_CHARS_MAX, Money, OPTION_CHARS_MAX, OPTIONS_MAX, SKU_CHARS_MAX,
-};
+use firstcome_domain::value::{Currency, IMAGE_URL_CHARS_MAX, Money, SKU_CHARS_MAX};
 use firstcome_input::flag::{self, FlagError};
 use firstcome_input::{number, price};
 
@@ -95,7 +93,7 @@ impl<'a> Reader<'a> {
         let units = self.value(line, "stock", "invalid_type", |cell| {
             number::count(cell).map_err(|error| format!("must be a whole number of units: {error}"))
         })?;
-        self.fields.units(&pointer(line, "stock"), units, 0);
+        self.fields.add(field::check().units(&pointer(line, "stock"), units));
         Some(units)
     }
 
@@ -118,7 +116,10 @@ impl<'a> Reader<'a> {
                 None => Ok(price),
             }
         })?;
-        self.fields.unit_price(&pointer(line, column), &MoneyBody::of(price.amount, price.currency))
+        let at = pointer(line, column);
+        let currency = self.fields.currency(&at, price.currency.as_str());
+        self.fields.add(field::check().price(&at, Some(price)));
+        currency.map(|_| price)
     }
 
     pub(super) fn sku(&mut self, line: &Line) -> Option<String> {
@@ -137,22 +138,16 @@ impl<'a> Reader<'a> {
 
     /// The options with these names and values.
     pub(super) fn options(&mut self, line: &Line, pairs: &[(String, String)]) -> Options {
-        let at = pointer(line, "options");
-        if pairs.len() > OPTIONS_MAX {
-            let detail = format!("a variant has at most {OPTIONS_MAX} options");
-            self.fields.wrong(at, "out_of_range", &detail);
+        if pairs.is_empty() {
             return Options::new();
         }
-        let mut clean = |text: &str| self.fields.text(&at, text, OPTION_CHARS_MAX, false);
-        let options: Options = pairs.iter().map(|(name, it)| (clean(name), clean(it))).collect();
-        self.fields.check(options.len() == pairs.len(), &at, "duplicate", "names an option twice");
-        options
+        self.fields.options(&pointer(line, "options"), pairs.iter().map(|(name, it)| (name, it)))
     }
 
     /// The address of a picture, with what a browser would percent-encode.
     pub(super) fn image_url(&mut self, line: &Line) -> Option<String> {
         let url = encoded(line.filled("image_url")?);
-        self.fields.optional_url(pointer(line, "image_url"), Some(url), IMAGE_URL_CHARS_MAX)
+        self.fields.optional_url(&pointer(line, "image_url"), Some(url), IMAGE_URL_CHARS_MAX)
     }
 }
 

@@ -1,0 +1,68 @@
+### The detail of an invalid field in the API; see api/src/problem/field.rs.
+### The id is detail-CODE, or detail-limit-CODE with $min and $max. Add -FIELD for one field.
+
+## With limits
+
+detail-limit-required = must not be empty
+detail-limit-out_of_range = must be { $min } to { $max }
+detail-limit-out_of_range-delta = must be { $min } to { $max } units, and not 0
+detail-limit-out_of_range-quantity = must be { $min } to { $max }, in all lines of one product together
+detail-limit-out_of_range-tax_basis_points = must be { $min } to { $max }; 1900 is 19 %
+detail-limit-out_of_range-countries = must have { $min } to { $max } countries
+detail-limit-out_of_range-lines = must have { $min } to { $max } lines
+detail-limit-out_of_range-options = must have { $min } to { $max } options, such as Size
+detail-limit-out_of_range-variants = must have { $min } to { $max } variants
+detail-limit-too_long = must have at most { $max } characters
+detail-limit-too_long-body = must have at most { $max } bytes when it is encrypted
+detail-limit-too_long-address = is too long: the limit is { $max } characters, or bytes once it is encrypted
+detail-limit-too_long-images = must have at most { $max } pictures
+detail-limit-too_long-shipping = must have at most { $max } rules
+detail-limit-too_long-wishlist = must have at most { $max } lines for one order
+detail-limit-too_many-networks = must have at most { $max } networks
+detail-limit-too_many-keys = a cluster has at most { $max } keys: wait until old ones are retired
+detail-limit-too_many-versions = a master key has at most { $max } versions
+detail-limit-too_many_variants = has { $max } variants, the most that a product may have
+
+## Without limits
+
+detail-required = is required
+detail-required-body = send at least one field
+detail-required-address = is required: the order has to be shipped
+detail-invalid = is not valid here
+detail-invalid-currency = must be the currency that the product or the sale has
+detail-invalid-owner_id = must name an active user
+detail-invalid-provider_ref = must be the provider's own id of the payment
+detail-hidden_characters = must have visible characters, and none that are control characters or turn its direction
+detail-too_long = is too long
+detail-too_many = has too many items
+detail-too_many-body = a shop has at most 32 webhooks and 1000 API keys
+detail-out_of_range = is out of range
+detail-out_of_range-pay_by = the new deadline must be later than the present one, and at most 14 days from now (1 day before upgrade finalize)
+detail-out_of_range-add_seconds = { detail-out_of_range-pay_by }
+detail-out_of_range-closes_at = must be later than opens_at, and in the future
+detail-out_of_range-day = must not be later than today, in UTC
+detail-out_of_range-after = must name an event that has happened
+detail-out_of_range-amount = must be above 0
+detail-out_of_range-to = must be the next feature level
+detail-needs_allow_past = the sale would be over, or its opening is more than a day past or five years ahead: send "allow_past": true if that is meant
+detail-needed_by_draw = a sale with a draw has a waitlist
+detail-after_opening = must be earlier than opens_at
+detail-not_in_order = must name one line of this order, by its sale_id if it has one
+detail-inherited = a variant has that of its parent: change it there
+detail-unknown_terms = must be the terms_version of GET /v1/shop, or an earlier one
+detail-needs_parent = only a variant has options
+detail-is_variant = is a variant itself: name its parent
+detail-has_stock = has had units or a sale of its own: create the parent with a stock of 0
+detail-not_a_variant = must be a variant of the sale's product
+detail-duplicate = is there already
+detail-not_found = names no uploaded picture
+detail-other_currency = must be the shop's currency, and the same in all rules
+detail-no_units = this refund moves no units: send lines, or leave restock out
+detail-too_precise = Stripe refunds this currency in steps of 10: send an amount that ends in 0
+detail-expired = the events after it are no longer kept
+detail-unchanged = is the same as before
+detail-blocked = names a user who is blocked or erased
+detail-not_a_customer = names a member of staff: it must be a customer
+detail-account_required = only a user with an account can be staff
+detail-not_allowed = has a permission that the key's owner lacks
+detail-not_available = does not take this amount or this currency

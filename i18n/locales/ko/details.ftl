@@ -1,0 +1,68 @@
+### The detail of an invalid field in the API; see api/src/problem/field.rs.
+### The id is detail-CODE, or detail-limit-CODE with $min and $max. Add -FIELD for one field.
+
+## With limits
+
+detail-limit-required = 비워 둘 수 없습니다
+detail-limit-out_of_range = { $min } 이상 { $max } 이하여야 합니다
+detail-limit-out_of_range-delta = 0이 아니고 { $min } 이상 { $max } 이하인 수량이어야 합니다
+detail-limit-out_of_range-quantity = 한 상품의 모든 줄을 합해 { $min } 이상 { $max } 이하여야 합니다
+detail-limit-out_of_range-tax_basis_points = { $min } 이상 { $max } 이하여야 합니다. 1900은 19%입니다
+detail-limit-out_of_range-countries = 국가가 { $min }개 이상 { $max }개 이하여야 합니다
+detail-limit-out_of_range-lines = 줄이 { $min }개 이상 { $max }개 이하여야 합니다
+detail-limit-out_of_range-options = Size와 같은 옵션이 { $min }개 이상 { $max }개 이하여야 합니다
+detail-limit-out_of_range-variants = 옵션 상품이 { $min }개 이상 { $max }개 이하여야 합니다
+detail-limit-too_long = { $max }자 이하여야 합니다
+detail-limit-too_long-body = 암호화했을 때 { $max }바이트 이하여야 합니다
+detail-limit-too_long-address = 너무 깁니다. 한도는 { $max }자이며, 암호화되는 주소는 { $max }바이트입니다
+detail-limit-too_long-images = 사진이 { $max }장 이하여야 합니다
+detail-limit-too_long-shipping = 규칙이 { $max }개 이하여야 합니다
+detail-limit-too_long-wishlist = 한 번에 주문할 줄이 { $max }개 이하여야 합니다
+detail-limit-too_many-networks = 네트워크가 { $max }개 이하여야 합니다
+detail-limit-too_many-keys = 클러스터의 키는 최대 { $max }개입니다. 이전 키가 폐기될 때까지 기다려 주세요
+detail-limit-too_many-versions = 마스터 키의 버전은 최대 { $max }개입니다
+detail-limit-too_many_variants = 옵션 상품이 이미 최대 개수인 { $max }개입니다
+
+## Without limits
+
+detail-required = 필수 항목입니다
+detail-required-body = 필드를 하나 이상 보내 주세요
+detail-required-address = 배송해야 하는 주문이므로 필수 항목입니다
+detail-invalid = 사용할 수 없는 값입니다
+detail-invalid-currency = 상품 또는 판매의 통화와 같아야 합니다
+detail-invalid-owner_id = 활성 사용자여야 합니다
+detail-invalid-provider_ref = 결제사가 발급한 결제 ID여야 합니다
+detail-hidden_characters = 보이는 문자가 있어야 하고, 제어 문자나 글 방향을 바꾸는 문자는 없어야 합니다
+detail-too_long = 너무 깁니다
+detail-too_many = 항목이 너무 많습니다
+detail-too_many-body = 상점의 웹훅은 최대 32개, API 키는 최대 1000개입니다
+detail-out_of_range = 범위를 벗어났습니다
+detail-out_of_range-pay_by = 새 기한은 현재 기한보다 늦고 지금부터 14일(upgrade finalize 전에는 1일) 이내여야 합니다
+detail-out_of_range-add_seconds = { detail-out_of_range-pay_by }
+detail-out_of_range-closes_at = opens_at보다 늦은 미래 시각이어야 합니다
+detail-out_of_range-day = UTC 기준으로 오늘보다 늦을 수 없습니다
+detail-out_of_range-after = 이미 발생한 이벤트여야 합니다
+detail-out_of_range-amount = 0보다 커야 합니다
+detail-out_of_range-to = 바로 다음 기능 레벨이어야 합니다
+detail-needs_allow_past = 판매가 이미 끝났거나, 시작 시각이 하루 넘게 지났거나 5년 넘게 남았습니다. 의도한 것이라면 "allow_past": true를 보내 주세요
+detail-needed_by_draw = 추첨 판매에는 대기열이 있어야 합니다
+detail-after_opening = opens_at보다 일러야 합니다
+detail-not_in_order = 이 주문의 한 줄을 가리켜야 합니다. sale_id가 있는 줄은 sale_id로 지정해 주세요
+detail-inherited = 옵션 상품은 상위 상품의 값을 따릅니다. 상위 상품에서 변경해 주세요
+detail-unknown_terms = GET /v1/shop의 terms_version이거나 그 이전 버전이어야 합니다
+detail-needs_parent = 옵션 상품에만 옵션이 있습니다
+detail-is_variant = 옵션 상품입니다. 상위 상품을 지정해 주세요
+detail-has_stock = 자체 재고나 판매 이력이 있습니다. 상위 상품은 재고 0으로 만들어 주세요
+detail-not_a_variant = 판매 상품의 옵션 상품이어야 합니다
+detail-duplicate = 이미 있습니다
+detail-not_found = 업로드된 사진이 아닙니다
+detail-other_currency = 상점의 통화여야 하고 모든 규칙에서 같아야 합니다
+detail-no_units = 돌려받는 수량이 없는 환불입니다. lines를 보내거나 restock을 빼 주세요
+detail-too_precise = Stripe는 이 통화를 10 단위로만 환불합니다. 0으로 끝나는 금액을 보내 주세요
+detail-expired = 그 이후의 이벤트는 더 이상 보관되지 않습니다
+detail-unchanged = 이전과 같습니다
+detail-blocked = 차단되었거나 삭제된 사용자입니다
+detail-not_a_customer = 직원입니다. 고객을 지정해 주세요
+detail-account_required = 계정이 있는 사용자만 직원이 될 수 있습니다
+detail-not_allowed = 키 소유자에게 없는 권한이 있습니다
+detail-not_available = 이 금액이나 통화를 받지 않습니다
