@@ -1,9 +1,10 @@
 //! Limits of fields: each is met from both sides, because `decide` trusts no sender.
 
 use firstcome_domain::command::*;
+use firstcome_domain::field::Invalid;
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::settings::{OutOfRange, Settings};
+use firstcome_domain::settings::Settings;
 use firstcome_domain::shop::Profile;
 use firstcome_domain::shop::row::URL_CHARS_MAX;
 use firstcome_domain::value::{
@@ -383,13 +384,14 @@ fn settings_are_bounded() {
             settings
         };
         for value in [least, most] {
-            assert_eq!(with(value).out_of_range(), None, "{name} may be {value}");
+            assert_eq!(with(value).check().0, [], "{name} may be {value}");
         }
         for value in [least - 1, most + 1] {
             let settings = with(value);
             let unit = if name.ends_with("_seconds") { 1_000 } else { 1 };
-            let wrong = OutOfRange { field: name, allowed: least / unit..=most / unit };
-            assert_eq!(settings.out_of_range(), Some(wrong), "{name} may not be {value}");
+            let wrong = Invalid::new(format!("/{name}"), "out_of_range");
+            let wrong = wrong.within(least / unit..=most / unit);
+            assert_eq!(settings.check().0, [wrong], "{name} may not be {value}");
             let update = Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings });
             let mut shop = Shop::empty();
             finalize(&mut shop);
