@@ -1,5 +1,6 @@
-//! For tests: fixtures, rows in memory, and scripts that run against any store of rows.
+//! For tests: fixtures, sample commands, rows in memory, and scripts that run against any store of rows.
 
 pub mod fixture;
 pub mod memory;
+pub mod samples;
 pub mod script;

@@ -1,43 +1,27 @@
 //! The list of commands: their tags, their versions, and that each survives being encoded.
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv6Addr};
 
-use firstcome_domain::ImageId;
-use firstcome_domain::ProductId;
-use firstcome_domain::api_key::Network;
 use firstcome_domain::command::*;
-use firstcome_domain::command::{CountriesFill, VariantCreate};
 use firstcome_domain::email_code::CodePurpose;
-use firstcome_domain::event::EventPosition;
 use firstcome_domain::extension::ExtensionLength;
-use firstcome_domain::id::EventId;
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::identity::LimitBy;
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::version::{Decoder, Encoder, Level};
-use firstcome_domain::keyring::Purpose;
-use firstcome_domain::order_archive::FileId;
-use firstcome_domain::payment::Provider;
-use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::product::ProductExtra;
 use firstcome_domain::sale::AdmissionChanges;
-use firstcome_domain::second_factor::Credentials;
 use firstcome_domain::settings::Settings;
-use firstcome_domain::shop::Profile;
-use firstcome_domain::testing::fixture;
+use firstcome_domain::testing::{fixture, samples};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::CountryCode;
-use firstcome_domain::value::{Revision, Sealed};
-use firstcome_domain::webhook::Delivery;
+use firstcome_domain::value::Sealed;
 use firstcome_domain::{
-    AddressId, ApiKeyId, EffectId, Millis, Refusal, SessionId, UserId, WaitlistEntryId, WebhookId,
-    unavailable,
+    AddressId, Millis, Refusal, UserId, WaitlistEntryId, WebhookId, unavailable,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::payment_facts;
 use crate::shop::*;
 
 /// Stands in for storage's codec.
@@ -72,11 +56,24 @@ impl Decoder for Untouched {
     }
 }
 
-/// One of each command, with every field of level 1 that may be absent present.
-fn one_of_each() -> Vec<Action> {
-    let id = oid(1);
+fn is_of_level_2(action: &Action) -> bool {
+    action.tag() >= 150 || action.name() == "MailResend"
+}
+
+/// At least one of each command, with no value of level 2 in a command of level 1.
+fn of_each_kind() -> Vec<Action> {
+    let mut old = samples::actions();
+    // These two clear a field with `Some(None)`, which JSON reads back as `None`.
+    old.retain(|action| !matches!(action, Action::ProductUpdate(_) | Action::SaleUpdate(_)));
+    let new =
+        [samples::level_2_actions(), samples::second_factor_actions(), samples::opening_actions()];
+    let new = new.into_iter().flatten().filter(is_of_level_2);
+    old.into_iter().chain(with_other_values_of_level_1()).chain(new).collect()
+}
+
+/// Fields and variants of level 1 that the samples leave out.
+fn with_other_values_of_level_1() -> Vec<Action> {
     let note = Some("by hand".to_owned());
-    let (hook, after) = (WebhookId::new(1), EventPosition::end_of(Revision::new(7)));
     vec![
         Action::ProductCreate(ProductCreate {
             description: Some("Red.".into()),
@@ -94,17 +91,6 @@ fn one_of_each() -> Vec<Action> {
             waitlist: Some(true),
             extra: ProductChanges::default(),
         }),
-        Action::ProductSetStatus(ProductSetStatus {
-            id: PRODUCT,
-            if_version: 2,
-            discontinued: true,
-        }),
-        Action::StockAdjust(StockAdjust {
-            pool: S,
-            adjustment: Adjustment::Unscrap,
-            quantity: 3,
-            note: note.clone(),
-        }),
         Action::SaleCreate(SaleCreate {
             price: Some(won(9)),
             closes_at: Some(Millis::new(DAY)),
@@ -117,263 +103,23 @@ fn one_of_each() -> Vec<Action> {
             ..no_update(SALE, 3)
         }),
         Action::SaleAllot(SaleAllot { id: SALE, allotment: Allotment::Down, quantity: 2, note }),
-        pause(SALE),
-        resume(SALE),
-        close(SALE),
         order_of(1, &[(S, 1), (P, 2)]),
-        Action::OrderCancel(OrderCancel { id }),
-        Action::OrderShip(OrderShip { id, tracking_no: Some("T-1".into()), carrier: None }),
-        Action::OrderDeliver(OrderDeliver { id }),
-        Action::OrderConfirm(OrderConfirm { id }),
-        Action::OrderReturn(OrderReturn { id }),
-        Action::ReturnReceive(ReturnReceive { id, restock: true }),
-        captured(1, "cap", PRICE),
-        Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings: Settings::default() }),
-        Action::Tick(Tick),
-        Action::FeatureLevelRaise(FeatureLevelRaise { to: 2, release: "0.2.0".into() }),
         Action::OrderExtend(OrderExtend {
             target: ExtensionTarget::Sale(SALE),
             more: ExtensionLength::Add(60_000),
         }),
-        Action::OutageEnd(OutageEnd { since: Millis::new(7) }),
-        wish(S, 2),
-        Action::WishlistRemove(WishlistRemove { target: P }),
-        Action::WishlistClear(WishlistClear),
-        order_wishes(1),
-        save(1, 3),
-        change(1, 1, 4, true),
-        Action::AddressRemove(AddressRemove { id: AddressId::new(1), if_version: Some(2) }),
-        first_keyring(1, &[1, 2]),
-        Action::MasterVersionAdd(MasterVersionAdd { node: 2, versions: vec![version(1)] }),
-        Action::MasterVersionActivate(MasterVersionActivate {
-            number: 2,
-            members: vec![1, 2],
-            keys: wrapped_by(2),
-        }),
-        Action::MasterVersionRetire(MasterVersionRetire { number: 1 }),
-        rotate(Purpose::AccessToken, 2, MINUTE),
-        Action::ClusterKeysStep(ClusterKeysStep),
-        rekey(1, 1, 2, 2),
         Action::ClusterChange(ClusterChange {
             request: ClusterRequest::AddMember { name: "n4".into() },
         }),
-        send_code(CodePurpose::PasswordReset, 1, 2),
-        confirm_code(1, 2, 3),
-        Action::UserSignUp(UserSignUp {
-            terms_version: None,
-            id: UserId::new(1),
-            data_key: data_key(1),
-            account: account(1),
-            proof: [3; 32],
-            address: Some(AddressAdd {
-                id: AddressId::new(1),
-                body: Sealed(vec![7; 3]),
-                country: None,
-            }),
-            mailbox: None,
-        }),
-        Action::AdminBootstrap(AdminBootstrap {
-            id: UserId::new(1),
-            data_key: data_key(1),
-            account: account(1),
-            mailbox: None,
-        }),
-        Action::UserUpdate(UserUpdate { if_version: 1, profile: Sealed(vec![7; 3]) }),
-        Action::PasswordChange(PasswordChange {
-            password_version: 1,
-            password: Sealed(vec![7; 3]),
-            session: Some(SessionId::new(1)),
-        }),
-        Action::PasswordReset(PasswordReset {
-            user: UserId::new(1),
-            secret: [4; 32],
-            password: Sealed(vec![7; 3]),
-        }),
-        Action::UserManage(UserManage {
-            id: UserId::new(1),
-            if_version: 2,
-            role: Some(Role::Support),
-            blocked: Some(true),
-        }),
-        Action::UserErase(UserErase { id: UserId::new(1), if_version: Some(2) }),
-        open_session(1, 1, 2),
         Action::LoginFail(LoginFail { email: email(1), device: Device::Unknown }),
-        Action::SessionRotate(SessionRotate { id: SessionId::new(1), generation: 7 }),
-        Action::SessionClose(SessionClose { id: SessionId::new(1), user: UserId::new(1) }),
-        Action::SessionIssue(SessionIssue {
-            id: SessionId::new(1),
-            user: UserId::new(1),
-            life_ms: 1_000,
-        }),
-        Action::ApiKeyCreate(ApiKeyCreate {
-            id: ApiKeyId::new(1),
-            owner: UserId::new(1),
-            name: "web shop".into(),
-            secret: [5; 32],
-            scopes: Scopes::default().with(Permission::OrdersRead),
-            networks: vec![Network { address: IpAddr::V6(Ipv6Addr::LOCALHOST), prefix: 64 }],
-            life_ms: DAY,
-        }),
-        Action::ApiKeyRevoke(ApiKeyRevoke { id: ApiKeyId::new(1) }),
-        order_for(7, 1, &[(S, 1), (P, 2)]),
-        Action::EffectReport(EffectReport {
-            id: EffectId::new(1),
-            attempts: 2,
-            attempt: Attempt::Retry { wait_ms: 5, code: "smtp_timeout".into() },
-        }),
-        Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }),
-        Action::EffectsRelease(EffectsRelease { is_forced: true }),
-        Action::MailResend(MailResend { id: EffectId::new(1) }),
-        Action::OrderReveal(OrderReveal { id, reason: Sealed(vec![7; 3]) }),
-        Action::UserReveal(UserReveal { id: UserId::new(1), reason: Sealed(vec![7; 3]) }),
-        pay_with(1, Provider::Stripe),
-        begin(1, PRICE),
-        Action::PaymentLook(PaymentLook { order: id, reason: Some(Sealed(vec![7; 3])) }),
-        Action::PaymentResolve(PaymentResolve {
-            order: id,
-            resolution: Resolution::NotCaptured,
-            reason: Sealed(vec![7; 3]),
-        }),
         refund(1, true),
-        Action::ClockAdvance(ClockAdvance { by_ms: 60_000 }),
-        reconcile(0),
-        reconciled(0, 1),
-        join(1, S, 2),
-        leave(1),
-        Action::WebhookCreate(WebhookCreate {
-            id: hook,
-            url: "https://shop.example/hook".into(),
-            events: vec!["order.paid".into()],
-            secret: Sealed(vec![7; 3]),
-        }),
         Action::WebhookUpdate(WebhookUpdate {
-            id: hook,
+            id: WebhookId::new(1),
             if_version: 1,
             url: Some("https://shop.example/other".into()),
             events: Some(Vec::new()),
             enabled: Some(false),
         }),
-        Action::WebhookRemove(WebhookRemove { id: hook }),
-        Action::WebhookRotate(WebhookRotate {
-            id: hook,
-            secret: Sealed(vec![8; 3]),
-            overlap_ms: DAY,
-        }),
-        Action::WebhookTest(WebhookTest { id: hook }),
-        Action::WebhookReplay(WebhookReplay { id: hook, after }),
-        Action::WebhookReport(WebhookReport {
-            id: hook,
-            if_version: 2,
-            after,
-            missed_until: Some(Revision::new(6)),
-            deliveries: vec![Delivery {
-                event: EventId::new(1),
-                place: after,
-                at: Millis::new(8),
-                took_ms: 9,
-                status: Some(500),
-                code: Some("status".into()),
-            }],
-            end: RoundEnd::Failed { wait_ms: 1_000 },
-        }),
-        Action::AddressExport(AddressExport {
-            orders: "addresses of all orders".into(),
-            reason: Sealed(vec![7; 3]),
-        }),
-        Action::ArchiveCommit(ArchiveCommit {
-            file: FileId::of(1, b"rows"),
-            orders: vec![(id, 2)],
-            journal: vec![Revision::new(3)],
-        }),
-        payment_facts::report(1, payment_facts::disputed(DisputeStatus::Open)),
-        payment_facts::retry(),
-        payment_facts::review(),
-        Action::OrderAddressSet(OrderAddressSet {
-            id,
-            customer: UserId::new(1),
-            address: ShipTo::Sent(Sealed(vec![7; 3])),
-            previous: None,
-        }),
-        Action::ReturnReject(ReturnReject { id, reason: "worn".into() }),
-        Action::ReturnWithdraw(ReturnWithdraw { id }),
-        Action::OrderReinstate(OrderReinstate { expired: id, id: oid(2) }),
-        Action::ShopUpdate(ShopUpdate {
-            if_version: 0,
-            profile: Profile { url: Some("https://shop.example".into()), ..Profile::default() },
-        }),
-        Action::EmailChangeRequest(EmailChangeRequest {
-            password_version: 1,
-            email: email(2),
-            mac: [3; 32],
-            effect: EffectId::new(1),
-            letter: Sealed(vec![7; 3]),
-        }),
-        Action::EmailChangeConfirm(EmailChangeConfirm {
-            if_version: 1,
-            mac: [3; 32],
-            email_index: email(2),
-            email_key: 1,
-            email: Sealed(vec![8; 3]),
-            effect: EffectId::new(1),
-            letter: Sealed(vec![7; 3]),
-            mailbox: [9; 16],
-        }),
-        Action::VariantCreate(VariantCreate {
-            id: ProductId::new(2),
-            parent: PRODUCT,
-            options: [("Size".into(), "42".into())].into(),
-            sku: None,
-            price: None,
-            stock: 1,
-        }),
-        Action::CountriesFill(CountriesFill::default()),
-        Action::ImageChunkPut(fixture::image_chunk(ImageId::new(1))),
-        Action::ImageAdd(fixture::image(ImageId::new(1))),
-        Action::ImageRemove(ImageRemove { id: ImageId::new(1) }),
-        Action::SecondFactorBegin(SecondFactorBegin {
-            user: UserId::new(1),
-            password_version: 2,
-            secret: Sealed(vec![7; 54]),
-        }),
-        Action::SecondFactorConfirm(SecondFactorConfirm {
-            user: UserId::new(1),
-            code: CheckedCode::App { secret: Revision::new(300), step: 70_000 },
-            recovery_codes: vec![[8; 32]],
-            session: Some(SessionId::new(3)),
-        }),
-        Action::SecondFactorRenew(SecondFactorRenew {
-            user: UserId::new(1),
-            password_version: 2,
-            code: CheckedCode::Recovery([8; 32]),
-            recovery_codes: vec![[9; 32]],
-        }),
-        Action::SecondFactorRemove(SecondFactorRemove {
-            user: UserId::new(1),
-            password_version: 2,
-            code: CheckedCode::Wrong,
-        }),
-        Action::SecondFactorReset(SecondFactorReset { user: UserId::new(1) }),
-        Action::SecondFactorRestore(SecondFactorRestore {
-            user: UserId::new(1),
-            credentials: Some(Credentials {
-                secret: Sealed(vec![7; 54]),
-                recovery_codes: vec![[9; 32]],
-            }),
-        }),
-        Action::SessionOpenWithCode(SessionOpenWithCode {
-            open: SessionOpen {
-                id: SessionId::new(3),
-                user: UserId::new(1),
-                password_version: 2,
-                refresh_key: 300,
-                rehashed: None,
-                device: Device::Known,
-            },
-            code: CheckedCode::Recovery([9; 32]),
-        }),
-        Action::DrawThrow(fixture::throw(SALE)),
-        Action::MailboxesFill(MailboxesFill { users: vec![(UserId::new(1), [2; 16])] }),
-        Action::AccessCodesAdd(fixture::access_code(SALE, 1)),
     ]
 }
 
@@ -480,9 +226,9 @@ fn tags_and_names_of_commands_are_unique() {
 
 #[test]
 fn every_command_survives_being_encoded() {
-    let actions = one_of_each();
-    let known: Vec<_> = actions.iter().map(|action| (action.tag(), action.name())).collect();
-    assert_eq!(known, Action::ALL, "one of each, in the order of the list");
+    let actions = of_each_kind();
+    let known: BTreeSet<_> = actions.iter().map(|action| (action.tag(), action.name())).collect();
+    assert_eq!(known, Action::ALL.iter().copied().collect(), "a command has no sample");
     for action in actions {
         assert_eq!(encoded_and_decoded(&action, Level::FIRST), action);
         assert_eq!(encoded_and_decoded(&action, Level::SECOND), action);
@@ -495,8 +241,7 @@ fn every_command_survives_being_encoded() {
 /// Release 0.1.0 could not read them, or would decide them differently.
 #[test]
 fn level_1_refuses_the_commands_and_values_of_level_2() {
-    let is_new = |action: &Action| action.tag() >= 150 || action.name() == "MailResend";
-    let (new, old): (Vec<_>, Vec<_>) = one_of_each().into_iter().partition(is_new);
+    let (new, old): (Vec<_>, Vec<_>) = of_each_kind().into_iter().partition(is_of_level_2);
     for action in old {
         assert_eq!(unavailable(&action, Level::FIRST), None, "{action:?}");
     }

@@ -4,49 +4,25 @@
 
 pub(super) mod level2;
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 
 use firstcome_domain::address::Address;
-use firstcome_domain::api_key::{ApiKey, Network};
+use firstcome_domain::api_key::ApiKey;
 use firstcome_domain::audit::{AuditEntry, AuditHead};
 use firstcome_domain::cluster::FeatureLevel;
-use firstcome_domain::command::{
-    Action, AddressAdd, AddressExport, AddressRemove, AddressUpdate, Adjustment, AdminBootstrap,
-    Allotment, ApiKeyCreate, ApiKeyRevoke, ArchiveCommit, Attempt, ClockAdvance, ClusterChange,
-    ClusterKeyAdd, ClusterKeysStep, ClusterRequest, EffectReport, EffectsHold, EffectsRelease,
-    EmailCodeConfirm, EmailCodeRequest, ExtensionTarget, FeatureLevelRaise, KeyringCreate,
-    LoginFail, MasterCheck, MasterVersionActivate, MasterVersionAdd, MasterVersionRetire,
-    NewCustomer, OrderCancel, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver, OrderExtend,
-    OrderRefund, OrderReturn, OrderReveal, OrderShip, OutageEnd, PasswordChange, PasswordReset,
-    PaymentBegin, PaymentLook, PaymentResolve, PaymentSelect, PaymentSettle, Permission,
-    ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate, ReconciliationReport,
-    ReconciliationRequest, RekeyedUser, RequestedLine, Resolution, RestoreSource, ReturnReceive,
-    RoundEnd, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate, Scopes,
-    SessionClose, SessionIssue, SessionOpen, SessionRotate, SettingsUpdate, Settlement, ShipTo,
-    StockAdjust, Tick, UserErase, UserManage, UserReveal, UserSignUp, UserUpdate, UsersRekey,
-    WaitlistJoin, WaitlistLeave, WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport,
-    WebhookRotate, WebhookTest, WebhookUpdate, WishlistClear, WishlistOrder, WishlistRemove,
-    WishlistSet,
-};
+use firstcome_domain::command::{Action, NewCustomer, Tick};
 use firstcome_domain::effect::{Effect, Mail, Notice, PaymentCall, Work};
 use firstcome_domain::email_code::row::Proof;
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
 use firstcome_domain::event::{
-    Event, EventLine, EventPosition, PaymentEvent, ProductEvent, SaleEvent, SessionEvent, UserEvent,
+    Event, EventLine, PaymentEvent, ProductEvent, SaleEvent, SessionEvent, UserEvent,
 };
 use firstcome_domain::extension::{Extension, ExtensionLength};
-use firstcome_domain::id::{
-    AddressId, ApiKeyId, EffectId, EventId, OrderId, ProductId, SaleId, SessionId, UserId,
-    WaitlistEntryId, WebhookId,
-};
+use firstcome_domain::id::{OrderId, SaleId, UserId};
 use firstcome_domain::journal::row::Retention;
 use firstcome_domain::journal::{Journal, LedgerEntry};
-use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::version::{Level, Versioned};
-use firstcome_domain::keyring::{
-    ClusterKey, KeyState, Keyring, KeyringEntry, MasterState, MasterVersion, Purpose,
-};
+use firstcome_domain::keyring::{KeyState, Keyring, KeyringEntry, MasterState, MasterVersion};
 use firstcome_domain::order::{
     Capture, EndReason, Line, LineExtra, Order, OrderExtra, Payment, PaymentStatus, RefundState,
     Source, Status,
@@ -56,24 +32,21 @@ use firstcome_domain::outcome::{Done, Kind, Outcome, Refusal};
 use firstcome_domain::payment::{Call, Method, PaymentExtra, Provider};
 use firstcome_domain::product::{Product, ProductExtra};
 use firstcome_domain::receipt::{OutcomeBytes, Receipt, ReceiptKey, ReceiptScope};
-use firstcome_domain::reconciliation::{Difference, Finding, Reconciliation, Report};
+use firstcome_domain::reconciliation::Reconciliation;
 use firstcome_domain::registry::Declared;
 use firstcome_domain::restore::Restored;
-use firstcome_domain::sale::Admission;
-use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::sale::{Disclosure, Phase, Sale};
 use firstcome_domain::session::Session;
 use firstcome_domain::session::row::SessionKind;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::stock::{Balances, Bucket, Movement, Pool, PoolId, Reason, Usage};
 use firstcome_domain::test_clock::TestClock;
-use firstcome_domain::throttle::{Device, LoginFailures};
+use firstcome_domain::testing::samples::*;
+use firstcome_domain::throttle::LoginFailures;
 use firstcome_domain::user::{self, User, UserStatus};
-use firstcome_domain::value::{
-    Currency, EmailIndex, Language, Millis, Money, Revision, RowStamp, Sealed, Stamp,
-};
+use firstcome_domain::value::{Currency, Millis, Revision, RowStamp, Sealed, Stamp};
 use firstcome_domain::waitlist::{EntryEnd, EntryStatus, WaitlistEntry};
-use firstcome_domain::webhook::{Delivery, DisabledBy, Missed, Webhook, WebhookProgress};
+use firstcome_domain::webhook::{DisabledBy, Missed, Webhook, WebhookProgress};
 use firstcome_domain::wishlist::{Wish, WishlistItem};
 use firstcome_domain::{Actor, Command, Role};
 use firstcome_storage::codec;
@@ -84,22 +57,6 @@ const fn stamp(n: u64) -> Stamp {
 
 const fn row() -> RowStamp {
     RowStamp { version: 3, created: stamp(5), updated: stamp(70_000) }
-}
-
-const PRODUCT: ProductId = ProductId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ab);
-const SALE: SaleId = SaleId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ac);
-const ENTRY: WaitlistEntryId = WaitlistEntryId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89b9);
-const ORDER: OrderId = OrderId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ad);
-const ADDRESS: AddressId = AddressId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89af);
-const USER: UserId = UserId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ae);
-const SESSION: SessionId = SessionId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89b0);
-const EFFECT: EffectId = EffectId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89b1);
-const API_KEY: ApiKeyId = ApiKeyId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89b2);
-const WEBHOOK: WebhookId = WebhookId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89ba);
-const EMAIL: EmailIndex = EmailIndex([9; 32]);
-
-fn money(amount: i64) -> Money {
-    Money { amount, currency: Currency::new("KRW").unwrap() }
 }
 
 fn product() -> Product {
@@ -243,21 +200,6 @@ fn webhook() -> Webhook {
     }
 }
 
-const fn place(revision: u64) -> EventPosition {
-    EventPosition { revision: Revision::new(revision), offset: 2 }
-}
-
-fn delivery() -> Delivery {
-    Delivery {
-        event: EventId::new(0x0192_f0c1_2345_7abc_8def_0123_4567_89bb),
-        place: place(301),
-        at: Millis::new(48),
-        took_ms: 49,
-        status: Some(503),
-        code: Some("status".into()),
-    }
-}
-
 fn webhook_progress() -> WebhookProgress {
     WebhookProgress {
         id: WEBHOOK,
@@ -269,16 +211,6 @@ fn webhook_progress() -> WebhookProgress {
         deliveries: vec![delivery()],
         row: row(),
     }
-}
-
-fn books() -> Report {
-    let finding = Finding {
-        difference: Difference::RefundedThere,
-        provider_ref: "pi_1".into(),
-        payment: ORDER.payment(),
-        there: Some(Money { amount: 0, currency: Currency::new("EUR").unwrap() }),
-    };
-    Report { begun_at: Millis::new(53), compared: 300, findings: vec![finding], more: 2 }
 }
 
 fn reconciliation() -> Reconciliation {
@@ -298,18 +230,6 @@ fn wishlist_item() -> WishlistItem {
 fn address() -> Address {
     let body = Sealed(vec![5; 30]);
     Address { customer: USER, id: ADDRESS, body, is_default: true, row: row(), country: None }
-}
-
-fn account() -> user::Account {
-    user::Account {
-        email_index: EMAIL,
-        email_key: 300,
-        email: Sealed(vec![11; 40]),
-        profile: Sealed(vec![12; 50]),
-        password: Sealed(vec![13; 100]),
-        password_version: 300,
-        language: Language::Korean,
-    }
 }
 
 fn user() -> User {
@@ -340,16 +260,6 @@ fn session() -> Session {
         expires_at: Millis::new(29),
         row: row(),
     }
-}
-
-/// A bit is a permission for good.
-fn scopes() -> Scopes {
-    Scopes::default().with(Permission::OrdersCreate).with(Permission::OrdersRead)
-}
-
-fn networks() -> Vec<Network> {
-    let v4 = Network { address: IpAddr::V4(Ipv4Addr::new(203, 0, 113, 0)), prefix: 24 };
-    vec![v4, Network { address: IpAddr::V6(Ipv6Addr::LOCALHOST), prefix: 128 }]
 }
 
 fn api_key() -> ApiKey {
@@ -405,11 +315,6 @@ fn effect(work: Work) -> Effect {
 
 fn letter() -> Mail {
     Mail::Letter { sealed: Sealed(vec![16; 80]), expires_at: Millis::new(36) }
-}
-
-fn cluster_keys(master: u32) -> Vec<ClusterKey> {
-    let key = |purpose| ClusterKey { purpose, number: 5, wrapped: Sealed(vec![6; 66]), master };
-    Purpose::ALL.map(key).to_vec()
 }
 
 fn keyring() -> Keyring {
@@ -470,332 +375,6 @@ pub(super) fn events() -> Vec<Event> {
             reason: Some(EntryEnd::NotOrderable),
         },
     ]
-}
-
-fn actions() -> Vec<Action> {
-    let (id, if_version) = (SALE, Some(4));
-    let settle = |settlement| Action::PaymentSettle(PaymentSettle { order: ORDER, settlement });
-    let resolve = |resolution| {
-        let reason = Sealed(vec![4; 40]);
-        Action::PaymentResolve(PaymentResolve { order: ORDER, resolution, reason })
-    };
-    let mut actions = vec![
-        Action::ProductCreate(ProductCreate {
-            id: PRODUCT,
-            name: "thing".into(),
-            description: None,
-            image_url: Some("https://example.org/a.png".into()),
-            no_shipping: false,
-            price: money(5),
-            stock: 300,
-            waitlist: true,
-            extra: ProductExtra::default(),
-        }),
-        Action::ProductUpdate(ProductUpdate {
-            id: PRODUCT,
-            if_version: 2,
-            name: Some("other".into()),
-            description: Some(None),
-            image_url: None,
-            no_shipping: Some(true),
-            price: Some(money(6)),
-            waitlist: Some(false),
-            extra: ProductChanges::default(),
-        }),
-        Action::ProductSetStatus(ProductSetStatus {
-            id: PRODUCT,
-            if_version: 2,
-            discontinued: true,
-        }),
-        Action::StockAdjust(StockAdjust {
-            pool: PoolId::Product(PRODUCT),
-            adjustment: Adjustment::Unscrap,
-            quantity: 1_000_000_000,
-            note: Some("found".into()),
-        }),
-        Action::SaleCreate(SaleCreate {
-            id: SALE,
-            product: PRODUCT,
-            title: "drop".into(),
-            units: 10,
-            price: Some(money(4)),
-            opens_at: Millis::new(100),
-            closes_at: Some(Millis::new(200)),
-            per_customer_limit: 1,
-            pay_within_ms: None,
-            disclosure: Disclosure::Bucketed,
-            waitlist: true,
-            allow_past: true,
-            variants: Vec::new(),
-            admission: Admission::default(),
-        }),
-        Action::SaleUpdate(SaleUpdate {
-            id: SALE,
-            if_version: 3,
-            title: None,
-            price: Some(money(3)),
-            opens_at: Some(Millis::new(101)),
-            closes_at: Some(None),
-            per_customer_limit: Some(2),
-            pay_within_ms: Some(Some(60_000)),
-            disclosure: Some(Disclosure::Exact),
-            waitlist: None,
-            admission: AdmissionChanges::default(),
-        }),
-        Action::SaleAllot(SaleAllot {
-            id: SALE,
-            allotment: Allotment::Down,
-            quantity: 8,
-            note: None,
-        }),
-        Action::SalePause(SalePause { id, if_version }),
-        Action::SaleResume(SaleResume { id, if_version }),
-        Action::SaleClose(SaleClose { id, if_version }),
-        Action::OrderCreate(OrderCreate {
-            id: ORDER,
-            lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 100 }],
-            address: Some(ShipTo::Sent(Sealed(vec![3; 40]))),
-            expected_total: Some(money(700)),
-            pass: Pass::default(),
-        }),
-        Action::OrderCancel(OrderCancel { id: ORDER }),
-        Action::OrderShip(OrderShip { id: ORDER, tracking_no: Some("TR-1".into()), carrier: None }),
-        Action::OrderDeliver(OrderDeliver { id: ORDER }),
-        Action::OrderConfirm(OrderConfirm { id: ORDER }),
-        Action::OrderReturn(OrderReturn { id: ORDER }),
-        Action::ReturnReceive(ReturnReceive { id: ORDER, restock: true }),
-        settle(Settlement::PaidOutside { reference: Some("bank".into()) }),
-        settle(Settlement::Captured {
-            provider: Provider::Sandbox,
-            provider_ref: "p-2".into(),
-            amount: 9,
-        }),
-        settle(Settlement::Declined { attempt: 2, code: "no".into(), is_final: true }),
-        settle(Settlement::Unknown { attempt: 2 }),
-        settle(Settlement::Created {
-            reference: "pi_1".into(),
-            client_secret: Some(Sealed(vec![6; 40])),
-        }),
-        settle(Settlement::NoNews),
-        settle(Settlement::Voided),
-        settle(Settlement::Refunded { provider_ref: "p-2".into() }),
-        Action::PaymentSelect(PaymentSelect {
-            order: ORDER,
-            provider: Provider::Toss,
-            two_phase: false,
-            reference: Some("key-1".into()),
-        }),
-        Action::PaymentBegin(PaymentBegin { order: ORDER, amount: 36, reference: None }),
-        Action::PaymentLook(PaymentLook { order: ORDER, reason: Some(Sealed(vec![4; 40])) }),
-        resolve(Resolution::Captured { provider_ref: "p-2".into(), amount: 9 }),
-        resolve(Resolution::NotCaptured),
-        resolve(Resolution::Refunded),
-        Action::OrderRefund(OrderRefund::whole(ORDER)),
-        Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings: Settings::default() }),
-        Action::Tick(Tick),
-        Action::FeatureLevelRaise(FeatureLevelRaise { to: 2, release: "0.2.0".into() }),
-        Action::WishlistSet(WishlistSet { target: PoolId::Product(PRODUCT), quantity: 99 }),
-        Action::WishlistRemove(WishlistRemove { target: PoolId::Sale(SALE) }),
-        Action::WishlistClear(WishlistClear),
-        Action::WishlistOrder(WishlistOrder {
-            id: ORDER,
-            address: Some(ShipTo::Saved(ADDRESS)),
-            expected_total: Some(money(800)),
-            pass: Pass::default(),
-        }),
-        Action::AddressAdd(AddressAdd { id: ADDRESS, body: Sealed(vec![6; 20]), country: None }),
-        Action::AddressUpdate(AddressUpdate {
-            id: ADDRESS,
-            if_version: 7,
-            body: Sealed(vec![8; 10]),
-            make_default: true,
-            country: None,
-        }),
-        Action::AddressRemove(AddressRemove { id: ADDRESS, if_version: Some(9) }),
-        Action::KeyringCreate(KeyringCreate {
-            node: 2,
-            versions: vec![MasterCheck { number: 3, check: [2; 32] }],
-            keys: cluster_keys(3),
-        }),
-        Action::MasterVersionAdd(MasterVersionAdd {
-            node: 300,
-            versions: vec![MasterCheck { number: 70_000, check: [3; 32] }],
-        }),
-        Action::MasterVersionActivate(MasterVersionActivate {
-            number: 4,
-            members: vec![1, 300],
-            keys: cluster_keys(4),
-        }),
-        Action::MasterVersionRetire(MasterVersionRetire { number: 70_000 }),
-        Action::ClusterKeyAdd(ClusterKeyAdd { key: cluster_keys(3).remove(1), after_ms: 600_000 }),
-        Action::ClusterKeysStep(ClusterKeysStep),
-        Action::UsersRekey(UsersRekey {
-            users: vec![RekeyedUser {
-                user: USER,
-                if_version: 7,
-                data_key: Sealed(vec![11; 66]),
-                email: Some((300, EMAIL)),
-            }],
-        }),
-        Action::ClusterChange(ClusterChange { request: ClusterRequest::TransferLeader(Some(300)) }),
-    ];
-    actions.extend(people());
-    actions
-}
-
-/// Commands about users and sessions, and about what is mailed to them.
-fn people() -> Vec<Action> {
-    let report = |attempt| Action::EffectReport(EffectReport { id: EFFECT, attempts: 3, attempt });
-    vec![
-        Action::EmailCodeRequest(EmailCodeRequest {
-            purpose: CodePurpose::SignUp,
-            email: EMAIL,
-            mac: [17; 32],
-            effect: EFFECT,
-            letter: Sealed(vec![18; 80]),
-        }),
-        Action::EmailCodeConfirm(EmailCodeConfirm { email: EMAIL, mac: [19; 32], proof: [20; 32] }),
-        Action::UserSignUp(UserSignUp {
-            terms_version: None,
-            id: USER,
-            data_key: Sealed(vec![10; 66]),
-            account: account(),
-            proof: [21; 32],
-            address: Some(AddressAdd { id: ADDRESS, body: Sealed(vec![22; 20]), country: None }),
-            mailbox: None,
-        }),
-        Action::AdminBootstrap(AdminBootstrap {
-            id: USER,
-            data_key: Sealed(vec![10; 66]),
-            account: account(),
-            mailbox: None,
-        }),
-        Action::UserUpdate(UserUpdate { if_version: 300, profile: Sealed(vec![23; 30]) }),
-        Action::PasswordChange(PasswordChange {
-            password_version: 2,
-            password: Sealed(vec![24; 100]),
-            session: Some(SESSION),
-        }),
-        Action::PasswordReset(PasswordReset {
-            user: USER,
-            secret: [25; 32],
-            password: Sealed(vec![26; 100]),
-        }),
-        Action::UserManage(UserManage {
-            id: USER,
-            if_version: 5,
-            role: Some(Role::Operator),
-            blocked: Some(false),
-        }),
-        Action::UserErase(UserErase { id: USER, if_version: Some(300) }),
-        Action::SessionOpen(SessionOpen {
-            id: SESSION,
-            user: USER,
-            password_version: 2,
-            refresh_key: 300,
-            rehashed: Some(Sealed(vec![18; 100])),
-            device: Device::Known,
-        }),
-        Action::LoginFail(LoginFail { email: EMAIL, device: Device::Known }),
-        Action::SessionRotate(SessionRotate { id: SESSION, generation: 300 }),
-        Action::SessionClose(SessionClose { id: SESSION, user: USER }),
-        Action::SessionIssue(SessionIssue { id: SESSION, user: USER, life_ms: 60_000 }),
-        Action::ApiKeyCreate(ApiKeyCreate {
-            id: API_KEY,
-            owner: USER,
-            name: "web shop".into(),
-            secret: [17; 32],
-            scopes: scopes(),
-            networks: networks(),
-            life_ms: 60_000,
-        }),
-        Action::ApiKeyRevoke(ApiKeyRevoke { id: API_KEY }),
-        Action::OrderCreateFor(OrderCreateFor {
-            customer: USER,
-            order: OrderCreate {
-                id: ORDER,
-                lines: vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }],
-                address: None,
-                expected_total: None,
-                pass: Pass::default(),
-            },
-        }),
-        report(Attempt::Done),
-        report(Attempt::Retry { wait_ms: 1_000, code: "mail_busy".into() }),
-        report(Attempt::Failed { code: "mail_refused".into() }),
-        Action::OrderReveal(OrderReveal { id: ORDER, reason: Sealed(vec![27; 30]) }),
-        Action::UserReveal(UserReveal { id: USER, reason: Sealed(vec![28; 30]) }),
-        Action::ClockAdvance(ClockAdvance { by_ms: 60_000 }),
-        Action::ReconciliationRequest(ReconciliationRequest {
-            day: 20_808,
-            provider: Provider::Stripe,
-        }),
-        Action::ReconciliationReport(ReconciliationReport {
-            day: 20_808,
-            provider: Provider::Stripe,
-            report: books(),
-        }),
-        Action::OrderExtend(OrderExtend {
-            target: ExtensionTarget::Order(ORDER),
-            more: ExtensionLength::Until(Millis::new(42)),
-        }),
-        Action::OutageEnd(OutageEnd { since: Millis::new(43) }),
-        Action::WaitlistJoin(WaitlistJoin {
-            id: ENTRY,
-            target: PoolId::Sale(SALE),
-            quantity: 2,
-            address: Some(ShipTo::Saved(ADDRESS)),
-            pass: Pass::default(),
-            salt: None,
-        }),
-        Action::WaitlistLeave(WaitlistLeave { id: ENTRY }),
-        Action::WebhookCreate(WebhookCreate {
-            id: WEBHOOK,
-            url: "https://shop.example/events".into(),
-            events: vec!["order.paid".into()],
-            secret: Sealed(vec![31; 60]),
-        }),
-        Action::WebhookUpdate(WebhookUpdate {
-            id: WEBHOOK,
-            if_version: 300,
-            url: None,
-            events: Some(Vec::new()),
-            enabled: Some(true),
-        }),
-        Action::WebhookRemove(WebhookRemove { id: WEBHOOK }),
-        Action::WebhookRotate(WebhookRotate {
-            id: WEBHOOK,
-            secret: Sealed(vec![33; 60]),
-            overlap_ms: 60_000,
-        }),
-        Action::WebhookTest(WebhookTest { id: WEBHOOK }),
-        Action::WebhookReplay(WebhookReplay { id: WEBHOOK, after: place(300) }),
-        reported(RoundEnd::Fine),
-        reported(RoundEnd::Failed { wait_ms: 1_000 }),
-        reported(RoundEnd::Gone),
-        Action::AddressExport(AddressExport {
-            orders: "addresses of orders status=paid".into(),
-            reason: Sealed(vec![30; 30]),
-        }),
-        Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }),
-        Action::EffectsRelease(EffectsRelease { is_forced: true }),
-        Action::ArchiveCommit(ArchiveCommit {
-            file: FileId::of(1, b"rows"),
-            orders: vec![(OrderId::new(1), 2)],
-            journal: vec![Revision::new(3)],
-        }),
-    ]
-}
-
-fn reported(end: RoundEnd) -> Action {
-    Action::WebhookReport(WebhookReport {
-        id: WEBHOOK,
-        if_version: 300,
-        after: place(301),
-        missed_until: Some(Revision::new(302)),
-        deliveries: vec![delivery()],
-        end,
-    })
 }
 
 fn audit_entry() -> AuditEntry {

@@ -2,98 +2,25 @@
 
 mod openings;
 
-use firstcome_domain::command::ImageRemove;
-use firstcome_domain::command::{
-    CountriesFill, EmailChangeConfirm, EmailChangeRequest, MailResend, OrderAddressSet,
-    OrderReinstate, PaymentReport, PaymentReview, ProviderReport, RefundRetry, ReturnReject,
-    ReturnWithdraw, ShopUpdate, VariantCreate,
-};
 use firstcome_domain::effect::row::OrderNotice;
 use firstcome_domain::event::OrderEvent;
-use firstcome_domain::id::{ImageId, RefundId};
 use firstcome_domain::image::{Image, ImageFormat, ImageUpload};
-use firstcome_domain::kernel::date::Date;
-use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::order::price::ShippingFee;
 use firstcome_domain::order::row::BeforeReturn;
 use firstcome_domain::payment::facts::{
-    Charge, ChargeRefund, Dispute, DisputeStatus, RefundEntry, RefundReason, RefundStatus, Review,
-    Unpayable,
+    RefundEntry, RefundReason, RefundStatus, Review, Unpayable,
 };
-use firstcome_domain::product::{Options, ProductImage, Variant};
-use firstcome_domain::sale::Admission;
-use firstcome_domain::sale::SaleExtra;
-use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule, Shop, Terms};
+use firstcome_domain::product::Variant;
+use firstcome_domain::sale::{Admission, SaleExtra};
+use firstcome_domain::shop::{Shop, Terms};
 use firstcome_domain::testing::fixture;
-use firstcome_domain::value::CountryCode;
 
 use super::*;
 
-const REFUND: RefundId = RefundId::new(51);
-const IMAGE: ImageId = ImageId::new(80);
-const OTHER_PRODUCT: ProductId = ProductId::new(87);
 const OTHER_SALE: SaleId = SaleId::new(88);
-const OTHER_ORDER: OrderId = OrderId::new(62);
-
-fn date() -> Date {
-    Date::of(Millis::new(1_800_000_000_000))
-}
-
-fn country() -> CountryCode {
-    CountryCode::new("DE").unwrap()
-}
-
-fn options() -> Options {
-    [("Size".into(), "42".into())].into()
-}
-
-fn images() -> Vec<ProductImage> {
-    vec![ProductImage { id: IMAGE, alt: Some("A shoe".into()) }]
-}
 
 fn shop() -> Shop {
-    let text = |text: &str| Some(text.to_owned());
-    let profile = Profile {
-        url: text("https://shop.example"),
-        name: text("Shop"),
-        time_zone: text("Europe/Berlin"),
-        currency: Some(money(0).currency),
-        country: Some(country()),
-        logo: Some(IMAGE),
-        accent_color: Some([81, 82, 83]),
-        seller: Seller {
-            legal_name: text("Shop Ltd"),
-            address: text("Street 1"),
-            email: text("hello@shop.example"),
-            phone: text("030 123"),
-            registration: text("HRB 1"),
-        },
-        pages: Pages { terms: text("Terms"), privacy: text("Privacy"), returns: text("Returns") },
-        shipping: vec![ShippingRule {
-            countries: vec![Some(country()), None],
-            fee: money(84),
-            free_from: Some(85),
-        }],
-        tax_basis_points: Some(1900),
-    };
-    Shop { profile, last_terms: 86, row: row() }
-}
-
-fn product_extra() -> ProductExtra {
-    ProductExtra {
-        is_final_sale: true,
-        ships_from: Some(date()),
-        sku: Some("RUN-42".into()),
-        is_draft: true,
-        is_sale_only: true,
-        images: images(),
-        tax_basis_points: Some(700),
-        variants: vec![OTHER_PRODUCT],
-        parent: Some(OTHER_PRODUCT),
-        options: options(),
-        has_own_price: true,
-        is_discontinued_alone: true,
-    }
+    Shop { profile: profile(), last_terms: 86, row: row() }
 }
 
 fn parent_sale() -> Sale {
@@ -107,158 +34,9 @@ fn parent_sale() -> Sale {
     }
 }
 
-fn dispute() -> Dispute {
-    Dispute { provider_ref: "dp_1".into(), status: DisputeStatus::Lost, amount: 52 }
-}
-
-fn payment_actions() -> Vec<Action> {
-    let refund = ChargeRefund {
-        provider_ref: "re_1".into(),
-        id: Some(REFUND),
-        amount: 53,
-        status: RefundStatus::Failed,
-        failure_code: Some("declined".into()),
-    };
-    let (refunds, dispute) = (vec![refund], Some(dispute()));
-    let charge = Charge { provider_ref: "pi_1".into(), amount: 54, refunds, dispute };
-    let (news, charges) = (Some(Revision::new(55)), vec![charge]);
-    let reports = [
-        ProviderReport::News,
-        ProviderReport::Authorized { reference: "pi_2".into() },
-        ProviderReport::NotAttempted { attempt: 2 },
-        ProviderReport::Unpayable(Unpayable::CurrencyNotSupported),
-        ProviderReport::RefundRefused { refund: REFUND, code: "charge_disputed".into() },
-        ProviderReport::Charges(charges.clone()),
-        ProviderReport::Checked { news, charges, is_open: true },
-    ];
-    let (order, provider, reason) = (ORDER, Provider::Stripe, Sealed(vec![5; 3]));
-    let reports =
-        reports.map(|report| Action::PaymentReport(PaymentReport { order, provider, report }));
-    let retry = Action::RefundRetry(RefundRetry { order, reason: reason.clone() });
-    [reports.to_vec(), vec![retry, Action::PaymentReview(PaymentReview { order, reason })]].concat()
-}
-
-fn order_actions() -> Vec<Action> {
-    let (id, lines) = (ORDER, vec![RequestedLine { target: PoolId::Sale(SALE), quantity: 2 }]);
-    let (address, expected_total) = (Some(ShipTo::Later), None);
-    let (restock, amount, reason) = (Some(true), Some(63), Some("scratched".into()));
-    let (tracking_no, carrier) = (Some("TR-2".into()), Some("DHL".into()));
-    vec![
-        Action::OrderCreate(OrderCreate {
-            id,
-            lines: lines.clone(),
-            address,
-            expected_total,
-            pass: Pass::default(),
-        }),
-        Action::OrderAddressSet(OrderAddressSet {
-            id,
-            customer: USER,
-            address: ShipTo::SentTo(Sealed(vec![89; 8]), country()),
-            previous: Some((Sealed(vec![90; 8]), country())),
-        }),
-        Action::OrderShip(OrderShip { id, tracking_no, carrier }),
-        Action::OrderRefund(OrderRefund { id, restock, amount, lines, reason }),
-        Action::ReturnReject(ReturnReject { id, reason: "worn".into() }),
-        Action::ReturnWithdraw(ReturnWithdraw { id }),
-        Action::OrderReinstate(OrderReinstate { expired: id, id: OTHER_ORDER }),
-    ]
-}
-
-fn shop_actions() -> Vec<Action> {
-    let create = ProductCreate { extra: product_extra(), ..fixture::product(PRODUCT, 64) };
-    let update = |ships_from| {
-        Action::ProductUpdate(ProductUpdate {
-            id: PRODUCT,
-            if_version: 2,
-            name: None,
-            description: None,
-            image_url: None,
-            no_shipping: None,
-            price: None,
-            waitlist: None,
-            extra: ProductChanges {
-                is_final_sale: Some(false),
-                ships_from: Some(ships_from),
-                sku: Some(Some("RUN-42".into())),
-                is_draft: Some(true),
-                is_sale_only: Some(false),
-                images: Some(images()),
-                tax_basis_points: Some(None),
-                options: Some(options()),
-            },
-        })
-    };
-    let settings = Settings::for_new_cluster();
-    vec![
-        Action::ProductCreate(create),
-        update(Some(date())),
-        update(None),
-        Action::SettingsUpdate(SettingsUpdate { if_version: 1, settings }),
-        Action::ShopUpdate(ShopUpdate { if_version: 3, profile: shop().profile }),
-        Action::VariantCreate(VariantCreate {
-            id: OTHER_PRODUCT,
-            parent: PRODUCT,
-            options: options(),
-            sku: Some("RUN-42".into()),
-            price: Some(money(91)),
-            stock: 92,
-        }),
-        Action::SaleCreate(SaleCreate {
-            variants: vec![(OTHER_PRODUCT, 93)],
-            ..fixture::sale(SALE, PRODUCT, 0)
-        }),
-        Action::AddressAdd(AddressAdd {
-            id: ADDRESS,
-            body: Sealed(vec![94; 8]),
-            country: Some(country()),
-        }),
-        Action::CountriesFill(CountriesFill {
-            addresses: vec![((USER, ADDRESS), 95, country())],
-            entries: vec![(waitlist_entry().id, 96, country())],
-        }),
-    ]
-}
-
-fn account_actions() -> Vec<Action> {
-    vec![
-        Action::EmailChangeRequest(EmailChangeRequest {
-            password_version: 2,
-            email: EMAIL,
-            mac: [70; 32],
-            effect: EFFECT,
-            letter: Sealed(vec![71; 8]),
-        }),
-        Action::EmailChangeConfirm(EmailChangeConfirm {
-            if_version: 3,
-            mac: [72; 32],
-            email_index: EMAIL,
-            email_key: 4,
-            email: Sealed(vec![73; 8]),
-            effect: EFFECT,
-            letter: Sealed(vec![74; 8]),
-            mailbox: [9; 16],
-        }),
-    ]
-}
-
 fn image() -> Image {
     let (format, created) = (ImageFormat::Webp, row().created);
     Image { id: IMAGE, format, bytes: 70_000, width: 1600, height: 900, created }
-}
-
-fn image_actions() -> Vec<Action> {
-    vec![
-        Action::ImageChunkPut(fixture::image_chunk(IMAGE)),
-        Action::ImageAdd(fixture::image(IMAGE)),
-        Action::ImageRemove(ImageRemove { id: IMAGE }),
-    ]
-}
-
-pub(crate) fn actions() -> Vec<Action> {
-    let resend = vec![Action::MailResend(MailResend { id: EFFECT })];
-    [resend, payment_actions(), order_actions(), shop_actions(), account_actions(), image_actions()]
-        .concat()
 }
 
 pub(crate) fn done() -> Vec<Done> {
@@ -398,10 +176,6 @@ pub(crate) fn full_order() -> Order {
 }
 
 fn second_factors(all: &mut Values) {
-    use firstcome_domain::command::{
-        CheckedCode, SecondFactorBegin, SecondFactorConfirm, SecondFactorRemove, SecondFactorRenew,
-        SecondFactorReset, SecondFactorRestore, SessionOpen, SessionOpenWithCode,
-    };
     use firstcome_domain::second_factor::{Credentials, SecondFactor};
 
     let mut user = user();
@@ -419,50 +193,7 @@ fn second_factors(all: &mut Values) {
     let settings =
         Settings { require_second_factor: true, second_factor_since, ..Settings::default() };
     add(all, "settings.second_factor", &settings);
-    let actions = vec![
-        Action::SecondFactorBegin(SecondFactorBegin {
-            user: USER,
-            password_version: 2,
-            secret: Sealed(vec![7; 54]),
-        }),
-        Action::SecondFactorConfirm(SecondFactorConfirm {
-            user: USER,
-            code: CheckedCode::App { secret: Revision::new(300), step: 70_000 },
-            recovery_codes: vec![[8; 32]],
-            session: Some(SESSION),
-        }),
-        Action::SecondFactorRenew(SecondFactorRenew {
-            user: USER,
-            password_version: 2,
-            code: CheckedCode::Recovery([8; 32]),
-            recovery_codes: vec![[9; 32]],
-        }),
-        Action::SecondFactorRemove(SecondFactorRemove {
-            user: USER,
-            password_version: 2,
-            code: CheckedCode::Wrong,
-        }),
-        Action::SecondFactorReset(SecondFactorReset { user: USER }),
-        Action::SecondFactorRestore(SecondFactorRestore {
-            user: USER,
-            credentials: Some(Credentials {
-                secret: Sealed(vec![7; 54]),
-                recovery_codes: vec![[9; 32]],
-            }),
-        }),
-        Action::SessionOpenWithCode(SessionOpenWithCode {
-            open: SessionOpen {
-                id: SESSION,
-                user: USER,
-                password_version: 2,
-                refresh_key: 300,
-                rehashed: None,
-                device: Device::Known,
-            },
-            code: CheckedCode::Recovery([9; 32]),
-        }),
-    ];
-    add_actions(all, "second_factor.", actions);
+    add_actions(all, "second_factor.", second_factor_actions());
 }
 
 /// Every value with its name, encoded.
@@ -516,7 +247,7 @@ pub(crate) fn all() -> Values {
         kinds.map(|what| Event::Payment { payment, what, amount: 61, code: None }).into(),
     );
     add_facts(all, events());
-    add_actions(all, "level2.", actions());
+    add_actions(all, "level2.", level_2_actions());
     add_outcomes(all, "level2.", done(), refusals());
     second_factors(all);
     openings::add_all(all);

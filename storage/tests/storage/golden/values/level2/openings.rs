@@ -1,7 +1,6 @@
 //! The values of draws, pacing, identities and access codes.
 
 use firstcome_domain::access_code::AccessCode;
-use firstcome_domain::command::MailboxesFill;
 use firstcome_domain::draw::row::Entrant;
 use firstcome_domain::draw::{Chain, Draw, DrawLeaf, DrawPlan, Lot, Randomness};
 use firstcome_domain::kernel::identity::LimitBy;
@@ -49,23 +48,5 @@ pub(super) fn add_all(all: &mut Values) {
     };
     add(all, "sales.admission", &drawn);
 
-    let local = SaleCreate { admission: fixture::local_draw(), ..fixture::sale(sale, PRODUCT, 1) };
-    let pass = Pass { access_code: Some([8; 16]), claim: Some([9; 16]) };
-    let target = PoolId::Sale(sale);
-    let join = WaitlistJoin {
-        id: entry.id,
-        target,
-        quantity: 1,
-        address: None,
-        pass,
-        salt: Some([1; 32]),
-    };
-    let actions = vec![
-        Action::SaleCreate(local),
-        Action::WaitlistJoin(join),
-        Action::DrawThrow(fixture::throw(sale)),
-        Action::MailboxesFill(MailboxesFill { users: vec![(USER, [7; 16])] }),
-        Action::AccessCodesAdd(fixture::access_code(sale, 8)),
-    ];
-    add_actions(all, "opening.", actions);
+    add_actions(all, "opening.", opening_actions());
 }
