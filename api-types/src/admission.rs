@@ -1,7 +1,5 @@
 //! How a sale admits buyers: its opening, what counts as one person, and access codes.
 
-use std::borrow::Cow;
-
 use firstcome_domain::draw::Randomness;
 use firstcome_domain::kernel::identity::LimitBy;
 use firstcome_domain::sale::Sale;
@@ -15,10 +13,8 @@ use crate::{rfc3339, words};
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Opening)]
 pub struct OpeningBody {
-    #[schema(value_type = words::OpeningMode)]
-    pub mode: Cow<'static, str>,
-    #[schema(value_type = Option<words::DrawRandomness>)]
-    pub randomness: Option<Cow<'static, str>>,
+    pub mode: words::OpeningMode,
+    pub randomness: Option<words::DrawRandomness>,
     /// From when buyers can enter; `null`: at once.
     pub entries_open_at: Option<String>,
     /// With `beacon`: the round that decides the order.
@@ -54,7 +50,7 @@ impl OpeningBody {
 
     /// Whether those who enter before the opening are drawn.
     pub fn is_draw(&self) -> bool {
-        self.mode == "draw"
+        self.mode == words::OpeningMode::Draw
     }
 }
 
@@ -127,15 +123,15 @@ pub fn limit_by(identities: &[Identity]) -> LimitBy {
 }
 
 /// Shows a `limit_by`.
-pub fn limit_by_words(limit_by: LimitBy) -> Vec<Cow<'static, str>> {
+pub fn limit_by_words(limit_by: LimitBy) -> Vec<words::Identity> {
     let all = [("account", true), ("mailbox", limit_by.mailbox), ("claim", limit_by.claim)];
     all.into_iter().filter(|(_, counts)| *counts).map(|(word, _)| word.into()).collect()
 }
 
-pub(crate) fn account_only() -> Vec<Cow<'static, str>> {
+pub(crate) fn account_only() -> Vec<words::Identity> {
     limit_by_words(LimitBy::default())
 }
 
-pub(crate) const fn open() -> Cow<'static, str> {
-    Cow::Borrowed("open")
+pub(crate) const fn open() -> words::SaleAccess {
+    words::SaleAccess::Open
 }

@@ -52,8 +52,7 @@ pub struct MemberBody {
     pub api: String,
     /// Address of its peer protocol.
     pub peer: String,
-    #[schema(value_type = words::MemberRole)]
-    pub role: Cow<'static, str>,
+    pub role: words::MemberRole,
     /// The last revision it is known to have applied.
     pub applied: Option<u64>,
     /// How many entries it is known to be behind the leader.

@@ -21,8 +21,7 @@ pub struct DrawBody {
     pub object: Cow<'static, str>,
     /// `sal_...`: the sale of the line, which is part of the seed.
     pub sale_id: String,
-    #[schema(value_type = words::DrawState)]
-    pub state: Cow<'static, str>,
+    pub state: words::DrawState,
     /// When the list is frozen.
     pub opens_at: String,
     /// Leaves, those of entries that were given up included.
@@ -149,8 +148,7 @@ pub struct LineBody {
     pub object: Cow<'static, str>,
     /// `sal_...`: the whole sale.
     pub sale_id: String,
-    #[schema(value_type = words::SaleState)]
-    pub state: Cow<'static, str>,
+    pub state: words::SaleState,
     /// The most entries that become orders in one second, over all lines; `null`: any number.
     pub admit_per_second: Option<u32>,
     /// One for each variant, or the sale's only one.
@@ -164,8 +162,7 @@ pub struct LineStateBody {
     /// `sal_...`: what its entries name.
     pub sale_id: String,
     /// `null` without a draw.
-    #[schema(value_type = Option<words::DrawState>)]
-    pub draw: Option<Cow<'static, str>>,
+    pub draw: Option<words::DrawState>,
     /// The leaves of its draw; 0 without one.
     pub entries: u32,
     /// The first place of the draw that has not had its turn; 0 without a draw.

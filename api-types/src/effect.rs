@@ -16,17 +16,14 @@ pub struct EffectBody {
     pub object: Cow<'static, str>,
     /// `eff_...`; of a mail also its `Message-ID`.
     pub id: String,
-    #[schema(value_type = words::EffectKind)]
-    pub kind: Cow<'static, str>,
+    pub kind: words::EffectKind,
     /// What the mail is about, or what the provider is asked.
-    #[schema(value_type = words::EffectSubject)]
-    pub subject: Cow<'static, str>,
+    pub subject: words::EffectSubject,
     /// The user that a mail is for, if it is for one.
     pub user_id: Option<String>,
     /// The order that it is about, if it is about one.
     pub order_id: Option<String>,
-    #[schema(value_type = words::EffectState)]
-    pub state: Cow<'static, str>,
+    pub state: words::EffectState,
     /// Attempts that failed.
     pub attempts: u32,
     /// Why the last one failed.
@@ -64,8 +61,7 @@ pub struct BreakerBody {
     pub target: Cow<'static, str>,
     /// Of which node.
     pub node: String,
-    #[schema(value_type = words::BreakerState)]
-    pub state: Cow<'static, str>,
+    pub state: words::BreakerState,
     /// Failures in a row.
     pub failures: u32,
     /// How long until an open one lets an attempt through.

@@ -1,7 +1,5 @@
 //! Health checks.
 
-use std::borrow::Cow;
-
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -11,8 +9,7 @@ use crate::words;
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Health)]
 pub struct HealthBody {
-    #[schema(value_type = words::HealthStatus)]
-    pub status: Cow<'static, str>,
+    pub status: words::HealthStatus,
     /// What an operator should see to, although the node is ready; left out if there is nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,

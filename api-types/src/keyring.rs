@@ -34,8 +34,7 @@ pub struct ClusterKeyBody {
     pub name: Cow<'static, str>,
     /// Counted from 1 within its name.
     pub number: u32,
-    #[schema(value_type = words::ClusterKeyState)]
-    pub state: Cow<'static, str>,
+    pub state: words::ClusterKeyState,
     /// When it enters the next state, or is removed; `null` while it is active.
     #[schema(format = DateTime)]
     pub until: Option<String>,
@@ -65,8 +64,7 @@ pub struct MasterVersionBody {
     pub object: Cow<'static, str>,
     /// Its number in the key files.
     pub version: u32,
-    #[schema(value_type = words::MasterKeyState)]
-    pub state: Cow<'static, str>,
+    pub state: words::MasterKeyState,
     /// Since when.
     #[schema(format = DateTime)]
     pub since: String,

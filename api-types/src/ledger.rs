@@ -23,15 +23,12 @@ pub struct LedgerRowBody {
     /// Position within that log entry, from 0.
     pub offset: u32,
     /// The account that shrinks.
-    #[schema(value_type = words::StockAccount)]
-    pub from: Cow<'static, str>,
+    pub from: words::StockAccount,
     /// The account that grows.
-    #[schema(value_type = words::StockAccount)]
-    pub to: Cow<'static, str>,
+    pub to: words::StockAccount,
     pub quantity: u64,
     /// Why the units moved.
-    #[schema(value_type = words::StockReason)]
-    pub reason: Cow<'static, str>,
+    pub reason: words::StockReason,
     pub order_id: Option<String>,
     /// The other pool, if the units moved between two.
     pub peer: Option<String>,
@@ -49,8 +46,8 @@ impl LedgerRowBody {
             pool: pool_text(row.key.pool),
             revision: row.key.revision.get(),
             offset: row.key.offset,
-            from: bucket_word(row.movement.from).into(),
-            to: bucket_word(row.movement.to).into(),
+            from: bucket_word(row.movement.from),
+            to: bucket_word(row.movement.to),
             quantity: row.movement.quantity,
             reason: row.movement.reason.as_str().into(),
             order_id: row.order.map(|id| id.to_string()),

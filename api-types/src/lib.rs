@@ -1,16 +1,17 @@
-//! What clients of the REST API send and receive: one file per kind of object.
+//! What clients of the REST API send and receive: one file per kind of object. [`op`] lists the
+//! operations that take and return them.
 //!
 //! The server serializes these types and derives the OpenAPI document from them. Clients
 //! that deserialize the same types, as the web pages do, fail to compile when a field is renamed.
 //! Responses are built from rows alone, by a function named `of`.
 //!
-//! A field that takes one of a few words is a string, not an enum, so that a client can read a word
-//! that a later release adds. [`words`] lists them for OpenAPI.
+//! A field that takes one of a few [`words`] is an enum with the variant `Other`, so that a client can
+//! read a word that a later release adds. So is an error's [`code`].
 //!
 //! Clients also read older and newer nodes. A response field added after 0.1.0 is an `Option`, or has
 //! `#[serde(default)]` with `#[schema(required = true)]`, which keeps it required in OpenAPI.
 //!
-//! Not here: HTTP, Raft, keys, or checks of what a request contains.
+//! Not here: sockets, Raft, keys, or checks of what a request contains.
 
 #![expect(
     missing_docs,
@@ -26,12 +27,15 @@ pub mod auth;
 pub mod bench;
 pub mod certificate;
 pub mod cluster;
+pub mod code;
 pub mod country;
 pub mod diagnosis;
 pub mod draw;
 pub mod effect;
+pub mod empty;
 pub mod event;
 pub mod extension;
+pub mod file;
 pub mod health;
 pub mod image;
 pub mod import;
@@ -42,6 +46,8 @@ pub mod list;
 pub mod me;
 pub mod membership;
 pub mod money;
+pub mod op;
+pub mod operation;
 pub mod order;
 pub mod order_archive;
 pub mod password;

@@ -29,8 +29,7 @@ pub struct MemberChangeBody {
     #[schema(example = "member")]
     pub object: Cow<'static, str>,
     pub id: u64,
-    #[schema(value_type = words::MemberRole)]
-    pub role: Cow<'static, str>,
+    pub role: words::MemberRole,
 }
 
 /// The member that takes a voter's place.

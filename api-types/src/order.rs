@@ -32,8 +32,7 @@ pub struct OrderBody {
     #[serde(default)]
     #[schema(required = true)]
     pub test: bool,
-    #[schema(value_type = words::OrderStatus)]
-    pub status: Cow<'static, str>,
+    pub status: words::OrderStatus,
     /// `usr_...`
     pub customer_id: String,
     /// What the shop calls its own customer, for staff with `pii:reveal`.
@@ -96,8 +95,7 @@ pub struct OrderBody {
     pub payment: PaymentBody,
     /// `direct`: the customer named the lines. `wishlist`: they are all that was on the wishlist.
     /// `waitlist`: the customer was in line for the units.
-    #[schema(value_type = words::OrderSource)]
-    pub source: Cow<'static, str>,
+    pub source: words::OrderSource,
     /// The tracking number of the carrier.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tracking_no: Option<String>,
@@ -107,8 +105,7 @@ pub struct OrderBody {
     pub carrier: Option<String>,
     /// Why it ended early.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<words::OrderEnd>)]
-    pub reason: Option<Cow<'static, str>>,
+    pub reason: Option<words::OrderEnd>,
     /// The delivery address; shown only to the owner, and only for a single order.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "crate::lenient::optional_address")]
@@ -243,10 +240,10 @@ impl OrderBody {
             reinstates: order.extra.reinstates.map(|id| id.to_string()),
             reinstated_as: order.extra.reinstated_as.map(|id| id.to_string()),
             payment: PaymentBody::of(order),
-            source: source_word(order.source).into(),
+            source: source_word(order.source),
             tracking_no: order.tracking_no.clone(),
             carrier: order.extra.carrier.clone(),
-            reason: order.reason.map(end_reason_word).map(Into::into),
+            reason: order.reason.map(end_reason_word),
             address: None,
             version: order.row.version,
             revision: order.row.updated.revision.get(),

@@ -23,14 +23,12 @@ pub struct PaymentBody {
     pub id: String,
     /// `ord_...`
     pub order_id: String,
-    #[schema(value_type = words::PaymentStatus)]
-    pub status: Cow<'static, str>,
+    pub status: words::PaymentStatus,
     /// What the order costs.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
     /// Who takes the money; `null` until the customer has chosen.
-    #[schema(value_type = Option<words::PaymentProvider>)]
-    pub provider: Option<Cow<'static, str>>,
+    pub provider: Option<words::PaymentProvider>,
     /// How often the provider was asked to take the money.
     pub attempts: u32,
     /// Whether nobody knows yet if the provider took the money. Do not pay again: it is looked up.
@@ -95,8 +93,7 @@ pub struct RefundBody {
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
     /// A refund that has succeeded may still fail, for up to 30 days.
-    #[schema(value_type = words::RefundProgress)]
-    pub status: Cow<'static, str>,
+    pub status: words::RefundProgress,
     /// Why the money goes back: what staff wrote, or else `order_canceled`, `order_returned`,
     /// `granted_by_staff`, `payment_not_accepted` or `refunded_at_provider`.
     #[schema(example = "order_canceled")]
@@ -111,8 +108,7 @@ pub struct RefundBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Dispute)]
 pub struct DisputeBody {
-    #[schema(value_type = words::DisputeStatus)]
-    pub status: Cow<'static, str>,
+    pub status: words::DisputeStatus,
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
 }
@@ -121,10 +117,8 @@ pub struct DisputeBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = PaymentRefusal)]
 pub struct RefusalBody {
-    #[schema(value_type = words::PaymentProvider)]
-    pub provider: Cow<'static, str>,
-    #[schema(value_type = words::ProviderRefusal)]
-    pub code: Cow<'static, str>,
+    pub provider: words::PaymentProvider,
+    pub code: words::ProviderRefusal,
 }
 
 /// Money that was taken for a payment.
@@ -134,8 +128,7 @@ pub struct CaptureBody {
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
     /// `none`: kept; `pending`: being given back; `done`: given back.
-    #[schema(value_type = words::RefundStatus)]
-    pub refund: Cow<'static, str>,
+    pub refund: words::RefundStatus,
 }
 
 /// A payment for staff.
@@ -154,23 +147,20 @@ pub struct PaymentDetailsBody {
     #[schema(required = true)]
     pub test: bool,
     /// Where the order is.
-    #[schema(value_type = words::OrderStatus)]
-    pub order_status: Cow<'static, str>,
+    pub order_status: words::OrderStatus,
     /// When the unpaid order stops holding its units.
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
     /// What the provider calls each capture, in the order of `captures`.
     pub provider_refs: Vec<String>,
     /// What the provider is being asked.
-    #[schema(value_type = Option<words::ProviderCall>)]
-    pub next_call: Option<Cow<'static, str>>,
+    pub next_call: Option<words::ProviderCall>,
     /// Money that has to go back and is not confirmed back.
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub owed: MoneyBody,
     /// Why staff have to look at the payment. Until they have, its order is not shipped.
-    #[schema(value_type = Option<words::PaymentReview>)]
-    pub review: Option<Cow<'static, str>>,
+    pub review: Option<words::PaymentReview>,
 }
 
 impl PaymentBody {
@@ -180,7 +170,7 @@ impl PaymentBody {
         let money = |amount| MoneyBody::of(amount, order.currency);
         let shown = |capture: &Capture| CaptureBody {
             amount: money(capture.amount),
-            refund: refund_word(capture.refund).into(),
+            refund: refund_word(capture.refund),
         };
         let refund = |refund: &RefundEntry| RefundBody {
             id: refund.id.to_string(),
@@ -203,7 +193,7 @@ impl PaymentBody {
             object: "payment".into(),
             id: order.payment_id().to_string(),
             order_id: order.id.to_string(),
-            status: payment_word(payment.status).into(),
+            status: payment_word(payment.status),
             amount: money(order.total),
             provider: payment
                 .method

@@ -44,12 +44,10 @@ pub struct MethodBody {
     /// Always `payment_method`.
     #[schema(example = "payment_method")]
     pub object: Cow<'static, str>,
-    #[schema(value_type = words::PaymentProvider)]
-    pub provider: Cow<'static, str>,
+    pub provider: words::PaymentProvider,
     /// Whether an order can be paid with it now.
     pub available: bool,
     /// Why it does not take the total that the request names.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<words::ProviderRefusal>)]
-    pub reason: Option<Cow<'static, str>>,
+    pub reason: Option<words::ProviderRefusal>,
 }

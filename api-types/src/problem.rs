@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 
+use crate::code::Code;
 use crate::money::MoneyBody;
 
 /// The body of every error response, with the extension members that our clients act on.
@@ -9,8 +10,8 @@ use crate::money::MoneyBody;
 pub struct ProblemBody {
     #[serde(default)]
     pub status: u16,
-    /// A stable word; docs/reference/errors.md lists them.
-    pub code: String,
+    /// docs/reference/errors.md explains each.
+    pub code: Code,
     /// In the language of the request, like `detail`.
     #[serde(default)]
     pub title: String,

@@ -72,8 +72,7 @@ pub struct ProductBody {
     /// Price of one unit.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub price: MoneyBody,
-    #[schema(value_type = words::Availability)]
-    pub status: Cow<'static, str>,
+    pub status: words::Availability,
     /// Whether customers may wait in line when it is sold out.
     pub waitlist: bool,
     pub stock: StockBody,
@@ -123,7 +122,7 @@ pub struct NewProductImage {
 }
 
 /// The status of a product: a parent is available while one of its variants is.
-pub fn status_of(product: &Product, pool: &Pool, variants: &[Variant]) -> &'static str {
+pub fn status_of(product: &Product, pool: &Pool, variants: &[Variant]) -> words::Availability {
     let stocked = variants.iter().find(|variant| variant.available() > 0);
     status_word(product.discontinued, stocked.map_or(pool, |variant| &variant.pool))
 }
@@ -151,7 +150,7 @@ impl ProductBody {
             returnable: !product.extra.is_final_sale,
             ships_from: product.extra.ships_from.map(rfc3339::format_date),
             price: MoneyBody::of(product.price.amount, product.price.currency),
-            status: status_of(product, pool, variants).into(),
+            status: status_of(product, pool, variants),
             waitlist: product.waitlist,
             stock: StockBody::exact(pool),
             sales: None,

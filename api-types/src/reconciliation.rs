@@ -32,8 +32,7 @@ pub struct ReconciliationBody {
     /// In UTC.
     #[schema(example = "2026-12-21")]
     pub day: String,
-    #[schema(value_type = words::PaymentProvider)]
-    pub provider: Cow<'static, str>,
+    pub provider: words::PaymentProvider,
     /// When staff asked for a report that is not there yet.
     pub requested_at: Option<String>,
     /// The newest report.
@@ -81,8 +80,7 @@ impl ReportBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = ReconciliationFinding)]
 pub struct FindingBody {
-    #[schema(value_type = words::ReconciliationDifference)]
-    pub difference: Cow<'static, str>,
+    pub difference: words::ReconciliationDifference,
     /// What the provider calls the money.
     pub provider_ref: String,
     /// `pay_...`

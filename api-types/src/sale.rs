@@ -41,8 +41,7 @@ pub struct SaleBody {
     /// How long an order may stay unpaid; `null`: the setting of the cluster.
     pub pay_within_seconds: Option<i64>,
     /// How much of the stock the public sees.
-    #[schema(value_type = words::Disclosure)]
-    pub disclosure: Cow<'static, str>,
+    pub disclosure: words::Disclosure,
     /// Whether customers may wait in line when it is sold out.
     pub waitlist: bool,
     #[serde(default)]
@@ -51,15 +50,13 @@ pub struct SaleBody {
     /// The most entries of its line that become orders in one second; `null`: any number.
     pub admit_per_second: Option<u32>,
     /// What counts as one person; `null`: the setting of the cluster.
-    #[schema(value_type = Option<Vec<words::Identity>>)]
-    pub limit_by: Option<Vec<Cow<'static, str>>>,
+    pub limit_by: Option<Vec<words::Identity>>,
     /// `code`: orders and entries need an `access_code`.
     #[serde(default = "crate::admission::open")]
-    #[schema(value_type = words::SaleAccess, required = true)]
-    pub access: Cow<'static, str>,
+    #[schema(required = true)]
+    pub access: words::SaleAccess,
     pub paused: bool,
-    #[schema(value_type = words::SaleState)]
-    pub state: Cow<'static, str>,
+    pub state: words::SaleState,
     /// Of a sale over variants: their sum.
     pub stock: StockBody,
     /// Of a sale over variants. Orders and waitlist entries name the `sale_id` of one.
@@ -137,8 +134,7 @@ pub struct SaleVariantBody {
     /// Price of one unit.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub price: MoneyBody,
-    #[schema(value_type = words::SaleState)]
-    pub state: Cow<'static, str>,
+    pub state: words::SaleState,
     /// As far as the sale discloses it.
     pub stock: StockBody,
 }
@@ -155,7 +151,7 @@ impl SaleVariantBody {
                 options: variant.options.clone(),
                 sku: variant.sku.clone(),
                 price: MoneyBody::of(variant.price.amount, variant.price.currency),
-                state: phase_word(phase(&context)).into(),
+                state: phase_word(phase(&context)),
                 stock: stock(&context),
             }
         };
@@ -177,14 +173,14 @@ impl SaleBody {
             closes_at: sale.closes_at.map(rfc3339::format),
             per_customer_limit: sale.per_customer_limit,
             pay_within_seconds: sale.pay_within_ms.map(|ms| ms / 1000),
-            disclosure: disclosure_word(sale.disclosure).into(),
+            disclosure: disclosure_word(sale.disclosure),
             waitlist: sale.waitlist,
             opening: OpeningBody::of(sale),
             admit_per_second: admission.per_second,
             limit_by: admission.limit_by.map(limit_by_words),
             access: if admission.needs_code { "code" } else { "open" }.into(),
             paused: sale.paused,
-            state: phase_word(phase(context)).into(),
+            state: phase_word(phase(context)),
             stock: stock(context),
             variants: SaleVariantBody::all_of(context),
             parent_id: sale.extra.parent.map(|id| id.to_string()),
@@ -398,8 +394,7 @@ const fn one() -> u32 {
 pub struct SaleUpdate {
     /// `sal_...`
     pub sale_id: String,
-    #[schema(value_type = words::SaleState)]
-    pub state: Cow<'static, str>,
+    pub state: words::SaleState,
     /// When it opens: staff may still put it off.
     pub opens_at: String,
     /// As far as the sale discloses it.

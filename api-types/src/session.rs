@@ -75,8 +75,7 @@ pub struct SessionBody {
     /// `ses_...`
     pub id: String,
     /// `issued`: by a shop's server.
-    #[schema(value_type = words::SessionKind)]
-    pub kind: Cow<'static, str>,
+    pub kind: words::SessionKind,
     /// Whether it is the one that asks.
     pub current: bool,
     pub created_at: String,

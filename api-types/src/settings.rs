@@ -32,8 +32,8 @@ pub struct SettingsBody {
     pub waitlist_cap: u32,
     /// What counts as one person in sales without a `limit_by` of their own.
     #[serde(default = "crate::admission::account_only")]
-    #[schema(value_type = Vec<words::Identity>, required = true)]
-    pub limit_by: Vec<Cow<'static, str>>,
+    #[schema(required = true)]
+    pub limit_by: Vec<words::Identity>,
     /// An outage of the cluster must last longer to give unpaid orders more time.
     pub outage_grace_min_seconds: i64,
     /// Maximum time that one outage gives an unpaid order.

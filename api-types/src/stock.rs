@@ -21,16 +21,13 @@ pub struct StockBody {
     pub product_id: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sale_id: Option<String>,
-    #[schema(value_type = words::Disclosure)]
-    pub disclosure: Cow<'static, str>,
+    pub disclosure: words::Disclosure,
     /// The state of the sale.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<words::SaleState>)]
-    pub state: Option<Cow<'static, str>>,
+    pub state: Option<words::SaleState>,
     /// `low`: up to the larger of 10 and 5 % of stocked.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<words::StockLevel>)]
-    pub level: Option<Cow<'static, str>>,
+    pub level: Option<words::StockLevel>,
     #[serde(flatten)]
     pub numbers: Option<Numbers>,
     /// The log entry that last changed the stock.
@@ -86,8 +83,8 @@ impl StockBody {
             object: "stock".into(),
             product_id,
             sale_id,
-            disclosure: disclosure_word(disclosure).into(),
-            state: phase.map(phase_word).map(Into::into),
+            disclosure: disclosure_word(disclosure),
+            state: phase.map(phase_word),
             level: bucketed.then(|| level(pool)).map(Into::into),
             numbers: exact.then(|| Numbers::of(pool)),
             revision: pool.row.updated.revision.get(),

@@ -27,8 +27,7 @@ pub struct UserBody {
     /// Whose `external_subject` it is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
-    #[schema(value_type = words::Role)]
-    pub role: Cow<'static, str>,
+    pub role: words::Role,
     /// Whether their logins ask for a code.
     #[serde(default)]
     #[schema(required = true)]
@@ -52,10 +51,8 @@ pub struct StaffUserBody {
     pub object: Cow<'static, str>,
     /// `usr_...`
     pub id: String,
-    #[schema(value_type = words::Role)]
-    pub role: Cow<'static, str>,
-    #[schema(value_type = words::UserStatus)]
-    pub status: Cow<'static, str>,
+    pub role: words::Role,
+    pub status: words::UserStatus,
     /// First letters only; `null` without an account.
     #[schema(example = "h***@e***.com")]
     pub email: Option<String>,

@@ -1,6 +1,5 @@
 //! Variants, as their parent product shows them, and their options.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use firstcome_domain::product::Variant;
@@ -38,8 +37,7 @@ pub struct ProductVariantBody {
     pub sku: Option<String>,
     #[serde(deserialize_with = "crate::lenient::money")]
     pub price: MoneyBody,
-    #[schema(value_type = words::Availability)]
-    pub status: Cow<'static, str>,
+    pub status: words::Availability,
     pub stock: StockBody,
 }
 
@@ -50,7 +48,7 @@ impl ProductVariantBody {
             options: variant.options.clone(),
             sku: variant.sku.clone(),
             price: MoneyBody::of(variant.price.amount, variant.price.currency),
-            status: status_word(variant.discontinued, &variant.pool).into(),
+            status: status_word(variant.discontinued, &variant.pool),
             stock: StockBody::exact(&variant.pool),
         }
     }

@@ -26,8 +26,7 @@ pub struct WaitlistEntryBody {
     pub id: String,
     /// `promoted`: it became the order `order_id`; `left`: the customer gave it up; `closed`: the
     /// shop ended it.
-    #[schema(value_type = words::WaitlistEntryStatus)]
-    pub status: Cow<'static, str>,
+    pub status: words::WaitlistEntryStatus,
     /// `sal_...`; absent when waiting for general stock.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sale_id: Option<String>,
@@ -50,8 +49,7 @@ pub struct WaitlistEntryBody {
     pub order_id: Option<String>,
     /// Why it ended without an order.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<words::WaitlistEntryEnd>)]
-    pub reason: Option<Cow<'static, str>>,
+    pub reason: Option<words::WaitlistEntryEnd>,
     /// Where the order will go; shown only for a single entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "crate::lenient::optional_address")]

@@ -29,8 +29,7 @@ pub struct WebhookBody {
     pub enabled: bool,
     /// Who disabled it; `failures`: there was no success for 3 days; `gone`: the server answered
     /// 410.
-    #[schema(value_type = Option<words::WebhookDisabler>)]
-    pub disabled_by: Option<Cow<'static, str>>,
+    pub disabled_by: Option<words::WebhookDisabler>,
     /// Until when the last secret signs as well.
     #[schema(format = DateTime)]
     pub old_secret_until: Option<String>,

@@ -44,8 +44,7 @@ pub struct WishBody {
     #[serde(deserialize_with = "crate::lenient::money")]
     pub unit_price: MoneyBody,
     /// The state of the sale; `available`, `out_of_stock` or `discontinued` for general stock.
-    #[schema(value_type = words::WishlistItemState)]
-    pub state: Cow<'static, str>,
+    pub state: words::WishlistItemState,
     pub stock: StockBody,
     /// Counts the changes of the item.
     pub version: u64,
@@ -78,10 +77,10 @@ impl WishBody {
             title: sale_row.map(|sale| sale.title.clone()),
             quantity: item.quantity,
             unit_price: MoneyBody::of(wish.unit_price.amount, wish.unit_price.currency),
-            state: sale
-                .as_ref()
-                .map_or_else(|| status_word(*discontinued, pool), |sale| phase_word(phase(sale)))
-                .into(),
+            state: sale.as_ref().map_or_else(
+                || status_word(*discontinued, pool).as_str().into(),
+                |sale| phase_word(phase(sale)).as_str().into(),
+            ),
             stock: sale.as_ref().map_or_else(|| StockBody::exact(pool), stock),
             version: item.row.version,
             created_at: rfc3339::format(item.row.created.now),

@@ -1,138 +1,75 @@
-//! The words and ids that responses use for the values of the domain.
+//! The fields that take one of a few words, as enums.
+//!
+//! Each has the variant `Other`, which keeps a word that a later release has added.
 
-use firstcome_domain::Actor;
-use firstcome_domain::order::{self, EndReason, RefundState, Source, Status};
-use firstcome_domain::payment::Provider;
-use firstcome_domain::sale::{self, Phase};
-use firstcome_domain::stock::{Bucket, Pool, PoolId};
+mod of_rows;
+
+use std::fmt;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::{ObjectBuilder, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-/// The id of a pool: that of its product or sale.
-pub fn pool_text(pool: PoolId) -> String {
-    match pool {
-        PoolId::Product(id) => id.to_string(),
-        PoolId::Sale(id) => id.to_string(),
-    }
-}
+pub use self::of_rows::*;
 
-/// Reads the id of a pool.
-pub fn pool_of(text: &str) -> Option<PoolId> {
-    let sale = text.parse().map(PoolId::Sale).ok();
-    sale.or_else(|| text.parse().map(PoolId::Product).ok())
-}
-
-/// The derived status of a product.
-pub fn status_word(discontinued: bool, pool: &Pool) -> &'static str {
-    if discontinued {
-        "discontinued"
-    } else if pool.balances.available == 0 {
-        "out_of_stock"
-    } else {
-        "available"
-    }
-}
-
-pub fn actor_text(actor: Actor) -> String {
-    match actor {
-        Actor::Node => "node".to_owned(),
-        Actor::Anyone => "anyone".to_owned(),
-        Actor::User { id, .. } | Actor::Session { user: id, .. } => id.to_string(),
-        Actor::ApiKey { key, .. } => key.to_string(),
-    }
-}
-
-pub const fn bucket_word(account: Bucket) -> &'static str {
-    match account {
-        Bucket::Outside => "outside",
-        Bucket::Available => "available",
-        Bucket::Held => "held",
-        Bucket::Sold => "sold",
-        Bucket::Scrapped => "scrapped",
-    }
-}
-
-pub const fn payment_word(status: order::PaymentStatus) -> &'static str {
-    match status {
-        order::PaymentStatus::Pending => "pending",
-        order::PaymentStatus::Confirming => "confirming",
-        order::PaymentStatus::Paid => "paid",
-        order::PaymentStatus::Failed => "failed",
-        order::PaymentStatus::Canceled => "canceled",
-        order::PaymentStatus::RefundPending => "refund_pending",
-        order::PaymentStatus::Refunded => "refunded",
-    }
-}
-
-/// How far the giving back of a capture is.
-pub const fn refund_word(refund: RefundState) -> &'static str {
-    match refund {
-        RefundState::None => "none",
-        RefundState::Pending => "pending",
-        RefundState::Done => "done",
-    }
-}
-
-/// The word for a source.
-pub const fn source_word(source: Source) -> &'static str {
-    match source {
-        Source::Direct => "direct",
-        Source::Wishlist => "wishlist",
-        Source::Waitlist => "waitlist",
-    }
-}
-
-pub const fn end_reason_word(reason: EndReason) -> &'static str {
-    match reason {
-        EndReason::Unpaid => "unpaid",
-        EndReason::ByCustomer => "by_customer",
-        EndReason::ByStaff => "by_staff",
-        EndReason::PaymentRefused => "payment_refused",
-    }
-}
-
-/// The word for a phase.
-pub const fn phase_word(phase: Phase) -> &'static str {
-    match phase {
-        Phase::Closed => "closed",
-        Phase::Discontinued => "discontinued",
-        Phase::Paused => "paused",
-        Phase::Scheduled => "scheduled",
-        Phase::SoldOut => "sold_out",
-        Phase::Open => "open",
-    }
-}
-
-/// Every phase with its word, for filters.
-pub const PHASES: [(&str, Phase); 6] = [
-    ("scheduled", Phase::Scheduled),
-    ("open", Phase::Open),
-    ("closed", Phase::Closed),
-    ("sold_out", Phase::SoldOut),
-    ("paused", Phase::Paused),
-    ("discontinued", Phase::Discontinued),
-];
-
-/// The word for a disclosure.
-pub const fn disclosure_word(disclosure: sale::Disclosure) -> &'static str {
-    match disclosure {
-        sale::Disclosure::Exact => "exact",
-        sale::Disclosure::Bucketed => "bucketed",
-        sale::Disclosure::Hidden => "hidden",
-    }
-}
-
-/// Describes fields whose value is one of a few words: `#[schema(value_type = words::OrderStatus)]`.
 macro_rules! words {
-    ($($(#[$doc:meta])* $name:ident: $words:expr;)*) => {$(
+    ($($(#[$doc:meta])* $name:ident { $($variant:ident $word:literal),* })*) => {$(
         $(#[$doc])*
-        pub struct $name;
+        #[derive(Clone, PartialEq, Eq, Debug)]
+        pub enum $name {
+            $($variant,)*
+            Other(String),
+        }
+
+        impl $name {
+            /// Every word that this release knows.
+            pub const WORDS: &[&str] = &[$($word),*];
+
+            pub fn as_str(&self) -> &str {
+                match self {
+                    $(Self::$variant => $word,)*
+                    Self::Other(word) => word,
+                }
+            }
+        }
+
+        impl From<&str> for $name {
+            fn from(word: &str) -> Self {
+                match word {
+                    $($word => Self::$variant,)*
+                    other => Self::Other(other.to_owned()),
+                }
+            }
+        }
+
+        impl AsRef<str> for $name {
+            fn as_ref(&self) -> &str {
+                self.as_str()
+            }
+        }
+
+        impl fmt::Display for $name {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.pad(self.as_str())
+            }
+        }
+
+        impl Serialize for $name {
+            fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+                to.serialize_str(self.as_str())
+            }
+        }
+
+        impl<'de> Deserialize<'de> for $name {
+            fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+                String::deserialize(from).map(|word| word.as_str().into())
+            }
+        }
 
         impl PartialSchema for $name {
             fn schema() -> RefOr<Schema> {
-                let text = ObjectBuilder::new().schema_type(Type::String);
-                text.enum_values(Some($words)).into()
+                schema(Self::WORDS)
             }
         }
 
@@ -140,104 +77,158 @@ macro_rules! words {
     )*};
 }
 
+fn schema(words: &[&str]) -> RefOr<Schema> {
+    ObjectBuilder::new().schema_type(Type::String).enum_values(Some(words.iter().copied())).into()
+}
+
 words! {
     /// Where an order is.
-    OrderStatus: Status::ALL.map(Status::as_str);
+    OrderStatus {
+        PaymentPending "payment_pending", Paid "paid", Shipping "shipping", Delivered "delivered",
+        ReturnRequested "return_requested", PaymentFailed "payment_failed", Expired "expired",
+        Confirmed "confirmed", Canceled "canceled", Returned "returned"
+    }
     /// How an order came about.
-    OrderSource: ["direct", "wishlist", "waitlist"];
+    OrderSource { Direct "direct", Wishlist "wishlist", Waitlist "waitlist" }
     /// Why an order ended early.
-    OrderEnd: ["unpaid", "by_customer", "by_staff", "payment_refused"];
+    OrderEnd {
+        Unpaid "unpaid", ByCustomer "by_customer", ByStaff "by_staff",
+        PaymentRefused "payment_refused"
+    }
     /// Where a payment is.
-    PaymentStatus: [
-        "pending", "confirming", "paid", "failed", "canceled", "refund_pending", "refunded",
-    ];
+    PaymentStatus {
+        Pending "pending", Confirming "confirming", Paid "paid", Failed "failed",
+        Canceled "canceled", RefundPending "refund_pending", Refunded "refunded"
+    }
     /// Whether money that was taken goes back.
-    RefundStatus: ["none", "pending", "done"];
+    RefundStatus { None "none", Pending "pending", Done "done" }
     /// How far a refund is.
-    RefundProgress: ["pending", "succeeded", "failed"];
+    RefundProgress { Pending "pending", Succeeded "succeeded", Failed "failed" }
     /// How a dispute stands, for the shop.
-    DisputeStatus: ["open", "won", "lost"];
+    DisputeStatus { Open "open", Won "won", Lost "lost" }
     /// Why staff have to look at a payment.
-    PaymentReview: ["refund_failed", "refunded_at_provider", "disputed"];
+    PaymentReview {
+        RefundFailed "refund_failed", RefundedAtProvider "refunded_at_provider", Disputed "disputed"
+    }
     /// Why a provider does not take a payment.
-    ProviderRefusal: ["amount_too_small", "amount_too_large", "currency_not_supported"];
+    ProviderRefusal {
+        AmountTooSmall "amount_too_small", AmountTooLarge "amount_too_large",
+        CurrencyNotSupported "currency_not_supported"
+    }
     /// Who takes money.
-    PaymentProvider: Provider::ALL.map(Provider::as_str);
+    PaymentProvider { Sandbox "sandbox", Toss "toss", Stripe "stripe" }
     /// What a provider is asked.
-    ProviderCall: ["create", "confirm", "lookup", "void", "refund"];
+    ProviderCall {
+        Create "create", Confirm "confirm", Lookup "lookup", Void "void", Refund "refund"
+    }
     /// Where a sale is.
-    SaleState: PHASES.map(|(word, _)| word);
+    SaleState {
+        Scheduled "scheduled", Open "open", Closed "closed", SoldOut "sold_out", Paused "paused",
+        Discontinued "discontinued"
+    }
     /// How much of the stock the public sees.
-    Disclosure: ["exact", "bucketed", "hidden"];
+    Disclosure { Exact "exact", Bucketed "bucketed", Hidden "hidden" }
     /// Who is served first when a sale opens.
-    OpeningMode: ["first_come", "draw"];
+    OpeningMode { FirstCome "first_come", Draw "draw" }
     /// Where the randomness of a draw comes from.
-    DrawRandomness: ["beacon", "local"];
+    DrawRandomness { Beacon "beacon", Local "local" }
     /// Where a draw is.
-    DrawState: ["collecting", "frozen", "drawn"];
+    DrawState { Collecting "collecting", Frozen "frozen", Drawn "drawn" }
     /// What counts as one person.
-    Identity: ["account", "mailbox", "claim"];
+    Identity { Account "account", Mailbox "mailbox", Claim "claim" }
     /// Who may buy in a sale.
-    SaleAccess: ["open", "code"];
+    SaleAccess { Open "open", Code "code" }
     /// About how much is left.
-    StockLevel: ["none", "low", "plenty"];
+    StockLevel { None "none", Low "low", Plenty "plenty" }
     /// Whether a product can be ordered.
-    Availability: ["available", "out_of_stock", "discontinued"];
+    Availability { Available "available", OutOfStock "out_of_stock", Discontinued "discontinued" }
     /// Whether something on a wishlist can be ordered.
-    WishlistItemState: [
-        "available", "out_of_stock", "scheduled", "open", "closed", "sold_out", "paused",
-        "discontinued",
-    ];
+    WishlistItemState {
+        Available "available", OutOfStock "out_of_stock", Scheduled "scheduled", Open "open",
+        Closed "closed", SoldOut "sold_out", Paused "paused", Discontinued "discontinued"
+    }
     /// What became of a place in line.
-    WaitlistEntryStatus: ["waiting", "promoted", "left", "closed"];
+    WaitlistEntryStatus { Waiting "waiting", Promoted "promoted", Left "left", Closed "closed" }
     /// Why a place in line ended without an order.
-    WaitlistEntryEnd: [
-        "by_customer", "bought", "sale_closed", "user_blocked", "already_holding",
-        "too_many_pending_orders", "limit_reached", "not_orderable",
-    ];
+    WaitlistEntryEnd {
+        ByCustomer "by_customer", Bought "bought", SaleClosed "sale_closed",
+        UserBlocked "user_blocked", AlreadyHolding "already_holding",
+        TooManyPendingOrders "too_many_pending_orders", LimitReached "limit_reached",
+        NotOrderable "not_orderable"
+    }
     /// What a user may do.
-    Role: ["customer", "support", "operator", "admin"];
+    Role { Customer "customer", Support "support", Operator "operator", Admin "admin" }
     /// Whether a user can log in.
-    UserStatus: ["active", "blocked", "erased"];
+    UserStatus { Active "active", Blocked "blocked", Erased "erased" }
     /// How a session began.
-    SessionKind: ["login", "issued"];
+    SessionKind { Login "login", Issued "issued" }
     /// Where units are.
-    StockAccount: ["outside", "available", "held", "sold", "scrapped"];
+    StockAccount {
+        Outside "outside", Available "available", Held "held", Sold "sold", Scrapped "scrapped"
+    }
     /// Why units moved.
-    StockReason: [
-        "stock_in", "stock_out", "scrap", "unscrap", "allot", "leftover", "hold", "pay", "release",
-        "cancel", "restock", "return_scrap",
-    ];
+    StockReason {
+        StockIn "stock_in", StockOut "stock_out", Scrap "scrap", Unscrap "unscrap", Allot "allot",
+        Leftover "leftover", Hold "hold", Pay "pay", Release "release", Cancel "cancel",
+        Restock "restock", ReturnScrap "return_scrap"
+    }
     /// Whether a member votes.
-    MemberRole: ["voter", "learner"];
+    MemberRole { Voter "voter", Learner "learner" }
     /// Whether a version of the master key is in use.
-    MasterKeyState: ["known", "active", "retired"];
+    MasterKeyState { Known "known", Active "active", Retired "retired" }
     /// Whether a key of the cluster is in use.
-    ClusterKeyState: ["next", "active", "retiring"];
+    ClusterKeyState { Next "next", Active "active", Retiring "retiring" }
     /// What is to be done.
-    EffectKind: ["mail", "payment"];
+    EffectKind { Mail "mail", Payment "payment" }
     /// What a mail is about, or what a provider is asked.
-    EffectSubject: [
-        "code", "already_registered", "password_changed", "session_reuse", "promoted", "order",
-        "create", "confirm", "lookup", "void", "refund", "second_factor_changed",
-        "second_factor_guessed",
-    ];
+    EffectSubject {
+        Code "code", AlreadyRegistered "already_registered", PasswordChanged "password_changed",
+        SessionReuse "session_reuse", Promoted "promoted", Order "order", Create "create",
+        Confirm "confirm", Lookup "lookup", Void "void", Refund "refund",
+        SecondFactorChanged "second_factor_changed", SecondFactorGuessed "second_factor_guessed"
+    }
     /// Whether there will be another attempt.
-    EffectState: ["waiting", "failed"];
+    EffectState { Waiting "waiting", Failed "failed" }
     /// Whether attempts are let through.
-    BreakerState: ["closed", "open", "half_open"];
+    BreakerState { Closed "closed", Open "open", HalfOpen "half_open" }
     /// Who disabled a webhook.
-    WebhookDisabler: ["staff", "failures", "gone"];
+    WebhookDisabler { Staff "staff", Failures "failures", Gone "gone" }
     /// Why a delivery failed.
-    DeliveryFailure: [
-        "status", "timeout", "not_reachable", "name_unknown", "address_not_allowed", "tls",
-        "connection_broken",
-    ];
+    DeliveryFailure {
+        Status "status", Timeout "timeout", NotReachable "not_reachable",
+        NameUnknown "name_unknown", AddressNotAllowed "address_not_allowed", Tls "tls",
+        ConnectionBroken "connection_broken"
+    }
     /// How the books of a provider differ from the orders.
-    ReconciliationDifference: [
-        "capture_missing_here", "capture_missing_there", "amount_differs", "refunded_there",
-        "refund_missing_there", "unknown_order",
-    ];
+    ReconciliationDifference {
+        CaptureMissingHere "capture_missing_here", CaptureMissingThere "capture_missing_there",
+        AmountDiffers "amount_differs", RefundedThere "refunded_there",
+        RefundMissingThere "refund_missing_there", UnknownOrder "unknown_order"
+    }
     /// What a health check found.
-    HealthStatus: ["live", "ready"];
+    HealthStatus { Live "live", Ready "ready" }
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_domain::order::Status;
+    use firstcome_domain::payment::Provider;
+    use serde_json::{from_value, json};
+
+    use super::*;
+    use crate::code::Code;
+
+    #[test]
+    fn a_word_of_a_later_release_is_read_and_kept() {
+        let status: OrderStatus = from_value(json!("beamed_up")).unwrap();
+        assert_eq!(json!([status, OrderStatus::Paid]), json!(["beamed_up", "paid"]));
+        let codes: [Code; 2] = from_value(json!(["sold_out", "too_cheap"])).unwrap();
+        assert_eq!(codes, [Code::SoldOut, Code::Other]);
+    }
+
+    #[test]
+    fn the_words_of_the_rules_are_all_known() {
+        assert_eq!(OrderStatus::WORDS, Status::ALL.map(Status::as_str));
+        assert_eq!(PaymentProvider::WORDS, Provider::ALL.map(Provider::as_str));
+    }
 }

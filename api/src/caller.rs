@@ -26,15 +26,6 @@ pub(crate) struct Caller {
     pub(crate) lacks_second_factor: bool,
 }
 
-/// The tokens in a browser's cookies, not yet verified.
-#[derive(Clone, Default)]
-pub struct BrowserTokens {
-    /// Gone once it has expired.
-    pub access: Option<String>,
-    /// What then gets a new one.
-    pub refresh: Option<String>,
-}
-
 /// An API key, and what it may do.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct KeyGrant {

@@ -34,19 +34,13 @@ mod telemetry;
 
 pub use app::options::ApiOptions;
 pub use app::setup_token::setup_token;
-pub use caller::BrowserTokens;
 pub use limit::capacity::connections_max;
-pub use limit::client::PeerAddress;
 pub use limit::connections::Connections;
 pub use limit::local_proxy::LocalProxies;
 pub use limit::rate::{Rate, RateLimits};
 pub use pipeline::direct::Endpoints;
-pub use pipeline::priority::{Admission, Priority};
-pub use problem::CODES;
-pub use request::body::read as read_body;
 pub use request::query::Consistency;
-pub use response::content::Content;
-pub use response::negotiation::{Accept, HTML_POLICY, InvalidOrigin, Origins};
+pub use response::cors::{InvalidOrigin, Origins};
 #[doc(hidden)]
 pub use route::fuzz;
 pub use route::{endpoints, router};

@@ -21,8 +21,8 @@ mod show;
 mod tls;
 mod url;
 
-pub(crate) use self::http::{Client, Request, Response};
-pub(crate) use self::list::{escape, next_page, page, page_table, query};
+pub(crate) use self::http::{Client, Response};
+pub(crate) use self::list::{next_page, page_table};
 pub(crate) use self::remote::{DEFAULT_URL, Endpoint, Remote};
 pub(crate) use self::save::save;
 pub(crate) use self::show::{print, show};

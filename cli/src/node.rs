@@ -137,7 +137,10 @@ async fn serve(
     let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;
     let keys = credentials::derive(&master)?;
     let scheme = if services.certificates.has_api() { "https" } else { "http" };
-    gate.open(firstcome_web::router(node.clone(), &keys, api, settings.faces()));
+    let api = firstcome_api::ApiOptions { browser_tokens: firstcome_web::browser_tokens, ..api };
+    let (mut endpoints, host) = firstcome_api::endpoints(node.clone(), &keys, api);
+    endpoints.router = firstcome_web::router(endpoints.router, host, settings.faces());
+    gate.open(endpoints);
     services.start(&mut workers, &node, &keys, &data_dir);
     tracing::info!(address = %api_address, "serving");
     welcome(settings, &format!("{scheme}://{api_address}"));

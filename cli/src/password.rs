@@ -6,6 +6,7 @@ use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
 use anyhow::Context as _;
+use firstcome_api_types::code::Code;
 use firstcome_api_types::password::Password;
 use firstcome_input::secret::{self, SecretError};
 
@@ -52,7 +53,7 @@ impl Current {
         send: impl AsyncFn(Password) -> anyhow::Result<Response>,
     ) -> anyhow::Result<Response> {
         let response = send(self.password).await?;
-        let Some(verbatim) = self.verbatim.filter(|_| response.has_code("login_refused")) else {
+        let Some(verbatim) = self.verbatim.filter(|_| response.has_code(Code::LoginRefused)) else {
             return Ok(response);
         };
         let response = send(verbatim).await?;

@@ -103,7 +103,7 @@ fn read(node: &Node, id: SaleId) -> Option<SaleState> {
             let phase = phase(&context);
             let update = SaleUpdate {
                 sale_id: id.to_string(),
-                state: phase_word(phase).into(),
+                state: phase_word(phase),
                 opens_at: rfc3339::format(sale.opens_at),
                 stock: stock(&context),
                 variants: SaleVariantBody::all_of(&context),

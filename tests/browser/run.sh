@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a script of this folder with chromium and the packages that it needs. docs/sell/store.md lists them.
+# Runs a script of this folder with chromium and the packages that it needs.
 #
 #   run.sh SCRIPT PROGRAM [ARGUMENT...]      for example: run.sh minute target/release/firstcome
 set -euo pipefail

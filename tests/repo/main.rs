@@ -3,6 +3,7 @@
 mod documents;
 mod excerpts;
 mod files;
+mod layers;
 mod manifests;
 mod monitoring;
 #[path = "../support/mod.rs"]

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use firstcome_api::{Accept, Content};
+use firstcome_http::{Accept, Content};
 use http::{StatusCode, header};
 use xxhash_rust::xxh3::xxh3_64;
 

@@ -5,12 +5,12 @@ mod second_factor;
 use firstcome_api_types::auth::{
     CodeRequest, EmailRequest, LoginRequest, ResetRequest, SignUpRequest,
 };
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::password::Password;
-use firstcome_api_types::session::{LoginBody, VerificationBody};
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
-use serde::de::IgnoredAny;
 
 use crate::error::PageError;
 use crate::form::{field, problem_alert};
@@ -73,12 +73,12 @@ pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
         device_token: v.device_token(),
         code: None,
     };
-    match v.post_anonymous::<LoginBody>("/v1/auth/login", &body).await {
+    match v.send_public(op::log_in(&body)).await {
         Ok(login) => {
             v.log_in(&login);
             Ok(Page::Redirect(v.next()))
         }
-        Err(PageError::Refused(problem)) if problem.code == "second_factor_required" => {
+        Err(PageError::Refused(problem)) if problem.code == Code::SecondFactorRequired => {
             second_factor::ask(v, &body)
         }
         // After a sign-up, only the login is left to repeat.
@@ -165,9 +165,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
     let (email, name) = (v.form_value("email"), v.form_value("name"));
     if ["name", "phone", "code", "proof"].iter().all(|field| v.form_value(field).is_empty()) {
         let body = EmailRequest { email: email.to_owned() };
-        let sent: Result<IgnoredAny, _> =
-            v.post_anonymous("/v1/auth/email-verifications", &body).await;
-        return match sent {
+        return match v.send_public(op::request_email_verification(&body)).await {
             Ok(_) => Ok(details_page(v, None, None)),
             Err(error) => redisplay(v, error, |problem| email_page(v, Some(problem))),
         };
@@ -177,8 +175,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
         "" => {
             let body =
                 CodeRequest { email: email.to_owned(), code: v.form_value("code").to_owned() };
-            let path = "/v1/auth/email-verifications/confirm";
-            match v.post_anonymous::<VerificationBody>(path, &body).await {
+            match v.send_public(op::confirm_email_verification(&body)).await {
                 Ok(proof) => proof.verification_token,
                 Err(error) => {
                     return redisplay(v, error, |problem| details_page(v, None, Some(problem)));
@@ -196,9 +193,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
         address: None,
         terms_version,
     };
-    let key = Some(v.form_value("key")).filter(|key| !key.is_empty());
-    let Err(error) = v.post_anonymous_with_key::<IgnoredAny>("/v1/auth/sign-up", key, &body).await
-    else {
+    let Err(error) = v.send_public(v.keyed(op::sign_up(&body))).await else {
         return log_in(v).await;
     };
     // The code is used up, so its proof stays with the form.
@@ -207,7 +202,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
     }
     match error {
         // The proof was too old: it takes another code.
-        PageError::Refused(problem) if problem.code == "email_unverified" => {
+        PageError::Refused(problem) if problem.code == Code::EmailUnverified => {
             Ok(email_page(v, Some(&problem)))
         }
         PageError::Refused(problem) => {
@@ -230,7 +225,7 @@ pub(super) fn forgot_password_page(v: &Visit, problem: Option<&Problem>) -> Page
 
 pub(super) async fn request_reset(v: &Visit) -> Result<Page, PageError> {
     let body = EmailRequest { email: v.form_value("email").to_owned() };
-    match v.post_anonymous::<IgnoredAny>("/v1/auth/password-resets", &body).await {
+    match v.send_public(op::request_password_reset(&body)).await {
         Ok(_) => Ok(form_page(
             v,
             &text!(v, "auth-check-mail"),
@@ -255,8 +250,8 @@ pub(super) fn reset_page(v: &Visit, token: &str, problem: Option<&Problem>) -> P
 pub(super) async fn reset(v: &Visit, token: &str) -> Result<Page, PageError> {
     let body =
         ResetRequest { reset_token: token.to_owned(), new_password: password(v, "password") };
-    match v.post_anonymous::<IgnoredAny>("/v1/auth/password-resets/confirm", &body).await {
-        Ok(_) => Ok(Page::Redirect("/login".to_owned())),
+    match v.send_public(op::confirm_password_reset(&body)).await {
+        Ok(()) => Ok(Page::Redirect("/login".to_owned())),
         Err(error) => redisplay(v, error, |problem| reset_page(v, token, Some(problem))),
     }
 }

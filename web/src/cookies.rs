@@ -2,8 +2,8 @@
 
 use std::net::IpAddr;
 
-use firstcome_api::BrowserTokens;
 use firstcome_api_types::session::TokensBody;
+use firstcome_http::BrowserTokens;
 use http::{HeaderMap, HeaderValue, header};
 
 /// The access token ends earlier than the cookie may say; then the other one gets a new one.
@@ -35,7 +35,7 @@ pub(super) struct Cookies {
 }
 
 /// The session of a request for a picture or a poll.
-pub(super) fn tokens(headers: &HeaderMap) -> BrowserTokens {
+pub fn browser_tokens(headers: &HeaderMap) -> BrowserTokens {
     let Cookies { access, refresh, .. } = Cookies::sent(headers, false);
     BrowserTokens { access, refresh }
 }

@@ -1,5 +1,6 @@
 //! Why a page could not be rendered.
 
+use firstcome_api_types::code::Code;
 use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
 use http::StatusCode;
@@ -21,26 +22,26 @@ pub(super) enum PageError {
 
 impl PageError {
     /// The code of a refusal.
-    pub(super) fn code(&self) -> Option<&str> {
-        if let Self::Refused(problem) = self { Some(&problem.code) } else { None }
+    pub(super) fn code(&self) -> Option<Code> {
+        if let Self::Refused(problem) = self { Some(problem.code) } else { None }
     }
 
     /// The status, and the seconds to wait, if the node was busy or had no leader.
     pub(super) fn wait(&self) -> Option<(StatusCode, u32)> {
-        const TRANSIENT: [&str; 9] = [
-            "auth_busy",
-            "no_quorum",
-            "node_draining",
-            "not_ready",
-            "outcome_unknown",
-            "overloaded",
-            "rate_limited",
-            "revision_not_reached",
-            "stale_node",
+        const TRANSIENT: [Code; 9] = [
+            Code::AuthBusy,
+            Code::NoQuorum,
+            Code::NodeDraining,
+            Code::NotReady,
+            Code::OutcomeUnknown,
+            Code::Overloaded,
+            Code::RateLimited,
+            Code::RevisionNotReached,
+            Code::StaleNode,
         ];
         match self {
             Self::Timeout | Self::Busy => Some((StatusCode::SERVICE_UNAVAILABLE, 1)),
-            Self::Refused(problem) if TRANSIENT.contains(&problem.code.as_str()) => {
+            Self::Refused(problem) if TRANSIENT.contains(&problem.code) => {
                 Some((problem.status_code(), problem.retry_after.unwrap_or(1)))
             }
             _ => None,
@@ -50,7 +51,7 @@ impl PageError {
     /// What an order would cost now, if it was refused because that is not what the page showed.
     pub(super) fn new_total(&self) -> Option<&MoneyBody> {
         match self {
-            Self::Refused(problem) if problem.code == "price_changed" => problem.total.as_ref(),
+            Self::Refused(problem) if problem.code == Code::PriceChanged => problem.total.as_ref(),
             _ => None,
         }
     }

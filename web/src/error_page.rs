@@ -1,5 +1,6 @@
 //! The page that says why another could not be rendered.
 
+use firstcome_api_types::code::Code;
 use firstcome_i18n::text;
 use http::{Method, StatusCode};
 use maud::{Markup, html};
@@ -16,7 +17,7 @@ impl PageError {
             return page;
         }
         if let Some(wait) = self.wait().filter(|_| v.method() != Method::POST) {
-            return busy(v, self.code().unwrap_or("overloaded"), wait);
+            return busy(v, self.code().unwrap_or(Code::Overloaded), wait);
         }
         let problem = match self {
             Self::Unauthenticated => {
@@ -40,7 +41,7 @@ impl PageError {
                     (repeat_form(v)) },
                 );
             }
-            Self::Refused(problem) if problem.code == "second_factor_missing" => {
+            Self::Refused(problem) if problem.code == Code::SecondFactorMissing => {
                 return Page::Redirect("/console/second-factor".to_owned());
             }
             Self::Refused(problem) if problem.wants_access_code() && v.home() == "/" => {
@@ -65,8 +66,8 @@ impl PageError {
 }
 
 /// Stands in for a page, and loads it again: with jitter, so that a crowd does not come back at once.
-fn busy(v: &Visit, code: &str, (status, retry_after): (StatusCode, u32)) -> Page {
-    let is_crowd = matches!(code, "overloaded" | "rate_limited");
+fn busy(v: &Visit, code: Code, (status, retry_after): (StatusCode, u32)) -> Page {
+    let is_crowd = matches!(code, Code::Overloaded | Code::RateLimited);
     let title = if is_crowd { text!(v, "retry-title") } else { text!(v, "refusal-busy-title") };
     let seconds = retry_after + rand::random_range(1..=4);
     let body = html! {

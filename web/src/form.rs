@@ -8,6 +8,7 @@
 
 mod read;
 
+use firstcome_api_types::code::Code;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -101,7 +102,7 @@ pub(super) fn related_orders(v: &Visit, problem: &Problem) -> Markup {
         @if let Some(id) = &problem.order_id {
             p { a.button href={ (orders) "/" (id) } { (text!(v, "error-go-to-this-order")) } }
         }
-        @if matches!(&*problem.code, "limit_reached" | "too_many_pending_orders") && v.home() == "/" {
+        @if matches!(problem.code, Code::LimitReached | Code::TooManyPendingOrders) && v.home() == "/" {
             p { a.button href=(orders) { (text!(v, "common-my-orders")) } }
         }
     }

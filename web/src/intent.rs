@@ -60,7 +60,7 @@ pub(super) fn record(v: &Visit, name: String, quantity: u32) -> Page {
     ];
     form.extend(added.map(|(field, value)| (field.to_owned(), value)));
     let end = sealed_form::now() + i64::from(LIFE_SECONDS);
-    let sealed = sealed_form::seal_until(&v.keys, PURPOSE, &form, end);
+    let sealed = sealed_form::seal_until(&*v.host, PURPOSE, &form, end);
     match sealed.filter(|sealed| sealed.len() <= SEALED_BYTES_MAX) {
         Some(sealed) => v.cookies.lock().keep_intent(&sealed, LIFE_SECONDS.into()),
         None => v.cookies.lock().clear_intent(),
@@ -72,7 +72,7 @@ pub(super) fn record(v: &Visit, name: String, quantity: u32) -> Page {
 /// another tab or of the console, leaves it alone.
 fn waiting(v: &Visit) -> Option<Intent> {
     let sealed = v.cookies.lock().intent.clone()?;
-    let form = sealed_form::open(&v.keys, PURPOSE, &sealed, sealed_form::now())?;
+    let form = sealed_form::open(&*v.host, PURPOSE, &sealed, sealed_form::now())?;
     let intent = Intent { action: form.get("action")?.parse().ok()?, form };
     let is_meant = ["/", intent.field("page"), intent.field("next")].contains(&v.next().as_str());
     is_meant.then_some(intent)

@@ -2,7 +2,7 @@
 //!
 //! A page is a client of the REST API: it calls its own node's router as the visitor. So the API's
 //! rules and limits apply, and no page can do what another client cannot.
-//! Only the shop's public [`profile`] is read from the node itself.
+//! The little else that it needs of the node, such as the shop's public [`profile`], is its [`Host`].
 //! Everything works with links and forms; scripts add countdowns and live stock.
 //!
 //! Start with [`mod@serve`], [`visit`] (the request and the API client) and [`layout`]. The pages are in [`store`],
@@ -45,13 +45,12 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::{any, get};
-use firstcome_api::{Accept, Admission, ApiOptions, Endpoints};
-use firstcome_raft::Node;
-use firstcome_secrets::keys::Keys;
+use firstcome_http::{Accept, Host};
 use http::{HeaderValue, Method, Request, header};
 use tower::ServiceExt as _;
 
 pub use crate::console::console_form_fields;
+pub use crate::cookies::browser_tokens;
 use crate::error::PageError;
 use crate::page_cache::PageCache;
 use crate::profile::ProfileSource;
@@ -75,19 +74,14 @@ pub struct Faces {
 /// What all pages of a node share.
 struct Pages {
     api: Router,
-    admission: Admission,
-    /// For [`sealed_form`]s.
-    keys: Arc<Keys>,
+    host: Arc<dyn Host>,
     profile: ProfileSource,
     cache: PageCache,
 }
 
-/// Builds the router of the API and of the pages over one node.
-pub fn router(node: Node, keys: &Keys, options: ApiOptions, faces: Faces) -> Endpoints {
-    let profile = ProfileSource::new(node.clone(), &options);
-    let options = ApiOptions { browser_tokens: cookies::tokens, ..options };
-    let (mut endpoints, keys, admission) = firstcome_api::endpoints(node, keys, options);
-    let api = endpoints.router;
+/// Adds the pages to the router of a node's API.
+pub fn router(api: Router, host: Arc<dyn Host>, faces: Faces) -> Router {
+    let profile = ProfileSource::new(Arc::clone(&host));
     let parts =
         [(faces.store || faces.console, SHARED), (faces.store, STORE), (faces.console, CONSOLE)];
     let folders = parts.into_iter().filter(|(is_on, _)| *is_on).flat_map(|(_, folders)| folders);
@@ -104,14 +98,13 @@ pub fn router(node: Node, keys: &Keys, options: ApiOptions, faces: Faces) -> End
         routes = routes.route("/favicon.ico", get(icon));
     }
     let cache = PageCache::default();
-    let pages = Arc::new(Pages { api: api.clone(), admission, keys, profile, cache });
+    let pages = Arc::new(Pages { api: api.clone(), host, profile, cache });
     let merged = api.merge(routes.with_state(Arc::clone(&pages)));
-    endpoints.router = if faces.store {
+    if faces.store {
         merged.fallback(move |request: Request<Body>| unknown(Arc::clone(&pages), request))
     } else {
         merged
-    };
-    endpoints
+    }
 }
 
 /// An address without a route: a browser gets a page, and a program the API's problem document.

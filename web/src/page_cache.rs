@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use firstcome_api::Content;
+use firstcome_http::Content;
 use firstcome_i18n::Locale;
 use parking_lot::Mutex;
 use tokio::time::Instant;

@@ -2,6 +2,7 @@
 
 use std::ops::Deref;
 
+use firstcome_api_types::code::Code;
 use firstcome_api_types::problem::{FieldErrorBody, ProblemBody};
 use http::StatusCode;
 
@@ -41,27 +42,27 @@ impl Problem {
 
     /// Whether the access code is missing or invalid.
     pub(super) fn wants_access_code(&self) -> bool {
-        self.code == "access_code_invalid"
+        self.code == Code::AccessCodeInvalid
             || self.errors.iter().any(|error| error.pointer == "/access_code")
     }
 
     /// Whether nothing happened, and other values in the form could succeed.
     pub(super) fn is_about_input(&self) -> bool {
-        let is_password = matches!(self.code.as_str(), "login_refused" | "login_throttled");
+        let is_password = matches!(self.code, Code::LoginRefused | Code::LoginThrottled);
         is_password || (matches!(self.status, 409 | 413 | 422) && !self.retryable)
     }
 
     /// The inputs to put right, each by its name and with a sentence.
     pub(super) fn inputs(&self) -> Vec<(String, String)> {
-        let about: &[&str] = match self.code.as_str() {
-            "code_invalid" | "second_factor_invalid" => &["code"],
-            "login_refused" => &["current_password"],
-            "email_taken" => &["email"],
-            "country_not_served" => &["country"],
-            "sku_taken" => &["sku"],
-            "currency_fixed" => &["price"],
-            "not_enough_units" => &["delta", "units"],
-            "refund_limit_exceeded" => &["amount"],
+        let about: &[&str] = match self.code {
+            Code::EmailCodeInvalid | Code::SecondFactorInvalid => &["code"],
+            Code::LoginRefused => &["current_password"],
+            Code::EmailTaken => &["email"],
+            Code::CountryNotServed => &["country"],
+            Code::SkuTaken => &["sku"],
+            Code::CurrencyFixed => &["price"],
+            Code::NotEnoughUnits => &["delta", "units"],
+            Code::RefundLimitExceeded => &["amount"],
             _ => &[],
         };
         let whole =
@@ -74,7 +75,7 @@ impl Problem {
     pub(super) fn field(title: &str, name: &str, detail: String) -> Self {
         let body = ProblemBody {
             status: 422,
-            code: "validation_failed".to_owned(),
+            code: Code::ValidationFailed,
             title: title.to_owned(),
             errors: vec![FieldErrorBody {
                 pointer: format!("/{name}"),

@@ -5,13 +5,12 @@
 
 use std::sync::Arc;
 
-use firstcome_api::ApiOptions;
 use firstcome_api_types::country::Country;
 use firstcome_api_types::shop::ShopBody;
-use firstcome_domain::View as _;
+
 use firstcome_domain::kernel::version::Level;
+use firstcome_http::{Host, ShopDefaults, ShopState};
 use firstcome_i18n::Zone;
-use firstcome_raft::Node;
 use parking_lot::RwLock;
 
 use crate::accent::Color;
@@ -58,66 +57,49 @@ impl Profile {
 
 /// Keeps the profile of one node up to date.
 pub(crate) struct ProfileSource {
-    node: Node,
-    default_name: String,
-    default_country: Country,
+    host: Arc<dyn Host>,
+    defaults: ShopDefaults,
     latest: RwLock<Arc<Profile>>,
 }
 
 impl ProfileSource {
-    pub(crate) fn new(node: Node, options: &ApiOptions) -> Self {
-        let default_name = options.mail.shop_name.to_string();
-        let limit = ProviderLimit::tightest(&options.payment_options);
-        let empty =
-            with_defaults(ShopBody::default(), (false, 0), &default_name, options.country, limit);
-        Self { node, default_name, default_country: options.country, latest: RwLock::new(empty) }
+    pub(crate) fn new(host: Arc<dyn Host>) -> Self {
+        let defaults = host.defaults();
+        let empty = with_defaults(ShopBody::default(), (false, 0), &defaults);
+        Self { host, defaults, latest: RwLock::new(empty) }
     }
 
     /// The profile as this node has it now; the last one, if its rows cannot be read.
     pub(crate) fn current(&self) -> Arc<Profile> {
         let latest = Arc::clone(&self.latest.read());
-        let read = self.node.read(|rows| {
-            (rows.shop(), (rows.level() >= Level::SECOND, rows.settings().pay_within_ms / 1000))
-        });
-        match read {
-            Ok((shop, settings))
-                if (shop.row.version, settings)
-                    != (
-                        latest.details.version,
-                        (latest.has_level_2, latest.pay_within_seconds),
-                    ) =>
-            {
-                let details = ShopBody::of(&shop);
-                let new = with_defaults(
-                    details,
-                    settings,
-                    &self.default_name,
-                    self.default_country,
-                    latest.provider_limit,
-                );
-                *self.latest.write() = Arc::clone(&new);
-                new
-            }
-            _ => latest,
+        let Some(ShopState { shop, level, pay_within_seconds }) = self.host.shop() else {
+            return latest;
+        };
+        let settings = (level >= Level::SECOND, pay_within_seconds);
+        let known = (latest.has_level_2, latest.pay_within_seconds);
+        if shop.row.version == latest.details.version && settings == known {
+            return latest;
         }
+        let new = with_defaults(ShopBody::of(&shop), settings, &self.defaults);
+        *self.latest.write() = Arc::clone(&new);
+        new
     }
 }
 
 fn with_defaults(
     details: ShopBody,
     (has_level_2, pay_within_seconds): (bool, i64),
-    name: &str,
-    country: Country,
-    provider_limit: Option<ProviderLimit>,
+    defaults: &ShopDefaults,
 ) -> Arc<Profile> {
+    let country = details.country.as_ref().and_then(|code| code.parse().ok());
     Arc::new(Profile {
-        name: details.name.as_deref().unwrap_or(name).to_owned(),
+        name: details.name.as_ref().unwrap_or(&defaults.name).clone(),
         zone: Zone::named(details.time_zone.as_deref()),
-        country: details.country.as_ref().and_then(|code| code.parse().ok()).unwrap_or(country),
+        country: country.unwrap_or(defaults.country),
         accent: details.accent_color.as_deref().and_then(Color::parse),
         details,
         has_level_2,
         pay_within_seconds,
-        provider_limit,
+        provider_limit: ProviderLimit::tightest(&defaults.provider_rates),
     })
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use axum::body::Body;
 use axum::response::Response;
-use firstcome_api::{Accept, Content, HTML_POLICY};
+use firstcome_http::{Accept, Content, HTML_POLICY};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 
 use crate::visit::Visit;

@@ -23,7 +23,7 @@ pub(super) fn page(
     let (status, seconds) = error.wait().filter(|_| has_password(v))?;
     let mut form = v.form().clone();
     form.extend(changes.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
-    let sealed = sealed_form::seal(&v.keys, action, &form, sealed_form::now())?;
+    let sealed = sealed_form::seal(&*v.host, action, &form, sealed_form::now())?;
     let title = text!(v, "retry-title");
     let body = html! {
         div.narrow {

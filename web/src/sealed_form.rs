@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use firstcome_domain::value::Sealed;
-use firstcome_secrets::keys::Keys;
-use firstcome_secrets::seal::{open_form, seal_form};
+use firstcome_http::Host;
 use zeroize::Zeroizing;
 
 /// The hidden field.
@@ -23,40 +21,37 @@ pub(super) fn now() -> i64 {
 }
 
 /// The value of the hidden field.
-pub(super) fn seal(keys: &Keys, action: &str, form: &Form, now: i64) -> Option<String> {
-    seal_until(keys, action, form, now + LIFE_SECONDS)
+pub(super) fn seal(host: &dyn Host, action: &str, form: &Form, now: i64) -> Option<String> {
+    seal_until(host, action, form, now + LIFE_SECONDS)
 }
 
 /// The same with another end.
-pub(super) fn seal_until(keys: &Keys, action: &str, form: &Form, end: i64) -> Option<String> {
+pub(super) fn seal_until(host: &dyn Host, action: &str, form: &Form, end: i64) -> Option<String> {
     let plain = Zeroizing::new(serde_json::to_vec(&(end, form)).ok()?);
-    Some(URL_SAFE_NO_PAD.encode(seal_form(keys, action, &plain)?.0))
+    Some(URL_SAFE_NO_PAD.encode(host.seal_form(action, &plain)?))
 }
 
 /// The form in the hidden field; `None` if it is too old, damaged, or for another path.
-pub(super) fn open(keys: &Keys, action: &str, field: &str, now: i64) -> Option<Form> {
-    let sealed = Sealed(URL_SAFE_NO_PAD.decode(field).ok()?);
-    let plain = Zeroizing::new(open_form(keys, action, &sealed)?);
-    let (expires_at, form): (i64, Form) = serde_json::from_slice(&plain).ok()?;
+pub(super) fn open(host: &dyn Host, action: &str, field: &str, now: i64) -> Option<Form> {
+    let sealed = URL_SAFE_NO_PAD.decode(field).ok()?;
+    unexpired(&Zeroizing::new(host.open_form(action, sealed)?), now)
+}
+
+/// The form in what was sealed, until its end.
+fn unexpired(plain: &[u8], now: i64) -> Option<Form> {
+    let (expires_at, form): (i64, Form) = serde_json::from_slice(plain).ok()?;
     (now < expires_at).then_some(form)
 }
 
 #[cfg(test)]
 mod tests {
-    use firstcome_secrets::keys::MasterKey;
-
     use super::*;
 
     #[test]
-    fn a_form_opens_on_any_node_for_its_own_path_and_for_ten_minutes() {
-        let master = MasterKey::generate().unwrap();
-        let [here, there] = [(); 2].map(|()| Keys::new(&master).unwrap());
+    fn a_form_opens_for_ten_minutes() {
         let form = Form::from([("password".to_owned(), " \"비밀\" & more ".to_owned())]);
-        let field = seal(&here, "/login", &form, 1000).unwrap();
-        assert_eq!(open(&there, "/login", &field, 1599), Some(form));
-        assert_eq!(open(&there, "/login", &field, 1600), None);
-        assert_eq!(open(&there, "/sign-up", &field, 1000), None);
-        let foreign = Keys::new(&MasterKey::generate().unwrap()).unwrap();
-        assert_eq!(open(&foreign, "/login", &field, 1000), None);
+        let plain = serde_json::to_vec(&(1000 + LIFE_SECONDS, &form)).unwrap();
+        assert_eq!(unexpired(&plain, 1599), Some(form));
+        assert_eq!(unexpired(&plain, 1600), None);
     }
 }

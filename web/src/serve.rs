@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
-use firstcome_api::{Accept, Content, Priority};
+use firstcome_http::{Accept, Content, Priority};
 use http::{Method, Request, StatusCode, header};
 
 use crate::error::PageError;
@@ -39,12 +39,12 @@ pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body
 async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     let (key, tokens) = (v.cache_key(), v.tokens());
     if let Some(page) = key.as_ref().and_then(|key| pages.cache.get(key)) {
-        v.admission.cached_page(&tokens).await;
+        v.host.admit_cached_page(&tokens).await;
         return response::html(&v, accept, StatusCode::OK, page, true);
     }
     let is_for_all = || store::is_shared(v.path()) && pages.cache.may_fill_under_load();
     v.priority =
-        v.admission.page(&tokens).await.or_else(|| is_for_all().then_some(Priority::Watcher));
+        v.host.admit_page(&tokens).await.or_else(|| is_for_all().then_some(Priority::Watcher));
     let page = in_time(&v).await;
     if let Some(key) = key.filter(|_| store::is_shared(v.path())) {
         match &page {
@@ -58,7 +58,7 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
         }
     }
     if matches!(page, Err(PageError::Busy)) {
-        v.admission.hold_back().await;
+        v.host.hold_back().await;
     }
     respond(pages, &v, accept, page.unwrap_or_else(|error| error.page(&v)))
 }
@@ -66,9 +66,9 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
 /// Forms wait for their turn, and are never shed. A login goes on to the click that waited for it.
 async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     v.priority = Some(if store::is_purchase(v.path()) {
-        v.admission.purchase(&v.tokens()).await
+        v.host.admit_purchase(&v.tokens()).await
     } else {
-        v.admission.form(&v.tokens()).await
+        v.host.admit_form(&v.tokens()).await
     });
     if v.path().starts_with("/console/") {
         // Files may take longer to arrive than a page may take.
@@ -80,7 +80,7 @@ async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     }
     let Some(click) = intent::take(v) else { return Ok(intent::expired(v).unwrap_or(page)) };
     v.resume(click.action, click.form);
-    v.priority = Some(v.admission.purchase(&v.tokens()).await);
+    v.priority = Some(v.host.admit_purchase(&v.tokens()).await);
     in_time(v).await
 }
 

@@ -3,11 +3,12 @@
 //! The token is in the query, which no node logs, and then in the form's body. Browsers are told to
 //! leave it out of `Referer`.
 
-use firstcome_api::HTML_POLICY;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::setup::{SetupCheckRequest, SetupRequest};
+use firstcome_http::HTML_POLICY;
 use firstcome_i18n::text;
 use maud::html;
-use serde::de::IgnoredAny;
 
 use crate::auth;
 use crate::error::PageError;
@@ -18,8 +19,8 @@ use crate::visit::Visit;
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let body = SetupCheckRequest { token: v.query_param("token").unwrap_or_default() };
-    let page = match v.post_anonymous::<IgnoredAny>("/v1/auth/setup/checks", &body).await {
-        Ok(_) => form(v, &body.token, None),
+    let page = match v.send_public(op::check_setup_token(&body)).await {
+        Ok(()) => form(v, &body.token, None),
         Err(error) => dead_link(v, &error).unwrap_or_else(|| error.page(v)),
     };
     Ok(match page {
@@ -37,11 +38,11 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         name: v.form_value("name").to_owned(),
         phone: v.form_value("phone").to_owned(),
     };
-    let Err(error) = v.post_anonymous::<IgnoredAny>("/v1/auth/setup", &body).await else {
+    let Err(error) = v.send_public(op::set_up(&body)).await else {
         return auth::log_in(v).await;
     };
     // The admin may be the one of this form, if it was sent twice.
-    if matches!(&error, PageError::Refused(problem) if problem.code == "admin_exists")
+    if matches!(&error, PageError::Refused(problem) if problem.code == Code::AdminExists)
         && let Ok(page @ Page::Redirect(_)) = auth::log_in(v).await
     {
         return Ok(page);
@@ -71,9 +72,9 @@ fn form(v: &Visit, token: &str, problem: Option<&Problem>) -> Page {
 /// The page for a link that will never work again.
 fn dead_link(v: &Visit, error: &PageError) -> Option<Page> {
     let PageError::Refused(problem) = error else { return None };
-    let (title, why) = match problem.code.as_str() {
-        "admin_exists" => (text!(v, "setup-used-title"), text!(v, "setup-used")),
-        "setup_link_invalid" => (text!(v, "setup-invalid-title"), text!(v, "setup-invalid")),
+    let (title, why) = match problem.code {
+        Code::AdminExists => (text!(v, "setup-used-title"), text!(v, "setup-used")),
+        Code::SetupLinkInvalid => (text!(v, "setup-invalid-title"), text!(v, "setup-invalid")),
         _ => return None,
     };
     let body = html! {

@@ -8,10 +8,12 @@ use std::sync::{Arc, OnceLock};
 use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use firstcome_api::{Admission, PeerAddress, Priority, read_body};
+use firstcome_api_types::list::List;
+use firstcome_api_types::operation;
+use firstcome_http::{BareProxy, Host};
+use firstcome_http::{PeerAddress, Priority};
 use firstcome_i18n::{Locale, text};
 use firstcome_input::blank;
-use firstcome_secrets::keys::Keys;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
@@ -35,12 +37,12 @@ pub(super) const ACCESS_CODE: &str = "access_code";
 /// A request for a page.
 pub(super) struct Visit {
     api: Router,
-    pub(super) admission: Admission,
+    pub(super) host: Arc<dyn Host>,
     /// What its calls of the API carry. With `None` it is shed, and may make none.
     pub(super) priority: Option<Priority>,
     /// Whether its form is a click that has waited for the login.
     pub(super) is_resumed: bool,
-    pub(super) keys: Arc<Keys>,
+
     pub(super) shop: Arc<Profile>,
     peer: Option<PeerAddress>,
     method: Method,
@@ -79,8 +81,9 @@ impl Visit {
         let has_files = media.is_some_and(|media| media.starts_with(multipart::MEDIA.as_bytes()));
         let is_upload = is_form && is_console && has_files;
         let (sent, upload) = if is_upload { (Body::empty(), Some(sent)) } else { (sent, None) };
-        let sent = if is_form { read_body(sent, bytes_max).await } else { Ok("".into()) };
-        let sent = sent.map_err(|problem| match problem.status() {
+        let sent =
+            if is_form { pages.host.read_body(sent, bytes_max).await } else { Ok("".into()) };
+        let sent = sent.map_err(|status| match status {
             status @ StatusCode::PAYLOAD_TOO_LARGE => {
                 let why = text!(locale, "refusal-form-too-large", kib = bytes_max / 1024);
                 (status, why).into_response()
@@ -89,17 +92,17 @@ impl Visit {
         })?;
         let form: Form = form_urlencoded::parse(&sent).into_owned().collect();
         let open = |field: &String| {
-            sealed_form::open(&pages.keys, parts.uri.path(), field, sealed_form::now())
+            sealed_form::open(&*pages.host, parts.uri.path(), field, sealed_form::now())
         };
         let form = form.get(sealed_form::FIELD).and_then(open).unwrap_or(form);
         let peer: Option<PeerAddress> = parts.extensions.get().copied();
-        let may_hide_tls = is_form && peer.is_some_and(PeerAddress::is_bare_proxy);
+        let may_hide_tls = is_form && peer.is_some_and(|peer| peer.bare_proxy == BareProxy::Yes);
         Ok(Self {
             api: pages.api.clone(),
-            admission: pages.admission.clone(),
+            host: Arc::clone(&pages.host),
             priority: None,
             is_resumed: false,
-            keys: Arc::clone(&pages.keys),
+
             shop: pages.profile.current(),
             peer,
             method: parts.method,
@@ -212,9 +215,15 @@ impl Visit {
         pairs.find_map(|(_, value)| blank::filled(&value).map(str::to_owned))
     }
 
-    /// The page of a list that is asked for, as a parameter of the API.
-    pub(super) fn cursor(&self) -> String {
-        self.query_string(&["cursor"])
+    /// Asks for the page of a list that the address names, with those of these `filters` that it has.
+    pub(super) fn page<T>(
+        &self,
+        list: operation::Request<List<T>>,
+        limit: u32,
+        filters: &[&'static str],
+    ) -> operation::Request<List<T>> {
+        let page = list.page(limit, self.query_param("cursor"));
+        filters.iter().fold(page, |page, name| page.filter(name, self.query_param(name)))
     }
 
     /// Those of these parameters that the address has, each after an `&`.

@@ -13,7 +13,8 @@ pub(super) fn fill(text: &str, markup: &Markup) -> Markup {
 }
 
 /// The label of a status, role or field. An unknown name is spelled out: `on_hold` is "On hold".
-pub(super) fn word(v: &Visit, name: &str) -> String {
+pub(super) fn word(v: &Visit, name: impl AsRef<str>) -> String {
+    let name = name.as_ref();
     lookup(v, name).unwrap_or_else(|| {
         let mut text = name.replace(['_', '.'], " ");
         if let Some(first) = text.get_mut(..1) {
@@ -29,6 +30,7 @@ pub(super) fn lookup(v: &Visit, name: &str) -> Option<String> {
 }
 
 /// A status, in its colour.
-pub(super) fn badge(v: &Visit, state: &str) -> Markup {
+pub(super) fn badge(v: &Visit, state: impl AsRef<str>) -> Markup {
+    let state = state.as_ref();
     html! { span.state.{ "is-" (state) } { (word(v, state)) } }
 }

@@ -1,5 +1,6 @@
 //! Settings of the HTTP side of one node.
 
+use firstcome_http::BrowserTokens;
 use firstcome_services::sale_feed::SaleFeed;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,12 +18,11 @@ use firstcome_services::payment::{PaymentOptions, Providers};
 use firstcome_services::webhook::WebhookSender;
 use http::HeaderMap;
 
-use crate::caller::BrowserTokens;
 use crate::limit::connections::{Connections, Slots};
 use crate::limit::local_proxy::LocalProxies;
 use crate::limit::rate::RateLimits;
 use crate::request::query::Consistency;
-use crate::response::negotiation::Origins;
+use crate::response::cors::Origins;
 
 /// The default of `idle_timeout`, and that of the port for monitoring.
 pub(crate) const IDLE_TIME: Duration = Duration::from_mins(1);

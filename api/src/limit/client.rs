@@ -2,25 +2,12 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use firstcome_http::{BareProxy, PeerAddress};
 use http::HeaderMap;
 
 use crate::limit::budget::Budget;
-use crate::limit::local_proxy::{BareProxy, X_FORWARDED_FOR};
+use crate::limit::local_proxy::X_FORWARDED_FOR;
 use crate::limit::rate::RateLimits;
-
-/// The other end of the connection of a request.
-#[derive(Clone, Copy, Debug)]
-pub struct PeerAddress {
-    pub(crate) ip: IpAddr,
-    pub(crate) bare_proxy: BareProxy,
-}
-
-impl PeerAddress {
-    /// Whether it is a proxy on this machine that does not name its clients.
-    pub fn is_bare_proxy(self) -> bool {
-        self.bare_proxy == BareProxy::Yes
-    }
-}
 
 /// The address under which limits count a request.
 #[derive(Clone, Copy, Debug)]
@@ -59,7 +46,8 @@ impl RateLimits {
         let ip = peer.ip.to_canonical();
         let is_unlisted =
             ip.is_loopback() && headers.contains_key(X_FORWARDED_FOR) && !self.trusts(ip);
-        (!peer.is_bare_proxy() && !is_unlisted).then(|| self.behind_proxies(ip, headers))
+        (peer.bare_proxy != BareProxy::Yes && !is_unlisted)
+            .then(|| self.behind_proxies(ip, headers))
     }
 
     /// Whether this is a proxy whose `X-Forwarded-For` is believed.

@@ -17,6 +17,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use firstcome_http::BareProxy;
 use http::header::{CONNECTION, HOST, ORIGIN, REFERER};
 use http::{HeaderMap, HeaderName, Request, Uri, Version};
 use ipnet::IpNet;
@@ -37,15 +38,6 @@ const STYLES: usize = 6;
 const BARE: &str = "A proxy on this node's machine sends no X-Forwarded-For, so all its clients \
                     share one limit for logins and one for mails. Configure it like \
                     deploy/nginx.conf";
-
-/// Whether a request came through a proxy on this machine that does not name its clients.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum BareProxy {
-    No,
-    /// There is one, and its requests look like this.
-    Maybe,
-    Yes,
-}
 
 /// What a node has seen of proxies on its machine.
 #[derive(Debug)]

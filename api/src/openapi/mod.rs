@@ -6,6 +6,7 @@ pub(crate) mod spec;
 
 use std::collections::BTreeMap;
 
+use firstcome_api_types::operation::Success;
 use firstcome_domain::Permission;
 use firstcome_domain::field::Invalid;
 use firstcome_domain::kernel::version::RELEASE;
@@ -13,7 +14,7 @@ use firstcome_i18n::Locale;
 use schemas::{Schemas, describe, id_of, list_name, reference};
 use serde_json::{Map, Value, json};
 
-use crate::openapi::spec::{Form, IfMatch, KeyRule, Parameter, Spec, Success};
+use crate::openapi::spec::{Form, IfMatch, KeyRule, Parameter, Spec};
 use crate::problem::{Code, Problem};
 
 /// The sections, in the order in which they are shown.
@@ -78,8 +79,8 @@ pub(crate) fn document(specs: &[&'static Spec]) -> Value {
     let codes: Vec<Code> = specs.iter().flat_map(|spec| spec.all_codes()).collect();
     let mut paths: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();
     for spec in specs {
-        let method = spec.verb.as_str().to_lowercase();
-        paths.entry(spec.path).or_default().insert(method, operation(spec, &schemas));
+        let method = spec.operation.verb.as_str().to_lowercase();
+        paths.entry(spec.operation.path).or_default().insert(method, operation(spec, &schemas));
     }
     let tags = TAGS.map(|(name, text)| json!({ "name": name, "description": text }));
     let problems = codes.iter().map(|code| (code.as_str(), json!({ "value": problem(*code) })));
@@ -121,7 +122,7 @@ fn operation(spec: &Spec, schemas: &Schemas) -> Value {
     let headers = headers.map(|(header, is_required)| parameter(header, "header", is_required));
     let security = if spec.permission.is_public() { json!([]) } else { json!([{ "token": [] }]) };
     let mut operation = json!({
-        "operationId": spec.operation,
+        "operationId": spec.operation.name,
         "tags": [spec.tag],
         "summary": spec.summary.replace('`', ""),
         "description": format!("Permission: `{}`.", spec.permission.as_str()),
@@ -129,13 +130,13 @@ fn operation(spec: &Spec, schemas: &Schemas) -> Value {
         "parameters": ids.chain(query).chain(headers).collect::<Vec<_>>(),
         "responses": responses(spec, schemas),
     });
-    if let Some(body) = spec.body {
+    if let Some((media, body)) = spec.body() {
         let content = json!({
             "schema": reference(&(body.name)()),
             "example": schemas.request(body),
         });
         operation["requestBody"] =
-            json!({ "required": !spec.body_optional, "content": { spec.body_media: content } });
+            json!({ "required": !spec.body_optional, "content": { media: content } });
     }
     operation
 }
@@ -196,7 +197,7 @@ fn parameter(parameter: Parameter, place: &str, is_required: bool) -> Value {
 }
 
 fn responses(spec: &Spec, schemas: &Schemas) -> Value {
-    let (text, content) = match spec.success {
+    let (text, content) = match spec.operation.success {
         Success::Empty => ("Done. There is no body.", None),
         Success::Media(media) => {
             let kind = if media == "application/json" { "object" } else { "string" };
@@ -243,7 +244,7 @@ fn responses(spec: &Spec, schemas: &Schemas) -> Value {
             "description": words.join(", "),
             "content": { "application/problem+json": content },
         });
-        responses.insert(group[0].status().as_u16().to_string(), response);
+        responses.insert(group[0].status().to_string(), response);
     }
     Value::Object(responses)
 }

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeMap;
 
+use firstcome_api_types::operation::{SchemaOf, Success};
 use firstcome_domain::kernel::id::{
     AddressId, ApiKeyId, EffectId, EventId, ImageId, OrderId, PaymentId, ProductId, SaleId,
     SessionId, UserId, WaitlistEntryId, WebhookId,
 };
 use serde_json::{Map, Value, json};
 
-use crate::openapi::spec::{SchemaOf, Spec, Success};
+use crate::openapi::spec::Spec;
 
 /// What ids begin with, and the words for what they name: in `order_id`, in `/orders/{id}`, and in the
 /// `object` that has an `id`.
@@ -108,17 +109,17 @@ impl Schemas {
         let mut derived = BTreeMap::new();
         let mut lists = Map::new();
         for spec in specs {
-            let success = match spec.success {
+            let success = match spec.operation.success {
                 Success::One(of) | Success::List(of) => Some(of),
                 Success::Empty | Success::Media(_) => None,
             };
-            for of in spec.body.into_iter().chain(success) {
+            for of in spec.body().map(|(_, of)| of).into_iter().chain(success) {
                 let mut found = vec![((of.name)().into_owned(), (of.schema)())];
                 (of.nested)(&mut found);
                 let found = found.into_iter().map(|(name, schema)| (name, json!(schema)));
                 derived.extend(found);
             }
-            if let Success::List(of) = spec.success {
+            if let Success::List(of) = spec.operation.success {
                 lists.insert(list_name(of), list(of));
             }
         }
@@ -196,12 +197,12 @@ pub(super) fn list_name(of: SchemaOf) -> String {
 }
 
 fn named(spec: &Spec) -> impl Iterator<Item = String> {
-    let success = match spec.success {
+    let success = match spec.operation.success {
         Success::One(of) => Some((of.name)().into_owned()),
         Success::List(of) => Some(list_name(of)),
         Success::Empty | Success::Media(_) => None,
     };
-    spec.body.map(|of| (of.name)().into_owned()).into_iter().chain(success)
+    spec.body().map(|(_, of)| (of.name)().into_owned()).into_iter().chain(success)
 }
 
 fn list(of: SchemaOf) -> Value {

@@ -3,42 +3,18 @@
 //! A route can be registered only with its [`Spec`], so every route declares its permission and
 //! appears in the OpenAPI document.
 
-use std::borrow::Cow;
 use std::time::Duration;
 
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::{JSON, Operation, SchemaOf, Success, Verb, schema_of};
 use firstcome_domain::Permission;
-use utoipa::ToSchema;
-use utoipa::openapi::RefOr;
-use utoipa::openapi::schema::Schema;
 
 use crate::limit::budget::Budget;
 use crate::problem::Code;
 
 /// Maximum size of a JSON body.
 pub(crate) const JSON_BYTES_MAX: usize = 64 * 1024;
-
-/// An HTTP method.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Verb {
-    Get,
-    Post,
-    Put,
-    Patch,
-    Delete,
-}
-
-impl Verb {
-    /// The method on the wire.
-    pub(crate) const fn as_str(self) -> &'static str {
-        match self {
-            Self::Get => "GET",
-            Self::Post => "POST",
-            Self::Put => "PUT",
-            Self::Patch => "PATCH",
-            Self::Delete => "DELETE",
-        }
-    }
-}
 
 /// What a route does with an `Idempotency-Key`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -125,45 +101,17 @@ const CONSISTENCY: Parameter = parameter(
     "`linearizable` sees every acknowledged write; `local` may be behind.",
 );
 
-/// The schema of a type, and its name.
-#[derive(Clone, Copy)]
-pub(crate) struct SchemaOf {
-    pub(crate) name: fn() -> Cow<'static, str>,
-    pub(crate) schema: fn() -> RefOr<Schema>,
-    pub(crate) nested: fn(&mut Vec<(String, RefOr<Schema>)>),
-}
-
-/// The schema of a type.
-pub(crate) const fn schema_of<T: ToSchema>() -> SchemaOf {
-    SchemaOf { name: T::name, schema: <T as utoipa::PartialSchema>::schema, nested: T::schemas }
-}
-
-/// What a success carries.
-#[derive(Clone, Copy)]
-pub(crate) enum Success {
-    /// Nothing.
-    Empty,
-    /// One object.
-    One(SchemaOf),
-    /// A page of objects.
-    List(SchemaOf),
-    /// A document of another media type.
-    Media(&'static str),
-}
-
 /// The operation that makes the first admin: it takes tokens of `firstcome token` even in production.
-pub(crate) const SETUP: &str = "create_first_admin";
+pub(crate) const SETUP: &str = op::create_first_admin::OPERATION.name;
 /// So does the one that resets a second factor. Its handler limits them to the only admin.
-pub(crate) const FACTOR_RESET: &str = "reset_second_factor";
+pub(crate) const FACTOR_RESET: &str = op::reset_second_factor::OPERATION.name;
 
 /// One route.
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about one route")]
 pub(crate) struct Spec {
-    pub(crate) verb: Verb,
-    pub(crate) path: &'static str,
-    /// Unique name; also the scope of idempotency keys.
-    pub(crate) operation: &'static str,
+    /// Its method, path and types, which clients share.
+    pub(crate) operation: &'static Operation,
     /// Section of the OpenAPI document.
     pub(crate) tag: &'static str,
     pub(crate) summary: &'static str,
@@ -177,13 +125,10 @@ pub(crate) struct Spec {
     pub(crate) query: &'static [Parameter],
     /// Whether the list takes `order=asc|desc`.
     pub(crate) sortable: bool,
-    pub(crate) body: Option<SchemaOf>,
-    pub(crate) body_media: &'static str,
     pub(crate) body_bytes_max: usize,
     /// Whether an empty body counts as `{}`.
     pub(crate) body_optional: bool,
     pub(crate) status: u16,
-    pub(crate) success: Success,
     /// Codes beyond those that the other fields imply.
     pub(crate) codes: &'static [Code],
     /// Whether anyone may keep the response for a moment: the public catalogue.
@@ -203,9 +148,8 @@ pub(crate) struct Spec {
 impl Spec {
     /// A linearizable read of one object.
     pub(crate) const GET: Self = Self {
-        verb: Verb::Get,
-        path: "",
-        operation: "",
+        // Each route names its own; a test checks that no two are the same.
+        operation: op::live::OPERATION,
         tag: "",
         summary: "",
         permission: Permission::Own,
@@ -216,12 +160,9 @@ impl Spec {
         names: &[],
         query: &[],
         sortable: false,
-        body: None,
-        body_media: "application/json",
         body_bytes_max: JSON_BYTES_MAX,
         body_optional: false,
         status: 200,
-        success: Success::Empty,
         codes: &[],
         is_cacheable: false,
         is_polled: false,
@@ -231,25 +172,26 @@ impl Spec {
         time_max: Duration::from_secs(15),
     };
     /// A write that responds with 201.
-    pub(crate) const POST: Self = Self {
-        verb: Verb::Post,
-        key: KeyRule::Accepted,
-        reads: Reads::None,
-        status: 201,
-        ..Self::GET
-    };
+    pub(crate) const POST: Self =
+        Self { key: KeyRule::Accepted, reads: Reads::None, status: 201, ..Self::GET };
     /// A replacement that responds with 200.
-    pub(crate) const PUT: Self = Self { verb: Verb::Put, reads: Reads::None, ..Self::GET };
+    pub(crate) const PUT: Self = Self { reads: Reads::None, ..Self::GET };
     /// A conditional change that responds with 200.
     pub(crate) const PATCH: Self =
-        Self { verb: Verb::Patch, if_match: IfMatch::Required, reads: Reads::None, ..Self::GET };
+        Self { if_match: IfMatch::Required, reads: Reads::None, ..Self::GET };
     /// A conditional removal that responds with 204.
-    pub(crate) const DELETE: Self = Self { verb: Verb::Delete, status: 204, ..Self::PATCH };
+    pub(crate) const DELETE: Self = Self { status: 204, ..Self::PATCH };
+
+    /// The media type and the schema of its request. A POST without fields may take `{}`.
+    pub(crate) fn body(&self) -> Option<(&'static str, SchemaOf)> {
+        let takes_empty = self.body_optional && self.operation.verb == Verb::Post;
+        self.operation.body.or(takes_empty.then_some((JSON, schema_of::<EmptyBody>())))
+    }
 
     /// Every parameter in the path.
     pub(crate) fn path_parameters(&self) -> impl Iterator<Item = Parameter> {
-        let parts = self.path.split('/').zip(self.path.split('/').skip(1));
-        let is_for_staff = self.path.starts_with("/v1/admin/");
+        let parts = self.operation.path.split('/').zip(self.operation.path.split('/').skip(1));
+        let is_for_staff = self.operation.path.starts_with("/v1/admin/");
         parts.filter_map(move |(folder, part)| {
             let name = part.strip_prefix('{')?.strip_suffix('}')?;
             if is_for_staff && folder == "orders" {
@@ -263,7 +205,7 @@ impl Spec {
 
     /// Every query parameter of the route.
     pub(crate) fn parameters(&self) -> impl Iterator<Item = Parameter> {
-        let paging = match self.success {
+        let paging = match self.operation.success {
             Success::List(_) => PAGING.as_slice(),
             _ => &[],
         };
@@ -289,21 +231,23 @@ impl Spec {
         if self.path_parameters().next().is_some() {
             codes.push(Code::NotFound);
         }
-        if self.path.contains("/orders/{id}") || self.path.contains("/payments/{id}") {
+        if self.operation.path.contains("/orders/{id}")
+            || self.operation.path.contains("/payments/{id}")
+        {
             codes.push(Code::Archived);
         }
-        if matches!(self.success, Success::List(_)) {
+        if matches!(self.operation.success, Success::List(_)) {
             codes.push(Code::CursorInvalid);
         }
         if self.budget != Budget::Unbounded {
             codes.extend([Code::Overloaded, Code::NoQuorum, Code::NodeDraining]);
             codes.push(Code::RateLimited);
         }
-        if self.verb != Verb::Get {
+        if self.operation.verb != Verb::Get {
             codes.extend([Code::OutcomeUnknown, Code::BodyTooLarge, Code::RequestTimeout]);
             codes.extend([Code::DiskLow, Code::FeatureUnavailable]);
         }
-        if self.body.is_some() {
+        if self.body().is_some() {
             codes.extend([Code::MalformedJson, Code::UnsupportedMediaType]);
         }
         match self.key {

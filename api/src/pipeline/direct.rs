@@ -38,8 +38,9 @@ pub(crate) struct Pattern {
 
 impl Pattern {
     pub(crate) fn of(spec: &Spec) -> Self {
-        let around = spec.path.split_once("{id}");
-        let (before_id, after_id) = around.map_or((spec.path, None), |(a, b)| (a, Some(b)));
+        let around = spec.operation.path.split_once("{id}");
+        let (before_id, after_id) =
+            around.map_or((spec.operation.path, None), |(a, b)| (a, Some(b)));
         Self { before_id, after_id }
     }
 
@@ -66,7 +67,7 @@ impl Endpoints {
     /// Responds to a request.
     pub(crate) async fn respond(&self, request: Request<Body>) -> Response {
         let found = self.direct.iter().find_map(|route| {
-            let is_its_verb = route.spec.verb.as_str() == request.method().as_str();
+            let is_its_verb = route.spec.operation.verb.as_str() == request.method().as_str();
             Some((route, route.pattern.id_in(request.uri().path()).filter(|_| is_its_verb)?))
         });
         if let Some((DirectRoute { app, spec, slot, handler, .. }, id)) = found {

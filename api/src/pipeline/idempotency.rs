@@ -40,7 +40,7 @@ pub(crate) fn header(headers: &HeaderMap, rule: KeyRule) -> Result<Option<String
 /// sign-up, the hash of the e-mail address.
 pub(crate) fn scope(principal: &[u8], route: &Spec, key: &[u8]) -> ReceiptScope {
     let mut scope = Sha256::new();
-    for part in [principal, route.operation.as_bytes(), key] {
+    for part in [principal, route.operation.name.as_bytes(), key] {
         scope.update(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
         scope.update(part);
     }
@@ -49,7 +49,7 @@ pub(crate) fn scope(principal: &[u8], route: &Spec, key: &[u8]) -> ReceiptScope 
 
 /// The fingerprint of a request, by the cluster's key for that. `Null` stands for no body.
 pub(crate) fn fingerprint(mut mac: Mac, route: &Spec, path_id: &str, body: &Json<'_>) -> [u8; 32] {
-    for part in [route.operation, path_id] {
+    for part in [route.operation.name, path_id] {
         feed(&mut mac, part.as_bytes());
     }
     body.hash(&mut mac);
@@ -58,6 +58,7 @@ pub(crate) fn fingerprint(mut mac: Mac, route: &Spec, path_id: &str, body: &Json
 
 #[cfg(test)]
 mod tests {
+    use firstcome_api_types::op;
     use firstcome_secrets::keys::mac;
     use http::HeaderValue;
 
@@ -87,14 +88,14 @@ mod tests {
     }
 
     fn fingerprint_of(path_id: &str, body: &str) -> [u8; 32] {
-        let route = &Spec { operation: "create_order", ..Spec::POST };
+        let route = &Spec { operation: op::create_order::OPERATION, ..Spec::POST };
         fingerprint(mac(&[7; 32]), route, path_id, &serde_json::from_str(body).unwrap())
     }
 
     #[test]
     fn scope_is_caller_route_and_key() {
-        let create = &Spec { operation: "create_order", ..Spec::POST };
-        let cancel = &Spec { operation: "cancel_order", ..Spec::POST };
+        let create = &Spec { operation: op::create_order::OPERATION, ..Spec::POST };
+        let cancel = &Spec { operation: op::cancel_order::OPERATION, ..Spec::POST };
         let (one, two) = (b"one".as_slice(), b"two".as_slice());
         assert!(scope(one, create, b"k") == scope(one, create, b"k"));
         for other in [scope(two, create, b"k"), scope(one, cancel, b"k"), scope(one, create, b"l")]

@@ -16,13 +16,13 @@ const ELECTION_MAX: Duration = Duration::from_secs(2);
 
 /// Takes it for the first admin, for one who has lost their second factor, and for the tools that an outage needs.
 pub(super) async fn admit(app: &App, route: &Spec) -> Result<(), Problem> {
-    if matches!(route.operation, SETUP | FACTOR_RESET)
+    if matches!(route.operation.name, SETUP | FACTOR_RESET)
         || (route.permission == Permission::ClusterRead && app.node.leader_name().is_none())
     {
         return Ok(());
     }
     if route.is_for_outages && !app.node.finds_leader_within(ELECTION_MAX).await {
-        let operation = route.operation;
+        let operation = route.operation.name;
         tracing::warn!(operation, "there is no leader: the master key stands in for a login");
         return Ok(());
     }

@@ -10,6 +10,7 @@
 pub(crate) mod bearer;
 pub(crate) mod call;
 pub(crate) mod direct;
+pub(crate) mod host;
 pub(crate) mod idempotency;
 pub(crate) mod identity;
 mod master_key;
@@ -25,7 +26,9 @@ use std::time::{Duration, Instant};
 use axum::body::{Body, HttpBody as _};
 use axum::response::Response;
 use bytes::Bytes;
+use firstcome_api_types::operation::Verb;
 use firstcome_domain::{Permission, Revision};
+use firstcome_http::{Accept, HTML_POLICY, PeerAddress, Priority};
 use firstcome_i18n::Locale;
 use firstcome_raft::Executed;
 use firstcome_secrets::token::access::Bearer;
@@ -40,15 +43,13 @@ use crate::caller::Caller;
 use crate::limit::budget::{Budget, Permit};
 use crate::limit::client::ClientAddress;
 use crate::limit::rate::{Checked, is_refunded, tighter};
-use crate::openapi::spec::{Spec, Verb};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
-use crate::pipeline::priority::Priority;
 use crate::problem::{Code, Problem};
 use crate::request::query::Query;
 use crate::request::{body, language};
 use crate::response::stream;
 use crate::response::success::ApiResponse;
-use crate::{Accept, HTML_POLICY, PeerAddress};
 
 const URI_BYTES_MAX: usize = 8 * 1024;
 /// Header fields of most responses.
@@ -88,7 +89,7 @@ pub(crate) async fn serve(
     let mut known = ResponseContext::default();
     // Boxed, because this future is large and would be copied by each one that wraps it.
     let work = Box::pin(async {
-        let (takes_body, bytes_max) = (route.verb != Verb::Get, route.body_bytes_max);
+        let (takes_body, bytes_max) = (route.operation.verb != Verb::Get, route.body_bytes_max);
         let size = if takes_body { body::size(&body, bytes_max) } else { Ok(0) };
         let admitted = admit(app, route, parts, ids, size, &mut known).await;
         if admitted.is_err() || !takes_body {
@@ -105,7 +106,7 @@ pub(crate) async fn serve(
         let enter = || app.budgets.enter(budget);
         let (read, _place) = body::read_in_place(body, bytes_max, place, enter).await?;
         known.leaves_body = false;
-        if route.body.is_none() {
+        if route.body().is_none() {
             body::require_none(&call.headers, &read)?;
         }
         call.body = read;
@@ -114,11 +115,11 @@ pub(crate) async fn serve(
     let guarded = AssertUnwindSafe(tokio::time::timeout(route.time_max, work)).catch_unwind();
     let result = match guarded.await {
         Ok(Ok(result)) => result,
-        Ok(Err(_)) if route.verb == Verb::Get => Err(Problem::new(Code::Overloaded)),
+        Ok(Err(_)) if route.operation.verb == Verb::Get => Err(Problem::new(Code::Overloaded)),
         Ok(Err(_)) => Err(Problem::outcome_unknown()),
         Err(_) => Err(Problem::new(Code::Internal)),
     };
-    let result = result.map_err(|problem| in_doubt(problem, route.verb));
+    let result = result.map_err(|problem| in_doubt(problem, route.operation.verb));
     if let (Err(problem), Some(address)) = (&result, known.address)
         && is_refunded(route.budget, problem.code())
     {
@@ -268,7 +269,7 @@ async fn admit<'a>(
     let query = Query::parse(parts.uri.query(), route)?;
     let key = idempotency::header(&parts.headers, route.key)?;
     wait_min_revision(app, route, caller.is_some(), &parts.headers).await?;
-    if !has_keyring && route.verb != Verb::Get {
+    if !has_keyring && route.operation.verb != Verb::Get {
         Box::pin(app.keyring.ensure()).await?;
     }
     // First, because waiting for it must not keep a place from others.
@@ -304,7 +305,7 @@ async fn shed(
         shedder.queue_purchase().await;
     } else if caller.is_some_and(|it| it.is_staff() || route.budget == Budget::Payment) {
         shedder.put_first();
-    } else if caller.is_some() || route.verb != Verb::Get {
+    } else if caller.is_some() || route.operation.verb != Verb::Get {
         shedder.give_way();
     } else if route.is_polled && request.uri.query() == Some("consistency=local") {
         // It costs no more than its refusal, and tells the client to ask less often.
@@ -328,7 +329,7 @@ async fn shed(
 /// providers, which a stranger could otherwise crowd out.
 fn limited_address(route: &Spec, address: ClientAddress) -> Option<IpAddr> {
     let is_open_to_abuse = matches!(route.budget, Budget::Auth)
-        && !matches!(route.operation, "refresh_session" | "log_out");
+        && !matches!(route.operation.name, "refresh_session" | "log_out");
     (!address.is_shared || is_open_to_abuse).then_some(address.ip)
 }
 
@@ -461,7 +462,7 @@ fn log(
     let traceparent = sent.traceparent.as_ref().and_then(|sent| sent.to_str().ok());
     let (node, method, us) = (app.node.name(), sent.method.as_str(), took.as_micros());
     if is_slow && may_log_slow(app) {
-        let route = app.specs.get(slot).map(|spec| spec.path);
+        let route = app.specs.get(slot).map(|spec| spec.operation.path);
         tracing::warn!(request_id, traceparent, method, route, status, code, us, "slow request");
     }
     if status == 500 {

@@ -4,18 +4,17 @@
 //! extension of the request, which no client can send. Coming first takes a valid session, and a role
 //! or an order in this node's rows.
 
-use std::sync::Arc;
-
 use firstcome_domain::order::row::UnpaidOrders;
 use firstcome_domain::session::Session;
 use firstcome_domain::{Millis, OrderId, Revision, SessionId, UserId, View as _};
+use firstcome_http::{BrowserTokens, Priority};
 use firstcome_secrets::token::access::Bearer;
 use firstcome_secrets::token::refresh::RefreshToken;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
-use super::{bearer, identity, polling};
+use super::{bearer, identity};
 use crate::app::App;
-use crate::caller::{BrowserTokens, Caller};
+use crate::caller::Caller;
 
 /// For how long after an order was paid or ended its buyer still comes first, to see the result.
 const AFTER_ORDER_MS: i64 = 10 * 60_000;
@@ -24,101 +23,68 @@ const AFTER_ENTRY_MS: i64 = 60_000;
 /// How many of a buyer's newest orders are looked at for that.
 const ORDERS_MAX: usize = 3;
 
-/// The rank of a visit.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Priority {
-    /// Staff, and buyers who hold an order; one whose turn has come does.
-    First(UserId),
-    /// Purchases, entries and the other forms of buyers who are logged in.
-    Purchase,
-    /// Everybody else.
-    Watcher,
+/// Waits for the turn of a purchase or an entry. Holding an order is no advantage in that race, so
+/// the signature of a token is all that this hot path looks at.
+pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Priority {
+    let has_session = verified(app, tokens).is_some() || caller_of(app, tokens).await.is_some();
+    queue_form(app, has_session).await
 }
 
-/// Admits the visits of one node.
-#[derive(Clone)]
-pub struct Admission(pub(crate) Arc<App>);
-
-impl Admission {
-    /// Waits for the turn of a purchase or an entry. Holding an order is no advantage in that race, so
-    /// the signature of a token is all that this hot path looks at.
-    pub async fn purchase(&self, tokens: &BrowserTokens) -> Priority {
-        let has_session =
-            verified(&self.0, tokens).is_some() || caller_of(&self.0, tokens).await.is_some();
-        self.queue_form(has_session).await
+/// Waits for the turn of any other form.
+pub(super) async fn form(app: &App, tokens: &BrowserTokens) -> Priority {
+    let caller = caller_of(app, tokens).await;
+    match rank(app, caller) {
+        first @ Priority::First(_) => first,
+        Priority::Purchase | Priority::Watcher => queue_form(app, caller.is_some()).await,
     }
+}
 
-    /// Waits for the turn of any other form.
-    pub async fn form(&self, tokens: &BrowserTokens) -> Priority {
-        let caller = caller_of(&self.0, tokens).await;
-        match rank(&self.0, caller) {
-            first @ Priority::First(_) => first,
-            Priority::Purchase | Priority::Watcher => self.queue_form(caller.is_some()).await,
+/// Anybody can send forms, so those without a session wait among the watchers.
+async fn queue_form(app: &App, has_session: bool) -> Priority {
+    let shedder = &app.options.shedder;
+    shedder.count();
+    if has_session {
+        shedder.queue_purchase().await;
+        Priority::Purchase
+    } else {
+        shedder.queue_watcher().await;
+        Priority::Watcher
+    }
+}
+
+/// Waits for the turn of a page that has to be made. `None` if it is shed.
+pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> {
+    let shedder = &app.options.shedder;
+    shedder.count();
+    let caller = caller_of(app, tokens).await;
+    let (mut priority, mut is_shed) = (rank(app, caller), false);
+    if priority == Priority::Watcher && shedder.refuses_watcher() {
+        // This node may not have applied the order that the buyer has just won.
+        if caller.is_some() && app.node.linearize().await.is_ok() {
+            priority = rank(app, caller);
         }
+        is_shed = priority == Priority::Watcher;
     }
-
-    /// Anybody can send forms, so those without a session wait among the watchers.
-    async fn queue_form(&self, has_session: bool) -> Priority {
-        let shedder = &self.0.options.shedder;
-        shedder.count();
-        if has_session {
-            shedder.queue_purchase().await;
-            Priority::Purchase
-        } else {
-            shedder.queue_watcher().await;
-            Priority::Watcher
-        }
+    match priority {
+        Priority::First(_) => {}
+        Priority::Purchase => shedder.queue_purchase().await,
+        Priority::Watcher => shedder.queue_watcher().await,
     }
+    (!is_shed).then_some(priority)
+}
 
-    /// Waits for the turn of a page that has to be made. `None` if it is shed.
-    pub async fn page(&self, tokens: &BrowserTokens) -> Option<Priority> {
-        let (app, shedder) = (&self.0, &self.0.options.shedder);
-        shedder.count();
-        let caller = caller_of(app, tokens).await;
-        let (mut priority, mut is_shed) = (rank(app, caller), false);
-        if priority == Priority::Watcher && shedder.refuses_watcher() {
-            // This node may not have applied the order that the buyer has just won.
-            if caller.is_some() && app.node.linearize().await.is_ok() {
-                priority = rank(app, caller);
-            }
-            is_shed = priority == Priority::Watcher;
-        }
-        match priority {
-            Priority::First(_) => {}
-            Priority::Purchase => shedder.queue_purchase().await,
-            Priority::Watcher => shedder.queue_watcher().await,
-        }
-        (!is_shed).then_some(priority)
+/// Waits for the turn of a page from the cache, which is never refused.
+pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
+    let shedder = &app.options.shedder;
+    shedder.count();
+    if !shedder.slows_watchers() {
+        return;
     }
-
-    /// Waits for the turn of a page from the cache, which is never refused.
-    pub async fn cached_page(&self, tokens: &BrowserTokens) {
-        let shedder = &self.0.options.shedder;
-        shedder.count();
-        if !shedder.slows_watchers() {
-            return;
-        }
-        // No other limit counts these pages, and one order must not buy a flood of them.
-        let is_first = matches!(priority_of(&self.0, tokens).await, Priority::First(user)
-            if self.0.limits.check_own_reads(user).is_none_or(|it| it.refusal().is_none()));
-        if !is_first {
-            shedder.queue_watcher().await;
-        }
-    }
-
-    /// Whether the node's threads are behind.
-    pub fn is_busy(&self) -> bool {
-        self.0.options.shedder.load() > 0
-    }
-
-    /// Delays the refusal of a page that was shed.
-    pub async fn hold_back(&self) {
-        self.0.options.shedder.hold_back().await;
-    }
-
-    /// The seconds between two polls of a page, about a sale with this opening.
-    pub fn poll_seconds(&self, opens_at: Option<Millis>) -> u32 {
-        polling::interval_seconds(&self.0, opens_at)
+    // No other limit counts these pages, and one order must not buy a flood of them.
+    let is_first = matches!(priority_of(app, tokens).await, Priority::First(user)
+        if app.limits.check_own_reads(user).is_none_or(|it| it.refusal().is_none()));
+    if !is_first {
+        shedder.queue_watcher().await;
     }
 }
 

@@ -11,13 +11,13 @@ use serde::Serialize;
 use serde::ser::{SerializeMap as _, Serializer};
 use serde_json::Value;
 
-use super::code::Code;
+use super::Code;
 use super::field::FieldError;
 use super::text::Text;
 
 /// An error response. Boxed, because it is rare and large.
 #[derive(Debug)]
-pub struct Problem(Box<Inner>);
+pub(crate) struct Problem(Box<Inner>);
 
 #[derive(Debug)]
 struct Inner {
@@ -117,8 +117,8 @@ impl Problem {
         self.0.code
     }
 
-    pub fn status(&self) -> StatusCode {
-        self.0.code.status()
+    pub(crate) fn status(&self) -> StatusCode {
+        StatusCode::from_u16(self.0.code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
     pub(crate) fn revision(&self) -> Option<Revision> {
@@ -176,7 +176,7 @@ impl Serialize for Document<'_> {
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("type", &format_args!("/docs/errors#{code}"))?;
         map.serialize_entry("title", title)?;
-        map.serialize_entry("status", &inner.code.status().as_u16())?;
+        map.serialize_entry("status", &inner.code.status())?;
         map.serialize_entry("code", code)?;
         map.serialize_entry("detail", detail)?;
         map.serialize_entry("instance", self.instance)?;

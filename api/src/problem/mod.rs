@@ -1,17 +1,15 @@
 //! Error responses, as RFC 9457 problem documents.
 //!
-//! [`code`] lists the error codes, [`text`] has their titles and details, and [`document`] is the
+//! [`Code`] lists the error codes, [`text`] has their titles and details, and [`document`] is the
 //! document. [`refusal`] and [`convert`] turn the errors of other crates into one. `docs/reference/errors.md`
 //! explains each code; tests keep that page, the codes and the domain's refusals in step.
 
-mod code;
 mod convert;
 mod document;
 mod field;
 mod refusal;
 mod text;
 
-pub use code::CODES;
-pub(crate) use code::Code;
 pub(crate) use document::Problem;
 pub(crate) use field::FieldError;
+pub(crate) use firstcome_api_types::code::Code;

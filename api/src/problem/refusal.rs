@@ -11,7 +11,7 @@ use firstcome_i18n::Locale;
 use firstcome_raft::{Executed, Failure, FailureReason};
 use serde_json::json;
 
-use super::code::Code;
+use super::Code;
 use super::document::Problem;
 use super::text::Text;
 
@@ -118,7 +118,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
             new(C::AmountMismatch).member("total", total)
         }
         Refusal::NothingToResolve { payment } => {
-            new(C::NothingToResolve).member("payment_status", payment_word(*payment))
+            new(C::NothingToResolve).member("payment_status", payment_word(*payment).as_str())
         }
         Refusal::RefundLimit { limit } => new(C::RefundLimitExceeded).member("limit", *limit),
         Refusal::PaymentUnderReview { review } => {

@@ -7,13 +7,12 @@ use std::time::Duration;
 
 use axum::body::{Body, HttpBody as _};
 use bytes::{Bytes, BytesMut};
+use firstcome_api_types::empty::EmptyBody;
 use firstcome_domain::field::Invalid;
 use http::{HeaderMap, header};
 use http_body_util::BodyExt as _;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use serde_path_to_error::Segment;
-use utoipa::ToSchema;
 
 use crate::openapi::spec::JSON_BYTES_MAX;
 use crate::problem::{Code, FieldError, Problem};
@@ -27,12 +26,6 @@ const UPLOAD_TIME: Duration = Duration::from_mins(1);
 const PROMPT_TIME: Duration = Duration::from_millis(20);
 const DISCARDED_BYTES_MAX: usize = 2 * 1024 * 1024;
 
-/// A body without fields.
-#[derive(Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(as = Empty)]
-pub(crate) struct EmptyBody {}
-
 /// The most that a body can become: what its client says, or else what the route takes.
 pub(crate) fn size(body: &Body, bytes_max: usize) -> Result<usize, Problem> {
     let said = body.size_hint();
@@ -43,7 +36,7 @@ pub(crate) fn size(body: &Body, bytes_max: usize) -> Result<usize, Problem> {
 }
 
 /// Reads the whole body.
-pub async fn read(body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
+pub(crate) async fn read(body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
     in_time(collect(body, bytes_max), bytes_max).await
 }
 
@@ -268,6 +261,7 @@ mod tests {
     use firstcome_api_types::patch::nullable;
     use firstcome_i18n::Locale;
     use http::HeaderValue;
+    use serde::Deserialize;
 
     use super::*;
 

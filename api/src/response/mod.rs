@@ -3,8 +3,7 @@
 pub(crate) mod cache;
 pub(crate) mod cluster;
 pub(crate) mod coalesce;
-pub(crate) mod content;
-pub(crate) mod negotiation;
+pub(crate) mod cors;
 pub(crate) mod stream;
 pub(crate) mod success;
 pub(crate) mod user;

@@ -2,14 +2,15 @@
 
 use axum::body::Body;
 use bytes::Bytes;
+use firstcome_api_types::operation::Success;
 use firstcome_domain::{Millis, Revision};
+use firstcome_http::Content;
 use http::{HeaderValue, StatusCode};
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::openapi::spec::{Spec, Success};
+use crate::openapi::spec::Spec;
 use crate::problem::{Code, Problem};
-use crate::response::content::Content;
 
 /// A successful response.
 pub(crate) struct ApiResponse {
@@ -69,7 +70,8 @@ impl ApiResponse {
     pub(crate) fn json<T: Serialize>(route: &Spec, body: &T) -> Result<Self, Problem> {
         let mut bytes = Vec::with_capacity(1024);
         serde_json::to_writer(&mut bytes, body).map_err(|_| Problem::new(Code::Internal))?;
-        let body = if matches!(route.success, Success::Empty) { Vec::new() } else { bytes };
+        let body =
+            if matches!(route.operation.success, Success::Empty) { Vec::new() } else { bytes };
         Ok(Self::media(route, "application/json", body.into()))
     }
 

@@ -13,6 +13,7 @@ mod shop;
 use std::sync::Arc;
 
 use axum::Router;
+use firstcome_http::Host;
 use firstcome_raft::Node;
 use firstcome_secrets::keys::Keys;
 use routes::Routes;
@@ -21,7 +22,7 @@ use crate::app::App;
 use crate::app::options::ApiOptions;
 use crate::openapi::spec::Spec;
 use crate::pipeline::direct::Endpoints;
-use crate::pipeline::priority::Admission;
+use crate::pipeline::host::NodeHost;
 
 fn routes() -> Routes {
     let routes = shop::order::register(shop::catalogue::register(Routes::new()));
@@ -67,51 +68,51 @@ pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
     endpoints(node, keys, options).0.router
 }
 
-/// Like [`router`], for a server. Also returns the node's keys, which follow the keyring of the
-/// cluster as requests are served, and what admits the visits of its pages.
-pub fn endpoints(
-    node: Node,
-    keys: &Keys,
-    options: ApiOptions,
-) -> (Endpoints, Arc<Keys>, Admission) {
+/// Like [`router`], for a server. Also returns what its pages need of the node.
+pub fn endpoints(node: Node, keys: &Keys, options: ApiOptions) -> (Endpoints, Arc<dyn Host>) {
     let routes = if options.bench_routes { all_routes() } else { routes() };
     let app = Arc::new(App::new(node, keys, options, specs()));
-    let (keys, admission) = (Arc::clone(&app.keys), Admission(Arc::clone(&app)));
-    (routes.into_endpoints(app), keys, admission)
+    (routes.into_endpoints(Arc::clone(&app)), Arc::new(NodeHost(app)))
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
 
+    use firstcome_api_types::operation::Verb;
     use firstcome_domain::Permission;
     use serde_json::{Value, json};
 
     use super::*;
     use crate::openapi;
-    use crate::openapi::spec::{KeyRule, Verb};
+    use crate::openapi::spec::KeyRule;
     use crate::pipeline::direct::Pattern;
 
     #[test]
     fn every_route_declares_its_sender() {
         for spec in specs() {
             let open = spec.permission.is_public();
-            let write = spec.verb != Verb::Get;
+            let write = spec.operation.verb != Verb::Get;
             // A provider can say that there is news, and nothing else.
             let callback = spec.permission == Permission::ProviderCallback;
-            assert_eq!(callback, spec.path.starts_with("/v1/webhooks/"), "{}", spec.path);
+            assert_eq!(
+                callback,
+                spec.operation.path.starts_with("/v1/webhooks/"),
+                "{}",
+                spec.operation.path
+            );
             // Who has no account yet, or is not logged in yet, can say who they are only here.
-            let auth = spec.path.starts_with("/v1/auth/");
-            assert_eq!(auth, spec.permission == Permission::AuthPublic, "{}", spec.path);
+            let auth = spec.operation.path.starts_with("/v1/auth/");
+            assert_eq!(auth, spec.permission == Permission::AuthPublic, "{}", spec.operation.path);
             assert!(
                 !open || !write || auth || callback,
                 "{} {} changes state without a caller",
-                spec.verb.as_str(),
-                spec.path
+                spec.operation.verb.as_str(),
+                spec.operation.path
             );
-            let staff = spec.path.starts_with("/v1/admin");
+            let staff = spec.operation.path.starts_with("/v1/admin");
             let own = matches!(spec.permission, Permission::Own);
-            assert!(!(staff && (open || own)), "{} is not for customers", spec.path);
+            assert!(!(staff && (open || own)), "{} is not for customers", spec.operation.path);
         }
     }
 
@@ -120,7 +121,7 @@ mod tests {
     fn only_what_looks_at_many_rows_or_takes_a_file_may_take_long() {
         let specs = specs();
         let long = specs.iter().filter(|spec| spec.time_max > Spec::GET.time_max);
-        let long: Vec<&str> = long.map(|spec| spec.operation).collect();
+        let long: Vec<&str> = long.map(|spec| spec.operation.name).collect();
         // deploy/nginx.conf and deploy/Caddyfile list their paths.
         assert_eq!(
             long,
@@ -143,8 +144,8 @@ mod tests {
         let documented: Vec<String> = rows.map(str::to_owned).collect();
         let specs = specs();
         let coded = specs.iter().filter(|spec| !spec.hidden).map(|spec| {
-            let (verb, permission) = (spec.verb.as_str(), spec.permission.as_str());
-            format!("| `{verb} {}` | `{permission}` |", spec.path)
+            let (verb, permission) = (spec.operation.verb.as_str(), spec.permission.as_str());
+            format!("| `{verb} {}` | `{permission}` |", spec.operation.path)
         });
         let (coded, unique): (BTreeSet<String>, BTreeSet<String>) =
             (coded.collect(), documented.iter().cloned().collect());
@@ -159,9 +160,9 @@ mod tests {
     #[test]
     fn operations_and_paths_are_unique() {
         let specs = specs();
-        let operations: BTreeSet<_> = specs.iter().map(|spec| spec.operation).collect();
+        let operations: BTreeSet<_> = specs.iter().map(|spec| spec.operation.name).collect();
         let addresses: BTreeSet<_> =
-            specs.iter().map(|spec| (spec.path, spec.verb.as_str())).collect();
+            specs.iter().map(|spec| (spec.operation.path, spec.operation.verb.as_str())).collect();
         assert_eq!(operations.len(), specs.len());
         assert_eq!(addresses.len(), specs.len());
         assert!(specs.iter().all(|spec| !spec.summary.is_empty() && !spec.tag.is_empty()));
@@ -171,15 +172,22 @@ mod tests {
     fn a_direct_route_takes_its_own_paths_and_no_others() {
         let specs = specs();
         let direct: Vec<_> = specs.iter().filter(|spec| spec.is_direct).collect();
-        assert!(direct.iter().any(|spec| spec.operation == "create_order"));
+        assert!(direct.iter().any(|spec| spec.operation.name == "create_order"));
         for spec in direct {
             let pattern = Pattern::of(spec);
             for other in &specs {
-                let path = other.path.replace("{id}", "sal_1");
-                assert_eq!(pattern.id_in(&path).is_some(), other.path == spec.path, "{path}");
+                let path = other.operation.path.replace("{id}", "sal_1");
+                assert_eq!(
+                    pattern.id_in(&path).is_some(),
+                    other.operation.path == spec.operation.path,
+                    "{path}"
+                );
             }
-            for id in ["", "a/b", "%73al_1", ".."].into_iter().filter(|_| spec.path.contains('{')) {
-                assert_eq!(pattern.id_in(&spec.path.replace("{id}", id)), None, "{id}");
+            for id in ["", "a/b", "%73al_1", ".."]
+                .into_iter()
+                .filter(|_| spec.operation.path.contains('{'))
+            {
+                assert_eq!(pattern.id_in(&spec.operation.path.replace("{id}", id)), None, "{id}");
             }
         }
     }
@@ -191,9 +199,14 @@ mod tests {
                 .into_iter()
                 .chain(["stock-adjustments", "allotments", "settlements", "extensions"])
                 .chain(["payments", "confirmations", "refunds"])
-                .any(|last| spec.path.ends_with(last));
+                .any(|last| spec.operation.path.ends_with(last));
             let demanded = spec.key == KeyRule::Required;
-            assert_eq!(spec.verb == Verb::Post && moves, demanded, "{}", spec.path);
+            assert_eq!(
+                spec.operation.verb == Verb::Post && moves,
+                demanded,
+                "{}",
+                spec.operation.path
+            );
         }
     }
 
@@ -214,11 +227,16 @@ mod tests {
         let shown: Vec<_> = specs.iter().filter(|spec| !spec.hidden).collect();
         assert_eq!(documented, shown.len());
         for spec in shown {
-            let operation = &document["paths"][spec.path][spec.verb.as_str().to_lowercase()];
+            let operation = &document["paths"][spec.operation.path]
+                [spec.operation.verb.as_str().to_lowercase()];
             let text = operation["description"].as_str().unwrap();
-            assert!(text.contains(spec.permission.as_str()), "{} {text}", spec.path);
-            assert!(operation["responses"][spec.status.to_string()].is_object(), "{}", spec.path);
-            assert!(operation["responses"]["500"].is_object(), "{}", spec.path);
+            assert!(text.contains(spec.permission.as_str()), "{} {text}", spec.operation.path);
+            assert!(
+                operation["responses"][spec.status.to_string()].is_object(),
+                "{}",
+                spec.operation.path
+            );
+            assert!(operation["responses"]["500"].is_object(), "{}", spec.operation.path);
         }
         assert!(document["paths"].get("/v1/bench/noop").is_none());
     }

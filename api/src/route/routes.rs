@@ -6,11 +6,12 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::{RawPathParams, Request, State};
 use axum::routing::{MethodFilter, on};
+use firstcome_api_types::operation::Verb;
 use firstcome_input::code;
 use futures_util::FutureExt as _;
 
 use crate::app::App;
-use crate::openapi::spec::{Spec, Verb};
+use crate::openapi::spec::Spec;
 use crate::pipeline;
 use crate::pipeline::Handler;
 use crate::pipeline::call::Call;
@@ -43,7 +44,7 @@ impl Routes {
 
     fn add(mut self, spec: &'static Spec, handler: Handler) -> Self {
         let slot = self.routes.len();
-        let filter = match spec.verb {
+        let filter = match spec.operation.verb {
             Verb::Get => MethodFilter::GET,
             Verb::Post => MethodFilter::POST,
             Verb::Put => MethodFilter::PUT,
@@ -54,7 +55,7 @@ impl Routes {
         let serve = move |State(app): State<Arc<App>>, path: Path, request: Request<Body>| async move {
             pipeline::serve(&app, spec, slot, path.ids(), request, &handler).await
         };
-        self.router = self.router.route(spec.path, on(filter, serve));
+        self.router = self.router.route(spec.operation.path, on(filter, serve));
         self
     }
 

@@ -28,6 +28,7 @@ use std::time::Duration;
 
 use axum::body::{Body, HttpBody};
 use bytes::Bytes;
+use firstcome_http::{BareProxy, PeerAddress};
 use firstcome_i18n::Locale;
 use futures_util::{StreamExt as _, stream};
 use http::header::{CONNECTION, CONTENT_TYPE, HOST, STRICT_TRANSPORT_SECURITY};
@@ -38,9 +39,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior};
 
-use crate::PeerAddress;
 use crate::limit::connections::{Scope, Slot};
-use crate::limit::local_proxy::BareProxy;
 use crate::problem::{Code, Problem};
 use crate::response::stream::MEDIA;
 use crate::server::startup_gate;

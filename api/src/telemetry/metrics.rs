@@ -58,8 +58,10 @@ impl Metrics {
         let problems = Family::<_, Counter>::default();
         let codes = Code::ALL.iter();
         let codes = codes.map(|code| problems.get_or_create_owned(&[("code", code.as_str())]));
-        let mut routes: Vec<_> =
-            specs.iter().map(|spec| Route::new(spec.path, spec.verb.as_str())).collect();
+        let mut routes: Vec<_> = specs
+            .iter()
+            .map(|spec| Route::new(spec.operation.path, spec.operation.verb.as_str()))
+            .collect();
         routes.push(Route::new("unknown", "any"));
         Self {
             requests: Family::default(),
@@ -102,11 +104,12 @@ impl Metrics {
 
 #[cfg(test)]
 mod tests {
+    use firstcome_api_types::op;
     use prometheus_client::encoding::prometheus_text;
 
     use super::*;
 
-    const ORDERS: Spec = Spec { path: "/v1/orders", operation: "create_order", ..Spec::POST };
+    const ORDERS: Spec = Spec { operation: op::create_order::OPERATION, ..Spec::POST };
 
     #[test]
     fn responses_are_counted_by_route_status_and_code() {

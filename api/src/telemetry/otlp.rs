@@ -52,14 +52,14 @@ pub(crate) fn record(route: &Spec, parent: Option<&HeaderValue>, status: u16, to
         return;
     }
     let (tracer, end) = (global::tracer("firstcome"), opentelemetry::time::now());
-    let method = route.verb.as_str();
+    let method = route.operation.verb.as_str();
     let span = tracer
-        .span_builder(format!("{method} {}", route.path))
+        .span_builder(format!("{method} {}", route.operation.path))
         .with_kind(SpanKind::Server)
         .with_start_time(end.checked_sub(took).unwrap_or(end))
         .with_attributes([
             KeyValue::new("http.request.method", method),
-            KeyValue::new("http.route", route.path),
+            KeyValue::new("http.route", route.operation.path),
             KeyValue::new("http.response.status_code", i64::from(status)),
         ]);
     let parent = Context::new().with_remote_span_context(parent);

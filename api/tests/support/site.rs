@@ -237,7 +237,9 @@ impl Site {
         let rotation = KeyRotation::new(node.clone(), &keys);
         let key_rotation = tokio::spawn(async move { rotation.run().await }).abort_handle();
         let options = ApiOptions { bench_routes: true, mailer: Some(mailer), ..options };
-        let router = firstcome_web::router(node.clone(), &keys, options.clone(), faces);
+        let options = ApiOptions { browser_tokens: firstcome_web::browser_tokens, ..options };
+        let (mut router, host) = firstcome_api::endpoints(node.clone(), &keys, options.clone());
+        router.router = firstcome_web::router(router.router, host, faces);
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let serving = firstcome_api::serve(listener, router, options, std::future::pending());

@@ -10,20 +10,23 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::{Call, Document, JSON, Request, Verb};
 use firstcome_api_types::problem::ProblemBody;
 use firstcome_domain::Role;
 use firstcome_secrets::keys::Keys;
 use http::header::RETRY_AFTER;
-use http::{HeaderMap, Method, StatusCode};
+use http::{HeaderMap, StatusCode};
 use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::Incoming;
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client as Pool;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
+use serde::Deserialize as _;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize as _, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::sync::Mutex;
 use tokio_rustls::rustls::ClientConfig;
 
@@ -65,72 +68,12 @@ pub(crate) struct Response {
     pub(crate) headers: HeaderMap,
     /// The body; null if empty.
     pub(crate) body: Value,
+    /// The same as it came.
+    bytes: Bytes,
     /// Whether the request was a write.
     is_write: bool,
     /// Whether the request was sent with a session.
     by_session: bool,
-}
-
-enum Body {
-    Nothing,
-    Json(Value),
-    /// With its media type.
-    File(&'static str, Bytes),
-}
-
-/// A request.
-pub(crate) struct Request<'a> {
-    method: Method,
-    path: &'a str,
-    body: Body,
-    headers: Vec<(&'static str, String)>,
-}
-
-impl<'a> Request<'a> {
-    /// A read.
-    pub(crate) fn get(path: &'a str) -> Self {
-        Self { method: Method::GET, path, body: Body::Nothing, headers: Vec::new() }
-    }
-    /// A write with a new idempotency key.
-    pub(crate) fn post(path: &'a str, body: &impl Serialize) -> Self {
-        Self::post_once(path, body, &uuid::Uuid::now_v7().to_string())
-    }
-    /// A write without parameters.
-    pub(crate) fn post_empty(path: &'a str) -> Self {
-        Self::post(path, &json!({}))
-    }
-    /// A write with this idempotency key.
-    pub(crate) fn post_once(path: &'a str, body: &impl Serialize, key: &str) -> Self {
-        let headers = vec![("idempotency-key", key.to_owned())];
-        Self { method: Method::POST, path, body: Body::Json(json!(body)), headers }
-    }
-    /// A write with the user's idempotency key, or else a new one.
-    pub(crate) fn post_keyed(path: &'a str, body: &impl Serialize, key: Option<String>) -> Self {
-        key.map_or_else(|| Self::post(path, body), |key| Self::post_once(path, body, key.trim()))
-    }
-    /// A CSV file.
-    pub(crate) fn file(path: &'a str, file: Bytes) -> Self {
-        Self { method: Method::POST, path, body: Body::File("text/csv", file), headers: Vec::new() }
-    }
-    /// A file that the node knows by its bytes.
-    pub(crate) fn bytes(path: &'a str, file: Bytes) -> Self {
-        let body = Body::File("application/octet-stream", file);
-        Self { method: Method::POST, path, body, headers: Vec::new() }
-    }
-    /// A replacement, whatever is there.
-    pub(crate) fn put(path: &'a str, body: &impl Serialize) -> Self {
-        Self { method: Method::PUT, path, body: Body::Json(json!(body)), headers: Vec::new() }
-    }
-    /// A change, if the resource still has this version.
-    pub(crate) fn patch(path: &'a str, body: &impl Serialize, etag: String) -> Self {
-        let headers = vec![("if-match", etag)];
-        Self { method: Method::PATCH, path, body: Body::Json(json!(body)), headers }
-    }
-    /// A removal, if the resource still has this version; members have no version.
-    pub(crate) fn delete(path: &'a str, etag: Option<String>) -> Self {
-        let headers = etag.map(|etag| ("if-match", etag)).into_iter().collect();
-        Self { method: Method::DELETE, path, body: Body::Nothing, headers }
-    }
 }
 
 impl Response {
@@ -147,12 +90,12 @@ impl Response {
 
     /// The version of what was read.
     pub(crate) fn etag(&self) -> Result<String, ExitError> {
-        let etag = self.headers.get("etag").and_then(|etag| etag.to_str().ok());
+        let etag = firstcome_client::etag(&self.headers);
         etag.map(ToOwned::to_owned).ok_or_else(|| lost(self.is_write, "the response has no ETag"))
     }
 
     /// Whether the response is a problem document with this code.
-    pub(crate) fn has_code(&self, code: &str) -> bool {
+    pub(crate) fn has_code(&self, code: Code) -> bool {
         ProblemBody::deserialize(&self.body).is_ok_and(|problem| problem.code == code)
     }
 
@@ -162,12 +105,12 @@ impl Response {
         if let Some(seconds) = self.headers.get(RETRY_AFTER).and_then(|it| it.to_str().ok()) {
             stop.message.push_str(&format!("\n  Retry-After: {seconds} s"));
         }
-        if self.by_session && self.has_code("permission_denied") {
+        if self.by_session && self.has_code(Code::PermissionDenied) {
             stop.message.push_str(
                 "\n  this was asked by your session; --as admin asks with the master key instead",
             );
         }
-        if self.by_session && self.has_code("stale_node") {
+        if self.by_session && self.has_code(Code::StaleNode) {
             stop.message.push_str(outage::ADVICE);
         }
         stop
@@ -257,7 +200,8 @@ impl Client {
 
     /// Sends a request and returns any response. Without a response it fails: with exit code 1 if
     /// nothing was changed, with 2 if the request may have been executed.
-    pub(crate) async fn send(&self, request: Request<'_>) -> anyhow::Result<Response> {
+    pub(crate) async fn send(&self, request: impl Into<Call>) -> anyhow::Result<Response> {
+        let request = keyed(request);
         let Some(session) = &self.session else {
             return self.send_as(&request, self.token.as_deref(), None).await;
         };
@@ -266,7 +210,8 @@ impl Client {
         // What another process has kept may have expired as well.
         for _ in 0..2 {
             // A wrong password in the body says nothing about the token, and each try is counted.
-            if response.status != StatusCode::UNAUTHORIZED || response.has_code("login_refused") {
+            if response.status != StatusCode::UNAUTHORIZED || response.has_code(Code::LoginRefused)
+            {
                 break;
             }
             self.renew(&mut stored).await?;
@@ -279,11 +224,7 @@ impl Client {
     }
 
     /// Sends a request once, with the access token of a session.
-    async fn send_in(
-        &self,
-        request: &Request<'_>,
-        stored: &StoredSession,
-    ) -> anyhow::Result<Response> {
+    async fn send_in(&self, request: &Call, stored: &StoredSession) -> anyhow::Result<Response> {
         self.send_as(request, Some(&stored.session.access_token), Some(stored)).await
     }
 
@@ -291,21 +232,18 @@ impl Client {
     /// to the nodes of its cluster.
     async fn send_as(
         &self,
-        request: &Request<'_>,
+        request: &Call,
         token: Option<&str>,
         of: Option<&StoredSession>,
     ) -> anyhow::Result<Response> {
-        let is_write = request.method != Method::GET;
+        let is_write = request.is_write();
         let work = async {
             let (head, body) = self.send_with_failover(request, token, of).await?.into_parts();
-            let body = collect(body, is_write).await?;
-            let text = || Value::String(String::from_utf8_lossy(&body).into_owned());
-            let body = if body.is_empty() {
-                Value::Null
-            } else {
-                serde_json::from_slice(&body).unwrap_or_else(|_| text())
-            };
+            let bytes = collect(body, is_write).await?;
+            let text = |_| Value::String(String::from_utf8_lossy(&bytes).into_owned());
+            let body = firstcome_client::decode(&bytes).unwrap_or_else(text);
             Ok(Response {
+                bytes,
                 status: head.status,
                 headers: head.headers,
                 body,
@@ -326,7 +264,7 @@ impl Client {
     /// Sends a request to the first node, from the one on that answered last, that can be reached.
     async fn send_with_failover(
         &self,
-        request: &Request<'_>,
+        request: &Call,
         token: Option<&str>,
         of: Option<&StoredSession>,
     ) -> anyhow::Result<http::Response<Incoming>> {
@@ -356,7 +294,7 @@ impl Client {
                     }
                     let cause = anyhow::Error::new(error);
                     let why = format!("no response from {node} ({})", cause.root_cause());
-                    return Err(lost(request.method != Method::GET, &why).into());
+                    return Err(lost(request.is_write(), &why).into());
                 }
             }
         }
@@ -364,29 +302,29 @@ impl Client {
     }
 
     /// Sends a request and returns a successful response; any other becomes an error.
-    pub(crate) async fn send_ok(&self, request: Request<'_>) -> anyhow::Result<Response> {
+    pub(crate) async fn send_ok(&self, request: impl Into<Call>) -> anyhow::Result<Response> {
         let response = self.send(request).await?;
         if response.status.is_success() { Ok(response) } else { Err(response.refusal().into()) }
     }
 
     /// Reads a resource; any response but a success becomes an error.
-    pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
-        Ok(self.send_ok(Request::get(path)).await?.parse()?)
+    pub(crate) async fn get<T: DeserializeOwned>(&self, request: Request<T>) -> anyhow::Result<T> {
+        firstcome_client::Client::send(self, request).await
     }
 
     /// Hands the response to a read to `take`, part by part. Fails if it ends early.
     pub(crate) async fn download(
         &self,
-        path: &str,
+        request: Request<Document>,
         mut take: impl FnMut(&[u8]) -> io::Result<()>,
     ) -> anyhow::Result<()> {
-        let request = Request::get(path);
+        let request = request.call;
         let stored;
         let (token, of) = match &self.session {
             None => (self.token.as_deref(), None),
             Some(session) => {
                 // Renews the session if its token has expired. A local read needs no leader.
-                let checked = self.send(Request::get("/v1/time?consistency=local")).await?;
+                let checked = self.send(op::get_time().local()).await?;
                 stored = session.lock().await;
                 if checked.status.is_success() {
                     (Some(stored.session.access_token.as_str()), Some(&*stored))
@@ -416,17 +354,16 @@ impl Client {
 
     /// Sends a write with one idempotency key until it succeeds; retries server errors, because a
     /// new cluster may still be electing its leader.
-    pub(crate) async fn retry(
+    pub(crate) async fn retry<T: DeserializeOwned>(
         &self,
-        path: &str,
-        body: &(impl Serialize + Sync),
-    ) -> anyhow::Result<Response> {
-        let key = uuid::Uuid::now_v7().to_string();
+        request: Request<T>,
+    ) -> anyhow::Result<T> {
+        let request = keyed(request);
         let deadline = Instant::now() + self.limit;
         loop {
-            let response = self.send(Request::post_once(path, body, &key)).await?;
+            let response = self.send(request.clone()).await?;
             if response.status.is_success() {
-                return Ok(response);
+                return Ok(response.parse()?);
             }
             if !response.status.is_server_error() || Instant::now() > deadline {
                 return Err(response.refusal().into());
@@ -435,10 +372,35 @@ impl Client {
         }
     }
 
-    /// The current version of the resource at `path`.
-    pub(crate) async fn etag(&self, path: &str) -> anyhow::Result<String> {
-        Ok(self.send_ok(Request::get(path)).await?.etag()?)
+    /// The current version of what a request reads.
+    pub(crate) async fn etag(&self, read: impl Into<Call>) -> anyhow::Result<String> {
+        Ok(self.send_ok(read).await?.etag()?)
     }
+}
+
+impl firstcome_client::Client for Client {
+    type Error = anyhow::Error;
+
+    async fn exchange(&self, call: Call) -> anyhow::Result<http::Response<Bytes>> {
+        let Response { bytes, headers, .. } = self.send_ok(call).await?;
+        let mut response = http::Response::new(bytes);
+        *response.headers_mut() = headers;
+        Ok(response)
+    }
+
+    fn unreadable(is_write: bool, error: serde_json::Error) -> anyhow::Error {
+        lost(is_write, &format!("unexpected response ({error})")).into()
+    }
+}
+
+/// Gives a `POST` the user's idempotency key, or else a new one. A file is known by its bytes.
+fn keyed(request: impl Into<Call>) -> Call {
+    let mut call: Call = request.into();
+    if call.operation.verb == Verb::Post && call.media() == JSON {
+        let key = call.key.map(|key| key.trim().to_owned());
+        call.key = Some(key.unwrap_or_else(|| uuid::Uuid::now_v7().to_string()));
+    }
+    call
 }
 
 /// A whole body.
@@ -454,32 +416,20 @@ async fn collect(body: Incoming, is_write: bool) -> Result<Bytes, ExitError> {
 
 fn encode(
     node: &str,
-    request: &Request<'_>,
+    request: &Call,
     token: Option<&str>,
 ) -> anyhow::Result<http::Request<Full<Bytes>>> {
-    let uri = format!("{node}{}", request.path);
-    let mut encoded = http::Request::builder().method(&request.method).uri(&uri);
-    if let Some(token) = token {
-        encoded = encoded.header("authorization", format!("Bearer {token}"));
-    }
-    for (name, value) in &request.headers {
-        if value.contains(char::is_control) {
+    for (name, value) in [("idempotency-key", &request.key), ("if-match", &request.version)] {
+        if let Some(value) = value.as_ref().filter(|value| value.contains(char::is_control)) {
             let message = format!("the {name} {value:?} has a line end or a control character");
             return Err(ExitError::new(Exit::Usage, message).into());
         }
-        encoded = encoded.header(*name, value);
     }
-    let (media, body) = match &request.body {
-        Body::Json(body) => (Some("application/json"), Bytes::from(body.to_string())),
-        Body::File(media, file) => (Some(*media), file.clone()),
-        Body::Nothing => (None, Bytes::new()),
-    };
-    if let Some(media) = media {
-        encoded = encoded.header("content-type", media);
-    }
-    encoded.body(Full::new(body)).map_err(|error| {
-        ExitError::new(Exit::Usage, format!("invalid request to {uri:.200}: {error}")).into()
-    })
+    let encoded = firstcome_client::encode(request, node, token).map_err(|error| {
+        let uri = format!("{node}{}", request.target());
+        ExitError::new(Exit::Usage, format!("invalid request to {uri:.200}: {error}"))
+    })?;
+    Ok(encoded.map(Full::new))
 }
 
 /// What opens connections.

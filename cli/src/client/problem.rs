@@ -30,7 +30,9 @@ pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
         "retryable",
         "errors",
     ];
-    let mut text = format!("refused: {} ({})", problem.title, problem.code);
+    // `problem.code` does not keep the word of a later release.
+    let code = body["code"].as_str().unwrap_or_default();
+    let mut text = format!("refused: {} ({code})", problem.title);
     if let Some(detail) = &problem.detail {
         text.push_str(&format!("\n  {detail}"));
     }

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use firstcome_api_types::operation::Request;
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::{Role, UserId};
 use firstcome_secrets::keys::Keys;
@@ -161,7 +162,10 @@ impl Remote {
 
     /// A client of the customer who placed the order at this path for staff. Without a session or a
     /// token, the master key acts for them.
-    pub(crate) async fn client_of_buyer(&self, path: &str) -> anyhow::Result<Client> {
+    pub(crate) async fn client_of_buyer(
+        &self,
+        order: Request<OrderBody>,
+    ) -> anyhow::Result<Client> {
         if let Some(client) = self.known()? {
             return Ok(client);
         }
@@ -172,7 +176,7 @@ impl Remote {
         let acting_as =
             |user, role| self.endpoint.client_with(Some(keys.mint(user, role, TOKEN_SECONDS)));
         let staff = acting_as(fresh_user(), Role::Support)?;
-        let order: OrderBody = staff.get(path).await?;
+        let order = staff.get(order).await?;
         let buyer = order.customer_id.parse().unwrap_or_else(|_| fresh_user());
         acting_as(buyer, Role::Customer)
     }

@@ -4,6 +4,7 @@ use std::io::Write as _;
 use std::path::Path;
 
 use anyhow::Context as _;
+use firstcome_api_types::operation::{Document, Request};
 use tempfile::NamedTempFile;
 
 use super::http::Client;
@@ -12,7 +13,7 @@ use super::http::Client;
 /// not at all.
 pub(crate) async fn save(
     client: &Client,
-    path: &str,
+    request: Request<Document>,
     head: &[u8],
     file: &Path,
 ) -> anyhow::Result<()> {
@@ -20,7 +21,7 @@ pub(crate) async fn save(
     let cannot = || format!("cannot write {}", file.display());
     let mut part = NamedTempFile::new_in(folder.unwrap_or(Path::new("."))).with_context(cannot)?;
     part.write_all(head).with_context(cannot)?;
-    client.download(path, |bytes| part.write_all(bytes)).await?;
+    client.download(request, |bytes| part.write_all(bytes)).await?;
     part.as_file().sync_all().with_context(cannot)?;
     part.persist(file).with_context(cannot)?;
     Ok(())

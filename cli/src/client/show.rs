@@ -1,8 +1,9 @@
 //! Printing responses.
 
+use firstcome_api_types::operation::Call;
 use serde::de::DeserializeOwned;
 
-use super::http::{Client, Request, Response};
+use super::http::{Client, Response};
 use crate::exit::Exit;
 use crate::output::{self, Format};
 
@@ -10,7 +11,7 @@ use crate::output::{self, Format};
 /// as text.
 pub(crate) async fn show<T: DeserializeOwned>(
     client: &Client,
-    request: Request<'_>,
+    request: impl Into<Call>,
     format: Format,
     human: impl FnOnce(&T) -> String,
 ) -> anyhow::Result<Exit> {

@@ -5,9 +5,10 @@ use std::path::PathBuf;
 use clap::Subcommand;
 use firstcome_api_types::auth::CodeRequest;
 use firstcome_api_types::me::EmailChangeRequest;
+use firstcome_api_types::op;
 use serde_json::Value;
 
-use crate::client::{Remote, Request, print, show};
+use crate::client::{Remote, print, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
 use crate::password;
@@ -61,21 +62,17 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             );
             let send = async |current_password| {
                 let body = EmailChangeRequest { email: email.clone(), current_password };
-                client.send(Request::post("/v1/me/email-changes", &body)).await
+                client.send(op::request_email_change(&body)).await
             };
             let response = password::read_current(password_file.as_deref())?.send(send).await?;
             print(&response, format, |_: &Value| next)
         }
         Verb::Export => {
-            show(&client, Request::get("/v1/me/export"), format, |data: &Value| {
-                format!("{data:#}\n")
-            })
-            .await
+            show(&client, op::export_me(), format, |data: &Value| format!("{data:#}\n")).await
         }
         Verb::ConfirmEmail { email, code } => {
             let body = CodeRequest { email, code };
-            show(&client, Request::post("/v1/me/email-changes/confirm", &body), format, object)
-                .await
+            show(&client, op::confirm_email_change(&body), format, object).await
         }
     }
 }

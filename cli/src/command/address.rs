@@ -3,16 +3,15 @@
 use clap::Subcommand;
 use firstcome_api_types::address::{AddressBody, AddressChange, DeliveryAddress};
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::Value;
 
 use super::argument::or_null;
-use crate::client::{Remote, Request, page, page_table, show};
+use crate::client::{Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object};
 use crate::parse;
-
-const LIST: &str = "/v1/me/addresses";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -121,7 +120,7 @@ struct Optional {
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Customer)?;
-    let path = |id: &str| format!("{LIST}/{id}");
+
     match args.verb {
         Verb::Add { recipient, phone, line1, optional, key } => {
             let Optional { label, country, postcode, region, city, line2 } = optional;
@@ -136,13 +135,12 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 line1,
                 line2,
             };
-            show(&client, Request::post_keyed(LIST, &body, key), format, object).await
+            show(&client, op::add_address(&body).key_if_any(key), format, object).await
         }
         Verb::List { limit, cursor } => {
-            let path = page(LIST, limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_addresses().page(limit, cursor), format, list).await
         }
-        Verb::Show { id } => show(&client, Request::get(&path(&id)), format, object).await,
+        Verb::Show { id } => show(&client, op::get_address(&id), format, object).await,
         Verb::Set { id, recipient, phone, line1, optional } => {
             let body = AddressChange {
                 label: optional.label.map(or_null),
@@ -156,18 +154,18 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 line2: optional.line2.map(or_null),
                 is_default: None,
             };
-            let etag = client.etag(&path(&id)).await?;
-            show(&client, Request::patch(&path(&id), &body, etag), format, object).await
+            let etag = client.etag(op::get_address(&id)).await?;
+            show(&client, op::update_address(&id, &body).if_match(etag), format, object).await
         }
         Verb::Remove { id } => {
             let done = |_: &Value| format!("{id} was removed\n");
-            show(&client, Request::delete(&path(&id), None), format, done).await
+            show(&client, op::remove_address(&id), format, done).await
         }
         Verb::Default { id } => {
             let body = AddressChange { is_default: Some(Some(true)), ..AddressChange::default() };
-            let etag = client.etag(&path(&id)).await?;
+            let etag = client.etag(op::get_address(&id)).await?;
             let done = |_: &Value| format!("{id} is the default\n");
-            show(&client, Request::patch(&path(&id), &body, etag), format, done).await
+            show(&client, op::update_address(&id, &body).if_match(etag), format, done).await
         }
     }
 }

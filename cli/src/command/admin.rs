@@ -3,10 +3,12 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::user::AdminRequest;
 use firstcome_domain::Role;
 
-use crate::client::{Remote, Request, print};
+use crate::client::{Remote, print};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, object};
 use crate::password;
@@ -56,8 +58,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client_of_key(Role::Admin)?;
     let password = password::read_new(password_file.as_deref())?;
     let body = AdminRequest { email, password, name, phone };
-    let response = client.send(Request::post("/v1/admin/bootstrap", &body)).await?;
-    if !format.is_json() && response.has_code("admin_exists") {
+    let response = client.send(op::create_first_admin(&body)).await?;
+    if !format.is_json() && response.has_code(Code::AdminExists) {
         return Err(ExitError::new(Exit::Refused, ADMIN_EXISTS).into());
     }
     print(&response, format, object)

@@ -2,12 +2,13 @@
 
 use firstcome_api_types::cluster::Alarm;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::Value;
 
 use super::consent::Consent;
 use super::doctor::alarms;
-use crate::client::{Client, Remote, Request, show};
+use crate::client::{Client, Remote, show};
 use crate::exit::Exit;
 use crate::output::Format;
 
@@ -47,7 +48,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             clear_test_clock(&client, &consent, format).await
         }
         Verb::Clear { consent, .. } if consent.dry_run => {
-            let request = Request::get("/v1/cluster/alarms");
+            let request = op::list_alarms();
             show(&client, request, format, |list: &List<Alarm>| {
                 let is_raised = list.data.iter().any(|it| it.name == "restored");
                 let what = if is_raised { "payments, mail and webhooks" } else { "nothing" };
@@ -55,16 +56,19 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             })
             .await
         }
-        Verb::Clear { name, force, consent } => {
+        Verb::Clear { force, consent, .. } => {
             consent.confirm(
                 "Open the shop, and release the payments, mail and webhooks that are held?",
             )?;
-            let path = format!("/v1/cluster/alarms/{name}?force={force}");
+
             let done = "payments, mail and webhooks are released\n";
-            show(&client, Request::delete(&path, None), format, |_: &Value| done.to_owned()).await
+            show(&client, op::clear_restored_alarm().query("force", force), format, |_: &Value| {
+                done.to_owned()
+            })
+            .await
         }
         Verb::List => {
-            let request = Request::get("/v1/cluster/alarms");
+            let request = op::list_alarms();
             show(&client, request, format, |list: &List<Alarm>| alarms(&list.data)).await
         }
     }
@@ -76,7 +80,7 @@ async fn clear_test_clock(
     format: Format,
 ) -> anyhow::Result<Exit> {
     if consent.dry_run {
-        return show(client, Request::get("/v1/cluster/alarms"), format, |list: &List<Alarm>| {
+        return show(client, op::list_alarms(), format, |list: &List<Alarm>| {
             let is_raised = list.data.iter().any(|it| it.name == "test_clock");
             format!("would reset {}\n", if is_raised { "the test clock" } else { "nothing" })
         })
@@ -84,6 +88,6 @@ async fn clear_test_clock(
     }
     consent.confirm("Keep this data, although its dates may lie in the future?")?;
     let done = "the test clock is reset; log time does not go back\n";
-    let request = Request::delete("/v1/cluster/alarms/test_clock", None);
+    let request = op::clear_test_clock_alarm();
     show(client, request, format, |_: &Value| done.to_owned()).await
 }

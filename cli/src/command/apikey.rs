@@ -5,17 +5,17 @@ use std::path::PathBuf;
 use clap::Subcommand;
 use firstcome_api_types::api_key::{ApiKeyBody, ApiKeyRequest, NewApiKeyBody};
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::{Value, json};
 
 use super::argument::signed;
-use crate::client::{Remote, Request, page, page_table, print, show};
+use crate::client::{Remote, page_table, print, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object};
 use crate::parse;
 use crate::password;
 
-const LIST: &str = "/v1/admin/api-keys";
 const SECONDS_A_DAY: u64 = 24 * 60 * 60;
 
 #[derive(clap::Args)]
@@ -94,7 +94,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                     ttl_seconds: Some(signed(days * SECONDS_A_DAY)),
                     current_password,
                 };
-                client.send(Request::post(LIST, &body)).await
+                client.send(op::create_api_key(&body)).await
             };
             let response = if client.has_session() || password_file.is_some() {
                 let password = password::read_current(password_file.as_deref())?;
@@ -105,15 +105,12 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             print(&response, format, created)
         }
         Verb::List { limit, cursor } => {
-            let path = page(LIST, limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_api_keys().page(limit, cursor), format, list).await
         }
-        Verb::Show { id } => {
-            show(&client, Request::get(&format!("{LIST}/{id}")), format, object).await
-        }
+        Verb::Show { id } => show(&client, op::get_api_key(&id), format, object).await,
         Verb::Revoke { id } => {
             let done = |_: &Value| format!("{id} is revoked\n");
-            show(&client, Request::delete(&format!("{LIST}/{id}"), None), format, done).await
+            show(&client, op::revoke_api_key(&id), format, done).await
         }
     }
 }

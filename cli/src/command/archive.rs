@@ -1,12 +1,13 @@
 //! `firstcome archive ...`: the files with old orders and ledger rows.
 
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::order_archive::{ContentsBody, CopiesBody, FileBody};
 use firstcome_domain::order::OrderNumber;
 use firstcome_domain::{OrderId, Role};
 use serde_json::{Value, json};
 
-use crate::client::{Client, Remote, Request, next_page, page, page_table, print, show};
+use crate::client::{Client, Remote, next_page, page_table, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{self, Format, cells, object, table_of};
 use crate::parse;
@@ -69,16 +70,13 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Operator)?;
     match args.verb {
         Verb::List { limit, cursor } => {
-            let path = page("/v1/admin/archive/files", limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_archive_files().page(limit, cursor), format, list).await
         }
         Verb::Show { target: Target::Order(id) } => {
-            let path = format!("/v1/admin/archive/orders/{id}");
-            show(&client, Request::get(&path), format, object).await
+            show(&client, op::get_archived_order(&id), format, object).await
         }
         Verb::Show { target: Target::File(number) } => {
-            let path = format!("/v1/admin/archive/files/{number}");
-            show(&client, Request::get(&path), format, contents).await
+            show(&client, op::get_archive_file(&number.to_string()), format, contents).await
         }
         Verb::Verify => verify(&client, format).await,
     }
@@ -111,8 +109,8 @@ fn contents(contents: &ContentsBody) -> String {
 async fn verify(client: &Client, format: Format) -> anyhow::Result<Exit> {
     let (mut files, mut raw, mut cursor) = (Vec::new(), Vec::new(), None::<String>);
     loop {
-        let path = page("/v1/cluster/archive-copies", 100, cursor.as_deref(), &[("order", "asc")]);
-        let response = client.send(Request::get(&path)).await?;
+        let request = op::verify_archive_files().page(100, cursor.as_deref()).query("order", "asc");
+        let response = client.send(request).await?;
         if !response.status.is_success() {
             return print(&response, format, object);
         }

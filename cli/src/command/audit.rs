@@ -5,16 +5,15 @@ use std::str::FromStr;
 use clap::Subcommand;
 use firstcome_api_types::audit::{AuditEntryBody, read_audit_entry};
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::{Value, json};
 
-use crate::client::{Remote, Request, page, page_table, show};
+use crate::client::{Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output;
 use crate::output::{Format, cells};
 use crate::parse;
-
-const LIST: &str = "/v1/admin/audit-log";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -55,16 +54,15 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
         Verb::List { limit, cursor } => {
-            let path = page(LIST, limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_audit_log().page(limit, cursor), format, list).await
         }
         Verb::Verify { head } => {
             let mut chain = Chain { head, ..Chain::default() };
             let mut cursor: Option<String> = None;
             loop {
-                let path = page(LIST, 100, cursor.as_deref(), &[("order", "asc")]);
-                // Entries stay raw here: one that cannot be read is a finding, not a failure.
-                let page: List<Value> = client.get(&path).await?;
+                let request =
+                    op::list_audit_log().page(100, cursor.as_deref()).query("order", "asc");
+                let page: List<Value> = client.send_ok(request).await?.parse()?;
                 for entry in &page.data {
                     chain.add(entry);
                 }

@@ -8,6 +8,7 @@ mod verify;
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 
 use self::key_file::KeyArgs;
@@ -56,7 +57,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::Save { file, remote } => {
             let client = remote.client(Role::Admin)?;
-            save(&client, "/v1/cluster/backup", &[], &file).await?;
+            save(&client, op::get_backup(), &[], &file).await?;
             verify::show(&head_of(&file)?, None, json);
             Ok(Exit::Done)
         }

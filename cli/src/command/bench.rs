@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::ValueEnum;
+use firstcome_api_types::op;
 
 use crate::exit::{Exit, ExitError};
 use crate::load::bench::{self, Abuse, Beside, Plan, Through};
@@ -117,7 +118,7 @@ pub(crate) struct Args {
     /// What the readers read; `{sale}` stands for the sale's id. If given more than once, purchases are measured beside each path in
     /// turn, and compared with those beside the first.
     #[arg(long, value_name = "PATH", requires = "readers", value_parser = parse_path,
-        default_values = ["/livez", "/v1/products?q=zzzz"])]
+        default_values_t = [op::live().target(), op::list_products().query("q", "zzzz").target()])]
     read_path: Vec<String>,
     /// After a round beside readers of /livez, let the readers misuse the API, in one way after the
     /// other: searches, waits, responses that are not read, slow bodies, orders for nothing, and a

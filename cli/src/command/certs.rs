@@ -4,12 +4,14 @@ use std::path::PathBuf;
 
 use clap::value_parser;
 use firstcome_api_types::certificate::{CertificatesBody, MemberCertificates};
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Request;
 use firstcome_domain::Role;
 use firstcome_raft::NodeCertificate;
 use serde_json::{Value, json};
 
 use crate::authority::{self, Holder, Issued};
-use crate::client::{Remote, Request, print};
+use crate::client::{Remote, print};
 use crate::config;
 use crate::exit::Exit;
 use crate::output::{self, Format, cells, labeled, table};
@@ -97,10 +99,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             };
             Ok(wrote(&authority::issue(&dir, holder, days)?, next, format))
         }
-        Verb::Status(remote) => ask(&remote, Request::get("/v1/cluster/certs"), format).await,
-        Verb::Reload(remote) => {
-            ask(&remote, Request::post_empty("/v1/cluster/certs/reloads"), format).await
-        }
+        Verb::Status(remote) => ask(&remote, op::get_certificates(), format).await,
+        Verb::Reload(remote) => ask(&remote, op::reload_certificates(), format).await,
     }
 }
 
@@ -116,7 +116,11 @@ fn wrote(Issued { cert, key, expires_at }: &Issued, next: &str, format: Format) 
     Exit::Done
 }
 
-async fn ask(remote: &Remote, request: Request<'_>, format: Format) -> anyhow::Result<Exit> {
+async fn ask(
+    remote: &Remote,
+    request: Request<CertificatesBody>,
+    format: Format,
+) -> anyhow::Result<Exit> {
     let response = remote.client(Role::Admin)?.send(request).await?;
     let members =
         response.parse_success()?.map_or_else(Vec::new, |it: CertificatesBody| it.members);

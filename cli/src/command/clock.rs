@@ -1,11 +1,12 @@
 //! `firstcome clock ...`: log time, and moving it on a test cluster.
 
 use clap::Subcommand;
+use firstcome_api_types::op;
 use firstcome_api_types::time::Advance;
 use firstcome_domain::Role;
 
 use super::argument::signed;
-use crate::client::{Remote, Request, show};
+use crate::client::{Remote, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
 use crate::parse;
@@ -39,13 +40,13 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::Show => {
             let client = args.remote.client(Role::Customer)?;
-            show(&client, Request::get("/v1/time"), format, object).await
+            show(&client, op::get_time(), format, object).await
         }
         Verb::Advance { by } => {
             let client = args.remote.client(Role::Admin)?;
             let body = Advance { seconds: signed(by) };
-            let path = "/v1/admin/test-clock/advances";
-            show(&client, Request::post(path, &body), format, object).await
+
+            show(&client, op::advance_test_clock(&body), format, object).await
         }
     }
 }

@@ -5,13 +5,14 @@ mod status;
 
 use clap::Subcommand;
 use firstcome_api_types::membership::{LeaderTransferBody, NewAddress, NewMember, Transfer};
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::Value;
 
 use super::consent::Consent;
 use super::member::{Change, Target, id_of, known_cluster};
 use super::{serve, verify, wait};
-use crate::client::{Remote, Request, show};
+use crate::client::{Remote, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
 use crate::parse;
@@ -133,23 +134,23 @@ async fn run_remote(
     format: Format,
 ) -> anyhow::Result<Exit> {
     let client = remote.client(Role::Admin)?;
-    let path = if is_local { "/v1/cluster?consistency=local" } else { "/v1/cluster" };
+    let read = op::get_cluster().filter("consistency", is_local.then_some("local"));
     match verb {
-        RemoteVerb::Status { watch: true } => status::watch(&remote, path, is_local, format).await,
+        RemoteVerb::Status { watch: true } => status::watch(&remote, read, is_local, format).await,
         RemoteVerb::Status { watch: false } => {
-            show(&client, Request::get(path), format, |it| status::summary(it, is_local)).await
+            show(&client, read, format, |it| status::summary(it, is_local)).await
         }
-        RemoteVerb::Members => show(&client, Request::get(path), format, status::machines).await,
+        RemoteVerb::Members => show(&client, read, format, status::machines).await,
         RemoteVerb::Add { name, api, peer } => {
             let body = NewMember { name, api, peer };
-            show(&client, Request::post("/v1/cluster/members", &body), format, object).await
+            show(&client, op::add_member(&body), format, object).await
         }
         RemoteVerb::SetAddress { member, api, peer } => {
             let id = id_of(&client, &member).await?;
-            let path = format!("/v1/cluster/members/{id}/addresses");
+
             let body = NewAddress { api, peer };
             let done = |_: &Value| format!("member {member} has a new address\n");
-            show(&client, Request::post(&path, &body), format, done).await
+            show(&client, op::move_member(&id.to_string(), &body), format, done).await
         }
         RemoteVerb::Promote(target) => target.change(&client, Change::Promote, format).await,
         RemoteVerb::Demote(target) => target.change(&client, Change::Demote, format).await,
@@ -168,7 +169,7 @@ async fn run_remote(
             };
             // Only for its name.
             let members = known_cluster(&client).await.map(|it| it.members).unwrap_or_default();
-            let request = Request::post("/v1/cluster/leader-transfers", &body);
+            let request = op::transfer_leader(&body);
             show(&client, request, format, |done: &LeaderTransferBody| {
                 let leader = members.iter().find(|member| member.id == done.leader_id);
                 let name = leader.map_or_else(|| done.leader_id.to_string(), |it| it.name.clone());
@@ -176,12 +177,9 @@ async fn run_remote(
             })
             .await
         }
-        RemoteVerb::Snapshot => {
-            show(&client, Request::post_empty("/v1/cluster/snapshots"), format, object).await
-        }
+        RemoteVerb::Snapshot => show(&client, op::take_snapshot(), format, object).await,
         RemoteVerb::Hash { revision } => {
-            let path = verify::hash_path(revision);
-            show(&client, Request::get(&path), format, verify::hashes).await
+            show(&client, op::get_hash().filter("revision", revision), format, verify::hashes).await
         }
     }
 }

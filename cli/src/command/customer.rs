@@ -3,17 +3,16 @@
 use clap::Subcommand;
 use firstcome_api_types::audit::RevealRequest;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::user::{StaffUserBody, UserChange};
 use firstcome_domain::Role;
 use serde_json::Value;
 
 use super::session;
-use crate::client::{Client, Remote, Request, page, page_table, show};
+use crate::client::{Client, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object};
 use crate::parse;
-
-const LIST: &str = "/v1/admin/users";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -120,15 +119,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
         Verb::List { role, email, limit, cursor } => {
-            let filters = [("role", role), ("email", email)];
-            let filters: Vec<_> = filters
-                .iter()
-                .filter_map(|(name, value)| Some((*name, value.as_deref()?)))
-                .collect();
-            let path = page(LIST, limit, cursor.as_deref(), &filters);
-            show(&client, Request::get(&path), format, list).await
+            let users = op::list_users().filter("role", role).filter("email", email);
+            show(&client, users.page(limit, cursor), format, list).await
         }
-        Verb::Show { id } => show(&client, Request::get(&path(&id)), format, object).await,
+        Verb::Show { id } => show(&client, op::get_user(&id), format, object).await,
         Verb::Block { id } => {
             let done = |_: &StaffUserBody| format!("{id} is blocked\n");
             change(&client, &id, &UserChange { role: None, blocked: Some(true) }, format, done)
@@ -140,22 +134,20 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 .await
         }
         Verb::Reveal { id, reason } => {
-            let (path, body) = (format!("{}/reveals", path(&id)), RevealRequest { reason });
-            show(&client, Request::post(&path, &body), format, object).await
+            show(&client, op::reveal_user(&id, &RevealRequest { reason }), format, object).await
         }
         Verb::Erase { id } => {
-            let etag = client.etag(&path(&id)).await?;
+            let etag = client.etag(op::get_user(&id)).await?;
             let done = |_: &Value| format!("{id} is erased\n");
-            show(&client, Request::delete(&path(&id), Some(etag)), format, done).await
+            show(&client, op::erase_user(&id).if_match(etag), format, done).await
         }
         Verb::Sessions { id, limit, cursor } => {
-            let path = page(&format!("{}/sessions", path(&id)), limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, session::list).await
+            show(&client, op::list_user_sessions(&id).page(limit, cursor), format, session::list)
+                .await
         }
         Verb::EndSession { id, session } => {
-            let path = format!("{}/sessions/{session}", path(&id));
             let done = |_: &Value| format!("{session} has ended\n");
-            show(&client, Request::delete(&path, None), format, done).await
+            show(&client, op::end_user_session(&id, &session), format, done).await
         }
         Verb::Role { id, role } => {
             let done = |user: &StaffUserBody| format!("{id} has the role {}\n", user.role);
@@ -165,10 +157,6 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-fn path(id: &str) -> String {
-    format!("{LIST}/{id}")
-}
-
 async fn change(
     client: &Client,
     id: &str,
@@ -176,8 +164,8 @@ async fn change(
     format: Format,
     human: impl FnOnce(&StaffUserBody) -> String,
 ) -> anyhow::Result<Exit> {
-    let etag = client.etag(&path(id)).await?;
-    show(client, Request::patch(&path(id), body, etag), format, human).await
+    let etag = client.etag(op::get_user(id)).await?;
+    show(client, op::manage_user(id, body).if_match(etag), format, human).await
 }
 
 fn list(page: &List<StaffUserBody>) -> String {

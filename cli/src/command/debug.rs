@@ -1,9 +1,10 @@
 //! `firstcome debug ...`: material for a bug report.
 
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use crate::client::{Remote, Request, show};
+use crate::client::{Remote, show};
 use crate::exit::Exit;
 use crate::output::Format;
 
@@ -29,6 +30,5 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let Verb::Dump = args.verb;
     let client = args.remote.client(Role::Admin)?;
-    show(&client, Request::get("/v1/cluster/dump"), format, |dump: &Value| format!("{dump:#}\n"))
-        .await
+    show(&client, op::get_dump(), format, |dump: &Value| format!("{dump:#}\n")).await
 }

@@ -2,10 +2,11 @@
 
 use firstcome_api_types::cluster::Alarm;
 use firstcome_api_types::diagnosis::{ChecklistItem, DiagnosisBody};
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 
 use super::member::quorum;
-use crate::client::{Remote, Request, print};
+use crate::client::{Remote, print};
 use crate::exit::Exit;
 use crate::output::{Format, labeled};
 
@@ -23,7 +24,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Operator)?;
-    let response = client.send(Request::get("/v1/cluster/diagnosis")).await?;
+    let response = client.send(op::get_diagnosis()).await?;
     let exit = print(&response, format, |found: &DiagnosisBody| {
         let (quorum, advice) = (quorum(&found.quorum), labeled("advice", &found.advice));
         format!("{quorum}\n{}{advice}{}", alarms(&found.alarms), checklist(&found.checklist))

@@ -5,16 +5,15 @@ use std::time::Duration;
 use clap::Subcommand;
 use firstcome_api_types::event::EventBody;
 use firstcome_api_types::list::List;
-use firstcome_api_types::time::TimeBody;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use crate::client::{Client, Remote, Request, page, page_table, show};
+use crate::client::{Client, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{self, Format, cells};
 use crate::parse;
 
-const EVENTS: &str = "/v1/admin/events";
 /// How often new events are asked for.
 const PERIOD: Duration = Duration::from_millis(500);
 
@@ -60,11 +59,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
         Verb::List { after, order, limit, cursor } => {
-            let named = [("after", after.as_deref()), ("order_id", order.as_deref())];
-            let filters: Vec<_> =
-                named.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-            let path = page(EVENTS, limit, cursor.as_deref(), &filters);
-            show(&client, Request::get(&path), format, list).await
+            let events = op::list_events().filter("after", after).filter("order_id", order);
+            show(&client, events.page(limit, cursor), format, list).await
         }
         Verb::Tail { after } => tail(&client, after, format).await,
     }
@@ -74,12 +70,12 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 async fn tail(client: &Client, after: Option<String>, format: Format) -> anyhow::Result<Exit> {
     let mut after = match after {
         Some(after) => after,
-        None => client.get::<TimeBody>("/v1/time").await?.revision.to_string(),
+        None => client.get(op::get_time()).await?.revision.to_string(),
     };
     let mut cursor: Option<String> = None;
     loop {
-        let path = page(EVENTS, 100, cursor.as_deref(), &[("after", &after)]);
-        let response = client.send_ok(Request::get(&path)).await?;
+        let events = op::list_events().query("after", &after);
+        let response = client.send_ok(events.page(100, cursor.as_deref())).await?;
         let page: List<EventBody> = response.parse()?;
         if format.is_json() {
             for event in response.parse::<List<Value>>()?.data {

@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 
 use super::time;
-use crate::client::{Remote, query, save};
+use crate::client::{Remote, save};
 use crate::exit::Exit;
 use crate::output::{Download, Format};
 use crate::parse;
@@ -58,33 +59,29 @@ enum Verb {
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
-    let path = match &args.verb {
+    let export = match &args.verb {
         Verb::Orders { status, sale, placed_after, addresses, reason } => {
             let placed_after =
                 time::resolve(&client, "--placed-after", placed_after.clone(), format).await?;
-            let wanted = [
-                ("status", status.as_deref()),
-                ("sale_id", sale.as_deref()),
-                ("placed_after", placed_after.as_deref()),
-                ("addresses", addresses.then_some("true")),
-                ("reason", reason.as_deref()),
-            ];
-            let wanted: Vec<_> =
-                wanted.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-            query("/v1/admin/exports/orders", &wanted)
+            op::export_orders()
+                .filter("status", status.as_ref())
+                .filter("sale_id", sale.as_ref())
+                .filter("placed_after", placed_after)
+                .filter("addresses", addresses.then_some(true))
+                .filter("reason", reason.as_ref())
         }
-        Verb::Products => "/v1/admin/exports/products".to_owned(),
-        Verb::Ledger => "/v1/admin/exports/ledger".to_owned(),
+        Verb::Products => op::export_products(),
+        Verb::Ledger => op::export_ledger(),
     };
     if let Some(file) = &args.output {
-        save(&client, &path, BYTE_ORDER_MARK.as_bytes(), file).await?;
+        save(&client, export, BYTE_ORDER_MARK.as_bytes(), file).await?;
     } else {
         let mut out = Download::begin();
         let take = |part: &[u8]| {
             out.write(part);
             Ok(())
         };
-        client.download(&path, take).await?;
+        client.download(export, take).await?;
         out.finish();
     }
     Ok(Exit::Done)

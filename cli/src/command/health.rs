@@ -1,8 +1,9 @@
 //! `firstcome health`: whether a node is ready, for health checks of containers and for scripts.
 
 use firstcome_api_types::health::HealthBody;
+use firstcome_api_types::op;
 
-use crate::client::{Endpoint, Request, show};
+use crate::client::{Endpoint, show};
 use crate::exit::Exit;
 use crate::output::{Format, labeled};
 
@@ -24,8 +25,8 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let path = if args.live { "/livez" } else { "/readyz" };
-    show(&args.endpoint.client()?, Request::get(path), format, text).await
+    let check = if args.live { op::live() } else { op::ready() };
+    show(&args.endpoint.client()?, check, format, text).await
 }
 
 fn text(health: &HealthBody) -> String {

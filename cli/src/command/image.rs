@@ -5,18 +5,19 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Subcommand;
+use firstcome_api_types::file::ImageFile;
 use firstcome_api_types::image::{ImageBody, ListedImageBody};
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_domain::image::IMAGE_BYTES_MAX;
 use serde_json::Value;
 
-use crate::client::{Client, Remote, Request, Response, page, page_table, print, show};
+use crate::client::{Client, Remote, Response, page_table, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells};
 use crate::parse;
 
-const LIST: &str = "/v1/admin/images";
 /// As long as a node may take.
 const UPLOAD_TIME: Duration = Duration::from_secs(90);
 
@@ -77,12 +78,11 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             Ok(Exit::Done)
         }
         Verb::List { limit, cursor } => {
-            let path = page(LIST, limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_images().page(limit, cursor), format, list).await
         }
         Verb::Remove { id } => {
-            let (path, done) = (format!("{LIST}/{id}"), |_: &Value| format!("{id} is removed\n"));
-            show(&client, Request::delete(&path, None), format, done).await
+            let done = |_: &Value| format!("{id} is removed\n");
+            show(&client, op::remove_image(&id), format, done).await
         }
     }
 }
@@ -102,7 +102,7 @@ async fn send(client: &Client, file: &Path) -> anyhow::Result<Response> {
         }
         error
     })?;
-    client.send(Request::bytes(LIST, bytes.into())).await.with_context(|| failed(file))
+    client.send(op::upload_image(&ImageFile(bytes.into()))).await.with_context(|| failed(file))
 }
 
 fn failed(file: &Path) -> String {

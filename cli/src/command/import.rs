@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use clap::{Subcommand, ValueEnum};
 use firstcome_api_types::import::{ImportBody, ImportedLine};
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_input::sheet::limits::FILE_BYTES_MAX;
 
-use crate::client::{Remote, Request, print};
+use crate::client::{Remote, print};
 use crate::exit::Exit;
 use crate::output::Format;
 
@@ -70,20 +71,20 @@ struct Source {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let (what, source, same_name) = match args.verb {
-        Verb::Products { source, same_name } => ("products", source, same_name),
-        Verb::Shipments(source) => ("shipments", source, None),
+    let (import, source, same_name) = match args.verb {
+        Verb::Products { source, same_name } => (op::import_products::OPERATION, source, same_name),
+        Verb::Shipments(source) => (op::import_shipments::OPERATION, source, None),
     };
     let file = crate::file::read(&source.file, FILE_BYTES_MAX)?;
     let client = args.remote.client(Role::Admin)?.with_min_timeout(LIMIT);
     // A node of the release before does not know the parameter.
     let same_name = match same_name {
-        None | Some(SameName::Refuse) => "",
-        Some(SameName::Update) => "&same_name=update",
-        Some(SameName::Create) => "&same_name=create",
+        None | Some(SameName::Refuse) => None,
+        Some(SameName::Update) => Some("update"),
+        Some(SameName::Create) => Some("create"),
     };
-    let path = format!("/v1/admin/imports/{what}?dry_run={}{same_name}", source.dry_run);
-    let response = client.send(Request::file(&path, file.into())).await?;
+    let import = import.request::<()>(&[], Some(file.into())).query("dry_run", source.dry_run);
+    let response = client.send(import.filter("same_name", same_name)).await?;
     let exit = print(&response, format, done)?;
     let is_partial =
         response.parse_success::<ImportBody>()?.is_some_and(|it| !it.refused.is_empty());

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 use clap::Subcommand;
 use firstcome_api_types::cluster::{ClusterBody, MemberBody};
 use firstcome_api_types::keyring::{KeyringBody, RotationRequest};
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::{Value, json};
 
 use super::argument::signed;
-use crate::client::{Remote, Request, show};
+use crate::client::{Remote, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells, table_of};
 use crate::parse;
@@ -77,32 +78,31 @@ enum Verb {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let change = |version: u32, what: &str| format!("/v1/admin/keys/{version}/{what}");
     match &args.verb {
         Verb::Init { file, if_missing } => init(file, *if_missing, format),
         Verb::Add { file } => add(file, format),
         Verb::Status { local } => {
             let client = args.remote.client(Role::Admin)?;
-            let cluster = client.send(Request::get("/v1/cluster?consistency=local")).await?;
+            let cluster = client.send(op::get_cluster().local()).await?;
             let members = cluster.parse().map(|it: ClusterBody| it.members).unwrap_or_default();
             let human =
                 |keyring: &KeyringBody| versions(keyring, &members) + "\n" + &cluster_keys(keyring);
-            let path = if *local { "/v1/admin/keys?consistency=local" } else { "/v1/admin/keys" };
-            show(&client, Request::get(path), format, human).await
+            let read = op::get_keyring().filter("consistency", local.then_some("local"));
+            show(&client, read, format, human).await
         }
         Verb::Activate { number } => {
             let client = args.remote.client(Role::Admin)?;
-            let path = change(*number, "activations");
+            let request = op::activate_key_version(&number.to_string());
             let human = |_: &Value| format!("version {number} is active\n");
-            show(&client, Request::post_empty(&path), format, human).await
+            show(&client, request, format, human).await
         }
         Verb::Retire { number } => {
             let client = args.remote.client(Role::Admin)?;
-            let path = change(*number, "retirements");
+            let request = op::retire_key_version(&number.to_string());
             let human = |_: &Value| {
                 format!("version {number} is retired: remove its line from every key file\n")
             };
-            let exit = show(&client, Request::post_empty(&path), format, human).await?;
+            let exit = show(&client, request, format, human).await?;
             if exit == Exit::Done {
                 output::note(&format!(
                     "warning: earlier backups and archived log cannot be restored without version \
@@ -114,9 +114,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         Verb::Rotate { name, after } => {
             let client = args.remote.client(Role::Admin)?;
-            let path = format!("/v1/admin/keys/{}/rotations", path_segment(name)?);
+
             let body = RotationRequest { after_seconds: signed(*after) };
-            show(&client, Request::post(&path, &body), format, cluster_keys).await
+            show(&client, op::rotate_cluster_key(path_segment(name)?, &body), format, cluster_keys)
+                .await
         }
     }
 }

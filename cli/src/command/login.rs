@@ -5,11 +5,13 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use firstcome_api_types::auth::LoginRequest;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use http::header::RETRY_AFTER;
 use serde_json::json;
 
 use super::second_factor::ask_code;
-use crate::client::{Client, Endpoint, Request, Response};
+use crate::client::{Client, Endpoint, Response};
 use crate::exit::{Exit, ExitError};
 use crate::parse;
 use crate::session::{Session, SessionFile};
@@ -60,7 +62,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         let (email, code) = (email.clone(), args.code.clone());
         let mut body = LoginRequest { email, password, device_token: None, code };
         let response = log_in(&client, &body, wait, json).await?;
-        if response.has_code("second_factor_required") && std::io::stdin().is_terminal() {
+        if response.has_code(Code::SecondFactorRequired) && std::io::stdin().is_terminal() {
             body.code = Some(ask_code()?);
             return log_in(&client, &body, wait, json).await;
         }
@@ -69,7 +71,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     let response = password::read_current(args.password_file.as_deref())?.send(send).await?;
     if !response.status.is_success() {
         let mut refusal = response.refusal();
-        if response.has_code("second_factor_required") {
+        if response.has_code(Code::SecondFactorRequired) {
             refusal.message.push_str("\n  pass it as --code CODE");
         }
         return Err(refusal.into());
@@ -111,8 +113,8 @@ async fn log_in(
 ) -> anyhow::Result<Response> {
     let (began, mut tries) = (Instant::now(), 0);
     loop {
-        let response = client.send(Request::post("/v1/auth/login", body)).await?;
-        let is_busy = response.has_code("auth_busy") || response.has_code("overloaded");
+        let response = client.send(op::log_in(body)).await?;
+        let is_busy = response.has_code(Code::AuthBusy) || response.has_code(Code::Overloaded);
         let left = wait.saturating_sub(began.elapsed());
         if !is_busy || left.is_zero() {
             return Ok(response);

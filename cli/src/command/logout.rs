@@ -1,8 +1,9 @@
 //! `firstcome logout`: ends the session of `firstcome login`, on every node.
 
+use firstcome_api_types::op;
 use serde_json::json;
 
-use crate::client::{Endpoint, Request};
+use crate::client::Endpoint;
 use crate::exit::{Exit, SessionEnded};
 use crate::output;
 
@@ -27,7 +28,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
     {
         user = client.user_id();
         if !args.local {
-            let ended = client.send_ok(Request::post_empty("/v1/auth/logout")).await;
+            let ended = client.send_ok(op::log_out()).await;
             // One that has ended needs no logout.
             if let Err(error) = ended
                 && error.downcast_ref::<SessionEnded>().is_none()

@@ -6,14 +6,14 @@ use clap::Subcommand;
 use firstcome_api_types::diagnosis::{MailTestBody, MailTestRequest};
 use firstcome_api_types::effect::{EffectBody, ResendBody};
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 
-use crate::client::{Remote, Request, page, page_table, print, show};
+use crate::client::{Remote, page_table, print, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells};
 use crate::parse;
 
-const EFFECTS: &str = "/v1/admin/effects";
 /// A node waits 12 s for the relay.
 const TEST_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -65,18 +65,15 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(role)?;
     match args.verb {
         Verb::List { state, limit, cursor } => {
-            let mut filters = vec![("kind", "mail")];
-            filters.extend(state.as_deref().map(|state| ("state", state)));
-            let path = page(EFFECTS, limit, cursor.as_deref(), &filters);
-            show(&client, Request::get(&path), format, mails).await
+            let effects = op::list_effects().query("kind", "mail").filter("state", state);
+            show(&client, effects.page(limit, cursor), format, mails).await
         }
         Verb::Resend { id } => {
-            let path = format!("{EFFECTS}/{id}/resends");
             let queued = |mail: &ResendBody| format!("mail {} is queued again\n", mail.id);
-            show(&client, Request::post_empty(&path), format, queued).await
+            show(&client, op::resend_mail(&id), format, queued).await
         }
         Verb::Test { to } => {
-            let request = Request::post("/v1/admin/mail-tests", &MailTestRequest { to });
+            let request = op::send_test_mail(&MailTestRequest { to });
             let response = client.with_min_timeout(TEST_TIMEOUT).send(request).await?;
             let exit = print(&response, format, verdict)?;
             let test = response.parse_success::<MailTestBody>()?;

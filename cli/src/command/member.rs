@@ -2,10 +2,11 @@
 
 use firstcome_api_types::cluster::{ClusterBody, QuorumBody};
 use firstcome_api_types::membership::{PlanBody, Replacement};
-use serde_json::{Value, json};
+use firstcome_api_types::op;
+use serde_json::Value;
 
 use super::consent::Consent;
-use crate::client::{Client, Request, print, show};
+use crate::client::{Client, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::Format;
 
@@ -52,30 +53,28 @@ impl Target {
         format: Format,
     ) -> anyhow::Result<Exit> {
         let Self { member, consent } = self;
-        let (verb, route, done) = match change {
-            Change::Promote => ("promote", "/promotions", "is now a voter"),
-            Change::Demote => ("demote", "/demotions", "is now a learner"),
-            Change::Remove => ("remove", "", "was removed"),
-            Change::Replace(_) => ("replace", "/replacements", "was replaced"),
-            Change::Drain => ("drain", "/drain", "is drained and may be stopped"),
-            Change::Undrain => ("undrain", "/drain", "is no longer drained"),
+        let with = match &change {
+            Change::Replace(with) => Some(id_of(client, with).await?),
+            _ => None,
         };
-        let (mut query, mut body) = (String::new(), json!({}));
-        if let Change::Replace(with) = &change {
-            let with = id_of(client, with).await?;
-            (query, body) = (format!("?with={with}"), json!(Replacement { with }));
-        }
-        let base = format!("/v1/cluster/members/{}", id_of(client, &member).await?);
-        let plan = client.send(Request::get(&format!("{base}/plans/{verb}{query}"))).await?;
+        let id = &id_of(client, &member).await?.to_string();
+        let (verb, request, done) = match change {
+            Change::Promote => ("promote", op::promote_member(id).call, "is now a voter"),
+            Change::Demote => ("demote", op::demote_member(id).call, "is now a learner"),
+            Change::Remove => ("remove", op::remove_member(id).call, "was removed"),
+            Change::Replace(_) => {
+                let body = Replacement { with: with.unwrap_or_default() };
+                ("replace", op::replace_member(id, &body).call, "was replaced")
+            }
+            Change::Drain => ("drain", op::drain_member(id).call, "is drained and may be stopped"),
+            Change::Undrain => ("undrain", op::undrain_member(id).call, "is no longer drained"),
+        };
+        let plan = client.send(op::plan_member_change(id, verb).filter("with", with)).await?;
         if consent.dry_run || !plan.status.is_success() {
             return print(&plan, format, quorum_change);
         }
         consent.confirm(&format!("{}{verb} member {member}?", quorum_change(&plan.parse()?)))?;
-        let path = format!("{base}{route}");
-        let request = match change {
-            Change::Remove | Change::Undrain => Request::delete(&path, None),
-            _ => Request::post(&path, &body),
-        };
+
         show(client, request, format, |_: &Value| format!("member {member} {done}\n")).await
     }
 }
@@ -111,5 +110,5 @@ pub(super) async fn id_of(client: &Client, member: &str) -> anyhow::Result<u64> 
 
 /// The cluster as the node that is asked knows it.
 pub(super) async fn known_cluster(client: &Client) -> anyhow::Result<ClusterBody> {
-    client.get("/v1/cluster?consistency=local").await
+    client.get(op::get_cluster().local()).await
 }

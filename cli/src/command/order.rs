@@ -8,17 +8,18 @@ mod refund;
 use clap::{ArgGroup, Subcommand};
 use firstcome_api_types::audit::RevealRequest;
 use firstcome_api_types::extension::NewExtension;
+use firstcome_api_types::op;
 use firstcome_api_types::order::{
     OrderAddress, PaidOutside, ReturnReceipt, ReturnRejection, Shipment,
 };
-use firstcome_api_types::payment::{Confirmation, NewPayment, PaymentBody};
+use firstcome_api_types::payment::{Confirmation, NewPayment};
 use firstcome_domain::Role;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub(super) use self::name::OrderName;
 use super::argument::{signed, with_raw};
 use super::time;
-use crate::client::{Client, Remote, Request, show};
+use crate::client::{Client, Remote, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
 use crate::parse;
@@ -221,64 +222,67 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let own_order = args.verb.own_order();
     let is_own = own_order.is_some();
     let client = match own_order {
-        Some(order) => args.remote.client_of_buyer(&order.staff_path()).await?,
+        Some(order) => args.remote.client_of_buyer(op::get_any_order(order.as_str())).await?,
         None if args.verb.has_key_of_staff() => args.remote.client_for_retries()?,
         None => args.remote.client(args.verb.role())?,
     };
-    let path_of = async |order: &OrderName| {
-        if is_own { order.own_path(&client).await } else { Ok(order.staff_path()) }
+    let id_of = async |order: &OrderName| {
+        if is_own { order.own_id(&client).await } else { Ok(order.as_str().to_owned()) }
     };
-    let (order, step, body) = match args.verb {
+    let call = match args.verb {
         Verb::Create(order) => return order.run(&client, format).await,
         Verb::List(list) => return list.run(&client, format).await,
         Verb::Refund(refund) => return refund.run(&client, format).await,
-        Verb::Show(order) => {
-            return show(&client, Request::get(&path_of(&order.id).await?), format, object).await;
-        }
+        Verb::Show(order) if is_own => op::get_order(&id_of(&order.id).await?).call,
+        Verb::Show(order) => op::get_any_order(order.id.as_str()).call,
         Verb::Address { order, address, address_id } => {
-            let path = format!("{}/address", path_of(&order.id).await?);
+            let set = if is_own {
+                op::set_order_address::OPERATION
+            } else {
+                op::set_any_order_address::OPERATION
+            };
             let body = with_raw(&OrderAddress { address_id, address: None }, "address", address);
-            return show(&client, Request::put(&path, &body), format, object).await;
+            set.with_fields::<()>(&[&id_of(&order.id).await?], body).call
         }
         Verb::Pay { id, provider, sandbox } => {
             let body = NewPayment { provider, token: sandbox };
-            let path = format!("{}/payments", path_of(&id).await?);
-            let payment: PaymentBody =
-                client.send_ok(Request::post(&path, &body)).await?.parse()?;
+            let payment = client.get(op::create_payment(&id_of(&id).await?, &body)).await?;
             let body = Confirmation {
                 amount: payment.amount.amount,
                 payment_key: None,
                 provider_order_id: None,
             };
-            let path = format!("/v1/payments/{}/confirmations", payment.id);
-            return show(&client, Request::post(&path, &body), format, object).await;
+            op::confirm_payment(&payment.id, &body).call
         }
         Verb::Reinstate { id } => {
-            let path = format!("{}/reinstatements", id.staff_path());
-            return show(&client, Request::post_empty(&path), format, place::placed).await;
+            return show(&client, op::reinstate_order(id.as_str()), format, place::placed).await;
         }
-        Verb::Cancel(order) => (order.id, "cancellations", json!({})),
-        Verb::Confirm { id } => (id, "receptions", json!({})),
-        Verb::Return { id } => (id, "returns", json!({})),
-        Verb::WithdrawReturn { id } => (id, "return-withdrawals", json!({})),
-        Verb::Settle { id, reference } => (id, "settlements", json!(PaidOutside { reference })),
-        Verb::Reveal { id, reason } => (id, "reveals", json!(RevealRequest { reason })),
+        Verb::Cancel(order) if is_own => op::cancel_order(&id_of(&order.id).await?).call,
+        Verb::Cancel(order) => op::cancel_any_order(order.id.as_str()).call,
+        Verb::Confirm { id } => op::confirm_order(&id_of(&id).await?).call,
+        Verb::Return { id } => op::return_order(&id_of(&id).await?).call,
+        Verb::WithdrawReturn { id } => op::withdraw_return(&id_of(&id).await?).call,
+        Verb::Settle { id, reference } => {
+            op::settle_order(id.as_str(), &PaidOutside { reference }).call
+        }
+        Verb::Reveal { id, reason } => {
+            op::reveal_order(id.as_str(), &RevealRequest { reason }).call
+        }
         Verb::Extend { id, add, pay_by } => {
-            (id, "extensions", json!(extension(&client, add, pay_by, format).await?))
+            op::extend_order(id.as_str(), &extension(&client, add, pay_by, format).await?).call
         }
         Verb::Ship { id, tracking_no, carrier } => {
-            (id, "shipments", json!(Shipment { tracking_no, carrier }))
+            op::ship_order(id.as_str(), &Shipment { tracking_no, carrier }).call
         }
-        Verb::Deliver { id } => (id, "deliveries", json!({})),
+        Verb::Deliver { id } => op::deliver_order(id.as_str()).call,
         Verb::ReceiveReturn { id, restock, .. } => {
-            (id, "return-receipts", json!(ReturnReceipt { restock }))
+            op::receive_return(id.as_str(), &ReturnReceipt { restock }).call
         }
         Verb::RejectReturn { id, reason } => {
-            (id, "return-rejections", json!(ReturnRejection { reason }))
+            op::reject_return(id.as_str(), &ReturnRejection { reason }).call
         }
     };
-    let path = format!("{}/{step}", path_of(&order).await?);
-    show(&client, Request::post(&path, &body), format, object).await
+    show(&client, call, format, object).await
 }
 
 /// The body of an extension.
@@ -290,8 +294,4 @@ pub(super) async fn extension(
 ) -> anyhow::Result<NewExtension> {
     let pay_by = time::resolve(client, "--pay-by", pay_by, format).await?;
     Ok(NewExtension { pay_by, add_seconds: add.map(signed) })
-}
-
-const fn base(staff: bool) -> &'static str {
-    if staff { "/v1/admin/orders" } else { "/v1/orders" }
 }

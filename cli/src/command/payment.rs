@@ -5,8 +5,10 @@ use std::time::Duration;
 use clap::{Subcommand, ValueEnum};
 use firstcome_api_types::effect::EffectsBody;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Request;
 use firstcome_api_types::payment::{
-    AuditReason, NewResolution, PaymentBody, PaymentDetailsBody, ResolutionKind,
+    AuditReason, NewResolution, PaymentDetailsBody, ResolutionKind,
 };
 use firstcome_api_types::payment_method::MethodsBody;
 use firstcome_api_types::reconciliation::{NewReconciliation, ReconciliationBody};
@@ -17,14 +19,12 @@ use tokio::time::{sleep, timeout};
 use super::argument::minor_units;
 use super::order::OrderName;
 use super::price::Price;
-use crate::client::{Client, Remote, Request, next_page, page, page_table, query, show};
+use crate::client::{Client, Remote, next_page, page_table, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{self, Cell, Format, cells, object, table_of};
 use crate::parse;
 
 const PAYMENT: &str = "Payment id (pay_...), or the id or number of its order";
-const EFFECTS: &str = "/v1/admin/effects";
-const RECONCILIATIONS: &str = "/v1/admin/reconciliations";
 /// How long `reconcile` waits for the report, and how long between two looks.
 const REPORT_TIME: Duration = Duration::from_mins(10);
 const REPORT_PAUSE: Duration = Duration::from_millis(500);
@@ -174,49 +174,52 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let role = if matches!(args.verb, Verb::Methods) { Role::Customer } else { Role::Admin };
     let client = args.remote.client(role)?;
-    let step = async |id: &OrderName, step: &str, reason: String| {
-        let (path, body) = (id.payment_path(&client).await? + step, AuditReason { reason });
-        show(&client, Request::post(&path, &body), format, object).await
+    let step = async |id: &OrderName, step: fn(&str, &AuditReason) -> Request<_>, reason| {
+        let request = step(&id.payment_id(&client).await?, &AuditReason { reason });
+        show(&client, request, format, object).await
     };
     match args.verb {
-        Verb::Methods => show(&client, Request::get("/v1/payment-methods"), format, methods).await,
+        Verb::Methods => show(&client, op::list_payment_methods(), format, methods).await,
         Verb::Show { id } => {
-            show(&client, Request::get(&id.payment_path(&client).await?), format, object).await
+            show(&client, op::get_any_payment(&id.payment_id(&client).await?), format, object).await
         }
         Verb::Calls { limit, cursor } => {
-            let path = page(EFFECTS, limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, calls).await
+            show(&client, op::list_effects().page(limit, cursor), format, calls).await
         }
         Verb::List { attention, limit, cursor } => {
             let attention = match attention {
                 Attention::Owed => "owed",
                 Attention::Review => "review",
             };
-            let filter = [("attention", attention)];
-            let path = page("/v1/admin/payments", limit, cursor.as_deref(), &filter);
-            show(&client, Request::get(&path), format, payments).await
+
+            show(
+                &client,
+                op::list_payments().page(limit, cursor).query("attention", attention),
+                format,
+                payments,
+            )
+            .await
         }
-        Verb::Lookup { id, reason } => step(&id, "/lookups", reason).await,
-        Verb::RetryRefund { id, reason } => step(&id, "/refund-retries", reason).await,
-        Verb::Review { id, reason } => step(&id, "/reviews", reason).await,
+        Verb::Lookup { id, reason } => step(&id, op::look_up_payment, reason).await,
+        Verb::RetryRefund { id, reason } => step(&id, op::retry_refund, reason).await,
+        Verb::Review { id, reason } => step(&id, op::review_payment, reason).await,
         Verb::Resolve { id, outcome, reason, provider_ref, amount } => {
             let outcome = match outcome {
                 Outcome::Captured => ResolutionKind::Captured,
                 Outcome::NotCaptured => ResolutionKind::NotCaptured,
                 Outcome::Refunded => ResolutionKind::Refunded,
             };
-            let path = id.payment_path(&client).await?;
+            let id = id.payment_id(&client).await?;
             let amount = match &amount {
                 Some(amount) => Some(minor_units(
                     amount,
-                    &client.get::<PaymentBody>(&path).await?.amount,
+                    &client.get(op::get_any_payment(&id)).await?.payment.amount,
                     format,
                 )?),
                 None => None,
             };
             let body = NewResolution { reason, outcome, provider_ref, amount };
-            show(&client, Request::post(&format!("{path}/resolutions"), &body), format, object)
-                .await
+            show(&client, op::resolve_payment(&id, &body), format, object).await
         }
         Verb::Reconcile { day, provider } => {
             let provider = match provider {
@@ -236,8 +239,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             Ok(Exit::Done)
         }
         Verb::Reconciliations { limit, cursor } => {
-            let path = page(RECONCILIATIONS, limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, reconciliations).await
+            show(&client, op::list_reconciliations().page(limit, cursor), format, reconciliations)
+                .await
         }
     }
 }
@@ -249,16 +252,16 @@ async fn reconcile(
     provider: &str,
 ) -> anyhow::Result<(ReconciliationBody, Value)> {
     let body = NewReconciliation { day: day.to_owned(), provider: provider.to_owned() };
-    client.send_ok(Request::post(RECONCILIATIONS, &body)).await?;
+    client.send_ok(op::reconcile(&body)).await?;
     output::note("waiting for the report; it is also made without this command");
-    let path = query(RECONCILIATIONS, &[("day", day)]);
+
     loop {
-        let response = client.send_ok(Request::get(&path)).await?;
+        let response = client.send_ok(op::list_reconciliations().query("day", day)).await?;
         let (page, raw): (List<ReconciliationBody>, List<Value>) =
             (response.parse()?, response.parse()?);
         let mut rows = page.data.into_iter().zip(raw.data);
         if let Some(done) =
-            rows.find(|(row, _)| row.provider == provider && row.requested_at.is_none())
+            rows.find(|(row, _)| row.provider.as_str() == provider && row.requested_at.is_none())
         {
             return Ok(done);
         }

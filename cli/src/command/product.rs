@@ -6,13 +6,14 @@ mod update;
 
 use clap::Subcommand;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::product::{ProductBody, ProductChange, ProductStatus};
 use firstcome_api_types::stock::StockChange;
 use firstcome_api_types::variant::{Options, ProductVariantBody, options_text};
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use crate::client::{Remote, Request, page, page_table, show};
+use crate::client::{Remote, page_table, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells, object, object_with_table};
 use crate::parse;
@@ -89,33 +90,30 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::Create(product) => product.run(&client, format).await,
         Verb::List { limit, cursor } => {
-            let path = page("/v1/products", limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_products().page(limit, cursor), format, list).await
         }
-        Verb::Show { id } => {
-            show(&client, Request::get(&format!("/v1/products/{id}")), format, shown).await
-        }
+        Verb::Show { id } => show(&client, op::get_product(&id), format, shown).await,
         Verb::Update(change) => change.run(&client, format).await,
         Verb::Discontinue { id } => {
-            let etag = client.etag(&format!("/v1/products/{id}")).await?;
-            let path = format!("/v1/admin/products/{id}");
+            let etag = client.etag(op::get_product(&id)).await?;
+
             let done = |_: &Value| format!("{id} is discontinued\n");
-            show(&client, Request::delete(&path, Some(etag)), format, done).await
+            show(&client, op::discontinue_product(&id).if_match(etag), format, done).await
         }
         Verb::Offer { id } => {
-            let etag = client.etag(&format!("/v1/products/{id}")).await?;
-            let path = format!("/v1/admin/products/{id}");
+            let etag = client.etag(op::get_product(&id)).await?;
+
             let done = |_: &Value| format!("{id} is on offer\n");
             let body = ProductChange {
                 status: Some(ProductStatus::Available),
                 ..ProductChange::default()
             };
-            show(&client, Request::patch(&path, &body, etag), format, done).await
+            show(&client, op::update_product(&id, &body).if_match(etag), format, done).await
         }
         Verb::Restock { id, delta, reason } => {
             let body = StockChange { delta, reason, scrap: false };
-            let path = format!("/v1/admin/products/{id}/stock-adjustments");
-            show(&client, Request::post(&path, &body), format, object).await
+
+            show(&client, op::adjust_product_stock(&id, &body), format, object).await
         }
     }
 }

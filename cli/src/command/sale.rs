@@ -10,15 +10,15 @@ use clap::Subcommand;
 use firstcome_api_types::access_code::{AccessCodesBody, NewAccessCodes};
 use firstcome_api_types::draw::LineStateBody;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::sale::{AllotFrom, AllotmentChange, SaleBody, SaleVariantBody};
 use firstcome_api_types::stock::StockChange;
 use firstcome_api_types::variant::options_text;
 use firstcome_domain::Role;
-use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::order::extension;
-use crate::client::{Client, Remote, Request, page, page_table, show};
+use crate::client::{Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object, object_with_table};
 use crate::parse;
@@ -171,60 +171,40 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
-        Verb::Create(sale) => sale.run(&client, format).await,
+        Verb::Create(sale) => Box::pin(sale.run(&client, format)).await,
         Verb::List { state, limit, cursor } => {
-            let state = state.as_deref().map(|state| ("state", state));
-            let filters: Vec<_> = state.into_iter().collect();
-            let path = page("/v1/sales", limit, cursor.as_deref(), &filters);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_sales().filter("state", state).page(limit, cursor), format, list)
+                .await
         }
-        Verb::Show { id } => {
-            show(&client, Request::get(&format!("/v1/sales/{id}")), format, shown).await
-        }
+        Verb::Show { id } => show(&client, op::get_sale(&id), format, shown).await,
         Verb::Totals { id } => {
-            let path = format!("/v1/admin/sales/{id}/totals");
-            show(&client.with_min_timeout(TOTALS_TIME), Request::get(&path), format, object).await
+            show(&client.with_min_timeout(TOTALS_TIME), op::get_sale_totals(&id), format, object)
+                .await
         }
         Verb::Update(change) => change.run(&client, format).await,
-        Verb::Draw { id } => {
-            show(&client, Request::get(&format!("/v1/sales/{id}/draw")), format, object).await
-        }
-        Verb::Line { id } => {
-            show(&client, Request::get(&format!("/v1/sales/{id}/line")), format, lines).await
-        }
+        Verb::Draw { id } => show(&client, op::get_draw(&id), format, object).await,
+        Verb::Line { id } => show(&client, op::get_line(&id), format, lines).await,
         Verb::AccessCodes { id, count, uses, key } => {
-            let (path, body) =
-                (format!("/v1/admin/sales/{id}/access-codes"), NewAccessCodes { count, uses });
+            let request = op::create_access_codes(&id, &NewAccessCodes { count, uses });
             let codes = |batch: &AccessCodesBody| batch.codes.join("\n") + "\n";
-            show(&client, Request::post_keyed(&path, &body, key), format, codes).await
+            show(&client, request.key_if_any(key), format, codes).await
         }
-        Verb::Pause { id } => act(&client, &id, "pauses", &json!({}), format).await,
-        Verb::Resume { id } => act(&client, &id, "resumptions", &json!({}), format).await,
+        Verb::Pause { id } => show(&client, op::pause_sale(&id), format, shown).await,
+        Verb::Resume { id } => show(&client, op::resume_sale(&id), format, shown).await,
         Verb::Extend { id, add, pay_by } => {
             let body = extension(&client, add, pay_by, format).await?;
-            act(&client, &id, "extensions", &body, format).await
+            show(&client, op::extend_sale_orders(&id, &body), format, shown).await
         }
-        Verb::Close { id } => act(&client, &id, "closures", &json!({}), format).await,
+        Verb::Close { id } => show(&client, op::close_sale(&id), format, shown).await,
         Verb::Restock { id, delta, reason } => {
             let body = StockChange { delta, reason, scrap: false };
-            act(&client, &id, "stock-adjustments", &body, format).await
+            show(&client, op::adjust_sale_stock(&id, &body), format, shown).await
         }
         Verb::Allot { id, delta, reason } => {
             let body = AllotmentChange { delta, from: AllotFrom::General, reason: Some(reason) };
-            act(&client, &id, "allotments", &body, format).await
+            show(&client, op::allot_units(&id, &body), format, shown).await
         }
     }
-}
-
-async fn act(
-    client: &Client,
-    id: &str,
-    what: &str,
-    body: &(impl Serialize + Sync),
-    format: Format,
-) -> anyhow::Result<Exit> {
-    let path = format!("/v1/admin/sales/{id}/{what}");
-    show(client, Request::post(&path, body), format, shown).await
 }
 
 /// A sale for people, with its variants as a table.

@@ -4,6 +4,8 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Request;
 use firstcome_api_types::second_factor::{
     RecoveryCodesBody, SecondFactorChangeRequest, SecondFactorConfirmRequest,
     SecondFactorResetRequest, SecondFactorSetupBody, SecondFactorSetupRequest,
@@ -12,13 +14,11 @@ use firstcome_api_types::user::StaffUserBody;
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use crate::client::{Client, Remote, Request, Response, print, show};
+use crate::client::{Client, Remote, Response, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{self, Format, object};
 use crate::parse;
 use crate::password;
-
-const PATH: &str = "/v1/me/second-factor";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -85,24 +85,22 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         _ => args.remote.authenticated_client()?,
     };
     match args.verb {
-        Verb::Show => show(&client, Request::get(PATH), format, object).await,
+        Verb::Show => show(&client, op::get_second_factor(), format, object).await,
         Verb::Add { password_file } => add(&client, password_file.as_deref(), format).await,
         Verb::Confirm { code } => confirm(&client, code, format).await,
         Verb::RenewCodes(both) => {
-            let path = format!("{PATH}/recovery-codes");
-            print(&both.send(&client, &path).await?, format, recovery_codes)
+            print(&both.send(&client, op::renew_recovery_codes).await?, format, recovery_codes)
         }
         Verb::Remove(both) => {
-            let path = format!("{PATH}/removals");
             let done = |_: &Value| "your second factor is removed\n".to_owned();
-            print(&both.send(&client, &path).await?, format, done)
+            print(&both.send(&client, op::remove_second_factor).await?, format, done)
         }
         Verb::Reset { id, email } => {
             let body = SecondFactorResetRequest { user_id: id, email };
             let done = |user: &StaffUserBody| {
                 format!("{} has no second factor now, and is logged out\n", user.id)
             };
-            let request = Request::post("/v1/admin/second-factor-resets", &body);
+            let request = op::reset_second_factor(&body);
             show(&client, request, format, done).await
         }
     }
@@ -117,12 +115,16 @@ pub(super) fn ask_code() -> anyhow::Result<String> {
 }
 
 impl BothFactors {
-    async fn send(self, client: &Client, path: &str) -> anyhow::Result<Response> {
+    async fn send<T>(
+        self,
+        client: &Client,
+        change: fn(&SecondFactorChangeRequest) -> Request<T>,
+    ) -> anyhow::Result<Response> {
         let password = password::read_current(self.password_file.as_deref())?;
         let code = self.code.map_or_else(ask_code, Ok)?;
         let send = async |current_password| {
             let body = SecondFactorChangeRequest { current_password, code: code.clone() };
-            client.send(Request::post(path, &body)).await
+            client.send(change(&body)).await
         };
         password.send(send).await
     }
@@ -134,7 +136,7 @@ async fn add(
     format: Format,
 ) -> anyhow::Result<Exit> {
     let send = async |current_password| {
-        client.send(Request::post(PATH, &SecondFactorSetupRequest { current_password })).await
+        client.send(op::begin_second_factor(&SecondFactorSetupRequest { current_password })).await
     };
     let response = password::read_current(password_file)?.send(send).await?;
     let goes_on = format == Format::Text && std::io::stdin().is_terminal();
@@ -151,8 +153,8 @@ async fn add(
 
 async fn confirm(client: &Client, code: Option<String>, format: Format) -> anyhow::Result<Exit> {
     let body = SecondFactorConfirmRequest { code: code.map_or_else(ask_code, Ok)? };
-    let path = format!("{PATH}/confirm");
-    show(client, Request::post(&path, &body), format, recovery_codes).await
+
+    show(client, op::confirm_second_factor(&body), format, recovery_codes).await
 }
 
 fn recovery_codes(body: &RecoveryCodesBody) -> String {

@@ -2,15 +2,14 @@
 
 use clap::Subcommand;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::session::SessionBody;
 use serde_json::Value;
 
-use crate::client::{Remote, Request, page, page_table, show};
+use crate::client::{Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells};
 use crate::parse;
-
-const LIST: &str = "/v1/me/sessions";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -47,13 +46,11 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.authenticated_client()?;
     match args.verb {
         Verb::List { limit, cursor } => {
-            let path = page(LIST, limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_sessions().page(limit, cursor), format, list).await
         }
         Verb::End { id } => {
-            let path = format!("{LIST}/{id}");
             let done = |_: &Value| format!("{id} has ended\n");
-            show(&client, Request::delete(&path, None), format, done).await
+            show(&client, op::end_session(&id), format, done).await
         }
     }
 }

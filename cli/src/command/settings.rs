@@ -1,16 +1,15 @@
 //! `firstcome settings ...`: the settings that all nodes of a cluster share.
 
 use clap::Subcommand;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::Value;
 
 use super::argument::{each_once, identities};
-use crate::client::{Remote, Request, show};
+use crate::client::{Remote, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
 use crate::parse;
-
-const PATH: &str = "/v1/admin/settings";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -45,11 +44,12 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
-        Verb::Show => show(&client, Request::get(PATH), format, object).await,
+        Verb::Show => show(&client, op::get_settings(), format, object).await,
         Verb::Set { changes } => {
             let body = each_once(changes)?;
-            let etag = client.etag(PATH).await?;
-            show(&client, Request::patch(PATH, &body, etag), format, object).await
+            let etag = client.etag(op::get_settings()).await?;
+            let change = op::update_settings::OPERATION.with_fields::<()>(&[], body);
+            show(&client, change.if_match(etag), format, object).await
         }
     }
 }

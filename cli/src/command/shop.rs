@@ -3,16 +3,16 @@
 mod set;
 
 use clap::Subcommand;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::shop::{ShippingRuleBody, ShopBody, TermsBody};
 use firstcome_domain::Role;
 use http::StatusCode;
 use serde_json::Value;
 
-use crate::client::{Client, Remote, Request, print, show};
+use crate::client::{Client, Remote, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{self, Format, cells, object, object_with_table};
-
-const PROFILE: &str = "/v1/shop";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -56,15 +56,15 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     if let Verb::Terms { version } = args.verb {
-        let path = format!("{PROFILE}/terms/{version}");
         let text = |terms: &TermsBody| format!("{}\n", terms.text.trim_end());
-        return show(&client, Request::get(&path), format, text).await;
+        return show(&client, op::get_terms(&version.to_string()), format, text).await;
     }
-    let shop = client.send(Request::get(PROFILE)).await?;
+    let shop = client.send(op::get_shop()).await?;
     match args.verb {
         Verb::Set(changes) if shop.status.is_success() => {
             let body = changes.body(&client, &shop.parse()?).await?;
-            let change = Request::patch("/v1/admin/shop", &body, shop.etag()?);
+            let change =
+                op::update_shop::OPERATION.with_fields::<()>(&[], body).if_match(shop.etag()?);
             show(&client, change, format, shown).await
         }
         Verb::Get { name: Some(name) } if shop.status.is_success() => {
@@ -76,8 +76,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 
 /// The profile; `None` from a cluster that is too old to have one.
 pub(super) async fn profile(client: &Client) -> anyhow::Result<Option<ShopBody>> {
-    let shop = client.send(Request::get(PROFILE)).await?;
-    if shop.status == StatusCode::NOT_FOUND || shop.has_code("feature_unavailable") {
+    let shop = client.send(op::get_shop()).await?;
+    if shop.status == StatusCode::NOT_FOUND || shop.has_code(Code::FeatureUnavailable) {
         return Ok(None);
     }
     Ok(Some(shop.parse_success()?.ok_or_else(|| shop.refusal())?))

@@ -1,6 +1,6 @@
 //! Times on the command line. Neither the clock nor the zone of this machine counts, only the shop's.
 
-use firstcome_api_types::time::TimeBody;
+use firstcome_api_types::op;
 use firstcome_domain::Millis;
 use firstcome_input::time::{self, Time, TimeError};
 use jiff::civil::{self, DateTime};
@@ -38,7 +38,7 @@ pub(super) async fn resolve(
     let local = match time::read(&typed) {
         Ok(Time::Instant(at)) => return Ok(Some(rfc3339::format(at.get()))),
         Ok(Time::FromNow(ms)) => {
-            let clock: TimeBody = client.get("/v1/time").await?;
+            let clock = client.get(op::get_time()).await?;
             let now = rfc3339::parse(&clock.now).unwrap_or_else(rfc3339::now_ms);
             let at = Some(now.saturating_add(ms)).filter(|at| Millis::new(*at).is_valid());
             let at = at.ok_or_else(|| usage(TimeError::Range.to_string()))?;

@@ -1,10 +1,11 @@
 //! `firstcome upgrade ...`: how far a rolling upgrade is, and its last step.
 
+use firstcome_api_types::op;
 use firstcome_api_types::upgrade::UpgradeBody;
 use firstcome_domain::Role;
 
 use super::consent::Consent;
-use crate::client::{Remote, Request, print, show};
+use crate::client::{Remote, print, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, labeled, table_of};
 
@@ -32,7 +33,7 @@ enum Verb {
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
-    let status = client.send(Request::get("/v1/cluster/upgrade")).await?;
+    let status = client.send(op::get_upgrade()).await?;
     let Verb::Finalize(consent) = args.verb else { return print(&status, format, text) };
     let Some(upgrade) = status.parse_success::<UpgradeBody>()? else {
         return print(&status, format, text);
@@ -44,7 +45,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
     consent
         .confirm("Earlier releases cannot run this cluster afterwards. Finalize the upgrade?")?;
-    show(&client, Request::post_empty("/v1/cluster/upgrade/finalizations"), format, text).await
+    show(&client, op::finalize_upgrade(), format, text).await
 }
 
 fn is_pending(upgrade: &UpgradeBody) -> bool {

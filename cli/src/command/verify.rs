@@ -18,11 +18,12 @@ mod source;
 use std::path::PathBuf;
 
 use firstcome_api_types::cluster::{HashBody, NodeHashBody};
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_storage::inspect::Inspection;
 
 use super::inspect;
-use crate::client::{Remote, Request, print};
+use crate::client::{Remote, print};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells, table_of};
 use crate::parse;
@@ -67,7 +68,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Draw(draw) => draw::run(*draw, &args.remote, format).await,
         Verb::Hash { revision } => {
             let client = args.remote.client(Role::Operator)?;
-            let response = client.send(Request::get(&hash_path(revision))).await?;
+            let response = client.send(op::get_hash().filter("revision", revision)).await?;
             let exit = print(&response, format, hashes)?;
             if let Some(found) = response.parse_success::<HashBody>()? {
                 compare(&found.nodes)?;
@@ -75,11 +76,6 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             Ok(exit)
         }
     }
-}
-
-pub(super) fn hash_path(revision: Option<u64>) -> String {
-    let query = revision.map(|revision| format!("?revision={revision}")).unwrap_or_default();
-    format!("/v1/cluster/hash{query}")
 }
 
 pub(super) fn hashes(found: &HashBody) -> String {

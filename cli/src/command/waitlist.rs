@@ -3,13 +3,15 @@
 use clap::Subcommand;
 use firstcome_api_types::draw::EntryDrawBody;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::waitlist::{NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody};
+use firstcome_api_types::words::WaitlistEntryStatus;
 use firstcome_domain::Role;
 use serde_json::Value;
 
 use super::argument::with_raw;
 use super::order::place::Delivery;
-use crate::client::{Remote, Request, page, page_table, show};
+use crate::client::{Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Cell, Format, cells, object};
 use crate::parse;
@@ -84,10 +86,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::Join { sale, product, quantity, key, delivery, access_code } => {
             let Delivery { address, address_id, address_later } = delivery;
-            let path = match (sale, product) {
-                (Some(sale), _) => format!("/v1/sales/{sale}/waitlist-entries"),
+            let (join, id) = match (sale, product) {
+                (Some(sale), _) => (op::join_sale_waitlist::OPERATION, sale),
                 (None, product) => {
-                    format!("/v1/products/{}/waitlist-entries", product.unwrap_or_default())
+                    (op::join_product_waitlist::OPERATION, product.unwrap_or_default())
                 }
             };
             let entry = NewWaitlistEntry {
@@ -98,21 +100,17 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 access_code,
             };
             let body = with_raw(&entry, "address", address);
-            show(&client, Request::post_keyed(&path, &body, key), format, joined).await
+            show(&client, join.with_fields::<()>(&[&id], body).key_if_any(key), format, joined)
+                .await
         }
         Verb::List { status, limit, cursor } => {
-            let status = status.as_deref().map(|status| ("status", status));
-            let filters: Vec<_> = status.into_iter().collect();
-            let path = page("/v1/me/waitlist-entries", limit, cursor.as_deref(), &filters);
-            show(&client, Request::get(&path), format, list).await
+            let entries = op::list_waitlist_entries().filter("status", status);
+            show(&client, entries.page(limit, cursor), format, list).await
         }
-        Verb::Show { id } => {
-            show(&client, Request::get(&format!("/v1/waitlist-entries/{id}")), format, object).await
-        }
+        Verb::Show { id } => show(&client, op::get_waitlist_entry(&id), format, object).await,
         Verb::Leave { id } => {
-            let path = format!("/v1/waitlist-entries/{id}");
             let done = |_: &Value| format!("{id} is no longer in line\n");
-            show(&client, Request::delete(&path, None), format, done).await
+            show(&client, op::leave_waitlist(&id), format, done).await
         }
     }
 }
@@ -136,7 +134,7 @@ fn joined(entry: &WaitlistEntryBody) -> String {
              signature  {signature}\n\
              to check the draw later, keep the receipt: firstcome waitlist show {id} --json\n"
         ),
-        None if entry.position.is_none() && entry.status == "waiting" => {
+        None if entry.position.is_none() && entry.status == WaitlistEntryStatus::Waiting => {
             format!("{id} is in line, behind those in the draw\n")
         }
         None => format!("{id} is in line, with {} ahead\n", ahead(entry)),

@@ -2,6 +2,7 @@
 
 use clap::Subcommand;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::webhook::{
     DeliveriesBody, DeliveryBody, NewWebhook, Replay, Rotation, WebhookBody, WebhookChange,
     WebhookWithSecret,
@@ -11,12 +12,10 @@ use firstcome_services::webhook::TIME_MAX;
 use serde_json::Value;
 
 use super::argument::signed;
-use crate::client::{Remote, Request, page, page_table, show};
+use crate::client::{Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{self, Cell, Format, cells, object, table_of};
 use crate::parse;
-
-const LIST: &str = "/v1/admin/webhooks";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -125,40 +124,36 @@ enum Verb {
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Operator)?;
-    let one = |id: &str| format!("{LIST}/{id}");
     match args.verb {
         Verb::Create { to, events } => {
             let body = NewWebhook { url: to, events };
-            show(&client, Request::post(LIST, &body), format, with_secret).await
+            show(&client, op::create_webhook(&body), format, with_secret).await
         }
         Verb::List { limit, cursor } => {
-            let path = page(LIST, limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_webhooks().page(limit, cursor), format, list).await
         }
-        Verb::Show { id } => show(&client, Request::get(&one(&id)), format, object).await,
+        Verb::Show { id } => show(&client, op::get_webhook(&id), format, object).await,
         Verb::Update { id, to, events, all_events, enable, disable } => {
             let body = WebhookChange {
                 url: to,
                 events: (all_events || !events.is_empty()).then_some(events),
                 enabled: (enable || disable).then_some(enable),
             };
-            let etag = client.etag(&one(&id)).await?;
-            show(&client, Request::patch(&one(&id), &body, etag), format, object).await
+            let etag = client.etag(op::get_webhook(&id)).await?;
+            show(&client, op::update_webhook(&id, &body).if_match(etag), format, object).await
         }
         Verb::Delete { id } => {
             let done = |_: &Value| format!("{id} is removed\n");
-            show(&client, Request::delete(&one(&id), None), format, done).await
+            show(&client, op::remove_webhook(&id), format, done).await
         }
         Verb::RotateSecret { id, overlap } => {
             let body = Rotation { overlap_seconds: Some(signed(overlap)) };
-            let path = format!("{}/secret-rotations", one(&id));
-            show(&client, Request::post(&path, &body), format, with_secret).await
+            show(&client, op::rotate_webhook_secret(&id, &body), format, with_secret).await
         }
         Verb::Test { id } => {
-            let path = format!("{}/tests", one(&id));
             // The node first writes to the audit log, and then waits for the endpoint.
             let client = client.with_min_timeout(TIME_MAX * 2);
-            let response = client.send_ok(Request::post_empty(&path)).await?;
+            let response = client.send_ok(op::test_webhook(&id)).await?;
             let delivery: DeliveryBody = response.parse()?;
             if format.is_json() {
                 output::json(&response.body);
@@ -168,13 +163,11 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             Ok(if delivery.code.is_none() { Exit::Done } else { Exit::Refused })
         }
         Verb::Deliveries { id } => {
-            let path = format!("{}/deliveries", one(&id));
-            show(&client, Request::get(&path), format, deliveries).await
+            show(&client, op::list_webhook_deliveries(&id), format, deliveries).await
         }
         Verb::Replay { id, after } => {
-            let path = format!("{}/replays", one(&id));
             let body = Replay { after };
-            show(&client, Request::post(&path, &body), format, object).await
+            show(&client, op::replay_webhook(&id, &body), format, object).await
         }
     }
 }

@@ -1,6 +1,8 @@
 //! `firstcome whoami`: the account that the other commands act for.
 
-use crate::client::{Remote, Request, show};
+use firstcome_api_types::op;
+
+use crate::client::{Remote, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
 
@@ -16,5 +18,5 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.authenticated_client()?;
-    show(&client, Request::get("/v1/me"), format, object).await
+    show(&client, op::get_me(), format, object).await
 }

@@ -2,6 +2,7 @@
 
 use clap::Subcommand;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_domain::Role;
@@ -10,12 +11,10 @@ use serde_json::Value;
 use super::argument::with_raw;
 use super::order::place::{Delivery, placed};
 use super::price::Price;
-use crate::client::{Client, Remote, Request, page, page_table, show};
+use crate::client::{Client, Remote, page_table, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Cell, Format, cells};
 use crate::parse;
-
-const LIST: &str = "/v1/me/wishlist";
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -80,11 +79,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Customer)?;
     match args.verb {
         Verb::List { limit, cursor } => {
-            let path = page(LIST, limit, cursor.as_deref(), &[]);
-            show(&client, Request::get(&path), format, list).await
+            show(&client, op::list_wishlist().page(limit, cursor), format, list).await
         }
         Verb::Set { id, quantity } => {
-            let (path, body) = (format!("{LIST}/{id}"), NewQuantity { quantity });
             let done = |item: &WishBody| {
                 format!(
                     "{} of {} on the wishlist at {} each\n",
@@ -93,16 +90,15 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                     item.unit_price.cell()
                 )
             };
-            show(&client, Request::put(&path, &body), format, done).await
+            show(&client, op::set_wishlist_item(&id, &NewQuantity { quantity }), format, done).await
         }
         Verb::Remove { id } => {
-            let path = format!("{LIST}/{id}");
             let done = |_: &Value| format!("{id} was removed from the wishlist\n");
-            show(&client, Request::delete(&path, None), format, done).await
+            show(&client, op::remove_wishlist_item(&id), format, done).await
         }
         Verb::Clear => {
             let done = |_: &Value| "the wishlist is empty\n".to_owned();
-            show(&client, Request::delete(LIST, None), format, done).await
+            show(&client, op::clear_wishlist(), format, done).await
         }
         Verb::Order { key, delivery, access_code, expected_total } => {
             let expected_total = match expected_total {
@@ -118,7 +114,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 access_code,
             };
             let body = with_raw(&order, "address", address);
-            let request = Request::post_keyed("/v1/me/wishlist/orders", &body, key);
+            let request =
+                op::order_wishlist::OPERATION.with_fields::<()>(&[], body).key_if_any(key);
             show(&client, request, format, placed).await
         }
     }
@@ -126,7 +123,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 
 /// The currency of the items; an order has only one.
 async fn currency(client: &Client) -> anyhow::Result<Option<String>> {
-    let items: List<WishBody> = client.get(&page(LIST, 1, None, &[])).await?;
+    let items = client.get(op::list_wishlist().query("limit", 1)).await?;
     let item = items.data.into_iter().next();
     let item = item.ok_or_else(|| ExitError::new(Exit::Refused, "the wishlist is empty"))?;
     Ok(Some(item.unit_price.currency))

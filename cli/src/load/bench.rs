@@ -28,6 +28,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::NewOrder;
 use firstcome_api_types::product::NewProduct;
 use firstcome_api_types::sale::{NewSaleVariant, SaleBody};
@@ -44,8 +45,6 @@ use crate::client::Client;
 use crate::exit::{Exit, ExitError};
 use crate::load::requests;
 
-/// A route that does everything except propose; served with `serve --bench-routes`.
-const NOOP_PATH: &str = "/v1/bench/noop";
 /// More units than any run can sell.
 const UNITS: u64 = 1_000_000_000;
 
@@ -98,7 +97,7 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
         pays: plan.pays,
     };
     let ceiling = if plan.ceiling {
-        Some(phase::run(load(NOOP_PATH), Rc::clone(&tokens)).await?)
+        Some(phase::run(load(op::noop::OPERATION.path), Rc::clone(&tokens)).await?)
     } else {
         None
     };
@@ -110,7 +109,9 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     tokens.rewind();
     let since = Instant::now();
     let first_sale = sales.first().map_or("", String::as_str);
-    let rounds = round::run_all(plan, &target, &load("/v1/orders"), &tokens, first_sale).await?;
+    let rounds =
+        round::run_all(plan, &target, &load(op::create_order::OPERATION.path), &tokens, first_sale)
+            .await?;
     if tokens.is_used_up() && rounds.iter().any(|round| round.purchases.counted.is_empty()) {
         let message = "all buyers had bought before the warm-up was over: raise --real-buyers, or \
                        lower --warmup";
@@ -155,7 +156,7 @@ async fn open_sale(plan: &Plan, target: &Target) -> anyhow::Result<SaleBody> {
     if !variants.is_empty() {
         (sale.units, sale.variants) = (None, Some(variants));
     }
-    Ok(admin.retry("/v1/admin/sales", &sale).await?.parse()?)
+    admin.retry(op::create_sale(&sale)).await
 }
 
 /// Sells the sale out.
@@ -163,6 +164,6 @@ async fn buy_the_only_unit(target: &Target, sale_id: &str) -> anyhow::Result<()>
     let address = target.addresses.first().map_or("", String::as_str);
     let buyer =
         Client::as_new_user(address, target.tls(), &target.keys, Role::Customer, ADMIN_LIMIT)?;
-    buyer.retry("/v1/orders", &requests::order(sale_id)).await?;
+    buyer.retry(op::create_order(&requests::order(sale_id))).await?;
     Ok(())
 }

@@ -6,6 +6,7 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
+use firstcome_api_types::operation::Call;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -191,6 +192,16 @@ pub(crate) struct Post {
 }
 
 impl Post {
+    /// The request of an operation.
+    pub(crate) fn of(host: &str, request: impl Into<Call>) -> Self {
+        let call: Call = request.into();
+        Self::new(
+            host,
+            &call.target(),
+            &String::from_utf8_lossy(call.body.as_deref().unwrap_or_default()),
+        )
+    }
+
     /// A request whose body is a type of the API.
     pub(crate) fn json(host: &str, path: &str, body: &impl serde::Serialize) -> Self {
         Self::new(host, path, &serde_json::json!(body).to_string())

@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use firstcome_api_types::admission::{NewOpening, RandomnessKind};
+use firstcome_api_types::op;
 use firstcome_api_types::product::NewProduct;
-use firstcome_api_types::sale::{NewSale, SaleBody};
-use firstcome_api_types::stock::{Numbers, StockBody};
-use firstcome_api_types::time::{Advance, TimeBody};
+use firstcome_api_types::sale::NewSale;
+use firstcome_api_types::stock::Numbers;
+use firstcome_api_types::time::Advance;
 use tokio::time::sleep;
 
 use super::requests;
@@ -37,7 +38,7 @@ pub(super) async fn create_sale(
         waitlist: true,
         ..requests::sale(product_id, product.stock, title, Some(pay_within))?
     };
-    Ok(admin.retry("/v1/admin/sales", &sale).await?.parse::<SaleBody>()?.id)
+    Ok(admin.retry(op::create_sale(&sale)).await?.id)
 }
 
 /// The time that is so far ahead, in RFC 3339.
@@ -47,21 +48,21 @@ pub(super) fn time_in(ahead: Duration) -> anyhow::Result<String> {
 
 /// Moves log time to the opening, unless that has passed.
 pub(super) async fn open(admin: &Client, sale_id: &str) -> anyhow::Result<()> {
-    let sale: SaleBody = requests::read(admin, &format!("/v1/sales/{sale_id}")).await?;
-    let time: TimeBody = requests::read(admin, "/v1/time").await?;
+    let sale = requests::read(admin, op::get_sale(sale_id)).await?;
+    let time = requests::read(admin, op::get_time()).await?;
     let left_ms = milliseconds(&sale.opens_at)? - milliseconds(&time.now)?;
     if left_ms > 0 {
         let by = Advance { seconds: left_ms / 1000 + 1 };
-        admin.retry("/v1/admin/test-clock/advances", &by).await?;
+        admin.retry(op::advance_test_clock(&by)).await?;
     }
     Ok(())
 }
 
 /// Waits until no unit or nobody in line is left, which may be never. Returns the stock.
 pub(super) async fn served(admin: &Client, sale_id: &str) -> anyhow::Result<Numbers> {
-    let path = format!("/v1/sales/{sale_id}/stock?consistency=linearizable");
+    let read = op::get_sale_stock(sale_id).linearizable();
     loop {
-        let stock = requests::read::<StockBody>(admin, &path).await?.numbers.unwrap_or_default();
+        let stock = requests::read(admin, read.clone()).await?.numbers.unwrap_or_default();
         if stock.available == 0 || stock.waiting == 0 {
             return Ok(stock);
         }

@@ -12,14 +12,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use firstcome_api_types::cluster::ClusterBody;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_secrets::keys::Keys;
 use rand::RngExt as _;
 use tokio::time::sleep;
 
 use crate::authority::{self, Holder};
-use crate::client::{Client, ClientTls, Request};
+use crate::client::{Client, ClientTls};
 use crate::credentials::{self, KEY_FILE_VARIABLE};
 use crate::exit::{Exit, ExitError};
 
@@ -225,8 +225,7 @@ impl LocalCluster {
     pub(crate) async fn leader(&self) -> Option<usize> {
         for at in 0..self.nodes.len() {
             let client = self.admin(at, Duration::from_millis(500)).ok()?;
-            let Ok(cluster) = client.get::<ClusterBody>("/v1/cluster?consistency=local").await
-            else {
+            let Ok(cluster) = client.get(op::get_cluster().local()).await else {
                 continue;
             };
             let leader = cluster.leader.as_deref();
@@ -259,7 +258,7 @@ impl LocalCluster {
         for at in 0..self.nodes.len() {
             let client = self.admin(at, Duration::from_secs(1))?;
             loop {
-                let asked = client.send(Request::get("/readyz")).await;
+                let asked = client.send(op::ready()).await;
                 if asked.is_ok_and(|response| response.status.is_success()) {
                     break;
                 }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::{OrderStatus, RefundStatus};
 
 use crate::client::Client;
 
@@ -28,16 +29,18 @@ impl Order {
     }
 
     fn read(order: &OrderBody) -> Self {
-        let is_over = matches!(&*order.status, "payment_failed" | "expired");
+        let is_over = matches!(order.status, OrderStatus::PaymentFailed | OrderStatus::Expired);
         let quantities = order.lines.iter().map(|line| u64::from(line.quantity));
-        let kept = order.payment.captures.iter().filter(|capture| capture.refund == "none");
+        let kept =
+            order.payment.captures.iter().filter(|capture| capture.refund == RefundStatus::None);
         Self {
             customer: order.customer_id.clone(),
             status: order.status.to_string(),
             units: if is_over { 0 } else { quantities.sum() },
             total: order.total.amount,
             captures: kept.map(|capture| capture.amount.amount).collect(),
-            was_declined: order.status == "payment_failed" || order.payment.decline_code.is_some(),
+            was_declined: order.status == OrderStatus::PaymentFailed
+                || order.payment.decline_code.is_some(),
         }
     }
 }
@@ -48,13 +51,13 @@ pub(super) async fn of_sale(
     sale_id: &str,
 ) -> anyhow::Result<BTreeMap<String, Order>> {
     let mut orders = BTreeMap::new();
-    let mut cursor = String::new();
+    let mut cursor = None;
     loop {
-        let path = format!("/v1/admin/orders?sale_id={sale_id}&limit=100{cursor}");
-        let page: List<OrderBody> = admin.get(&path).await?;
+        let page =
+            admin.get(op::list_all_orders().query("sale_id", sale_id).page(100, cursor)).await?;
         orders.extend(page.data.iter().map(|order| (order.id.clone(), Order::read(order))));
         match page.next_cursor {
-            Some(next) => cursor = format!("&cursor={next}"),
+            Some(next) => cursor = Some(next),
             None => return Ok(orders),
         }
     }

@@ -40,6 +40,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpSocket};
@@ -282,8 +283,8 @@ async fn judge(
     let orders = orders::of_sale(&cluster.admin(0, ADMIN_LIMIT)?, &crowd.sale.id).await?;
     let mut stocks = Vec::new();
     for (at, node) in cluster.names().into_iter().enumerate() {
-        let path = format!("/v1/sales/{}/stock?consistency=linearizable", crowd.sale.id);
-        let stock = cluster.admin(at, ADMIN_LIMIT)?.get(&path).await?;
+        let read = op::get_sale_stock(&crowd.sale.id).linearizable();
+        let stock = cluster.admin(at, ADMIN_LIMIT)?.get(read).await?;
         stocks.push(Stock::read(node, &stock));
     }
     // The books are read after the orders, so they have the charge of every order that was paid.

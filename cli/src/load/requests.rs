@@ -3,15 +3,17 @@
 use std::time::{Duration, Instant};
 
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Request;
 use firstcome_api_types::order::{NewLine, NewOrder};
-use firstcome_api_types::product::{NewProduct, ProductBody};
-use firstcome_api_types::sale::{DisclosureBody, NewSale, SaleBody};
+use firstcome_api_types::product::NewProduct;
+use firstcome_api_types::sale::{DisclosureBody, NewSale};
 use firstcome_api_types::settings::SettingsChange;
 use firstcome_api_types::waitlist::NewWaitlistEntry;
 use serde::de::DeserializeOwned;
 use tokio::time::sleep;
 
-use crate::client::{Client, Request};
+use crate::client::Client;
 use crate::rfc3339;
 
 /// How long a read is repeated, and the pause in between.
@@ -19,10 +21,13 @@ const READ_LIMIT: Duration = Duration::from_secs(30);
 const READ_PAUSE: Duration = Duration::from_millis(100);
 
 /// Reads a resource. Retries server errors, so that an election does not cost a long run its result.
-pub(super) async fn read<T: DeserializeOwned>(admin: &Client, path: &str) -> anyhow::Result<T> {
+pub(super) async fn read<T: DeserializeOwned>(
+    admin: &Client,
+    request: Request<T>,
+) -> anyhow::Result<T> {
     let deadline = Instant::now() + READ_LIMIT;
     loop {
-        let response = admin.send(Request::get(path)).await?;
+        let response = admin.send(request.clone()).await?;
         if response.status.is_success() {
             return Ok(response.parse()?);
         }
@@ -36,8 +41,8 @@ pub(super) async fn read<T: DeserializeOwned>(admin: &Client, path: &str) -> any
 /// Buyers do not renew their sessions, so their tokens are made to last as long as a token can.
 pub(super) async fn lengthen_tokens(admin: &Client) -> anyhow::Result<()> {
     let change = SettingsChange { access_token_seconds: Some(3600), ..SettingsChange::default() };
-    let path = "/v1/admin/settings";
-    admin.send_ok(Request::patch(path, &change, admin.etag(path).await?)).await?;
+    let etag = admin.etag(op::get_settings()).await?;
+    admin.send_ok(op::update_settings(&change).if_match(etag)).await?;
     Ok(())
 }
 
@@ -69,12 +74,12 @@ pub(super) async fn create_sale(
 ) -> anyhow::Result<String> {
     let product_id = create_product(admin, product).await?;
     let sale = NewSale { waitlist, ..sale(product_id, product.stock, title, pay_within)? };
-    Ok(admin.retry("/v1/admin/sales", &sale).await?.parse::<SaleBody>()?.id)
+    Ok(admin.retry(op::create_sale(&sale)).await?.id)
 }
 
 /// Creates a product or a variant. Returns its id.
 pub(super) async fn create_product(admin: &Client, product: &NewProduct) -> anyhow::Result<String> {
-    Ok(admin.retry("/v1/admin/products", product).await?.parse::<ProductBody>()?.id)
+    Ok(admin.retry(op::create_product(product)).await?.id)
 }
 
 /// A sale that opens now, one unit per buyer.

@@ -48,7 +48,9 @@ impl Response {
 /// The status of a response, with the code of its problem document if it has one.
 pub(super) fn label(status: u16, body: &Value) -> String {
     let problem = (status >= 300).then(|| ProblemBody::deserialize(body).ok()).flatten();
-    problem.map_or_else(|| status.to_string(), |problem| format!("{status} {}", problem.code))
+    // `ProblemBody` does not keep the code of a later release.
+    let code = problem.map(|_| body["code"].as_str().unwrap_or_default());
+    code.map_or_else(|| status.to_string(), |code| format!("{status} {code}"))
 }
 
 /// No definite response before the deadline; why each attempt failed.

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::words;
 use firstcome_domain::kernel::currency::format_price;
 
 /// A value that fits a table cell.
@@ -27,6 +28,13 @@ macro_rules! displayed {
     )+};
 }
 displayed!(bool, u16, u32, u64, usize, String, Cow<'_, str>);
+displayed!(words::OrderStatus, words::SaleState, words::DrawState, words::Availability);
+displayed!(words::PaymentProvider, words::PaymentStatus, words::PaymentReview);
+displayed!(words::StockAccount, words::StockReason, words::ReconciliationDifference);
+displayed!(words::Role, words::UserStatus, words::SessionKind, words::MemberRole);
+displayed!(words::EffectKind, words::EffectSubject, words::EffectState, words::BreakerState);
+displayed!(words::WaitlistEntryStatus, words::WishlistItemState, words::WebhookDisabler);
+displayed!(words::ClusterKeyState, words::MasterKeyState);
 
 impl Cell for MoneyBody {
     fn cell(&self) -> String {

@@ -1,4 +1,4 @@
-### `title` and `detail` of problem documents, for each code in api/src/problem/code.rs.
+### `title` and `detail` of problem documents, for each code in api-types/src/code.rs.
 ### They take no variables. Field names and headers stay as they are in every language.
 
 problem-malformed_json-title = Malformed JSON

@@ -40,3 +40,20 @@ pub fn open_form(keys: &Keys, action: &str, sealed: &Sealed) -> Option<Vec<u8>> 
 const fn form_for(action: &str) -> [&[u8]; 3] {
     [b"form", action.as_bytes(), b"fields"]
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::keys::MasterKey;
+
+    #[test]
+    fn a_form_opens_on_any_node_of_its_cluster_for_its_own_action() {
+        let master = MasterKey::generate().unwrap();
+        let [here, there] = [(); 2].map(|()| Keys::new(&master).unwrap());
+        let sealed = seal_form(&here, "/login", b"form").unwrap();
+        assert_eq!(open_form(&there, "/login", &sealed).unwrap(), b"form");
+        assert_eq!(open_form(&there, "/sign-up", &sealed), None);
+        let foreign = Keys::new(&MasterKey::generate().unwrap()).unwrap();
+        assert_eq!(open_form(&foreign, "/login", &sealed), None);
+    }
+}

@@ -4,7 +4,8 @@
 //! step as a [sealed form](sealed_form), which is good for ten minutes.
 
 use firstcome_api_types::auth::LoginRequest;
-use firstcome_api_types::session::LoginBody;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_i18n::text;
 use maud::html;
 
@@ -30,13 +31,13 @@ pub(super) fn is_sent(v: &Visit) -> bool {
 pub(super) fn ask(v: &Visit, login: &LoginRequest) -> Result<Page, PageError> {
     let fields = [("email", login.email.as_str()), ("password", login.password.as_ref())];
     let first = Form::from(fields.map(|(name, value)| (name.to_owned(), value.to_owned())));
-    let sealed = sealed_form::seal(&v.keys, PURPOSE, &first, sealed_form::now());
+    let sealed = sealed_form::seal(&*v.host, PURPOSE, &first, sealed_form::now());
     Ok(page(v, &sealed.ok_or(PageError::Timeout)?, None))
 }
 
 pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
     let sealed = v.form_value(FIELD);
-    let Some(mut first) = sealed_form::open(&v.keys, PURPOSE, sealed, sealed_form::now()) else {
+    let Some(mut first) = sealed_form::open(&*v.host, PURPOSE, sealed, sealed_form::now()) else {
         return Ok(retry_form::expired(v));
     };
     let body = LoginRequest {
@@ -45,14 +46,13 @@ pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
         device_token: v.device_token(),
         code: Some(v.form_value("code").to_owned()),
     };
-    let key = v.optional_form_value("key");
-    match v.post_anonymous_with_key::<LoginBody>("/v1/auth/login", key.as_deref(), &body).await {
+    match v.send_public(v.keyed(op::log_in(&body))).await {
         Ok(login) => {
             v.log_in(&login);
             Ok(Page::Redirect(v.next()))
         }
-        Err(error) => redisplay(v, error, |problem| match problem.code.as_str() {
-            "login_refused" => login_page(v, Some(problem)),
+        Err(error) => redisplay(v, error, |problem| match problem.code {
+            Code::LoginRefused => login_page(v, Some(problem)),
             _ => page(v, sealed, Some(problem)),
         }),
     }

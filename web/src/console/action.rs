@@ -1,15 +1,15 @@
-//! What the buttons of the console do. A form at `/console/PATH` is one request to
-//! `/v1/admin/PATH`; with `/removal` at its end, a `DELETE`. A second form for the same route ends
+//! What the buttons of the console do. A form at `/console/PATH` is one operation, whose path it
+//! mirrors; `/removal` at its end stands for `DELETE`. A second form for the same operation ends
 //! in `/correction`, `/handover` or `/variant`. A field `variant` replaces the id in the path.
 
 mod list;
 
 use firstcome_api_types::api_key::NewApiKeyBody;
 use firstcome_api_types::audit::UserRevealBody;
+use firstcome_api_types::operation::Operation;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::webhook::WebhookWithSecret;
 use firstcome_i18n::{Locale, text};
-use http::Method;
 use maud::{Markup, html};
 use serde::Deserialize as _;
 use serde::de::DeserializeOwned;
@@ -20,13 +20,13 @@ use super::delivery::deliveries;
 use super::field::{self, Field};
 use super::{or_dash, pictures, table, titled, unfolding};
 use crate::error::PageError;
+use crate::form;
 use crate::page::Page;
 use crate::visit::Visit;
-use crate::{form, url};
 
-/// The request fields of the form that posts to a path, if there is one.
-pub(super) fn fields(path: &str) -> Option<Vec<Field>> {
-    action(Locale::ENGLISH, path).map(|it| [it.required, it.optional].concat())
+/// The operation and the request fields of the form that posts to a path, if there is one.
+pub(super) fn fields(path: &str) -> Option<(&'static Operation, Vec<Field>)> {
+    action(Locale::ENGLISH, path).map(|it| (it.operation, [it.required, it.optional].concat()))
 }
 
 /// The button for a path. If there is something to enter or to know first, it unfolds.
@@ -96,23 +96,24 @@ pub(super) fn redisplay(v: &Visit, path: &str, error: PageError) -> Result<Page,
 /// Sends a form to the API, and returns the response.
 pub(super) async fn send<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<T, PageError> {
     let currency = v.optional_form_value("currency").or_else(|| v.shop.details.currency.clone());
-    let Action { required, optional, .. } = action(v.locale, path).ok_or(PageError::NotFound)?;
+    let Action { operation, required, optional, .. } =
+        action(v.locale, path).ok_or(PageError::NotFound)?;
     let mut body = field::entered(v, [required, optional].concat(), required, currency.as_deref())?;
     body.retain(|_, value| !value.is_null());
-    let path = match (&path.split('/').collect::<Vec<_>>()[..], v.form_value("variant")) {
-        ([list @ ("sales" | "products"), _, step], id) if !id.is_empty() => {
-            format!("{list}/{}/{step}", url::encode(id))
-        }
-        _ => path.to_owned(),
-    };
-    let path = path.as_str();
-    let (method, path) =
-        path.strip_suffix("/removal").map_or((Method::POST, path), |path| (Method::DELETE, path));
-    let path =
-        ["/correction", "/handover", "/variant"].into_iter().fold(path, str::trim_end_matches);
-    let root = if path.starts_with("cluster/") { "/v1" } else { "/v1/admin" };
-    let body = if body.is_empty() { Value::Null } else { body.into() };
-    v.send(method, &format!("{root}/{path}"), Some(v.form_value("key")), &body).await
+    let mut ids: Vec<_> = path.split('/').skip(1).step_by(2).collect();
+    if let ([id], variant) = (&mut ids[..], v.form_value("variant"))
+        && !variant.is_empty()
+        && (path.starts_with("sales/") || path.starts_with("products/"))
+    {
+        *id = variant;
+    }
+    let is_bare = body.is_empty();
+    v.submit(if is_bare {
+        operation.request(&ids, None)
+    } else {
+        operation.with_fields(&ids, body)
+    })
+    .await
 }
 
 /// Sends a form and goes on, unless the response has something that no other page shows.

@@ -1,7 +1,7 @@
 //! The audit log. Each page recomputes its hashes, and hands the next page the hash to begin with.
 
-use firstcome_api_types::audit::{AuditEntryBody, read_audit_entry};
-use firstcome_api_types::list::List;
+use firstcome_api_types::audit::read_audit_entry;
+use firstcome_api_types::op;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_i18n::text;
 use maud::html;
@@ -15,8 +15,7 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill, word};
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
-    let list: List<AuditEntryBody> =
-        v.get(&format!("/v1/admin/audit-log?limit=100{}", v.cursor())).await?;
+    let list = v.send(v.page(op::list_audit_log(), 100, &[])).await?;
     let entries: Option<Vec<_>> =
         list.data.iter().map(|body| read_audit_entry(&json!(body))).collect();
     let entries = entries.ok_or(PageError::Timeout)?;

@@ -1,8 +1,6 @@
 //! The lists of sales and products. The first is the console's start page.
 
-use firstcome_api_types::list::List;
-use firstcome_api_types::product::ProductBody;
-use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::op;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -19,8 +17,8 @@ use crate::words::{badge, word};
 
 pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
-    let sales: List<SaleBody> = v.get(&format!("/v1/sales?limit=50{}", v.cursor())).await?;
-    let products: List<ProductBody> = v.get("/v1/products?limit=100").await?;
+    let sales = v.send(v.page(op::list_sales(), 50, &[])).await?;
+    let products = v.send(op::list_products().query("limit", 100)).await?;
     let rows = sales.data.iter().map(|sale| {
         let is_draft = products.data.iter().any(|it| it.draft && it.id == sale.product_id);
         let numbers = sale.stock.numbers.unwrap_or_default();
@@ -52,8 +50,8 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
 pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let filter = v.query_string(&["q", "status"]);
-    let path = format!("/v1/products?limit=50&consistency=linearizable{filter}{}", v.cursor());
-    let products: List<ProductBody> = or_nothing(v.get(&path).await)?;
+    let page = v.page(op::list_products(), 50, &["q", "status"]).linearizable();
+    let products = or_nothing(v.send(page).await)?;
     let rows = products.data.iter().map(|it| {
         [
             html! {

@@ -3,9 +3,8 @@
 use firstcome_api_types::diagnosis::{
     ChecklistBody, ChecklistFinding, ChecklistItem, MailTestBody, MailTestRequest,
 };
-use firstcome_api_types::user::UserBody;
+use firstcome_api_types::op;
 use firstcome_i18n::text;
-use http::Method;
 use maud::{Markup, html};
 
 use super::{refused, titled};
@@ -16,7 +15,7 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill, word};
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
-    let me: UserBody = v.get("/v1/me").await?;
+    let me = v.send(op::get_me()).await?;
     let list = list(v, &me.email.unwrap_or_default(), None).await?;
     Ok(titled(&text!(v, "checklist-title"), &list))
 }
@@ -24,7 +23,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 pub(super) async fn send_test_mail(v: &Visit) -> Result<Page, PageError> {
     let (title, to) = (text!(v, "checklist-title"), v.form_value("to"));
     let body = MailTestRequest { to: to.to_owned() };
-    match v.send(Method::POST, "/v1/admin/mail-tests", None, &body).await {
+    match v.send(op::send_test_mail(&body)).await {
         Ok(test) => Ok(titled(&title, &list(v, to, Some(&test)).await?)),
         Err(PageError::Refused(problem)) => {
             v.mark(&problem);
@@ -36,7 +35,7 @@ pub(super) async fn send_test_mail(v: &Visit) -> Result<Page, PageError> {
 
 /// What is still to do, for the start page. Nothing if all is done, or the visitor may not know.
 pub(super) async fn summary(v: &Visit) -> Markup {
-    let checklist = v.get::<ChecklistBody>("/v1/admin/checklist?consistency=local").await.ok();
+    let checklist = v.send(op::get_checklist().local()).await.ok();
     let Some(ChecklistBody { items, .. }) = checklist.filter(|it| !it.done) else {
         return html! {};
     };
@@ -56,7 +55,7 @@ pub(super) async fn summary(v: &Visit) -> Markup {
 
 /// The items, below the result of a test mail if one was sent. `to` is who the next would go to.
 async fn list(v: &Visit, to: &str, test: Option<&MailTestBody>) -> Result<Markup, PageError> {
-    let mut checklist: ChecklistBody = v.get("/v1/admin/checklist").await?;
+    let mut checklist = v.send(op::get_checklist()).await?;
     // The API judges mail by its settings and its queue, and does not remember a test.
     if test.is_some_and(|test| !test.accepted) {
         checklist.done = false;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use firstcome_api_types::cluster::{ClusterBody, MemberBody};
+use firstcome_api_types::op;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -13,8 +14,6 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
-/// What this node knows by itself.
-pub(super) const LOCAL: &str = "/v1/cluster?consistency=local";
 /// How long the page waits for the other nodes.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -56,14 +55,14 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 
 /// Asks all members. Without a leader, when it matters most, it settles for this node's view.
 pub(super) async fn read(v: &Visit) -> Result<ClusterBody, PageError> {
-    match tokio::time::timeout(TIMEOUT, v.get("/v1/cluster?consistency=linearizable")).await {
+    match tokio::time::timeout(TIMEOUT, v.send(op::get_cluster().linearizable())).await {
         Ok(Ok(cluster)) => Ok(cluster),
-        _ => v.get(LOCAL).await,
+        _ => v.send(op::get_cluster().local()).await,
     }
 }
 
 pub(super) fn role<'m>(cluster: &ClusterBody, member: &'m MemberBody) -> &'m str {
-    if cluster.leader.as_ref() == Some(&member.name) { "leader" } else { &member.role }
+    if cluster.leader.as_ref() == Some(&member.name) { "leader" } else { member.role.as_str() }
 }
 
 pub(super) fn member_table(v: &Visit, cluster: &ClusterBody, members: &[MemberBody]) -> Markup {

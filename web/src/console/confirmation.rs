@@ -2,6 +2,7 @@
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::{LineBody, OrderBody};
+use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
 use maud::html;
 
@@ -36,8 +37,12 @@ pub(super) fn is_confirmed(v: &Visit) -> bool {
 /// The units of each line that are paid for and not refunded.
 pub(super) fn units_left(order: &OrderBody) -> Vec<u32> {
     let is_sold = matches!(
-        &*order.status,
-        "paid" | "shipping" | "delivered" | "return_requested" | "confirmed"
+        order.status,
+        OrderStatus::Paid
+            | OrderStatus::Shipping
+            | OrderStatus::Delivered
+            | OrderStatus::ReturnRequested
+            | OrderStatus::Confirmed
     );
     let left = |line: &LineBody| line.quantity.saturating_sub(line.refunded_quantity);
     order.lines.iter().map(|line| if is_sold { left(line) } else { 0 }).collect()
@@ -56,7 +61,8 @@ pub(super) fn amount_for(order: &OrderBody, units: &[u32]) -> i64 {
 /// Cancels an order or receives its return; after a confirmation, if money goes back.
 pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Page, PageError> {
     let (order, is_return) = (load(v, id).await?, step == "return-receipts");
-    let applies = order.status == if is_return { "return_requested" } else { "paid" };
+    let applies =
+        order.status == if is_return { OrderStatus::ReturnRequested } else { OrderStatus::Paid };
     let lines = order.lines.iter().zip(units_left(&order));
     let units: Vec<_> =
         lines.map(|(line, left)| if is_return && !line.returnable { 0 } else { left }).collect();
@@ -80,7 +86,8 @@ impl Preview<'_> {
         let rows: Vec<_> =
             lines.map(|(line, units)| [cell(line.full_name()), cell(units)]).collect();
         let moves_units = !rows.is_empty();
-        let ends = moves_units && order.status != "confirmed" && *units == units_left(order);
+        let ends =
+            moves_units && order.status != OrderStatus::Confirmed && *units == units_left(order);
         let kept = order.payment.refundable.amount.saturating_sub(*amount);
         let entered = v.form().iter().filter(|(name, _)| *name != "key");
         let body = html! {

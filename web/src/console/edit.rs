@@ -5,15 +5,15 @@
 
 mod list;
 
-use firstcome_api_types::draw::LineBody;
-use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Operation;
 use firstcome_api_types::sale::SaleBody;
-use firstcome_api_types::settings::SettingsBody;
-use firstcome_api_types::user::StaffUserBody;
 use firstcome_api_types::variant::full_name;
-use firstcome_api_types::webhook::WebhookBody;
+use firstcome_api_types::words::{Availability, SaleState, UserStatus};
 use firstcome_i18n::text;
 use maud::{Markup, html};
+use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
 
 pub(super) use self::list::fields;
@@ -29,7 +29,8 @@ use crate::words::word;
 
 /// Something that is being edited.
 struct Edit {
-    /// Below `/console` and `/v1/admin`.
+    operation: &'static Operation,
+    /// Below `/console`.
     path: String,
     name: Option<String>,
     /// The current values, by field name.
@@ -59,7 +60,7 @@ pub(super) async fn page(v: &Visit, object: &[&str], is_form: bool) -> Result<Pa
             Ok(redisplay(v, &edit.title(v), &problem, || edit.form(v, v.form_value("version"))))
         }
         // This step has only the changed fields, so the form takes the others from the new version.
-        Err(PageError::Refused(mut problem)) if problem.code == "version_mismatch" => {
+        Err(PageError::Refused(mut problem)) if problem.code == Code::VersionMismatch => {
             problem.body.detail = Some(text!(v, "refusal-changed-kept"));
             Ok(redisplay(v, &edit.title(v), &problem, || edit.form(v, &edit.version)))
         }
@@ -72,31 +73,31 @@ async fn has_entries(v: &Visit, sale: &SaleBody) -> Result<bool, PageError> {
     if !sale.opening.is_draw() {
         return Ok(false);
     }
-    let line: LineBody = v.get(&format!("/v1/sales/{}/line", sale.id)).await?;
+    let line = v.send(op::get_line(&sale.id)).await?;
     Ok(line.lines.iter().any(|line| line.entries > 0))
 }
 
 impl Edit {
     async fn load(v: &Visit, object: &[&str]) -> Result<Self, PageError> {
-        let fields = fields(object).ok_or(PageError::NotFound)?;
+        let (operation, fields) = fields(object).ok_or(PageError::NotFound)?;
         let path = object.join("/");
-        let (public, admin) = (format!("/v1/{path}"), format!("/v1/admin/{path}"));
+
         let (mut offered, mut note) = (fields.clone(), None);
         let (name, current, version) = match object {
-            ["products", _] => {
-                let (mut product, version) = v.get_with_etag::<ProductBody>(&public).await?;
+            ["products", id] => {
+                let (mut product, version) = v.get_with_etag(op::get_product(id)).await?;
                 // This status follows from the stock, and cannot be set.
-                if product.status == "out_of_stock" {
-                    product.status = "available".into();
+                if product.status == Availability::OutOfStock {
+                    product.status = Availability::Available;
                 }
                 offered = if product.parent_id.is_some() { VARIANT } else { PRODUCT }.to_vec();
                 // With pictures, `image_url` follows from the first.
                 offered.retain(|field| field.0 != "image_url" || product.images.is_empty());
                 (Some(full_name(&product.name, &product.options)), json!(product), version)
             }
-            ["sales", _] => {
-                let (sale, version) = v.get_with_etag::<SaleBody>(&public).await?;
-                if matches!(&*sale.state, "open" | "sold_out") {
+            ["sales", id] => {
+                let (sale, version) = v.get_with_etag(op::get_sale(id)).await?;
+                if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
                     offered = [SALE, admission::TERMS].concat();
                 } else if has_entries(v, &sale).await? {
                     offered.retain(|it| it.0 != "opens_at" && !it.0.starts_with("opening."));
@@ -104,23 +105,24 @@ impl Edit {
                 }
                 (Some(sale.title.clone()), admission::to_form(json!(sale)), version)
             }
-            ["users", _] => {
-                let (user, version) = v.get_with_etag::<StaffUserBody>(&admin).await?;
-                let current = json!({ "role": user.role, "blocked": user.status == "blocked" });
+            ["users", id] => {
+                let (user, version) = v.get_with_etag(op::get_user(id)).await?;
+                let current =
+                    json!({ "role": user.role, "blocked": user.status == UserStatus::Blocked });
                 (Some(user.email.unwrap_or(user.id)), current, version)
             }
-            ["webhooks", _] => {
-                let (webhook, version) = v.get_with_etag::<WebhookBody>(&admin).await?;
+            ["webhooks", id] => {
+                let (webhook, version) = v.get_with_etag(op::get_webhook(id)).await?;
                 (Some(webhook.url.clone()), json!(webhook), version)
             }
             _ => {
-                let (settings, version) = v.get_with_etag::<SettingsBody>(&admin).await?;
+                let (settings, version) = v.get_with_etag(op::get_settings()).await?;
                 note = Some(text!(v, "console-edit-settings-hint"));
                 (None, admission::to_form(json!(settings)), version)
             }
         };
         offered.retain(|field| field.is_available(v));
-        Ok(Self { path, name, current, version, fields, offered, note })
+        Ok(Self { operation, path, name, current, version, fields, offered, note })
     }
 
     fn title(&self, v: &Visit) -> String {
@@ -213,8 +215,9 @@ impl Edit {
     async fn save(&self, v: &Visit) -> Result<Page, PageError> {
         let changes = self.request(v, &self.changes(v)?)?;
         if !changes.is_empty() {
-            let path = format!("/v1/admin/{}", self.path);
-            v.patch(&path, v.form_value("version"), &changes.into()).await?;
+            let ids: Vec<_> = self.path.split('/').skip(1).collect();
+            let change = self.operation.with_fields(&ids, changes);
+            let IgnoredAny = v.submit(change.if_match(v.form_value("version"))).await?;
         }
         let is_from_editor = ["", v.path()].contains(&v.form_value("next"));
         Ok(Page::Redirect(if is_from_editor {

@@ -2,6 +2,8 @@
 
 use axum::body::Body;
 use bytes::Bytes;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::{Document, Request};
 use firstcome_i18n::text;
 use futures_util::{StreamExt as _, stream};
 use maud::{Markup, html};
@@ -10,10 +12,10 @@ use super::field::{self, Field, Kind};
 use super::orders::STATUSES;
 use super::{redisplay, unfolding};
 use crate::error::PageError;
+use crate::form;
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
-use crate::{form, url};
 
 /// Without it, Excel garbles Korean names.
 pub(super) const BYTE_ORDER_MARK: &str = "\u{feff}";
@@ -78,14 +80,16 @@ fn sale_input(v: &Visit) -> Markup {
 
 /// Passes a file of the API on to the browser as it comes.
 pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
-    let (name, path) = match what {
-        "orders" => ("orders.csv", "orders?".to_owned()),
-        "labels" => ("labels.csv", "orders?status=paid&addresses=true".to_owned()),
-        "products" => ("products.csv", "products?".to_owned()),
-        "ledger" => ("ledger.csv", "ledger?".to_owned()),
+    let (name, export) = match what {
+        "orders" => ("orders.csv", op::export_orders()),
+        "labels" => {
+            ("labels.csv", op::export_orders().query("status", "paid").query("addresses", true))
+        }
+        "products" => ("products.csv", op::export_products()),
+        "ledger" => ("ledger.csv", op::export_ledger()),
         _ => return Err(PageError::NotFound),
     };
-    let file = match open(v, path).await {
+    let file = match open(v, export).await {
         Err(PageError::Refused(problem)) if problem.is_about_input() => {
             let form = || if what == "labels" { labels_form(v) } else { orders_form(v) };
             return Ok(redisplay(v, &text!(v, "console-export-title"), &problem, form));
@@ -97,12 +101,12 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
 }
 
 /// Begins to read an export, with the filters of the form.
-async fn open(v: &Visit, mut path: String) -> Result<Body, PageError> {
+async fn open(v: &Visit, mut export: Request<Document>) -> Result<Body, PageError> {
     let texts = ["status", "sale_id", "reason"].map(|name| Field(name, Kind::Text));
-    for (name, value) in &field::entered(v, texts.into_iter().chain(PERIOD), &[], None)? {
-        if let Some(value) = value.as_str() {
-            path = format!("{path}&{name}={}", url::encode(value));
-        }
+    let fields = texts.into_iter().chain(PERIOD);
+    let entered = field::entered(v, fields.clone(), &[], None)?;
+    for Field(name, _) in fields {
+        export = export.filter(name, entered[name].as_str());
     }
-    v.get_stream(&format!("/v1/admin/exports/{path}")).await
+    v.get_stream(export).await
 }

@@ -156,7 +156,7 @@ impl Field {
             (Kind::Price, Ok(price)) => cell(format::money(v, &price)),
             (Kind::Percent, _) => html! { (text) "%" },
             (Kind::Flag | Kind::OneOf(_), _) => cell(word(v, &text)),
-            (Kind::Pick(_), _) => cell(word(v, &format!("{}.{text}", self.0))),
+            (Kind::Pick(_), _) => cell(word(v, format!("{}.{text}", self.0))),
             (Kind::Time, _) => format::exact_time(v, &text),
             (Kind::Pictures(kind), _) => kind.shown(&text),
             _ => cell(text),

@@ -3,9 +3,10 @@
 //! Events have no index by order. They are searched from the entry that placed the order to the
 //! one that last changed it, a bounded stretch at a time.
 
+use firstcome_api_types::code::Code;
 use firstcome_api_types::event::EventBody;
-use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -25,7 +26,7 @@ const READS_MAX: usize = 10;
 pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let history = match search(v, order).await {
         Err(PageError::Refused(problem)) if problem.status == 403 => return Ok(html! {}),
-        Err(PageError::Refused(problem)) if problem.code == "cursor_expired" => {
+        Err(PageError::Refused(problem)) if problem.code == Code::CursorExpired => {
             html! { p.empty { (text!(v, "console-history-expired")) } }
         }
         history => history?,
@@ -35,27 +36,23 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
 
 async fn search(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let from = |revision: u64| {
-        format!(
-            "/v1/admin/events?limit=100&order_id={}&after={}",
-            order.id,
-            revision.saturating_sub(1)
-        )
+        op::list_events().query("order_id", &order.id).query("after", revision.saturating_sub(1))
     };
-    let (mut events, mut cursor) = (Vec::new(), v.cursor());
+    let (mut events, mut cursor) = (Vec::new(), v.query_param("cursor"));
     for _ in 0..READS_MAX {
-        let page: List<EventBody> = v.get(&(from(order.ticket) + &cursor)).await?;
+        let page = v.send(from(order.ticket).page(100, cursor.take())).await?;
         events.extend(page.data);
         let is_whole = events.last().is_some_and(|event| event.revision >= order.revision);
         match page.next_cursor.filter(|_| !is_whole) {
-            Some(next) => cursor = format!("&cursor={}", url::encode(&next)),
+            Some(next) => cursor = Some(next),
             None => return Ok(html! { ol.story { (items(v, &events)) } }),
         }
     }
-    let latest: List<EventBody> = v.get(&from(order.revision)).await?;
+    let latest = v.send(from(order.revision).query("limit", 100)).await?;
     Ok(html! {
         ol.story {
             (items(v, &events))
-            li { a href={ "/console/orders/" (order.id) "?" (cursor) } {
+            li { a href={ "/console/orders/" (order.id) "?cursor=" (url::encode(&cursor.unwrap_or_default())) } {
                 (text!(v, "console-history-keep-searching"))
             } }
             (items(v, &latest.data))

@@ -6,8 +6,9 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use firstcome_api::read_body;
+use firstcome_api_types::file::{ProductFile, ShipmentFile};
 use firstcome_api_types::import::ImportBody;
+use firstcome_api_types::op;
 use firstcome_i18n::text;
 use firstcome_input::sheet::limits::FILE_BYTES_MAX;
 use maud::{Markup, html};
@@ -82,7 +83,7 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
         ))
     };
     let Some((body, media)) = v.take_upload() else { return unreadable() };
-    let Ok(body) = read_body(body, UPLOAD_BYTES_MAX).await else { return unreadable() };
+    let Ok(body) = v.host.read_body(body, UPLOAD_BYTES_MAX).await else { return unreadable() };
     let field = |name| multipart::field(media, &body, name);
     let decoded = || STANDARD.decode(field("file_base64")?).ok().map(Bytes::from);
     let file = field("file").map(|file| body.slice_ref(file)).or_else(decoded);
@@ -90,10 +91,13 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
     let dry_run = field("confirmed").is_none();
     let sent = field("same_name").filter(|_| what == "products");
     let chosen = SAME_NAME.into_iter().find(|choice| Some(choice.as_bytes()) == sent);
-    let query = chosen.map(|choice| format!("&same_name={choice}")).unwrap_or_default();
+
     let same_name = chosen.unwrap_or(SAME_NAME[0]);
-    let path = format!("/v1/admin/imports/{what}?dry_run={dry_run}{query}");
-    match v.send_file(&path, file.clone()).await {
+    let import = match what {
+        "products" => op::import_products(&ProductFile(file.clone())),
+        _ => op::import_shipments(&ShipmentFile(file.clone())),
+    };
+    match v.send(import.query("dry_run", dry_run).filter("same_name", chosen)).await {
         Ok(done) => Ok(titled(&title, &report(v, &done, &file, same_name))),
         Err(PageError::Refused(mut problem)) if matches!(problem.status, 409 | 413 | 422) => {
             let wrong = wrong_lines(v, &problem);
@@ -185,7 +189,7 @@ fn lines(v: &Visit, done: &ImportBody) -> Markup {
         let exists = !done.dry_run || line.action != "create";
         [
             cell(line.line),
-            cell(word(v, &format!("import_{}", line.action))),
+            cell(word(v, format!("import_{}", line.action))),
             html! { (line.name) @if exists { " " (link(&line.id)) } },
             or_dash((!changed.is_empty()).then(|| changed.join(", "))),
         ]

@@ -1,9 +1,7 @@
 //! The stock ledger of a sale or product, with the balances after each movement.
 
-use firstcome_api_types::ledger::{LedgerRowBody, OpeningBody};
-use firstcome_api_types::list::List;
-use firstcome_api_types::product::ProductBody;
-use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::ledger::OpeningBody;
+use firstcome_api_types::op;
 use firstcome_api_types::variant::full_name;
 use maud::html;
 
@@ -17,19 +15,17 @@ use crate::words::word;
 
 /// Oldest first. The link to the next page carries the balances forward.
 pub(super) async fn show(v: &Visit, pool: &str) -> Result<Page, PageError> {
-    let path = format!("/v1/admin/stock-ledger?limit=50&pool={}{}", url::encode(pool), v.cursor());
-    let movements: List<LedgerRowBody> = v.get(&path).await?;
-    let path = format!("/v1{}", url::page_of(pool));
+    let movements = v.send(v.page(op::list_ledger(), 50, &[]).query("pool", pool)).await?;
     let name = if url::is_sale(pool) {
-        let sale: SaleBody = v.get(&path).await?;
-        let product: ProductBody = v.get(&format!("/v1/products/{}", sale.product_id)).await?;
+        let sale = v.send(op::get_sale(pool)).await?;
+        let product = v.send(op::get_product(&sale.product_id)).await?;
         full_name(&sale.title, &product.options)
     } else {
-        let product: ProductBody = v.get(&path).await?;
+        let product = v.send(op::get_product(pool)).await?;
         full_name(&product.name, &product.options)
     };
     let OpeningBody { available, held, sold, scrapped, .. } =
-        v.get(&format!("/v1/admin/opening-balances/{}", url::encode(pool))).await?;
+        v.send(op::get_opening_balance(pool)).await?;
     let opening =
         [("available", available), ("held", held), ("sold", sold), ("scrapped", scrapped)];
     let mut balances = opening.map(|(name, units)| {
@@ -39,7 +35,7 @@ pub(super) async fn show(v: &Visit, pool: &str) -> Result<Page, PageError> {
     let rows = movements.data.iter().map(|it| {
         let [available, held, sold, scrapped] = balances.each_mut().map(|(name, sum)| {
             let change = it.quantity.cast_signed()
-                * (i64::from(it.to == *name) - i64::from(it.from == *name));
+                * (i64::from(it.to.as_str() == *name) - i64::from(it.from.as_str() == *name));
             *sum = sum.saturating_add(change);
             html! { (*sum) @if change != 0 { " " small { (format!("({change:+})")) } } }
         });

@@ -3,9 +3,11 @@
 //! The page is loaded every second, and each variant has a draw of its own. So one request reads all
 //! lines, and a second one the draw of the variant that `?variant=` names, or of the first.
 
-use firstcome_api_types::draw::{DrawBody, LineBody, LineStateBody};
+use firstcome_api_types::draw::{DrawBody, LineStateBody};
+use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
+use firstcome_api_types::words::{DrawState, SaleAccess};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -19,10 +21,10 @@ use crate::words::word;
 pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
     let opening = &sale.opening;
     html! {
-        @if let Some(randomness) = &opening.randomness { span { (word(v, &format!("opening.mode.{randomness}"))) } }
+        @if let Some(randomness) = &opening.randomness { span { (word(v, format!("opening.mode.{randomness}"))) } }
         @if let Some(at) = &opening.entries_open_at { span { (word(v, "opening.entries_open_at")) ": " (time(v, at)) } }
         @if let Some(pace) = sale.admit_per_second { span { (word(v, "admit_per_second")) ": " (pace) } }
-        @if sale.access == "code" { span { (word(v, "access.code")) } }
+        @if sale.access == SaleAccess::Code { span { (word(v, "access.code")) } }
     }
 }
 
@@ -31,14 +33,12 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     if !sale.opening.is_draw() {
         return html! {};
     }
-    let line = v.get::<LineBody>(&format!("/v1/sales/{}/line?consistency=local", sale.id)).await;
+    let line = v.send(op::get_line(&sale.id).local()).await;
     let lines = line.map(|line| line.lines).unwrap_or_default();
     let named = v.query_param("variant");
     let chosen = lines.iter().find(|line| Some(&line.sale_id) == named.as_ref()).or(lines.first());
     let draw: Option<DrawBody> = match chosen {
-        Some(line) => {
-            v.get(&format!("/v1/sales/{}/draw?consistency=local", line.sale_id)).await.ok()
-        }
+        Some(line) => v.send(op::get_draw(&line.sale_id).local()).await.ok(),
         None => None,
     };
     html! {
@@ -87,7 +87,7 @@ fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody) -> Markup {
     ];
     html! {
         @if let Some(name) = variant_name(sale, &draw.sale_id) { h3 { (text!(v, "console-line-of-variant", variant = name)) } }
-        @if let Some(round) = draw.round.filter(|_| draw.state == "frozen") {
+        @if let Some(round) = draw.round.filter(|_| draw.state == DrawState::Frozen) {
             p.waiting { (text!(v, "console-line-awaits-beacon", round = round.to_string())) }
         }
         dl.pairs { @for (name, value) in facts { @if let Some(value) = value {
@@ -98,7 +98,7 @@ fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody) -> Markup {
 }
 
 fn state(v: &Visit, line: &LineStateBody) -> String {
-    line.draw.as_ref().map(|state| word(v, &format!("line.{state}"))).unwrap_or_default()
+    line.draw.as_ref().map(|state| word(v, format!("line.{state}"))).unwrap_or_default()
 }
 
 fn variant_name(sale: &SaleBody, id: &str) -> Option<String> {

@@ -2,10 +2,10 @@
 
 use firstcome_api_types::cluster::{ClusterBody, MemberBody};
 use firstcome_api_types::membership::{PlanBody, Replacement, Transfer};
+use firstcome_api_types::op;
+use firstcome_api_types::words::MemberRole;
 use firstcome_i18n::text;
-use http::Method;
 use maud::html;
-use serde_json::{Value, json};
 
 use super::{cell, cluster, table, titled};
 use crate::error::PageError;
@@ -28,7 +28,10 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         "voter" => &["transfer", drain, "demote", "remove"],
         _ => &["promote", drain, "remove"],
     };
-    let spares = cluster.members.iter().filter(|it| it.role == "learner" && member.role == "voter");
+    let spares = cluster
+        .members
+        .iter()
+        .filter(|it| it.role == MemberRole::Learner && member.role == MemberRole::Voter);
     let body = html! {
         (cluster::member_table(v, &cluster, std::slice::from_ref(member)))
         div.steps {
@@ -51,9 +54,9 @@ pub(super) async fn plan(v: &Visit, id: &str, change: &str) -> Result<Page, Page
     let arithmetic = if change == "transfer" {
         html! { p { (text!(v, "console-member-voters-unchanged", count = cluster.can_lose)) } }
     } else {
-        let with = v.query_string(&["with"]).replace('&', "?");
-        let PlanBody { before, after, .. } =
-            v.get(&format!("/v1/cluster/members/{id}/plans/{change}{with}")).await?;
+        let PlanBody { before, after, .. } = v
+            .send(op::plan_member_change(id, change).filter("with", v.query_param("with")))
+            .await?;
         let rows = [("before", &before), ("after", &after)].map(|(when, it)| {
             [
                 cell(word(v, when)),
@@ -84,25 +87,18 @@ pub(super) async fn plan(v: &Visit, id: &str, change: &str) -> Result<Page, Page
 
 pub(super) async fn change(v: &Visit, id: &str, change: &str) -> Result<Page, PageError> {
     let number = |text: &str| text.parse::<u64>().map_err(|_| PageError::NotFound);
-    let member = |rest: &str| format!("/v1/cluster/members/{id}{rest}");
-    let (method, path, body) = match change {
-        "transfer" => (
-            Method::POST,
-            "/v1/cluster/leader-transfers".to_owned(),
-            json!(Transfer { to: Some(number(id)?) }),
-        ),
-        "replace" => (
-            Method::POST,
-            member("/replacements"),
-            json!(Replacement { with: number(v.form_value("with"))? }),
-        ),
-        "promote" => (Method::POST, member("/promotions"), Value::Null),
-        "demote" => (Method::POST, member("/demotions"), Value::Null),
-        "drain" => (Method::POST, member("/drain"), Value::Null),
-        "undrain" => (Method::DELETE, member("/drain"), Value::Null),
-        "remove" => (Method::DELETE, member(""), Value::Null),
+    match change {
+        "transfer" => drop(v.send(op::transfer_leader(&Transfer { to: Some(number(id)?) })).await?),
+        "replace" => {
+            let with = number(v.form_value("with"))?;
+            v.send(op::replace_member(id, &Replacement { with })).await?;
+        }
+        "promote" => drop(v.send(op::promote_member(id)).await?),
+        "demote" => drop(v.send(op::demote_member(id)).await?),
+        "drain" => drop(v.send(op::drain_member(id)).await?),
+        "undrain" => v.send(op::undrain_member(id)).await?,
+        "remove" => v.send(op::remove_member(id)).await?,
         _ => return Err(PageError::NotFound),
-    };
-    v.send::<Value>(method, &path, None, &body).await?;
+    }
     Ok(Page::Redirect(v.next()))
 }

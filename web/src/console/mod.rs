@@ -43,11 +43,14 @@ mod totals;
 mod traffic;
 mod users;
 
+use firstcome_api_types::code::Code;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::{Operation, Request};
 use firstcome_i18n::text;
 use http::{Method, StatusCode};
 use maud::{Markup, html};
-use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::de::DeserializeOwned;
 
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
@@ -108,22 +111,18 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
 /// The request fields that a console form sends with this method to this API path, if there is such
 /// a form. Forms name their fields by string, so a test checks these against `/openapi.json`.
 pub fn console_form_fields(method: &Method, path: &str) -> Option<Vec<&'static str>> {
-    let fields = match *method {
-        Method::POST if path == "/v1/admin/orders/{id}/refunds" => {
-            return Some(refund::FIELDS.to_vec());
-        }
-        Method::PATCH if path == "/v1/admin/shop" => return Some(shop::request_fields()),
-        Method::POST if path == "/v1/admin/sales" => Some(new_sale::fields()),
-        Method::POST => action::fields(
-            path.strip_prefix("/v1/admin/")
-                .or(path.strip_prefix("/v1/").filter(|it| it.starts_with("cluster/")))?,
-        ),
-        Method::PATCH => {
-            edit::fields(&path.strip_prefix("/v1/admin/")?.split('/').collect::<Vec<_>>())
-        }
-        _ => None,
-    };
-    Some(fields?.iter().filter_map(|field| field.0.split('.').next()).collect())
+    let is = |operation: &Operation| operation.path == path && operation.verb.as_str() == method;
+    if is(op::refund_order::OPERATION) {
+        return Some(refund::FIELDS.to_vec());
+    }
+    if is(op::update_shop::OPERATION) {
+        return Some(shop::request_fields());
+    }
+    let page: Vec<_> = path.split('/').skip(2).filter(|part| *part != "admin").collect();
+    let new_sale = Some((op::create_sale::OPERATION, new_sale::fields()));
+    let forms = [new_sale, action::fields(&page.join("/")), edit::fields(&page)];
+    let (_, fields) = forms.into_iter().flatten().find(|(operation, _)| is(operation))?;
+    Some(fields.iter().filter_map(|field| field.0.split('.').next()).collect())
 }
 
 /// Exports and imports.
@@ -134,7 +133,7 @@ async fn files(v: &Visit) -> Result<Page, PageError> {
 
 /// For pages that are made of public reads, which would not turn a customer away.
 async fn require_staff(v: &Visit) -> Result<(), PageError> {
-    v.get("/v1/admin/orders?limit=1&consistency=local").await.map(|IgnoredAny| ())
+    v.send(op::list_all_orders().query("limit", 1).local()).await.map(drop)
 }
 
 /// Whether the cluster has variants, drafts, pictures and the shop's profile.
@@ -143,9 +142,12 @@ fn has_level_2(v: &Visit) -> bool {
 }
 
 /// Reads a part of a page that not every role may see.
-async fn if_allowed<T: DeserializeOwned>(v: &Visit, path: &str) -> Result<Option<T>, PageError> {
-    match v.get(path).await {
-        Err(PageError::Refused(problem)) if problem.code == "permission_denied" => Ok(None),
+async fn if_allowed<T: DeserializeOwned>(
+    v: &Visit,
+    request: Request<T>,
+) -> Result<Option<T>, PageError> {
+    match v.send(request).await {
+        Err(PageError::Refused(problem)) if problem.code == Code::PermissionDenied => Ok(None),
         answer => answer.map(Some),
     }
 }

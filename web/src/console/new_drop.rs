@@ -9,16 +9,16 @@ mod plan;
 
 use std::time::Duration;
 
-use firstcome_api_types::product::{NewProduct, ProductBody};
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Request;
+use firstcome_api_types::product::NewProduct;
+use firstcome_api_types::product::ProductChange;
 use firstcome_api_types::sale::{NewSaleVariant, SaleBody};
-use firstcome_api_types::shop::ShopBody;
 use firstcome_api_types::time::TimeBody;
 use firstcome_i18n::text;
-use http::Method;
 use maud::html;
-use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::json;
 
 use self::plan::Plan;
 use super::{link, redisplay, require_staff, titled};
@@ -30,27 +30,26 @@ use crate::visit::Visit;
 
 /// Staff may make 20 requests a second by default, and the next page needs some of them.
 const PACE: Duration = Duration::from_millis(50);
-const KEY_REUSED: &str = "idempotency_key_reused";
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     // Refused below feature level 2, which has no drafts.
-    v.get::<ShopBody>("/v1/shop").await?;
-    let TimeBody { now, .. } = v.get("/v1/time").await?;
+    v.send(op::get_shop()).await?;
+    let TimeBody { now, .. } = v.send(op::get_time()).await?;
     Ok(titled(&text!(v, "console-drop-new"), &form::empty(v, &now)))
 }
 
 pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let title = text!(v, "console-drop-new");
-    let TimeBody { now, .. } = v.get("/v1/time").await?;
+    let TimeBody { now, .. } = v.send(op::get_time()).await?;
     let plan = match Plan::entered(v, &now) {
         Err(PageError::Refused(problem)) => {
             return Ok(redisplay(v, &title, &problem, || form::as_sent(v, v.form_value("key"))));
         }
         plan => plan?,
     };
-    let (product_id, sale) = match post::<ProductBody>(v, "products", "", &plan.product).await {
+    let (product_id, sale) = match post(v, op::create_product(&plan.product), "").await {
         Ok(product) => (Some(product.id.clone()), finish(v, &plan, &product.id).await),
         Err(error) => (None, Err(error)),
     };
@@ -58,7 +57,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         Ok(sale) => Ok(Page::Redirect(format!("/console/sales/{}", sale.id))),
         // A refusal is remembered under its key, so this form needs a new one.
         Err(PageError::Refused(mut problem)) if problem.is_about_input() => {
-            if problem.code == KEY_REUSED {
+            if problem.code == Code::IdempotencyKeyReused {
                 problem.body.title = text!(v, "console-drop-sent-before");
                 problem.body.detail = Some(text!(v, "console-drop-sent-before-detail"));
             }
@@ -77,14 +76,13 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
 
 /// Adds the sizes and the sale to the draft, and publishes it.
 async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, PageError> {
-    let path = format!("/v1/products/{product_id}");
-    let (before, _) = v.get_with_etag::<ProductBody>(&path).await?;
+    let (before, _) = v.get_with_etag(op::get_product(product_id)).await?;
     let is_finished = !before.draft || before.sales.is_some_and(|sales| !sales.is_empty());
     if is_finished && before.variants.len() < plan.sizes.len() {
         // A further size has an unused key, and its units would be in no sale.
         let mut problem = Problem::field("", "", String::new());
         problem.body.errors.clear();
-        KEY_REUSED.clone_into(&mut problem.body.code);
+        problem.body.code = Code::IdempotencyKeyReused;
         return Err(PageError::Refused(Box::new(problem)));
     }
     let mut variants = Vec::new();
@@ -96,10 +94,11 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
             stock: *units,
             ..NewProduct::default()
         };
-        let variant: ProductBody = post(v, "products", &format!("-{position}"), &variant).await?;
+        let variant = post(v, op::create_product(&variant), &format!("-{position}")).await?;
         variants.push(NewSaleVariant { product_id: variant.id, units: *units });
     }
-    let sale: SaleBody = post(v, "sales", "", &plan.sale(product_id, variants)).await?;
+    let sale = op::create_sale::OPERATION.with_fields(&[], plan.sale(product_id, variants));
+    let sale: SaleBody = post(v, sale, "").await?;
     if !plan.stays_draft {
         publish(v, product_id, &sale).await?;
     }
@@ -109,15 +108,14 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
 /// Ends the draft, unless the product was changed after the sale was created: by an earlier try, or
 /// by somebody whose choice a repeated form must not undo.
 async fn publish(v: &Visit, product_id: &str, sale: &SaleBody) -> Result<(), PageError> {
-    let (product, version) =
-        v.get_with_etag::<ProductBody>(&format!("/v1/products/{product_id}")).await?;
+    let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
     if product.revision > sale.revision {
         return Ok(());
     }
-    let path = format!("/v1/admin/products/{product_id}");
-    match v.patch(&path, &version, &json!({ "draft": false })).await {
-        Err(PageError::Refused(problem)) if problem.code == "version_mismatch" => Ok(()),
-        done => done,
+    let change = ProductChange { draft: Some(false), ..ProductChange::default() };
+    match v.submit(op::update_product(product_id, &change).if_match(version)).await {
+        Err(PageError::Refused(problem)) if problem.code == Code::VersionMismatch => Ok(()),
+        done => done.map(drop),
     }
 }
 
@@ -125,14 +123,13 @@ async fn publish(v: &Visit, product_id: &str, sale: &SaleBody) -> Result<(), Pag
 /// page may take.
 async fn post<T: DeserializeOwned>(
     v: &Visit,
-    list: &str,
+    request: Request<T>,
     suffix: &str,
-    body: &(impl Serialize + Sync),
 ) -> Result<T, PageError> {
-    let (path, key) = (format!("/v1/admin/{list}"), format!("{}{suffix}", v.form_value("key")));
+    let request = request.key(format!("{}{suffix}", v.form_value("key")));
     loop {
-        match v.send(Method::POST, &path, Some(&key), body).await {
-            Err(PageError::Refused(problem)) if problem.code == "rate_limited" => {}
+        match v.send(request.clone()).await {
+            Err(PageError::Refused(problem)) if problem.code == Code::RateLimited => {}
             done => return done,
         }
         tokio::time::sleep(4 * PACE).await;

@@ -1,12 +1,13 @@
 //! The form for a sale of a product that exists: its units, or the units of each variant.
 
+use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::time::TimeBody;
 use firstcome_api_types::variant::options_text;
+use firstcome_api_types::words::Availability;
 use firstcome_domain::value::STOCK_QUANTITY_MAX;
 use firstcome_i18n::text;
-use http::Method;
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
@@ -14,11 +15,11 @@ use super::field::Kind::{Flag, Given, Number, Price, Text, Time};
 use super::field::{self, DISCLOSURE, Field};
 use super::{admission, redisplay, require_staff, stock, titled, unfolding};
 use crate::error::PageError;
+use crate::form;
 use crate::form::Errors;
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
-use crate::{form, url};
 
 const TITLE: Field = Field("title", Text);
 const UNITS: Field = Field("units", Number);
@@ -44,7 +45,7 @@ fn plain_fields() -> Vec<Field> {
 
 /// The button for a sale of one of these products. Those with variants have a form of their own.
 pub(super) async fn button(v: &Visit, products: &[ProductBody]) -> Result<Markup, PageError> {
-    let TimeBody { now, .. } = v.get("/v1/time?consistency=local").await?;
+    let TimeBody { now, .. } = v.send(op::get_time().local()).await?;
     let (plain, parents): (Vec<_>, Vec<_>) = products.iter().partition(|it| it.variants.is_empty());
     let body = if let [only] = products {
         sale_form(v, &[only], &now)
@@ -64,7 +65,7 @@ pub(super) async fn button(v: &Visit, products: &[ProductBody]) -> Result<Markup
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let product = load(v, &v.query_param("product_id").ok_or(PageError::NotFound)?).await?;
-    let TimeBody { now, .. } = v.get("/v1/time").await?;
+    let TimeBody { now, .. } = v.send(op::get_time()).await?;
     Ok(titled(&text!(v, "console-action-create-sale"), &sale_form(v, &[&product], &now)))
 }
 
@@ -82,7 +83,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
 }
 
 async fn load(v: &Visit, id: &str) -> Result<ProductBody, PageError> {
-    v.get(&format!("/v1/products/{}", url::encode(id))).await
+    v.send(op::get_product(id)).await
 }
 
 /// `products` is one with variants, or any number without.
@@ -106,7 +107,7 @@ fn sale_form(v: &Visit, products: &[&ProductBody], now: &str) -> Markup {
                 (input(TITLE, true))
                 @if variants.is_empty() { (input(UNITS, true)) } @else {
                     fieldset.units { legend { (text!(v, "console-new-sale-units-of-variants")) }
-                        @for (position, variant) in variants.iter().enumerate().filter(|(_, it)| it.status != "discontinued") {
+                        @for (position, variant) in variants.iter().enumerate().filter(|(_, it)| it.status != Availability::Discontinued) {
                             @let (name, left) = (units_field(position), variant.stock.numbers.unwrap_or_default().available);
                             @let value = v.form().get(&name).cloned().unwrap_or_else(|| left.to_string());
                             label { span { (text!(v, "console-new-sale-units", name = options_text(&variant.options), left = left)) }
@@ -144,7 +145,7 @@ async fn create(v: &Visit, product: &ProductBody) -> Result<SaleBody, PageError>
         body.insert("opens_at".to_owned(), v.form_value("now").into());
         body.insert("allow_past".to_owned(), true.into());
     }
-    v.send(Method::POST, "/v1/admin/sales", Some(v.form_value("key")), &body).await
+    v.submit(op::create_sale::OPERATION.with_fields(&[], body)).await
 }
 
 /// The variants whose units are not left empty.

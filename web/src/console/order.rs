@@ -3,6 +3,7 @@
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::audit::OrderRevealBody;
 use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -74,18 +75,18 @@ pub(super) async fn reveal(v: &Visit, id: &str) -> Result<Page, PageError> {
 fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Markup {
     let has_parcel = order.lines.iter().any(|line| !line.no_shipping);
     let was_shipped = has_parcel || order.tracking_no.is_some();
-    let steps: &[&str] = match &*order.status {
-        "payment_pending" if order.address_required => &["extensions", "cancellations"],
-        "payment_pending" => &["settlements", "extensions", "cancellations"],
+    let steps: &[&str] = match order.status {
+        OrderStatus::PaymentPending if order.address_required => &["extensions", "cancellations"],
+        OrderStatus::PaymentPending => &["settlements", "extensions", "cancellations"],
         // Level 1, whose orders have no number, has no handover.
-        "paid" if !has_parcel && order.number.is_some() => {
+        OrderStatus::Paid if !has_parcel && order.number.is_some() => {
             &["deliveries/handover", "shipments", "cancellations"]
         }
-        "paid" => &["shipments", "cancellations"],
-        "shipping" => &["deliveries", "shipments/correction"],
-        "delivered" | "confirmed" if was_shipped => &["shipments/correction"],
-        "return_requested" => &["return-receipts", "return-rejections"],
-        "expired" if order.reinstated_as.is_none() => &["reinstatements"],
+        OrderStatus::Paid => &["shipments", "cancellations"],
+        OrderStatus::Shipping => &["deliveries", "shipments/correction"],
+        OrderStatus::Delivered | OrderStatus::Confirmed if was_shipped => &["shipments/correction"],
+        OrderStatus::ReturnRequested => &["return-receipts", "return-rejections"],
+        OrderStatus::Expired if order.reinstated_as.is_none() => &["reinstatements"],
         _ => &[],
     };
     let shipment = json!({ "tracking_no": order.tracking_no, "carrier": order.carrier });
@@ -95,7 +96,7 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
     html! {
         @for step in steps { (button(step)) }
         (refund::button(v, order))
-        @if has_parcel && matches!(&*order.status, "payment_pending" | "paid") {
+        @if has_parcel && matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid) {
             (order_address::button(v, order, address))
         }
         (button("reveals"))
@@ -104,11 +105,11 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
 
 /// What is known of its payment, its parcel and its return.
 fn facts(v: &Visit, order: &OrderBody) -> Markup {
-    let pay_by = order.pay_by.as_deref().filter(|_| order.status == "payment_pending");
+    let pay_by = order.pay_by.as_deref().filter(|_| order.status == OrderStatus::PaymentPending);
     let facts = [
         ("pay_by", pay_by.map(|at| exact_time(v, at))),
         ("paid_at", order.paid_at.as_deref().map(|at| exact_time(v, at))),
-        ("provider", order.payment.provider.as_ref().map(cell)),
+        ("provider", order.payment.provider.as_ref().map(|it| cell(it.as_str()))),
         ("carrier", order.carrier.as_ref().map(cell)),
         ("tracking_no", order.tracking_no.as_ref().map(|number| html! { code { (number) } })),
         ("returnable_until", order.returnable_until.as_deref().map(|at| exact_time(v, at))),

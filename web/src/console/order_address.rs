@@ -1,11 +1,11 @@
 //! The form with which staff give an order its address, or another one.
 
 use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::op;
+use firstcome_api_types::order::OrderAddress;
 use firstcome_api_types::order::OrderBody;
 use firstcome_i18n::text;
-use http::Method;
 use maud::{Markup, html};
-use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
 use super::field::Field;
@@ -53,7 +53,7 @@ fn address_form(v: &Visit, order_path: &str, values: &Value) -> Markup {
 pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order_path = format!("/console/orders/{id}");
     match replace(v, id).await {
-        Ok(IgnoredAny) => Ok(Page::Redirect(order_path)),
+        Ok(_) => Ok(Page::Redirect(order_path)),
         Err(PageError::Refused(problem)) if problem.is_about_input() => {
             let form = || address_form(v, &order_path, &json!(v.form()));
             Ok(redisplay(v, &text!(v, "console-address-change"), &problem, form))
@@ -62,8 +62,7 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-async fn replace(v: &Visit, id: &str) -> Result<IgnoredAny, PageError> {
-    let address = complete(v)?;
-    let path = format!("/v1/admin/orders/{id}/address");
-    v.send(Method::PUT, &path, None, &json!({ "address": address })).await
+async fn replace(v: &Visit, id: &str) -> Result<OrderBody, PageError> {
+    let address = OrderAddress { address_id: None, address: Some(complete(v)?) };
+    v.send(op::set_any_order_address(id, &address)).await
 }

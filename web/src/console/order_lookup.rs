@@ -1,5 +1,6 @@
 //! Reads an order for staff, and names its page.
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 
 use crate::error::PageError;
@@ -7,7 +8,7 @@ use crate::visit::Visit;
 
 /// Reads an order by its id or its number.
 pub(super) async fn load(v: &Visit, name: &str) -> Result<OrderBody, PageError> {
-    v.get(&format!("/v1/admin/orders/{name}")).await
+    v.send(op::get_any_order(name)).await
 }
 
 /// The path of an order's page.

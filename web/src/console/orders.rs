@@ -1,6 +1,8 @@
 //! The order list and its search.
 
+use firstcome_api_types::code::Code;
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::order::OrderNumber;
 use firstcome_i18n::text;
@@ -61,22 +63,20 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
 async fn order_named(v: &Visit, search: &str) -> Result<Option<String>, PageError> {
     let name = match search.parse::<OrderNumber>() {
         Ok(number) => number.to_string(),
-        Err(_) if search.starts_with("ord_") => url::encode(search),
+        Err(_) if search.starts_with("ord_") => search.to_owned(),
         Err(_) => return Ok(None),
     };
-    match v.get::<OrderBody>(&format!("/v1/admin/orders/{name}")).await {
+    match v.send(op::get_any_order(&name)).await {
         Ok(order) => Ok(Some(order.id)),
-        Err(PageError::Refused(problem)) if problem.code == "not_found" => Ok(None),
+        Err(PageError::Refused(problem)) if problem.code == Code::NotFound => Ok(None),
         Err(error) => Err(error),
     }
 }
 
 /// A page of the list, with a value for one filter of the API unless that is empty.
-async fn find(v: &Visit, name: &str, value: &str) -> Result<List<OrderBody>, PageError> {
-    let filter =
-        if value.is_empty() { String::new() } else { format!("&{name}={}", url::encode(value)) };
-    let kept = v.query_string(&["status", "cursor"]);
-    or_nothing(v.get(&format!("/v1/admin/orders?limit=30&consistency=local{filter}{kept}")).await)
+async fn find(v: &Visit, name: &'static str, value: &str) -> Result<List<OrderBody>, PageError> {
+    let page = v.page(op::list_all_orders(), 30, &["status"]).local();
+    or_nothing(v.send(page.filter(name, Some(value).filter(|it| !it.is_empty()))).await)
 }
 
 /// Orders, one a line.

@@ -1,8 +1,7 @@
 //! The outbox (pending mail and payment calls) and webhooks.
 
-use firstcome_api_types::effect::EffectBody;
-use firstcome_api_types::list::List;
-use firstcome_api_types::webhook::{DeliveryBody, WebhookBody};
+use firstcome_api_types::op;
+use firstcome_api_types::webhook::WebhookBody;
 use firstcome_i18n::text;
 use maud::html;
 
@@ -16,8 +15,7 @@ use crate::words::{badge, word};
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let filter = v.query_string(&["state"]);
-    let path = format!("/v1/admin/effects?limit=50&consistency=local{filter}{}", v.cursor());
-    let effects: List<EffectBody> = v.get(&path).await?;
+    let effects = v.send(v.page(op::list_effects(), 50, &["state"]).local()).await?;
     let rows = effects.data.iter().map(|it| {
         [
             html! { (word(v, &it.kind)) ": " (word(v, &it.subject)) },
@@ -44,8 +42,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 }
 
 pub(super) async fn webhooks(v: &Visit) -> Result<Page, PageError> {
-    let hooks: List<WebhookBody> =
-        v.get(&format!("/v1/admin/webhooks?limit=50{}", v.cursor())).await?;
+    let hooks = v.send(v.page(op::list_webhooks(), 50, &[])).await?;
     let rows = hooks.data.iter().map(|hook| {
         [
             html! { a href={ "/console/webhooks/" (hook.id) } { (hook.url) } },
@@ -63,8 +60,8 @@ pub(super) async fn webhooks(v: &Visit) -> Result<Page, PageError> {
 }
 
 pub(super) async fn webhook(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let hook: WebhookBody = v.get(&format!("/v1/admin/webhooks/{id}")).await?;
-    let latest: List<DeliveryBody> = v.get(&format!("/v1/admin/webhooks/{id}/deliveries")).await?;
+    let hook = v.send(op::get_webhook(id)).await?;
+    let latest = v.send(op::list_webhook_deliveries(id)).await?;
     let body = html! {
         p.facts { (badge(v, state(&hook))) code { (hook.events.join(" ")) } }
         div.steps {

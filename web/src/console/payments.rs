@@ -1,8 +1,9 @@
 //! Payments that need attention, and an order's refunds and disputes.
 
-use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment::{DisputeBody, PaymentDetailsBody};
+use firstcome_api_types::payment::DisputeBody;
+use firstcome_api_types::words::{OrderStatus, PaymentProvider, RefundProgress};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -27,8 +28,8 @@ const REASONS: [&str; 5] = [
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let is_owed = v.query_param("attention").is_some_and(|it| it == "owed");
     let attention = if is_owed { "owed" } else { "review" };
-    let path = format!("/v1/admin/payments?limit=30&attention={attention}{}", v.cursor());
-    let payments: List<PaymentDetailsBody> = v.get(&path).await?;
+    let payments =
+        v.send(v.page(op::list_payments(), 30, &[]).query("attention", attention)).await?;
     let rows = payments.data.iter().map(|details| {
         let payment = &details.payment;
         [
@@ -39,7 +40,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
                 None => link(&payment.order_id),
             },
             html! { (badge(v, &details.order_status)) (test_mark(v, details.test)) },
-            or_dash(payment.provider.as_ref()),
+            or_dash(payment.provider.as_ref().map(PaymentProvider::as_str)),
             or_dash(details.review.as_ref().map(|review| word(v, review))),
             cell(money(v, &details.owed)),
         ]
@@ -56,8 +57,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
 
 /// What is open about the money of an order, with the steps that settle it.
 pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
-    let path = format!("/v1/admin/payments/{}", order.payment.id);
-    let Some(details) = if_allowed::<PaymentDetailsBody>(v, &path).await? else {
+    let Some(details) = if_allowed(v, op::get_any_payment(&order.payment.id)).await? else {
         return Ok(html! {});
     };
     let payment = &details.payment;
@@ -66,7 +66,8 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
         action::button_with(v, &format!("payments/{}/{step}", payment.id), &here, &given)
     };
     let is_owed = details.owed.amount > 0;
-    let is_stuck = is_owed && payment.refunds.iter().all(|refund| refund.status != "pending");
+    let is_stuck =
+        is_owed && payment.refunds.iter().all(|refund| refund.status != RefundProgress::Pending);
     let refunds = payment.refunds.iter().map(|refund| {
         [
             exact_time(v, &refund.created_at),
@@ -79,13 +80,13 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
         @if let Some(review) = &details.review {
             p.refused role="alert" {
                 strong { (word(v, review)) ". " }
-                @if order.status == "paid" {
+                @if order.status == OrderStatus::Paid {
                     (text!(v, "console-payments-under-review"))
                 }
             }
         }
         @if let Some(DisputeBody { status, amount }) = &payment.dispute {
-            p { (word(v, &format!("dispute.{status}"))) ": " (money(v, amount)) }
+            p { (word(v, format!("dispute.{status}"))) ": " (money(v, amount)) }
         }
         @if is_owed { p { (word(v, "owed")) ": " strong { (money(v, &details.owed)) } } }
         @if is_owed || details.review.is_some() {

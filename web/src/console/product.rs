@@ -1,8 +1,10 @@
 //! The product page for staff, with the variants and the sales of the product.
 
+use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::stock::Numbers;
 use firstcome_api_types::variant::{full_name, options_text};
+use firstcome_api_types::words::Availability;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -20,7 +22,7 @@ use crate::{form, url};
 
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     require_staff(v).await?;
-    let product: ProductBody = v.get(&format!("/v1/products/{id}")).await?;
+    let product = v.send(op::get_product(id)).await?;
     let is_variant = product.parent_id.is_some();
     let new_sale = if is_variant {
         html! {}
@@ -52,9 +54,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// Its status. That general stock is empty says nothing about a product that is sold only in sales.
 pub(super) fn status(v: &Visit, product: &ProductBody) -> Markup {
-    let is_sale_only = product.sale_only && product.status != "discontinued";
+    let is_sale_only = product.sale_only && product.status != Availability::Discontinued;
     html! {
-        (badge(v, if is_sale_only { "sale_only" } else { &product.status }))
+        (badge(v, if is_sale_only { "sale_only" } else { product.status.as_str() }))
         @if product.draft { " " (badge(v, "draft")) }
     }
 }
@@ -116,7 +118,7 @@ fn variant_table(v: &Visit, product: &ProductBody) -> Markup {
         [
             html! {
                 a href=(page) { (options_text(&variant.options)) }
-                @if variant.status == "discontinued" { " " (badge(v, &variant.status)) }
+                @if variant.status == Availability::Discontinued { " " (badge(v, &variant.status)) }
             },
             or_dash(variant.sku.as_ref().map(|sku| html! { code { (sku) } })),
             cell(money(v, &variant.price)),

@@ -1,12 +1,13 @@
 //! The refund form: an amount, units of each line, both, or neither for all that is left.
 
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::order::{NewLine, OrderBody};
 use firstcome_api_types::refund::NewRefund;
+use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
 use firstcome_input::number;
-use http::Method;
 use maud::{Markup, html};
-use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
 use super::confirmation::{Preview, SHOWN_AMOUNT, amount_for, is_confirmed, units_left};
@@ -35,7 +36,7 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
 
 /// What becomes of the units unless staff choose.
 fn restocks_by_default(order: &OrderBody) -> bool {
-    !matches!(&*order.status, "shipping" | "confirmed")
+    !matches!(order.status, OrderStatus::Shipping | OrderStatus::Confirmed)
 }
 
 fn units_field(position: usize) -> String {
@@ -88,7 +89,7 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = load(v, id).await?;
     match refund(v, &order).await {
         Err(PageError::Refused(problem))
-            if matches!(problem.status, 409 | 422) || problem.code == "refund_limit_exceeded" =>
+            if matches!(problem.status, 409 | 422) || problem.code == Code::RefundLimitExceeded =>
         {
             let form = || refund_form(v, &order, &json!(v.form()));
             Ok(redisplay(v, &text!(v, "console-action-refund"), &problem, form))
@@ -115,9 +116,7 @@ async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     let shown = shown.filter(|shown| lines.is_some() && *shown > 0);
     let amount = amount.or(shown);
     let reason = v.optional_form_value("reason");
-    let body = json!(NewRefund { amount, lines, restock, reason });
-    let path = format!("/v1/admin/orders/{}/refunds", order.id);
-    let IgnoredAny = v.send(Method::POST, &path, Some(v.form_value("key")), &body).await?;
+    v.submit(op::refund_order(&order.id, &NewRefund { amount, lines, restock, reason })).await?;
     Ok(Page::Redirect(path_of(order)))
 }
 
@@ -140,7 +139,7 @@ fn preview<'o>(
         let detail = text!(v, "console-refund-too-much", left = money(v, left));
         return Err(invalid(v, "amount", detail));
     }
-    if order.status == "paid" && amount > 0 && amount == left.amount {
+    if order.status == OrderStatus::Paid && amount > 0 && amount == left.amount {
         // Nobody ships what is no longer paid for.
         units = all;
     }

@@ -5,11 +5,10 @@
 use std::time::Duration;
 
 use firstcome_api_types::cluster::ClusterBody;
-use firstcome_api_types::list::List;
-use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
+use firstcome_api_types::words::{SaleAccess, SaleState};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -30,27 +29,26 @@ const DRAFT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// One sale as it happens, with all its variants. Reads are local, so it goes on during an election.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let id = url::encode(id);
-    let orders = format!("/v1/admin/orders?sale_id={id}&limit=8&consistency=local");
-    let orders: List<OrderBody> = v.get(&orders).await?;
-    let sale: SaleBody = match v.get(&format!("/v1/sales/{id}?consistency=local")).await {
+    let orders = op::list_all_orders().query("sale_id", id).query("limit", 8).local();
+    let orders = v.send(orders).await?;
+    let sale = match v.send(op::get_sale(id).local()).await {
         Ok(sale) => sale,
         // A sale that was just created may not have reached this node.
-        Err(_) => v.get(&format!("/v1/sales/{id}?consistency=linearizable")).await?,
+        Err(_) => v.send(op::get_sale(id).linearizable()).await?,
     };
     if let Some(whole) = &sale.parent_id {
         return Ok(Page::Redirect(format!("/console/sales/{whole}")));
     }
-    let path = format!("/v1/products/{}", sale.product_id);
-    let mut product: Option<ProductBody> = v.get(&format!("{path}?consistency=local")).await.ok();
+    let mut product = v.send(op::get_product(&sale.product_id).local()).await.ok();
     if product.as_ref().is_none_or(|it| it.draft) {
         // It may have been published a moment ago. Without a leader, what this node knows will do.
-        let current = tokio::time::timeout(DRAFT_TIMEOUT, v.get(&path)).await;
+        let current = v.send(op::get_product(&sale.product_id));
+        let current = tokio::time::timeout(DRAFT_TIMEOUT, current).await;
         product = current.ok().and_then(Result::ok).or(product);
     }
     let draft = product.filter(|it| it.draft);
-    let is_over = ["closed", "discontinued"].contains(&&*sale.state);
-    let cluster: Option<ClusterBody> = if_allowed(v, cluster::LOCAL).await?;
+    let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
+    let cluster = if_allowed(v, op::get_cluster().local()).await?;
     let numbers = sale.stock.numbers;
     let (sold, held, available) =
         (numbers.map(|it| it.sold), numbers.map(|it| it.held), numbers.map(|it| it.available));
@@ -69,11 +67,11 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         section data-live {
             p.facts {
                 (badge(v, &sale.state))
-                @if sale.state == "scheduled" { (countdown(v, &sale.opens_at)) }
+                @if sale.state == SaleState::Scheduled { (countdown(v, &sale.opens_at)) }
                 span { (money(v, &sale.price)) }
                 a href={ "/console/products/" (sale.product_id) } { (word(v, "product_id")) }
-                (stock::links(v, &id, sale.variants.is_empty()))
-                @if draft.is_none() { a href=(url::page_of(&id)) { (text!(v, "console-sale-as-buyers-see-it")) } }
+                (stock::links(v, id, sale.variants.is_empty()))
+                @if draft.is_none() { a href=(url::page_of(id)) { (text!(v, "console-sale-as-buyers-see-it")) } }
                 a href={ "/console/files?sale_id=" (id) } { (text!(v, "console-export-title")) }
             }
             p.facts.hint {
@@ -88,7 +86,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             @if !is_over {
                 (button(if sale.paused { "resumptions" } else { "pauses" }))
                 (edit::button(v))
-                @if sale.access == "code" { (access_codes::button(v, &id)) }
+                @if sale.access == SaleAccess::Code { (access_codes::button(v, id)) }
                 @for step in ["allotments", "stock-adjustments"] { (action::button_with(v, &format!("sales/{id}/{step}"), v.path(), &variant)) }
                 @for step in ["extensions", "closures"] { (button(step)) }
             }
@@ -150,7 +148,7 @@ fn variants(v: &Visit, sale: &SaleBody) -> Markup {
             html! {
                 (options_text(&variant.options))
                 @if variant.price != sale.price { " " small { (money(v, &variant.price)) } }
-                @if matches!(&*variant.state, "sold_out" | "discontinued") { " " (badge(v, &variant.state)) }
+                @if matches!(variant.state, SaleState::SoldOut | SaleState::Discontinued) { " " (badge(v, &variant.state)) }
             },
             cell(numbers.available),
             cell(numbers.held),

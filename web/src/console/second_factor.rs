@@ -2,17 +2,16 @@
 
 use std::fmt::Write as _;
 
+use firstcome_api_types::op;
 use firstcome_api_types::second_factor::{
-    RecoveryCodesBody, SecondFactorBody, SecondFactorChangeRequest, SecondFactorConfirmRequest,
-    SecondFactorResetRequest, SecondFactorSetupBody, SecondFactorSetupRequest,
+    RecoveryCodesBody, SecondFactorChangeRequest, SecondFactorConfirmRequest,
+    SecondFactorResetRequest, SecondFactorSetupRequest,
 };
-use firstcome_api_types::user::{StaffUserBody, UserBody};
+use firstcome_api_types::user::StaffUserBody;
+use firstcome_api_types::words::Role;
 use firstcome_i18n::text;
-use http::Method;
 use maud::{Markup, html};
 use qrcodegen::{QrCode, QrCodeEcc};
-use serde::Serialize;
-use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::{require_staff, unfolding};
 use crate::auth::{form_page, password};
@@ -24,7 +23,7 @@ use crate::words::word;
 use crate::{form, retry_form, url};
 
 const PAGE: &str = "/console/second-factor";
-const API: &str = "/v1/me/second-factor";
+
 /// The light margin that scanners need around a QR code, in modules.
 const QUIET_ZONE: i32 = 4;
 
@@ -37,12 +36,13 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["reset"]) => return reset(v).await,
         (true, []) => begin(v).await,
         (true, ["confirmation"]) => confirm(v).await,
-        (true, ["recovery-codes"]) => {
-            post(v, "/recovery-codes", &both_factors(v)).await.map(|codes| codes_page(v, &codes))
-        }
+        (true, ["recovery-codes"]) => v
+            .send(op::renew_recovery_codes(&both_factors(v)))
+            .await
+            .map(|codes| codes_page(v, &codes)),
         (true, ["removal"]) => {
-            let removed = post(v, "/removals", &both_factors(v)).await;
-            removed.map(|IgnoredAny| Page::Redirect(PAGE.to_owned()))
+            let removed = v.send(op::remove_second_factor(&both_factors(v))).await;
+            removed.map(|()| Page::Redirect(PAGE.to_owned()))
         }
         (true, _) => Err(PageError::NotFound),
     };
@@ -66,7 +66,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
 pub(super) fn state(v: &Visit, user: &StaffUserBody) -> Markup {
     html! {
         @if user.second_factor { (text!(v, "second-factor-on")) }
-        @else if user.role == "customer" { "–" }
+        @else if user.role == Role::Customer { "–" }
         @else { (text!(v, "second-factor-off")) }
     }
 }
@@ -76,7 +76,7 @@ pub(super) async fn reset_button(v: &Visit, user: &StaffUserBody) -> Result<Mark
     if !user.second_factor {
         return Ok(html! {});
     }
-    if v.get::<UserBody>("/v1/me").await?.id == user.id {
+    if v.send(op::get_me()).await?.id == user.id {
         return Ok(html! { a.button.quiet href=(PAGE) { (word(v, "second-factor")) } });
     }
     let label = text!(v, "second-factor-reset");
@@ -92,13 +92,12 @@ pub(super) async fn reset_button(v: &Visit, user: &StaffUserBody) -> Result<Mark
 
 async fn reset(v: &Visit) -> Result<Page, PageError> {
     let body = SecondFactorResetRequest { user_id: v.optional_form_value("user_id"), email: None };
-    let (path, key) = ("/v1/admin/second-factor-resets", v.optional_form_value("key"));
-    let user: StaffUserBody = v.send(Method::POST, path, key.as_deref(), &body).await?;
+    let user = v.send(v.keyed(op::reset_second_factor(&body))).await?;
     Ok(Page::Redirect(format!("/console/users/{}", url::encode(&user.id))))
 }
 
 async fn overview(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageError> {
-    let factor: SecondFactorBody = v.get(&format!("{API}?consistency=linearizable")).await?;
+    let factor = v.send(op::get_second_factor().linearizable()).await?;
     // Somebody who is no longer staff can still remove theirs.
     if !factor.enabled && !factor.required {
         require_staff(v).await?;
@@ -147,14 +146,14 @@ async fn overview(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageErro
 
 async fn begin(v: &Visit) -> Result<Page, PageError> {
     let body = SecondFactorSetupRequest { current_password: password(v, "current_password") };
-    let setup: SecondFactorSetupBody = post(v, "", &body).await?;
+    let setup = v.send(op::begin_second_factor(&body)).await?;
     Ok(setup_page(v, &setup.secret, &setup.uri, None))
 }
 
 async fn confirm(v: &Visit) -> Result<Page, PageError> {
     let body = SecondFactorConfirmRequest { code: v.form_value("code").to_owned() };
     let is_over = |problem: &Problem| matches!(problem.status, 404 | 409);
-    match post(v, "/confirm", &body).await {
+    match v.send(op::confirm_second_factor(&body)).await {
         Err(PageError::Refused(problem)) if !is_over(&problem) => {
             v.mark(&problem);
             Ok(setup_page(v, v.form_value("secret"), v.form_value("uri"), Some(&problem)))
@@ -166,14 +165,6 @@ async fn confirm(v: &Visit) -> Result<Page, PageError> {
 fn both_factors(v: &Visit) -> SecondFactorChangeRequest {
     let code = v.form_value("code").to_owned();
     SecondFactorChangeRequest { current_password: password(v, "current_password"), code }
-}
-
-async fn post<T: DeserializeOwned>(
-    v: &Visit,
-    path: &str,
-    body: &impl Serialize,
-) -> Result<T, PageError> {
-    v.send(Method::POST, &format!("{API}{path}"), None, body).await
 }
 
 /// The API shows the secret once, so the form keeps it for another try.

@@ -4,6 +4,8 @@
 
 mod shipping;
 
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::shop::ShopBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -56,7 +58,7 @@ fn fields() -> impl Iterator<Item = Field> {
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
-    let (shop, version) = v.get_with_etag::<ShopBody>("/v1/shop").await?;
+    let (shop, version) = v.get_with_etag(op::get_shop()).await?;
     let body = html! {
         @if v.query_param("saved").is_some() { p.won role="status" { (text!(v, "console-shop-saved")) } }
         (shop_form(v, &shop, &version))
@@ -66,18 +68,21 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 
 pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
-    let (shop, newest) = v.get_with_etag::<ShopBody>("/v1/shop").await?;
+    let (shop, newest) = v.get_with_etag(op::get_shop()).await?;
     let version = v.form_value("version");
     let (changed, saved) = match changes(v, &shop) {
         // The same form, sent twice, ends here.
         Ok((changed, _)) if changed.is_empty() => (changed, Ok(())),
-        Ok((changed, body)) => (changed, v.patch("/v1/admin/shop", version, &body).await),
+        Ok((changed, body)) => {
+            let change = op::update_shop::OPERATION.with_fields::<ShopBody>(&[], body);
+            (changed, v.submit(change.if_match(version)).await.map(drop))
+        }
         Err(error) => (Vec::new(), Err(error)),
     };
     match saved {
         Ok(()) => Ok(Page::Redirect("/console/shop?saved=1".to_owned())),
         // Pages of typed text are not thrown away: the form says what it would overwrite.
-        Err(PageError::Refused(mut problem)) if problem.code == "version_mismatch" => {
+        Err(PageError::Refused(mut problem)) if problem.code == Code::VersionMismatch => {
             problem.body.detail =
                 Some(text!(v, "console-shop-conflict", fields = changed.join(", ")));
             Ok(redisplay(v, &word(v, "shop"), &problem, || shop_form(v, &shop, &newest)))

@@ -1,5 +1,6 @@
 //! The money of a sale: paid, refunded and owed.
 
+use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::sale_totals::SaleTotalsBody;
 use firstcome_i18n::text;
@@ -19,15 +20,15 @@ const LIVE_UNITS_MAX: u64 = 1000;
 /// The sums for the sale page, or a link to them. An error here must not take the live view away.
 pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     let is_small = sale.stock.numbers.is_some_and(|it| it.stocked <= LIVE_UNITS_MAX);
-    let path = format!("/v1/admin/sales/{}/totals?consistency=local", sale.id);
-    if is_small && let Ok(totals) = v.get(&path).await {
+
+    if is_small && let Ok(totals) = v.send(op::get_sale_totals(&sale.id).local()).await {
         return figures(v, &totals);
     }
     html! { p { a href={ "/console/sales/" (sale.id) "/totals" } { (text!(v, "console-totals-title")) } } }
 }
 
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let totals: SaleTotalsBody = v.get(&format!("/v1/admin/sales/{id}/totals")).await?;
+    let totals = v.send(op::get_sale_totals(id)).await?;
     let body = html! { p { (link(&totals.sale_id)) } (figures(v, &totals)) };
     Ok(titled(&text!(v, "console-totals-title"), &body))
 }

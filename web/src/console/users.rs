@@ -1,8 +1,6 @@
 //! Users, their sessions, and API keys.
 
-use firstcome_api_types::api_key::ApiKeyBody;
-use firstcome_api_types::list::List;
-use firstcome_api_types::session::SessionBody;
+use firstcome_api_types::op;
 use firstcome_api_types::user::StaffUserBody;
 use firstcome_i18n::text;
 use maud::html;
@@ -17,8 +15,7 @@ use crate::words::{badge, word};
 
 pub(super) async fn users(v: &Visit) -> Result<Page, PageError> {
     let filter = v.query_string(&["email", "role"]);
-    let users: List<StaffUserBody> =
-        or_nothing(v.get(&format!("/v1/admin/users?limit=50{filter}{}", v.cursor())).await)?;
+    let users = or_nothing(v.send(v.page(op::list_users(), 50, &["email", "role"])).await)?;
     let rows = users.data.iter().map(|user| {
         [
             html! { a href={ "/console/users/" (user.id) } { (name_of(user)) } },
@@ -37,9 +34,8 @@ pub(super) async fn users(v: &Visit) -> Result<Page, PageError> {
 }
 
 pub(super) async fn user(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let user: StaffUserBody = v.get(&format!("/v1/admin/users/{id}")).await?;
-    let sessions: List<SessionBody> =
-        v.get(&format!("/v1/admin/users/{id}/sessions?limit=50{}", v.cursor())).await?;
+    let user = v.send(op::get_user(id)).await?;
+    let sessions = v.send(v.page(op::list_user_sessions(id), 50, &[])).await?;
     let reset = second_factor::reset_button(v, &user).await?;
     let rows = sessions.data.iter().map(|session| {
         let end = action::button(v, &format!("users/{id}/sessions/{}/removal", session.id));
@@ -65,8 +61,7 @@ pub(super) async fn user(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 pub(super) async fn api_keys(v: &Visit) -> Result<Page, PageError> {
-    let keys: List<ApiKeyBody> =
-        v.get(&format!("/v1/admin/api-keys?limit=50{}", v.cursor())).await?;
+    let keys = v.send(v.page(op::list_api_keys(), 50, &[])).await?;
     let rows = keys.data.iter().map(|key| {
         [
             cell(&key.name),

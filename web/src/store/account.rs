@@ -1,15 +1,14 @@
 //! The account page: profile, waitlist entries and addresses.
 
 use firstcome_api_types::address::{AddressBody, AddressChange};
-use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
-use firstcome_api_types::user::UserBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
+use firstcome_api_types::words::WaitlistEntryStatus;
 use firstcome_i18n::text;
-use http::{Method, StatusCode};
+use http::StatusCode;
 use maud::{Markup, html};
-use serde::de::IgnoredAny;
 
 use super::{address_form, buy, load, shipping, waitlist};
 use crate::error::PageError;
@@ -26,9 +25,9 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 }
 
 async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageError> {
-    let user: UserBody = v.get("/v1/me").await?;
-    let addresses: List<AddressBody> = v.get("/v1/me/addresses").await?;
-    let places: List<WaitlistEntryBody> = v.get("/v1/me/waitlist-entries").await?;
+    let user = v.send(op::get_me()).await?;
+    let addresses = v.send(op::list_addresses()).await?;
+    let places = v.send(op::list_waitlist_entries()).await?;
     let mut rows = Vec::new();
     for place in &places.data {
         let sale = match &place.sale_id {
@@ -86,7 +85,7 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
 
 /// Everything that the shop keeps of the user, as a file.
 pub(super) async fn export(v: &Visit) -> Result<Page, PageError> {
-    Ok(Page::Download { name: "my-data.json", body: v.get_stream("/v1/me/export").await? })
+    Ok(Page::Download { name: "my-data.json", body: v.get_stream(op::export_me()).await? })
 }
 
 /// The name of what a waitlist entry is for.
@@ -123,10 +122,10 @@ fn waitlist_row(
                 @else { (text!(v, "account-waitlist-ahead-at-least", count = ahead)) }
             },
             (None, Some(order)) => a href={ "/orders/" (order) } { (text!(v, "account-your-order")) },
-            (None, None) if place.status == "waiting" => span { (text!(v, "room-account-entered")) },
+            (None, None) if place.status == WaitlistEntryStatus::Waiting => span { (text!(v, "room-account-entered")) },
             (None, None) => span.hint { (text!(v, "account-waitlist-over")) },
         }
-        @if place.status == "waiting" {
+        @if place.status == WaitlistEntryStatus::Waiting {
             form method="post" action={ "/places/" (place.id) "/removal" } {
                 button.quiet { (text!(v, "account-leave")) }
             }
@@ -178,8 +177,7 @@ pub(super) async fn add_address(v: &Visit) -> Result<Page, PageError> {
 
 /// An address that the shop delivers to takes the place of a default that it does not deliver to.
 async fn save_address(v: &Visit) -> Result<(), PageError> {
-    let (key, address) = (Some(v.form_value("key")), address_form::complete(v)?);
-    let saved: AddressBody = v.send(Method::POST, "/v1/me/addresses", key, &address).await?;
+    let saved = v.submit(op::add_address(&address_form::complete(v)?)).await?;
     let is_candidate = !saved.is_default && v.shop.serves(buy::country_of(v, &saved));
     if is_candidate && buy::default_address(v).await?.is_none() {
         change_address(v, &saved.id, "default").await?;
@@ -189,12 +187,11 @@ async fn save_address(v: &Visit) -> Result<(), PageError> {
 
 /// Makes an address the default, or removes it.
 pub(super) async fn change_address(v: &Visit, id: &str, step: &str) -> Result<Page, PageError> {
-    let path = format!("/v1/me/addresses/{}", url::encode(id));
-    let _: IgnoredAny = if step == "default" {
+    if step == "default" {
         let change = AddressChange { is_default: Some(Some(true)), ..AddressChange::default() };
-        v.send(Method::PATCH, &path, None, &change).await?
+        v.send(op::update_address(id, &change)).await?;
     } else {
-        v.send(Method::DELETE, &path, None, &()).await?
-    };
+        v.send(op::remove_address(id)).await?;
+    }
     Ok(Page::Redirect("/account#address".to_owned()))
 }

@@ -4,15 +4,16 @@
 //! shipping fee is added here, and the order's page shows the total before anything is paid.
 
 use firstcome_api_types::address::AddressBody;
-use firstcome_api_types::list::List;
+use firstcome_api_types::code::Code;
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Request;
 use firstcome_api_types::order::{NewLine, NewOrder, OrderBody};
 use firstcome_domain::value::LINE_QUANTITY_MAX;
 use firstcome_i18n::text;
-use http::{Method, StatusCode};
+use http::StatusCode;
 use maud::{Markup, html};
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 
 use super::{access_code, shipping};
 use crate::error::PageError;
@@ -62,10 +63,6 @@ pub(super) fn key(v: &Visit) -> String {
 
 /// Places an order for one sale or product.
 pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
-    #[derive(Deserialize)]
-    struct Priced {
-        price: MoneyBody,
-    }
     let (target, quantity) = (target(v)?, quantity(v)?);
     let shown = shown_subtotal(v, quantity)?;
     let is_sale = url::is_sale(target);
@@ -82,12 +79,17 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
         access_code: v.access_code(),
     };
     let current = async {
-        let offer: Priced = v.get(&format!("/v1{}", url::page_of(target))).await?;
-        Ok(Some(times(&offer.price, quantity)))
+        let price = if url::is_sale(target) {
+            v.send(op::get_sale(target)).await?.price
+        } else {
+            v.send(op::get_product(target)).await?.price
+        };
+        Ok(Some(times(&price, quantity)))
     };
     // Another quantity is another order, also from a page that went back.
     let key = format!("{}-{quantity}", key(v));
-    match order(v, "/v1/orders", &key, shown.as_ref(), body, current).await {
+    let request = |id, later, total| op::create_order(&body(id, later, total));
+    match order(v, &key, shown.as_ref(), request, current).await {
         Ok(Ordered::Placed(id)) => Ok(Page::Redirect(url::order(&id))),
         Ok(Ordered::PriceChanged(new)) => {
             Ok(new_price_page(v, quantity, &shown.unwrap_or_default(), &new.unwrap_or_default()))
@@ -104,14 +106,13 @@ pub(super) enum Ordered {
     PriceChanged(Option<MoneyBody>),
 }
 
-/// Posts an order for goods that the page showed at `shown`. Its `body` is made from `address_id`,
+/// Posts an order for goods that the page showed at `shown`. Its `request` is made from `address_id`,
 /// `address_later` and `expected_total`. `current` reads what the goods cost now, if that is needed.
-pub(super) async fn order<B: Serialize>(
+pub(super) async fn order(
     v: &Visit,
-    path: &str,
     key: &str,
     shown: Option<&MoneyBody>,
-    body: impl Fn(Option<String>, bool, Option<MoneyBody>) -> B,
+    request: impl Fn(Option<String>, bool, Option<MoneyBody>) -> Request<OrderBody>,
     current: impl Future<Output = Result<Option<MoneyBody>, PageError>>,
 ) -> Result<Ordered, PageError> {
     let address = default_address(v).await?;
@@ -121,8 +122,8 @@ pub(super) async fn order<B: Serialize>(
         let fee = parcel_to.and_then(|it| v.shop.details.shipping_fee(country_of(v, it), subtotal));
         fee.map_or_else(|| subtotal.clone(), |fee| shipping::total(subtotal, &fee))
     });
-    let first = |id, later| body(id, later, expected.clone());
-    let total = match post_with_address::<OrderBody, _>(v, path, key, address, first).await {
+    let first = |id, later| request(id, later, expected.clone());
+    let total = match post_with_address(v, key, address, first).await {
         Ok(order) => return Ok(Ordered::Placed(order.id)),
         Err(error) => error.new_total().cloned().ok_or(error)?,
     };
@@ -131,8 +132,8 @@ pub(super) async fn order<B: Serialize>(
         return Ok(Ordered::PriceChanged(subtotal));
     }
     // Only the fee is not what this node expected. That is no reason to lose the units.
-    let (key, second) = (format!("{key}-fee"), |id, later| body(id, later, Some(total.clone())));
-    let order: OrderBody = post_with_address(v, path, &key, address, second).await?;
+    let (key, second) = (format!("{key}-fee"), |id, later| request(id, later, Some(total.clone())));
+    let order = post_with_address(v, &key, address, second).await?;
     Ok(Ordered::Placed(order.id))
 }
 
@@ -169,7 +170,7 @@ pub(super) async fn default_address(v: &Visit) -> Result<Option<AddressBody>, Pa
 
 /// The buyer's default address, wherever it is.
 pub(super) async fn saved_default(v: &Visit) -> Result<Option<AddressBody>, PageError> {
-    let saved: List<AddressBody> = v.get("/v1/me/addresses?consistency=local").await?;
+    let saved = v.send(op::list_addresses().local()).await?;
     Ok(saved.data.into_iter().find(|it| it.is_default))
 }
 
@@ -177,20 +178,21 @@ pub(super) fn country_of<'a>(v: &Visit, address: &'a AddressBody) -> &'a str {
     address.country.as_deref().unwrap_or_else(|| v.shop.country.code())
 }
 
-/// Posts an order or a waitlist entry, whose `body` is made from `address_id` and `address_later`.
+/// Posts an order or a waitlist entry, whose `request` is made from `address_id` and `address_later`.
 /// Without an `address`, one follows.
-pub(super) async fn post_with_address<T: DeserializeOwned, B: Serialize>(
+pub(super) async fn post_with_address<T: DeserializeOwned>(
     v: &Visit,
-    path: &str,
     key: &str,
     address: Option<&AddressBody>,
-    body: impl Fn(Option<String>, bool) -> B,
+    request: impl Fn(Option<String>, bool) -> Request<T>,
 ) -> Result<T, PageError> {
     let (id, is_later) = (address.map(|it| it.id.clone()), address.is_none());
-    match v.send(Method::POST, path, Some(key), &body(id, is_later)).await {
+    match v.send(request(id, is_later).key(key)).await {
         // Feature level 1 has no late addresses. This refusal does not use up the key.
-        Err(PageError::Refused(problem)) if is_later && problem.code == "feature_unavailable" => {
-            v.send(Method::POST, path, Some(key), &body(None, false)).await
+        Err(PageError::Refused(problem))
+            if is_later && problem.code == Code::FeatureUnavailable =>
+        {
+            v.send(request(None, false).key(key)).await
         }
         response => response,
     }

@@ -1,8 +1,9 @@
 //! The home page: sales, then products.
 
-use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::words::{Availability, SaleState};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -20,11 +21,9 @@ const LOOKUPS_MAX: usize = 8;
 
 pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     let search = v.query_param("q");
-    let is_first = search.is_none() && v.cursor().is_empty();
+    let is_first = search.is_none() && v.query_param("cursor").is_none();
     let sales = current_sales(v).await?;
-    let query = search.as_ref().map(|text| format!("&q={}", url::encode(text)));
-    let path = format!("/v1/products?limit=24{}{}", query.unwrap_or_default(), v.cursor());
-    let products: List<ProductBody> = or_nothing(v.get_public(&path).await)?;
+    let products = or_nothing(v.send_public(v.page(op::list_products(), 24, &["q"])).await)?;
     let featured = &sales[..if is_first { sales.len().min(SALES_MAX) } else { 0 }];
     let unlisted = unlisted_products(v, featured, &products.data).await;
     let product_of =
@@ -84,7 +83,7 @@ async fn unlisted_products(
     ids.truncate(LOOKUPS_MAX);
     let mut found = Vec::new();
     for id in ids {
-        found.extend(v.get_local::<ProductBody>(&format!("/v1/products/{id}")).await.ok());
+        found.extend(v.get_local(op::get_product(id)).await.ok());
     }
     found
 }
@@ -97,12 +96,12 @@ fn sale_card(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Marku
                 span.name { (sale.title) }
                 span.price { (Offer::of_sale(sale).price_text(v)) }
                 @if sale.opening.is_draw() { span.soon { (text!(v, "draw-badge")) } }
-                @match &*sale.state {
-                    "scheduled" => span.soon {
+                @match sale.state {
+                    SaleState::Scheduled => span.soon {
                         (deadline(v, &sale.opens_at, &text!(v, "catalogue-opens-in", countdown = SLOT),
                             &text!(v, "catalogue-opens-at", time = SLOT)))
                     },
-                    "paused" => span.stock { (text!(v, "catalogue-paused-for-moment")) },
+                    SaleState::Paused => span.stock { (text!(v, "catalogue-paused-for-moment")) },
                     _ => span.stock { (stock_text(v, &sale.stock)) },
                 }
                 span.button { (text!(v, "catalogue-see-sale")) }
@@ -112,7 +111,7 @@ fn sale_card(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Marku
 }
 
 fn product_card(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup {
-    let is_for_sale = product.status == "available" && !product.sale_only;
+    let is_for_sale = product.status == Availability::Available && !product.sale_only;
     let sale = sales.iter().find(|sale| !is_for_sale && is_sale_of(sale, product));
     let offer = sale.map_or_else(|| Offer::of_product(product, &[]), Offer::of_sale);
     html! {

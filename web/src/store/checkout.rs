@@ -4,13 +4,14 @@
 //! that the buyer chose. The provider sends the buyer back with a `GET`, which moves no money: it
 //! shows the form that confirms.
 
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment::{Confirmation, NewPayment, PaymentBody};
+use firstcome_api_types::payment::{Confirmation, NewPayment};
 use firstcome_api_types::payment_method::MethodBody;
+use firstcome_api_types::words::{OrderStatus, PaymentProvider};
 use firstcome_i18n::text;
-use http::Method;
 use maud::{Markup, html};
-use serde::de::IgnoredAny;
 
 use super::order::summary;
 use crate::error::PageError;
@@ -41,8 +42,8 @@ const RETURNED_TO: &str = "returned_to";
 pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> Markup {
     let refusals = &order.payment.refusals;
     let offers = |name: &str| {
-        methods.iter().any(|it| it.available && it.provider == name)
-            && refusals.iter().all(|it| it.provider != name)
+        methods.iter().any(|it| it.available && it.provider.as_str() == name)
+            && refusals.iter().all(|it| it.provider.as_str() != name)
     };
     let button = |provider: &str, token: &str, label: &str| {
         html! {
@@ -79,13 +80,13 @@ pub(super) fn time_to_pay(v: &Visit, order: &OrderBody) -> Markup {
 
 /// Why the last attempt did not pay: what the provider sent the buyer back with, or its decline.
 pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
-    let is_payable = order.status == "payment_pending";
+    let is_payable = order.status == OrderStatus::PaymentPending;
     if is_payable && v.query_param("changed").is_some() {
         return html! { p.refused role="alert" { (text!(v, "checkout-total-changed")) } };
     }
     let sent_back = v.query_param("code").filter(|_| is_payable);
     let declined = order.payment.decline_code.as_ref();
-    let declined = declined.filter(|_| is_payable || order.status == "payment_failed");
+    let declined = declined.filter(|_| is_payable || order.status == OrderStatus::PaymentFailed);
     let Some(code) = sent_back.as_ref().or(declined) else { return html! {} };
     // Anybody can write a link, so its words are quoted, and cut short.
     let clipped = |text: &str, most| text.chars().take(most).collect::<String>();
@@ -107,13 +108,12 @@ pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
 
 /// Says how the buyer pays. The sandbox has no form of its own, and is asked at once.
 pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let (path, key) =
-        (format!("/v1/orders/{id}/payments"), format!("{}-chosen", v.form_value("key")));
+    let key = format!("{}-chosen", v.form_value("key"));
     let body = NewPayment {
         provider: v.form_value("provider").to_owned(),
         token: v.optional_form_value("token"),
     };
-    match v.send::<IgnoredAny>(Method::POST, &path, Some(&key), &body).await {
+    match v.send(op::create_payment(id, &body).key(key)).await {
         // The page of the order says why, and offers the other providers.
         Err(PageError::Refused(problem)) if problem.status == 422 && has_refused(v, id).await? => {
             return Ok(Page::Redirect(format!("/orders/{id}")));
@@ -129,22 +129,25 @@ pub(super) async fn choose(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// Whether the button was on an old page: the order is paid, being paid, or over.
 fn has_moved_on(error: &PageError) -> bool {
-    matches!(error.code(), Some("order_not_payable" | "payment_in_progress" | "address_required"))
+    matches!(
+        error.code(),
+        Some(Code::OrderNotPayable | Code::PaymentInProgress | Code::AddressRequired)
+    )
 }
 
 async fn has_refused(v: &Visit, id: &str) -> Result<bool, PageError> {
-    let order: OrderBody = v.get(&format!("/v1/orders/{id}")).await?;
-    Ok(order.payment.refusals.iter().any(|it| it.provider == v.form_value("provider")))
+    let order = v.send(op::get_order(id)).await?;
+    Ok(order.payment.refusals.iter().any(|it| it.provider.as_str() == v.form_value("provider")))
 }
 
 /// The page with the provider's form.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let order: OrderBody = v.get(&format!("/v1/orders/{id}")).await?;
-    let payment: PaymentBody = v.get(&format!("/v1/payments/{}", order.payment.id)).await?;
+    let order = v.send(op::get_order(id)).await?;
+    let payment = v.send(op::get_payment(&order.payment.id)).await?;
     let back = format!("/orders/{id}");
-    let (checkout, script, policy) = match (payment.checkout, payment.provider.as_deref()) {
-        (Some(checkout), Some("toss")) => (checkout, TOSS_SCRIPT, TOSS_POLICY),
-        (Some(checkout), Some("stripe")) => (checkout, STRIPE_SCRIPT, STRIPE_POLICY),
+    let (checkout, script, policy) = match (payment.checkout, &payment.provider) {
+        (Some(checkout), Some(PaymentProvider::Toss)) => (checkout, TOSS_SCRIPT, TOSS_POLICY),
+        (Some(checkout), Some(PaymentProvider::Stripe)) => (checkout, STRIPE_SCRIPT, STRIPE_POLICY),
         _ => return Ok(Page::Redirect(back)),
     };
     let name = &checkout.order_name;
@@ -199,7 +202,7 @@ pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError
 
 /// Has the provider take the total of the order, unless the page with the button showed another.
 pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let order: OrderBody = match v.get(&format!("/v1/orders/{id}")).await {
+    let order = match v.send(op::get_order(id)).await {
         Err(PageError::Unauthenticated) if v.form().contains_key(RETURNED_TO) => {
             return Ok(Page::Redirect(url::login(v.form_value(RETURNED_TO))));
         }
@@ -208,15 +211,16 @@ pub(super) async fn confirm(v: &Visit, id: &str) -> Result<Page, PageError> {
     if form::hidden_number::<i64>(v, "total")?.is_some_and(|shown| shown != order.total.amount) {
         return Ok(Page::Redirect(format!("/orders/{id}?changed=total")));
     }
-    let path = format!("/v1/payments/{}/confirmations", order.payment.id);
+
     let body = Confirmation {
         amount: order.total.amount,
         payment_key: v.optional_form_value("payment_key"),
         provider_order_id: v.optional_form_value("provider_order_id"),
     };
-    match v.send::<IgnoredAny>(Method::POST, &path, Some(v.form_value("key")), &body).await {
+    match v.submit(op::confirm_payment(&order.payment.id, &body)).await {
         // The page of the order says what became of it.
-        Err(error) if matches!(error.code(), Some("payment_declined" | "outcome_unknown")) => {}
+        Err(error)
+            if matches!(error.code(), Some(Code::PaymentDeclined | Code::OutcomeUnknown)) => {}
         Err(error) if has_moved_on(&error) => {}
         Err(error) => return Err(error),
         Ok(_) => {}

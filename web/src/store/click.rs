@@ -1,5 +1,6 @@
 //! What follows when the form of an offer does not go through: the login, or the same form again.
 
+use firstcome_api_types::code::Code;
 use firstcome_api_types::variant::full_name;
 use firstcome_i18n::text;
 use maud::html;
@@ -51,7 +52,7 @@ fn can_choose_again(v: &Visit, problem: &Problem) -> bool {
     let has_choice = v.chosen_variant().is_some() || buy::quantity(v).is_ok_and(|it| it > 1);
     problem.is_about_input()
         && !problem.wants_access_code()
-        && (problem.code != "sold_out" || (has_choice && !v.admission.is_busy()))
+        && (problem.code != Code::SoldOut || (has_choice && !v.host.is_busy()))
 }
 
 /// The page of the offer as it is now, with the refusal on top and the choices as they were made.

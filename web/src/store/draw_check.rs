@@ -2,10 +2,11 @@
 //! the arithmetic and marks each step. `docs/sell/fairness.md` has the formats.
 
 use firstcome_api_types::draw::{BeaconBody, DrawBody};
+use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::{full_name, options_text};
 use firstcome_i18n::text;
-use firstcome_services::beacon::quicknet;
+
 use maud::{Markup, html};
 
 use super::load;
@@ -35,7 +36,7 @@ pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
             } }
         }
     } else {
-        checks(v, &v.get_local(&format!("/v1/sales/{line}/draw")).await?, None)
+        checks(v, &v.get_local(op::get_draw(&line)).await?, None)
     };
     Ok(Page::public(text!(v, "room-check"), frame(v, &sale, &line, &content)))
 }
@@ -46,7 +47,7 @@ pub(super) async fn own(v: &Visit, id: &str) -> Result<Page, PageError> {
     if entry.body.draw.is_none() {
         return Ok(Page::Redirect(format!("{}/draw", url::page_of(&entry.line))));
     }
-    let draw: DrawBody = v.get_local(&format!("/v1/sales/{}/draw", entry.line)).await?;
+    let draw = v.get_local(op::get_draw(&entry.line)).await?;
     let content = checks(v, &draw, Some(&entry));
     Ok(Page::private(text!(v, "room-check"), frame(v, &entry.sale, &entry.line, &content)))
 }
@@ -80,7 +81,7 @@ fn checks(v: &Visit, draw: &DrawBody, entry: Option<&Entry>) -> Markup {
                 p.refused data-verdict="unreachable" hidden { (text!(v, "check-unreachable")) }
             }
             @if draw.round.is_none() { p.waiting { (text!(v, "check-limit-local")) } }
-            @else if !is_quicknet(draw) { p.refused { (text!(v, "check-limit-other-chain")) } }
+            @else if !is_quicknet(v, draw) { p.refused { (text!(v, "check-limit-other-chain")) } }
             (draw_steps(v, draw))
             (entry_steps(v, draw, entry))
         }
@@ -91,8 +92,8 @@ fn checks(v: &Visit, draw: &DrawBody, entry: Option<&Entry>) -> Markup {
 }
 
 /// A shop that brings its own chain could know every round in advance.
-fn is_quicknet(draw: &DrawBody) -> bool {
-    draw.beacon == Some(BeaconBody::of(&quicknet()))
+fn is_quicknet(v: &Visit, draw: &DrawBody) -> bool {
+    draw.beacon == Some(BeaconBody::of(&v.host.quicknet()))
 }
 
 fn draw_steps(v: &Visit, draw: &DrawBody) -> Markup {
@@ -159,7 +160,7 @@ fn limits(v: &Visit, draw: &DrawBody, has_receipt: bool) -> Markup {
             @if let Some(round) = draw.round {
                 li {
                     (text!(v, "check-limit-beacon")) " "
-                    @if is_quicknet(draw) {
+                    @if is_quicknet(v, draw) {
                         @let label = text!(v, "check-limit-drand", round = round.to_string());
                         @let link = html! { a href={ (QUICKNET_ROUNDS) "/" (round) } rel="noreferrer" { (label) } };
                         (fill(&text!(v, "check-limit-compare", section = text!(v, "check-data-heading"), link = SLOT), &link))
@@ -185,7 +186,7 @@ fn numbers(v: &Visit, draw: &DrawBody) -> Markup {
         (text!(v, "check-data-randomness"), draw.randomness.as_ref()),
         (text!(v, "check-data-key"), Some(&draw.public_key)),
     ];
-    let path = format!("/v1/sales/{}/draw", draw.sale_id);
+
     html! {
         h2 { (text!(v, "check-data-heading")) }
         dl.hashes {
@@ -193,8 +194,8 @@ fn numbers(v: &Visit, draw: &DrawBody) -> Markup {
             @for (label, value) in rows { @if let Some(value) = value { dt { (label) } dd { code { (value) } } } }
         }
         p.links {
-            a href=(path) download="draw.json" { (text!(v, "check-file-draw")) } " "
-            a href={ (path) "/leaves.txt" } download="leaves.txt" { (text!(v, "check-file-leaves")) }
+            a href=(op::get_draw(&draw.sale_id).target()) download="draw.json" { (text!(v, "check-file-draw")) } " "
+            a href=(op::download_draw_leaves(&draw.sale_id).target()) download="leaves.txt" { (text!(v, "check-file-leaves")) }
         }
     }
 }

@@ -2,10 +2,9 @@
 
 use firstcome_api_types::auth::CodeRequest;
 use firstcome_api_types::me::EmailChangeRequest;
+use firstcome_api_types::op;
 use firstcome_i18n::text;
-use http::Method;
 use maud::html;
-use serde::de::IgnoredAny;
 
 use crate::auth::{form_page, password, redisplay};
 use crate::error::PageError;
@@ -18,7 +17,7 @@ const PATH: &str = "/account/email";
 
 /// Shows the first form, to those who are logged in.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
-    v.get::<IgnoredAny>("/v1/me").await?;
+    v.send(op::get_me()).await?;
     Ok(address_page(v, None))
 }
 
@@ -41,7 +40,7 @@ pub(super) async fn request(v: &Visit) -> Result<Page, PageError> {
         email: v.form_value("email").to_owned(),
         current_password: password(v, "current_password"),
     };
-    match v.send::<IgnoredAny>(Method::POST, "/v1/me/email-changes", None, &body).await {
+    match v.send(op::request_email_change(&body)).await {
         Ok(_) => Ok(code_page(v, None)),
         Err(error) => redisplay(v, error, |problem| address_page(v, Some(problem))),
     }
@@ -64,8 +63,8 @@ fn code_page(v: &Visit, problem: Option<&Problem>) -> Page {
 /// Changes the address, if the code is right.
 pub(super) async fn confirm(v: &Visit) -> Result<Page, PageError> {
     let (email, code) = (v.form_value("email").to_owned(), v.form_value("code").to_owned());
-    let path = "/v1/me/email-changes/confirm";
-    match v.send::<IgnoredAny>(Method::POST, path, None, &CodeRequest { email, code }).await {
+
+    match v.send(op::confirm_email_change(&CodeRequest { email, code })).await {
         Ok(_) => Ok(Page::Redirect("/account".to_owned())),
         Err(error) => redisplay(v, error, |problem| code_page(v, Some(problem))),
     }

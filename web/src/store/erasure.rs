@@ -1,10 +1,10 @@
 //! Erasing one's own account: what goes, what the shop keeps, and why it may have to wait.
 
-use firstcome_api_types::user::UserBody;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_i18n::text;
-use http::{Method, StatusCode};
+use http::StatusCode;
 use maud::html;
-use serde::de::IgnoredAny;
 
 use crate::error::PageError;
 use crate::form;
@@ -18,7 +18,7 @@ pub(super) async fn ask(v: &Visit) -> Result<Page, PageError> {
 }
 
 async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
-    let user: UserBody = v.get("/v1/me").await?;
+    let user = v.send(op::get_me()).await?;
     let title = text!(v, "erasure-title");
     let body = html! {
         section.notice {
@@ -49,12 +49,12 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
 
 /// Erases the account, and logs the browser out.
 pub(super) async fn erase(v: &Visit) -> Result<Page, PageError> {
-    match v.send::<IgnoredAny>(Method::DELETE, "/v1/me", None, &()).await {
-        Err(PageError::Refused(problem)) if problem.code == "orders_open" => {
+    match v.send(op::erase_me()).await {
+        Err(PageError::Refused(problem)) if problem.code == Code::OrdersOpen => {
             page(v, Some(&problem)).await
         }
         Err(error) => Err(error),
-        Ok(_) => {
+        Ok(()) => {
             v.forget_session();
             let title = text!(v, "erasure-done");
             let body =

@@ -7,10 +7,11 @@ mod status;
 pub(super) mod steps;
 pub(super) mod summary;
 
-use firstcome_api_types::list::List;
+use firstcome_api_types::code::Code;
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment_method::MethodBody;
+use firstcome_api_types::words::{OrderStatus, PaymentStatus};
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
@@ -27,7 +28,7 @@ use crate::visit::Visit;
 const REFRESH_SECONDS: u32 = 3;
 
 async fn load(v: &Visit, id: &str) -> Result<OrderBody, PageError> {
-    v.get(&format!("/v1{}", url::order(id))).await
+    v.send(op::get_order(id)).await
 }
 
 fn has_parcel(order: &OrderBody) -> bool {
@@ -35,18 +36,17 @@ fn has_parcel(order: &OrderBody) -> bool {
 }
 
 fn is_unshipped(order: &OrderBody) -> bool {
-    matches!(&*order.status, "payment_pending" | "paid")
+    matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid)
 }
 
 /// Whether the provider is being asked for the money. Meanwhile the order cannot be changed.
 fn is_confirming(order: &OrderBody) -> bool {
-    order.payment.status == "confirming"
+    order.payment.status == PaymentStatus::Confirming
 }
 
 /// The customer's orders.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
-    let path = format!("/v1/orders?limit=20{}", v.cursor());
-    let orders: List<OrderBody> = v.get(&path).await?;
+    let orders = v.send(v.page(op::list_orders(), 20, &[])).await?;
     let body = html! {
         h1 { (text!(v, "common-my-orders")) }
         @if orders.data.is_empty() {
@@ -79,7 +79,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     match load(v, id).await {
         Ok(order) => page(v, &order, None).await,
-        Err(PageError::Refused(problem)) if problem.code == "not_found" => Ok(not_found(v, id)),
+        Err(PageError::Refused(problem)) if problem.code == Code::NotFound => Ok(not_found(v, id)),
         Err(error) => Err(error),
     }
 }
@@ -102,12 +102,13 @@ fn not_found(v: &Visit, id: &str) -> Page {
 /// `refusal` is why the address form of this request was refused.
 async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result<Page, PageError> {
     let is_confirming = is_confirming(order);
-    let is_held = order.status == "payment_pending" && !is_confirming;
+    let is_held = order.status == OrderStatus::PaymentPending && !is_confirming;
     let address = address::section(v, order, refusal).await?;
     let payment = if is_held && !order.address_required {
         let MoneyBody { amount, currency } = &order.total;
-        let path = format!("/v1/payment-methods?amount={amount}&currency={currency}");
-        Some(checkout::choices(v, order, &v.get_public::<List<MethodBody>>(&path).await?.data))
+        let methods =
+            op::list_payment_methods().query("amount", amount).query("currency", currency);
+        Some(checkout::choices(v, order, &v.send_public(methods).await?.data))
     } else {
         None
     };

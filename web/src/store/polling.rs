@@ -11,7 +11,7 @@ const PAGE_SECONDS_MIN: u32 = 5;
 
 /// The seconds between two polls of a sale.
 pub(super) fn seconds(v: &Visit, sale: &SaleBody) -> u32 {
-    v.admission.poll_seconds(rfc3339::parse(&sale.opens_at))
+    v.host.poll_seconds(rfc3339::parse(&sale.opens_at))
 }
 
 /// The same for a whole page that changes at `until`. A page without script has no countdown, so this
@@ -19,5 +19,5 @@ pub(super) fn seconds(v: &Visit, sale: &SaleBody) -> u32 {
 pub(super) fn page_seconds(v: &Visit, until: Option<&str>) -> u32 {
     let until = until.and_then(rfc3339::parse);
     let left = until.and_then(|at| u32::try_from(at.get() / 1000 - sealed_form::now()).ok());
-    v.admission.poll_seconds(until).min(left.unwrap_or(u32::MAX)).max(PAGE_SECONDS_MIN)
+    v.host.poll_seconds(until).min(left.unwrap_or(u32::MAX)).max(PAGE_SECONDS_MIN)
 }

@@ -11,10 +11,11 @@ mod forms;
 pub(super) mod gallery;
 mod offer;
 
-use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
+use firstcome_api_types::words::{Availability, SaleState};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -29,15 +30,15 @@ use crate::words::{SLOT, fill};
 use crate::{markdown, url};
 
 /// The states of a sale that still has units for buyers, the most pressing first.
-const CURRENT: [&str; 3] = ["open", "paused", "scheduled"];
+const CURRENT: [SaleState; 3] = [SaleState::Open, SaleState::Paused, SaleState::Scheduled];
 
 /// The sales that are open, paused or ahead.
 pub(super) async fn current_sales(v: &Visit) -> Result<Vec<SaleBody>, PageError> {
     let mut sales = Vec::new();
     for state in CURRENT {
-        let path = format!("/v1/sales?limit=100&state={state}");
-        let mut found = v.get_public::<List<SaleBody>>(&path).await?.data;
-        if state == "scheduled" {
+        let sales_in_state = op::list_sales().query("limit", 100).query("state", &state);
+        let mut found = v.send_public(sales_in_state).await?.data;
+        if state == SaleState::Scheduled {
             found.sort_by(|one, other| one.opens_at.cmp(&other.opens_at));
         }
         sales.append(&mut found);
@@ -58,7 +59,7 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
 pub(super) async fn ready(v: &Visit, id: &str) -> Result<Page, PageError> {
     let address = buy::saved_default(v).await?;
     let sale = load::sale(v, id).await?;
-    if sale.state != "scheduled" || sale.parent_id.is_some() {
+    if sale.state != SaleState::Scheduled || sale.parent_id.is_some() {
         let chosen = v.query_param("variant");
         return Ok(Page::Redirect(v.offer_url(&url::page_of(id), chosen.as_deref())));
     }
@@ -81,7 +82,7 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let mut sales = product.sales.take().unwrap_or_default();
     let rank = |sale: &SaleBody| CURRENT.iter().position(|state| sale.state == *state);
     sales.sort_by_key(|sale| (rank(sale).unwrap_or(CURRENT.len()), sale.opens_at.clone()));
-    let is_for_sale = product.status == "available" && !product.sale_only;
+    let is_for_sale = product.status == Availability::Available && !product.sale_only;
     // Where the sale is sold out too, the product's own waitlist is what is left to offer.
     let has_waitlist = product.waitlist && !product.sale_only;
     let first = sales.first().filter(|sale| rank(sale).is_some() || !has_waitlist);
@@ -105,7 +106,7 @@ async fn sale_page(
 ) -> Result<Page, PageError> {
     let offer = Offer::of_sale(sale).choosing(chosen(v).as_deref());
     let offer = offer.with_admission(v).await?;
-    let (is_early, is_draw) = (sale.state == "scheduled", sale.opening.is_draw());
+    let (is_early, is_draw) = (sale.state == SaleState::Scheduled, sale.opening.is_draw());
     let country = buyer.and_then(|it| it.country.as_deref());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
     let refresh = polling::page_seconds(v, offer.entries_open_at.or(Some(&sale.opens_at)));
@@ -122,12 +123,12 @@ async fn sale_page(
             @if offer.is_collecting() { (draw::timing(v, sale)) p { (text!(v, "draw-explained")) } }
             @else if is_early { (opening(v, sale)) }
             p.standing hidden[is_early] data-live[is_draw] data-every=[is_draw.then_some(refresh)] {
-                (state(v, if is_early { "open" } else { &sale.state }))
-                @if CURRENT.contains(&&*sale.state) {
+                (state(v, if is_early { &SaleState::Open } else { &sale.state }))
+                @if CURRENT.contains(&sale.state) {
                     " " span.stock aria-live=[(!is_draw).then_some("polite")] data-stock { (stock_text(v, &sale.stock)) }
                 }
             }
-            @if matches!(&*sale.state, "scheduled" | "open" | "sold_out") {
+            @if matches!(sale.state, SaleState::Scheduled | SaleState::Open | SaleState::SoldOut) {
                 @if is_draw && !is_early && offer.must_wait() { p { (text!(v, "draw-entries-closed")) } }
                 (forms::all(v, product, &offer, country))
                 (conditions::section(v, product, &offer, buyer))
@@ -135,13 +136,14 @@ async fn sale_page(
             @if is_draw || (!is_early && waitlist::has_room(sale)) { (draw::links(v, sale)) }
             (costs::section(v, product, &offer, country))
             @if is_early && !is_draw { (checklist::section(v, product, &offer, buyer)) }
-            @if let Some(closes_at) = sale.closes_at.as_ref().filter(|_| CURRENT.contains(&&*sale.state)) {
+            @if let Some(closes_at) = sale.closes_at.as_ref().filter(|_| CURRENT.contains(&sale.state)) {
                 p.hint { (fill(&text!(v, "catalogue-closes-at", time = SLOT), &time(v, closes_at))) }
             }
         }
     };
     // A reload would empty the form of a draw.
-    let is_waiting = offer.is_early() || offer.entries_open_at.is_some() || sale.state == "paused";
+    let is_waiting =
+        offer.is_early() || offer.entries_open_at.is_some() || sale.state == SaleState::Paused;
     Ok(Page::Html(HtmlPage {
         refresh_seconds: is_waiting.then_some(refresh),
         refresh_to: Some(offer.url(v, offer.chosen().map(|it| it.id))),
@@ -170,11 +172,11 @@ fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-fn state(v: &Visit, state: &str) -> Markup {
+fn state(v: &Visit, state: &SaleState) -> Markup {
     let text = match state {
-        "open" => text!(v, "catalogue-on-sale"),
-        "paused" => text!(v, "catalogue-paused-for-moment"),
-        "sold_out" => text!(v, "catalogue-sold-out"),
+        SaleState::Open => text!(v, "catalogue-on-sale"),
+        SaleState::Paused => text!(v, "catalogue-paused-for-moment"),
+        SaleState::SoldOut => text!(v, "catalogue-sold-out"),
         _ => text!(v, "catalogue-this-sale-is-over"),
     };
     html! { span.state.{ "is-" (state) } { (text) } }
@@ -183,7 +185,7 @@ fn state(v: &Visit, state: &str) -> Markup {
 /// The general stock. `sales` are those that have units of it.
 fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
     let offer = Offer::of_product(product, sales).choosing(chosen(v).as_deref());
-    let is_offered = product.status != "discontinued" && !product.sale_only;
+    let is_offered = product.status != Availability::Discontinued && !product.sale_only;
     let country = v.shop.home_country().code();
     // The script replaces the forms only when this changes.
     let sizes = offer.variants.iter().map(|it| if it.is_gone { '0' } else { '1' });
@@ -199,11 +201,11 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
                 p.won { (fill(&text!(v, "catalogue-limited-sale-link", link = SLOT), &link)) }
             }
             p.stock data-live data-every=(polling::page_seconds(v, None)) {
-                @if product.status == "discontinued" { (text!(v, "catalogue-discontinued")) }
+                @if product.status == Availability::Discontinued { (text!(v, "catalogue-discontinued")) }
                 @else if product.sale_only { (text!(v, "catalogue-sale-only")) }
-                @else if product.status == "available" {
+                @else if product.status == Availability::Available {
                     @if offer.variants.is_empty() { (stock_text(v, &product.stock)) }
-                } @else if sales.is_empty() { (state(v, "sold_out")) }
+                } @else if sales.is_empty() { (state(v, &SaleState::SoldOut)) }
             }
             @if is_offered {
                 (forms::all(v, product, &offer, country))

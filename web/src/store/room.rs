@@ -8,6 +8,8 @@ mod entry;
 mod standing;
 mod waiting;
 
+use firstcome_api_types::code::Code;
+use firstcome_api_types::words::SaleState;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
@@ -114,7 +116,7 @@ pub(super) async fn change(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
     if entry.is_waiting() {
         let is_late = load::ms_until(v, &entry.sale.opens_at).await? < CHANGE_UNTIL_MS;
-        if is_late || entry.sale.state != "scheduled" {
+        if is_late || entry.sale.state != SaleState::Scheduled {
             return back("?notice=late");
         }
         waitlist::give_up(v, id).await?;
@@ -122,7 +124,7 @@ pub(super) async fn change(v: &Visit, id: &str) -> Result<Page, PageError> {
     let quantity = entry.body.quantity;
     match waitlist::enter(v, target, quantity, &form::new_key()).await {
         Ok(new) => Ok(Page::Redirect(url::place(&new.id))),
-        Err(error) if error.code() == Some("already_waiting") => find(v, target, "").await,
+        Err(error) if error.code() == Some(Code::AlreadyWaiting) => find(v, target, "").await,
         Err(PageError::Refused(problem)) if problem.status < 500 && !problem.retryable => {
             match waitlist::enter(v, &entry.line, quantity, &form::new_key()).await {
                 Ok(old) => Ok(Page::Redirect(format!("{}?notice=refused", url::place(&old.id)))),

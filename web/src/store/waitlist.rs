@@ -1,11 +1,12 @@
 //! Joining and leaving a waitlist, which before its opening is a draw.
 
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::waitlist::{NewWaitlistEntry, WaitlistEntryBody};
 use firstcome_i18n::text;
-use http::{Method, StatusCode};
+use http::StatusCode;
 use maud::{Markup, html};
-use serde::de::IgnoredAny;
 
 use super::access_code;
 use super::buy::{ask_for_address, default_address, key, post_with_address, quantity, target};
@@ -37,10 +38,10 @@ pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
         Err(error) => error,
     };
     match error.code() {
-        Some("already_waiting") if !room.is_empty() => {
+        Some(Code::AlreadyWaiting) if !room.is_empty() => {
             Ok(Page::Redirect(format!("{}/place?notice=already", url::page_of(target))))
         }
-        Some("not_sold_out") if v.form().contains_key("price") => Ok(buy_instead(v)),
+        Some(Code::NotSoldOut) if v.form().contains_key("price") => Ok(buy_instead(v)),
         _ => ask_for_address(v, error),
     }
 }
@@ -52,7 +53,8 @@ pub(super) async fn enter(
     quantity: u32,
     key: &str,
 ) -> Result<WaitlistEntryBody, PageError> {
-    let path = format!("/v1{}/waitlist-entries", url::page_of(target));
+    let join =
+        if url::is_sale(target) { op::join_sale_waitlist } else { op::join_product_waitlist };
     let address = default_address(v).await?;
     let body = |address_id, address_later| NewWaitlistEntry {
         quantity,
@@ -61,7 +63,7 @@ pub(super) async fn enter(
         address_later,
         access_code: v.access_code(),
     };
-    post_with_address(v, &path, key, address.as_ref(), body).await
+    post_with_address(v, key, address.as_ref(), |id, later| join(target, &body(id, later))).await
 }
 
 /// The line has ended since the page was shown. The same form can order, but only if the buyer says so.
@@ -84,8 +86,7 @@ fn buy_instead(v: &Visit) -> Page {
 
 /// Leaves a waitlist.
 pub(super) async fn give_up(v: &Visit, id: &str) -> Result<(), PageError> {
-    let path = format!("/v1/waitlist-entries/{}", url::encode(id));
-    v.send::<IgnoredAny>(Method::DELETE, &path, None, &()).await.map(drop)
+    v.send(op::leave_waitlist(id)).await
 }
 
 /// The form that joins the waitlist of a sale or product. Unless it `asks_for_code`, it keeps that of

@@ -2,14 +2,14 @@
 
 use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_domain::value::{LINE_QUANTITY_MAX, LINES_MAX};
 use firstcome_i18n::text;
-use http::{Method, StatusCode};
+use http::StatusCode;
 use maud::{Markup, html};
-use serde::de::IgnoredAny;
 
 use super::buy::{self, Ordered, ask_for_address, price_fields, shown_subtotal};
 use super::{shipping, terms};
@@ -27,7 +27,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 }
 
 async fn load(v: &Visit) -> Result<List<WishBody>, PageError> {
-    v.get("/v1/me/wishlist?limit=100").await
+    v.send(op::list_wishlist().query("limit", 100)).await
 }
 
 /// `old_total` is what the page showed before an order was refused for its price. `refusal` is of
@@ -42,7 +42,7 @@ async fn page(
     // The terms matter only for a list that can be ordered, which bounds these requests.
     let mut products: Vec<ProductBody> = Vec::new();
     for wish in items.data.iter().filter(|_| total.is_some()) {
-        products.push(v.get(&format!("/v1/products/{}?consistency=local", wish.product_id)).await?);
+        products.push(v.send(op::get_product(&wish.product_id).local()).await?);
     }
     let no_shipping = products.iter().all(|product| product.no_shipping);
     let address = if no_shipping { None } else { buy::default_address(v).await? };
@@ -132,18 +132,20 @@ fn total(items: &[WishBody]) -> Option<MoneyBody> {
 
 /// Puts something on the wishlist, changes its quantity, or with 0 takes it off.
 pub(super) async fn set_quantity(v: &Visit) -> Result<Page, PageError> {
-    let path = format!("/v1/me/wishlist/{}", url::encode(buy::target(v)?));
+    let target = buy::target(v)?;
     // A field that was emptied does not mean 1.
     let typed = v.form().get("quantity").map_or("1", String::as_str);
-    let _: IgnoredAny = match form::count(v, typed, 0..=LINE_QUANTITY_MAX) {
-        Ok(0) => v.send(Method::DELETE, &path, None, &()).await?,
-        Ok(quantity) => v.send(Method::PUT, &path, None, &NewQuantity { quantity }).await?,
+    match form::count(v, typed, 0..=LINE_QUANTITY_MAX) {
+        Ok(0) => v.send(op::remove_wishlist_item(target)).await?,
+        Ok(quantity) => {
+            drop(v.send(op::set_wishlist_item(target, &NewQuantity { quantity })).await?);
+        }
         Err(why) => {
             let problem = Problem::field(&text!(v, "error-invalid-form"), "quantity", why);
             v.mark(&problem);
             return page(v, None, Some(&problem)).await;
         }
-    };
+    }
     Ok(Page::Redirect("/wishlist".to_owned()))
 }
 
@@ -158,8 +160,8 @@ pub(super) async fn buy_all(v: &Visit) -> Result<Page, PageError> {
         access_code: v.access_code(),
     };
     let current = async { Ok(total(&load(v).await?.data)) };
-    let (path, key) = ("/v1/me/wishlist/orders", v.form_value("key"));
-    match buy::order(v, path, key, shown.as_ref(), body, current).await {
+    let request = |id, later, total| op::order_wishlist(&body(id, later, total));
+    match buy::order(v, v.form_value("key"), shown.as_ref(), request, current).await {
         Ok(Ordered::Placed(id)) => Ok(Page::Redirect(url::order(&id))),
         // The list itself may have changed, so all of it is shown again.
         Ok(Ordered::PriceChanged(_)) => page(v, shown.as_ref(), None).await,

@@ -3,159 +3,113 @@
 use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
-use firstcome_api::BrowserTokens;
 use firstcome_api_types::auth::RefreshRequest;
-use firstcome_api_types::image::ImageBody;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::{Call, Document, JSON, Request};
 use firstcome_api_types::session::{LoginBody, TokensBody};
-use http::{HeaderMap, Method, Request, header};
+use firstcome_client::{Client, decode, encode};
+use firstcome_http::BrowserTokens;
+use http::{HeaderMap, header};
 use http_body_util::BodyExt as _;
-use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 use tower::ServiceExt as _;
 
 use crate::error::PageError;
 use crate::problem::Problem;
 use crate::visit::{Visit, refusal};
 
-/// A request to the API.
-#[derive(Default)]
-struct ApiRequest<'q> {
-    method: Method,
-    path: &'q str,
-    key: Option<&'q str>,
-    body: Option<&'q Value>,
-    /// A file with its media type, in place of `body`.
-    file: Option<(&'static str, Bytes)>,
-    /// For `If-Match`.
-    version: Option<&'q str>,
+/// The API as one visitor calls it.
+struct Api<'v> {
+    visit: &'v Visit,
+    /// Whether calls carry the token of their session.
+    is_logged_in: bool,
+}
+
+impl Api<'_> {
+    /// Sends a call. The body of a success is left unread.
+    async fn open(&self, call: &Call) -> Result<Response, PageError> {
+        let v = self.visit;
+        if self.is_logged_in { v.open_authenticated(call).await } else { v.open(call, None).await }
+    }
+}
+
+impl Client for Api<'_> {
+    type Error = PageError;
+
+    async fn exchange(&self, call: Call) -> Result<Response<Bytes>, PageError> {
+        collect(self.open(&call).await?).await
+    }
+
+    fn unreadable(_: bool, error: serde_json::Error) -> PageError {
+        tracing::error!(%error, "a page cannot read what the API answered");
+        PageError::Timeout
+    }
 }
 
 impl Visit {
-    /// Reads what everyone may see.
-    pub(crate) async fn get_public<T: DeserializeOwned>(&self, path: &str) -> Result<T, PageError> {
-        parse_json(&self.call(&ApiRequest { path, ..ApiRequest::default() }, None).await?)
+    const fn api(&self, is_logged_in: bool) -> Api<'_> {
+        Api { visit: self, is_logged_in }
     }
 
-    /// The same without asking the leader, unless it is too new to have reached this node.
-    pub(crate) async fn get_local<T: DeserializeOwned>(&self, path: &str) -> Result<T, PageError> {
-        match self.get_public(&format!("{path}?consistency=local")).await {
+    /// Sends a request as the logged-in user.
+    pub(crate) async fn send<T: DeserializeOwned>(
+        &self,
+        request: Request<T>,
+    ) -> Result<T, PageError> {
+        self.api(true).send(request).await
+    }
+
+    /// The same with the idempotency key of this request's form.
+    pub(crate) async fn submit<T: DeserializeOwned>(
+        &self,
+        request: Request<T>,
+    ) -> Result<T, PageError> {
+        self.send(request.key(self.form_value("key"))).await
+    }
+
+    /// Gives a request the idempotency key of this request's form, if that has one.
+    pub(crate) fn keyed<T>(&self, request: Request<T>) -> Request<T> {
+        request.key_if_any(self.optional_form_value("key"))
+    }
+
+    /// Sends a request without a token.
+    pub(crate) async fn send_public<T: DeserializeOwned>(
+        &self,
+        request: Request<T>,
+    ) -> Result<T, PageError> {
+        self.api(false).send(request).await
+    }
+
+    /// Reads something public without asking the leader, unless it is too new to have reached this node.
+    pub(crate) async fn get_local<T: DeserializeOwned>(
+        &self,
+        request: Request<T>,
+    ) -> Result<T, PageError> {
+        match self.send_public(request.clone().local()).await {
             Err(PageError::Refused(problem)) if problem.status == 404 => {
-                self.get_public(path).await
+                self.send_public(request).await
             }
             answer => answer,
         }
     }
 
-    /// Reads something public that is not JSON.
-    pub(crate) async fn get_bytes(&self, path: &str) -> Result<Bytes, PageError> {
-        Ok(self.call(&ApiRequest { path, ..ApiRequest::default() }, None).await?.into_body())
-    }
-
-    /// Reads as the logged-in user.
-    pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, PageError> {
-        parse_json(&self.call_authenticated(&ApiRequest { path, ..ApiRequest::default() }).await?)
-    }
-
     /// Reads something with its `ETag`, to edit it.
     pub(crate) async fn get_with_etag<T: DeserializeOwned>(
         &self,
-        path: &str,
+        request: Request<T>,
     ) -> Result<(T, String), PageError> {
-        let path = &format!("{path}?consistency=linearizable");
-        let response =
-            self.call_authenticated(&ApiRequest { path, ..ApiRequest::default() }).await?;
-        let tag = response.headers().get(header::ETAG).and_then(|tag| tag.to_str().ok());
-        Ok((parse_json(&response)?, tag.unwrap_or_default().to_owned()))
+        self.api(true).send_tagged(request.linearizable()).await
     }
 
-    /// Changes something, unless it was changed since that version.
-    pub(crate) async fn patch(
-        &self,
-        path: &str,
-        version: &str,
-        body: &Value,
-    ) -> Result<(), PageError> {
-        let (key, version) = (Some(self.form_value("key")), Some(version));
-        let call =
-            ApiRequest { method: Method::PATCH, path, key, body: Some(body), file: None, version };
-        self.call_authenticated(&call).await.map(drop)
-    }
-
-    /// Sends a write as the logged-in user. `&()` is no body.
-    pub(crate) async fn send<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        path: &str,
-        key: Option<&str>,
-        body: &impl Serialize,
-    ) -> Result<T, PageError> {
-        let body = to_json(body)?;
-        let body = Some(&body).filter(|body| !body.is_null());
-        parse_json(
-            &self
-                .call_authenticated(&ApiRequest {
-                    method,
-                    path,
-                    key,
-                    body,
-                    ..ApiRequest::default()
-                })
-                .await?,
-        )
-    }
-
-    /// Posts a CSV file as the logged-in user.
-    pub(crate) async fn send_file<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        file: Bytes,
-    ) -> Result<T, PageError> {
-        let file = Some(("text/csv", file));
-        let call = ApiRequest { method: Method::POST, path, file, ..ApiRequest::default() };
-        parse_json(&self.call_authenticated(&call).await?)
-    }
-
-    /// Uploads a picture as the logged-in user.
-    pub(crate) async fn send_picture(&self, file: Bytes) -> Result<ImageBody, PageError> {
-        let (path, file) = ("/v1/admin/images", Some(("application/octet-stream", file)));
-        let call = ApiRequest { method: Method::POST, path, file, ..ApiRequest::default() };
-        parse_json(&self.call_authenticated(&call).await?)
+    /// Reads something public that is not JSON.
+    pub(crate) async fn get_bytes(&self, request: Request<Document>) -> Result<Bytes, PageError> {
+        Ok(self.api(false).exchange(request.call).await?.into_body())
     }
 
     /// Begins to read a file of any size as the logged-in user.
-    pub(crate) async fn get_stream(&self, path: &str) -> Result<Body, PageError> {
-        Ok(self
-            .open_authenticated(&ApiRequest { path, ..ApiRequest::default() })
-            .await?
-            .into_body())
-    }
-
-    /// Posts without a token.
-    pub(crate) async fn post_anonymous<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        body: &impl Serialize,
-    ) -> Result<T, PageError> {
-        self.post_anonymous_with_key(path, None, body).await
-    }
-
-    /// The same with an idempotency key.
-    pub(crate) async fn post_anonymous_with_key<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        key: Option<&str>,
-        body: &impl Serialize,
-    ) -> Result<T, PageError> {
-        let body = &to_json(body)?;
-        let call = ApiRequest {
-            method: Method::POST,
-            path,
-            key,
-            body: Some(body),
-            ..ApiRequest::default()
-        };
-        parse_json(&self.call(&call, None).await?)
+    pub(crate) async fn get_stream<T>(&self, request: Request<T>) -> Result<Body, PageError> {
+        Ok(self.api(true).open(&request.call).await?.into_body())
     }
 
     /// What the last login left in this browser.
@@ -184,11 +138,9 @@ impl Visit {
 
     /// Ends the session, here and in the browser.
     pub(crate) async fn log_out(&self) {
-        if self.cookies.lock().refresh.is_some() {
-            let ended: Result<(), _> = self.send(Method::POST, "/v1/auth/logout", None, &()).await;
-            if ended.is_err() {
-                tracing::debug!("a browser was logged out, but its session goes on until it ends");
-            }
+        let has_session = self.cookies.lock().refresh.is_some();
+        if has_session && self.send(op::log_out()).await.is_err() {
+            tracing::debug!("a browser was logged out, but its session goes on until it ends");
         }
         self.forget_session();
         self.cookies.lock().clear_intent();
@@ -206,21 +158,14 @@ impl Visit {
         }
     }
 
-    async fn call_authenticated(
-        &self,
-        call: &ApiRequest<'_>,
-    ) -> Result<Response<Bytes>, PageError> {
-        collect(self.open_authenticated(call).await?).await
-    }
-
     /// Calls with the access token, and refreshes the session if that has expired.
-    async fn open_authenticated(&self, call: &ApiRequest<'_>) -> Result<Response, PageError> {
+    async fn open_authenticated(&self, call: &Call) -> Result<Response, PageError> {
         let kept = self.cookies.lock().access.clone();
         if let Some(token) = kept {
             match self.open(call, Some(&token)).await {
                 // A wrong password in a form says nothing about the session, and must count only once.
                 Err(PageError::Refused(problem))
-                    if problem.status == 401 && problem.code != "login_refused" => {}
+                    if problem.status == 401 && problem.code != Code::LoginRefused => {}
                 answer => return answer,
             }
         }
@@ -232,8 +177,10 @@ impl Visit {
     pub(crate) async fn refresh_session(&self) -> Result<String, PageError> {
         let token = self.cookies.lock().refresh.clone().ok_or(PageError::Unauthenticated)?;
         let body = RefreshRequest { refresh_token: token };
-        match self.post_anonymous::<TokensBody>("/v1/auth/refresh", &body).await {
-            Ok(tokens) => {
+        match self.open(&op::refresh_session(&body).call, None).await {
+            Ok(response) => {
+                let tokens: TokensBody = decode(collect(response).await?.body())
+                    .map_err(|why| Api::unreadable(true, why))?;
                 self.cookies.lock().keep(&tokens);
                 Ok(tokens.access_token)
             }
@@ -245,45 +192,17 @@ impl Visit {
         }
     }
 
-    async fn call(
-        &self,
-        call: &ApiRequest<'_>,
-        token: Option<&str>,
-    ) -> Result<Response<Bytes>, PageError> {
-        collect(self.open(call, token).await?).await
-    }
-
-    /// Sends a request. The body of a success is left unread.
-    async fn open(
-        &self,
-        call: &ApiRequest<'_>,
-        token: Option<&str>,
-    ) -> Result<Response, PageError> {
+    /// Sends a call to the router of this node.
+    async fn open(&self, call: &Call, token: Option<&str>) -> Result<Response, PageError> {
         let priority = self.priority.ok_or(PageError::Busy)?;
-        let mut request =
-            Request::builder().method(&call.method).uri(call.path).extension(priority);
-        request = request.header(header::ACCEPT_LANGUAGE, self.locale.tag());
+        let mut request = encode(call, "", token).map_err(|_| PageError::NotFound)?.map(Body::from);
+        let headers = request.headers_mut();
+        headers.extend(self.locale.tag().parse().map(|tag| (header::ACCEPT_LANGUAGE, tag)));
         // Whom the limits count is decided as if the browser had asked.
         for value in self.headers.get_all("x-forwarded-for") {
-            request = request.header("x-forwarded-for", value);
+            headers.append("x-forwarded-for", value.clone());
         }
-        if let Some(token) = token {
-            request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
-        }
-        if let Some(key) = call.key {
-            request = request.header("idempotency-key", key);
-        }
-        if let Some(version) = call.version {
-            request = request.header(header::IF_MATCH, version);
-        }
-        let json = call.body.map(|body| ("application/json", Body::from(body.to_string())));
-        let (media, body) =
-            call.file.clone().map(|(media, file)| (media, file.into())).or(json).unzip();
-        if let Some(media) = media {
-            request = request.header(header::CONTENT_TYPE, media);
-        }
-        let body = body.unwrap_or_else(Body::empty);
-        let mut request = request.body(body).map_err(|_| PageError::NotFound)?;
+        request.extensions_mut().insert(priority);
         if let Some(peer) = self.peer {
             request.extensions_mut().insert(peer);
         }
@@ -294,10 +213,11 @@ impl Visit {
             let wait = response.headers().get(header::RETRY_AFTER);
             let retry_after = wait.and_then(|seconds| seconds.to_str().ok()?.parse().ok());
             let response = collect(response).await?;
-            let mut problem = Problem { body: parse_json(&response)?, retry_after };
+            let body = decode(response.body()).map_err(|why| Api::unreadable(false, why))?;
+            let mut problem = Problem { body, retry_after };
             refusal::reword(self, &mut problem, response.body());
             // The errors of a file are about its lines, and the import page explains them.
-            if call.file.is_none() {
+            if call.media() == JSON {
                 refusal::reword_fields(self, &mut problem);
             }
             Err(PageError::Refused(Box::new(problem)))
@@ -309,20 +229,4 @@ async fn collect(response: Response) -> Result<Response<Bytes>, PageError> {
     let (head, body) = response.into_parts();
     let body = body.collect().await.map_err(|_| PageError::Timeout)?.to_bytes();
     Ok(Response::from_parts(head, body))
-}
-
-fn to_json(body: &impl Serialize) -> Result<Value, PageError> {
-    serde_json::to_value(body).map_err(|error| {
-        tracing::error!(%error, "a page cannot encode its request");
-        PageError::Timeout
-    })
-}
-
-fn parse_json<T: DeserializeOwned>(response: &Response<Bytes>) -> Result<T, PageError> {
-    let body: &[u8] = if response.body().is_empty() { b"null" } else { response.body() };
-    serde_json::from_slice(body).map_err(|error| {
-        let expected = std::any::type_name::<T>();
-        tracing::error!(%error, expected, "a page cannot read what the API answered");
-        PageError::Timeout
-    })
 }

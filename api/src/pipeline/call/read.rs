@@ -36,7 +36,7 @@ impl Call {
         build: impl FnOnce(&ReadView, &ReadTime) -> Result<ApiResponse, Problem>,
     ) -> Result<ApiResponse, Problem> {
         self.be_consistent().await?;
-        let (operation, path_id, query) = (self.route.operation, &*self.path_id, &self.query);
+        let (operation, path_id, query) = (self.route.operation.name, &*self.path_id, &self.query);
         let is_staff = self.caller.is_some_and(Caller::is_staff);
         let key = (!is_staff).then_some(CacheKey { operation, path_id, query });
         let (cache, now) = (&self.app.responses, self.now());

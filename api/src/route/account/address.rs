@@ -3,6 +3,7 @@
 //! The log carries sealed bodies only: a change of single fields opens the body on this node and
 //! proposes a new one for the version that was opened, so that no other change is lost.
 
+use firstcome_api_types::op;
 use std::time::Duration;
 
 use firstcome_api_types::address::{AddressBody, AddressChange, DeliveryAddress};
@@ -13,7 +14,7 @@ use firstcome_domain::{Action, Done, Outcome, View as _};
 use firstcome_raft::Reply;
 use uuid::Uuid;
 
-use crate::openapi::spec::{IfMatch, Spec, Success, schema_of};
+use crate::openapi::spec::{IfMatch, Spec};
 use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::address::{clean_address, clean_except_phone, open_address, seal_address};
@@ -26,45 +27,34 @@ use crate::route::shop::order::no_address;
 const TAG: &str = "addresses";
 
 const ADD: Spec = Spec {
-    path: "/v1/me/addresses",
-    operation: "add_address",
+    operation: op::add_address::OPERATION,
     tag: TAG,
     summary: "Saves an address, of 20 at most. The first one becomes the default.",
-    body: Some(schema_of::<DeliveryAddress>()),
-    success: Success::One(schema_of::<AddressBody>()),
     codes: &[Code::AddressLimit, Code::IdInUse],
     ..Spec::POST
 };
 const LIST: Spec = Spec {
-    path: "/v1/me/addresses",
-    operation: "list_addresses",
+    operation: op::list_addresses::OPERATION,
     tag: TAG,
     summary: "Lists the caller's addresses, newest first by default.",
     sortable: true,
-    success: Success::List(schema_of::<AddressBody>()),
     ..Spec::GET
 };
 const GET: Spec = Spec {
-    path: "/v1/me/addresses/{id}",
-    operation: "get_address",
+    operation: op::get_address::OPERATION,
     tag: TAG,
     summary: "Returns one of the caller's addresses.",
-    success: Success::One(schema_of::<AddressBody>()),
     ..Spec::GET
 };
 const UPDATE: Spec = Spec {
-    path: "/v1/me/addresses/{id}",
-    operation: "update_address",
+    operation: op::update_address::OPERATION,
     tag: TAG,
     summary: "Changes fields of an address, or makes it the default. Orders keep the address they were sent to.",
     if_match: IfMatch::Accepted,
-    body: Some(schema_of::<AddressChange>()),
-    success: Success::One(schema_of::<AddressBody>()),
     ..Spec::PATCH
 };
 const REMOVE: Spec = Spec {
-    path: "/v1/me/addresses/{id}",
-    operation: "remove_address",
+    operation: op::remove_address::OPERATION,
     tag: TAG,
     summary: "Removes an address. If it was the default, the oldest one left becomes it.",
     if_match: IfMatch::Accepted,
@@ -127,7 +117,7 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     let applied = call.app.node.wait_applied(reply.decided.revision, APPLY_MAX).await;
     applied.map_err(|_| Problem::outcome_unknown())?;
     let (address, answer) = answer(&call, &reply)?;
-    Ok(answer.located(format!("{}/{}", ADD.path, address.id)))
+    Ok(answer.located(format!("{}/{}", ADD.operation.path, address.id)))
 }
 
 /// The address after a write.

@@ -6,10 +6,11 @@
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::auth::{
-    CodeRequest, EmailRequest, LoginRequest, RefreshRequest, ResetRequest, SignUpRequest,
+    CodeRequest, EmailRequest, RefreshRequest, ResetRequest, SignUpRequest,
 };
-use firstcome_api_types::session::{LoginBody, TokensBody, VerificationBody};
-use firstcome_api_types::user::UserBody;
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
+use firstcome_api_types::session::VerificationBody;
 use firstcome_domain::command::{
     AddressAdd, EmailCodeConfirm, EmailCodeRequest, PasswordReset, SessionClose, SessionRotate,
     UserSignUp,
@@ -30,13 +31,12 @@ use firstcome_services::mail::Template;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline;
 use crate::pipeline::call::{Call, Read};
 use crate::pipeline::seeded;
 use crate::problem::{Code, Problem};
 use crate::request::address::{clean_address, seal_address};
-use crate::request::body::EmptyBody;
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
@@ -58,32 +58,23 @@ const BASE: Spec = Spec {
     ..Spec::POST
 };
 const VERIFY: Spec = Spec {
-    path: "/v1/auth/email-verifications",
-    operation: "request_email_verification",
+    operation: op::request_email_verification::OPERATION,
     summary: "Mails a code to an address. The response is the same whether or not it has an account.",
-    body: Some(schema_of::<EmailRequest>()),
     status: 202,
-    success: Success::One(schema_of::<EmptyBody>()),
     codes: &[Code::EmailCodeTooSoon, Code::EmailCodeTooMany],
     ..BASE
 };
 const CONFIRM: Spec = Spec {
-    path: "/v1/auth/email-verifications/confirm",
-    operation: "confirm_email_verification",
+    operation: op::confirm_email_verification::OPERATION,
     summary: "Exchanges the code from the mail for a token that signs up with its address.",
-    body: Some(schema_of::<CodeRequest>()),
     status: 200,
-    success: Success::One(schema_of::<VerificationBody>()),
     codes: &[Code::EmailCodeInvalid],
     ..BASE
 };
 const SIGN_UP: Spec = Spec {
-    path: "/v1/auth/sign-up",
-    operation: "sign_up",
+    operation: op::sign_up::OPERATION,
     summary: "Creates an account with a verified e-mail address.",
     key: KeyRule::Accepted,
-    body: Some(schema_of::<SignUpRequest>()),
-    success: Success::One(schema_of::<UserBody>()),
     codes: &[
         Code::EmailUnverified,
         Code::EmailTaken,
@@ -94,12 +85,9 @@ const SIGN_UP: Spec = Spec {
     ..BASE
 };
 const LOGIN: Spec = Spec {
-    path: "/v1/auth/login",
-    operation: "log_in",
+    operation: op::log_in::OPERATION,
     summary: "Opens a session. A user has at most 10; the oldest one ends. An account with a second factor needs `code`; such a login can be repeated for 5 minutes if it has an `Idempotency-Key`.",
-    body: Some(schema_of::<LoginRequest>()),
     status: 200,
-    success: Success::One(schema_of::<LoginBody>()),
     codes: &[
         Code::LoginRefused,
         Code::SecondFactorRequired,
@@ -114,42 +102,30 @@ const LOGIN: Spec = Spec {
     ..BASE
 };
 const REFRESH: Spec = Spec {
-    path: "/v1/auth/refresh",
-    operation: "refresh_session",
+    operation: op::refresh_session::OPERATION,
     summary: "Renews a session. The same token gives the same successor for 5 minutes, while that is unused (30 seconds at feature level 1); later, it ends the session.",
-    body: Some(schema_of::<RefreshRequest>()),
     status: 200,
-    success: Success::One(schema_of::<TokensBody>()),
     codes: &[Code::TokenInvalid, Code::TokenRevoked, Code::SessionReuse],
     ..BASE
 };
 const LOGOUT: Spec = Spec {
-    path: "/v1/auth/logout",
-    operation: "log_out",
+    operation: op::log_out::OPERATION,
     summary: "Ends the session of the access token, on every node. Repeatable.",
-    body: Some(schema_of::<EmptyBody>()),
     body_optional: true,
     status: 204,
-    success: Success::Empty,
     codes: &[Code::TokenMissing, Code::TokenInvalid, Code::TokenExpired],
     ..BASE
 };
 const RESET: Spec = Spec {
-    path: "/v1/auth/password-resets",
-    operation: "request_password_reset",
+    operation: op::request_password_reset::OPERATION,
     summary: "Mails a link for a new password, if the address has an account. The response is always the same.",
-    body: Some(schema_of::<EmailRequest>()),
     status: 202,
-    success: Success::One(schema_of::<EmptyBody>()),
     ..BASE
 };
 const RESET_CONFIRM: Spec = Spec {
-    path: "/v1/auth/password-resets/confirm",
-    operation: "confirm_password_reset",
+    operation: op::confirm_password_reset::OPERATION,
     summary: "Sets a new password with the token from the mail, and ends every session.",
-    body: Some(schema_of::<ResetRequest>()),
     status: 204,
-    success: Success::Empty,
     codes: &[Code::EmailCodeInvalid, Code::AuthBusy],
     ..BASE
 };

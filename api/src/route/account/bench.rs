@@ -4,6 +4,7 @@
 //! which would take an hour for a benchmark's buyers; nobody knows it.
 
 use firstcome_api_types::bench::{BenchAccountBody, NewBenchAccount};
+use firstcome_api_types::op;
 use firstcome_domain::command::{
     AddressAdd, EmailCodeConfirm, EmailCodeRequest, SessionOpen, UserSignUp,
 };
@@ -20,25 +21,21 @@ use super::code::{CodeScope, sealed_letter};
 use super::credentials::{mailbox, read_email};
 use super::tokens::{decided_session, tokens_of};
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::request::address::{clean_address, seal_address};
-use crate::request::body::EmptyBody;
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const CREATE: Spec = Spec {
-    path: "/v1/bench/accounts",
-    operation: "create_bench_account",
+    operation: op::create_bench_account::OPERATION,
     tag: "bench",
     summary: "Creates a customer with a random ID, a saved address and a session.",
     permission: Permission::UsersManage,
     budget: Budget::Purchase,
     key: KeyRule::Unused,
-    body: Some(schema_of::<EmptyBody>()),
-    success: Success::One(schema_of::<EmptyBody>()),
     hidden: true,
     ..Spec::POST
 };

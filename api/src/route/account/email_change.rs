@@ -1,8 +1,9 @@
 //! Changing the caller's e-mail address.
 
 use firstcome_api_types::auth::CodeRequest;
+use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::me;
-use firstcome_api_types::user::UserBody;
+use firstcome_api_types::op;
 use firstcome_domain::Action;
 use firstcome_domain::command::{EmailChangeConfirm, EmailChangeRequest};
 use firstcome_domain::value::EmailIndex;
@@ -15,10 +16,9 @@ use super::code::{CodeScope, sealed_letter};
 use super::credentials::read_email;
 use super::me::{current, unlock, verify};
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::request::body::EmptyBody;
 use crate::response::success::ApiResponse;
 use crate::response::user::user_body;
 use crate::route::routes::Routes;
@@ -26,12 +26,9 @@ use crate::route::routes::Routes;
 const BASE: Spec =
     Spec { tag: "accounts and sessions", budget: Budget::Auth, key: KeyRule::Unused, ..Spec::POST };
 const REQUEST: Spec = Spec {
-    path: "/v1/me/email-changes",
-    operation: "request_email_change",
+    operation: op::request_email_change::OPERATION,
     summary: "Mails a code to the caller's new e-mail address. The response is the same whether or not that address has an account.",
-    body: Some(schema_of::<me::EmailChangeRequest>()),
     status: 202,
-    success: Success::One(schema_of::<EmptyBody>()),
     codes: &[
         Code::LoginRefused,
         Code::LoginThrottled,
@@ -44,12 +41,9 @@ const REQUEST: Spec = Spec {
     ..BASE
 };
 const CONFIRM: Spec = Spec {
-    path: "/v1/me/email-changes/confirm",
-    operation: "confirm_email_change",
+    operation: op::confirm_email_change::OPERATION,
     summary: "Changes the caller's e-mail address with the code from the mail. The old address gets a notice, and its reset links stop working.",
-    body: Some(schema_of::<CodeRequest>()),
     status: 200,
-    success: Success::One(schema_of::<UserBody>()),
     codes: &[
         Code::EmailCodeInvalid,
         Code::EmailTaken,

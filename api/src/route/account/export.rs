@@ -1,5 +1,6 @@
 //! The export of what is kept of the caller.
 
+use firstcome_api_types::op;
 use firstcome_domain::WaitlistEntryId;
 use firstcome_domain::value::Sealed;
 use std::cmp::Reverse;
@@ -23,7 +24,7 @@ use firstcome_secrets::seal::DataKey;
 use firstcome_services::order_archive::read_orders_of;
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
-use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, Read};
 use crate::problem::{Code, Problem};
 use crate::request::address::open_address;
@@ -33,11 +34,9 @@ use crate::route::routes::Routes;
 use crate::route::shop::waitlist;
 
 const EXPORT: Spec = Spec {
-    path: "/v1/me/export",
-    operation: "export_me",
+    operation: op::export_me::OPERATION,
     tag: "accounts and sessions",
     summary: "Returns what is kept of the caller: profile, addresses, wishlist, places in line, sessions, and the newest 1,000 orders, archived ones included.",
-    success: Success::One(schema_of::<ExportBody>()),
     codes: &[Code::NotReady],
     ..Spec::GET
 };

@@ -1,11 +1,11 @@
 //! The caller's account and sessions.
 
+use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::me::{PasswordRequest, ProfileChange};
 use firstcome_api_types::password::Password;
 use firstcome_api_types::session::SessionBody;
-use firstcome_api_types::user::UserBody;
 use firstcome_domain::command::{PasswordChange, SessionClose, UserErase, UserUpdate};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::User;
@@ -13,7 +13,7 @@ use firstcome_domain::{Action, SessionId, UserId, View as _};
 use firstcome_secrets::account::{Profile, UnlockedAccount, seal_profile};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{IfMatch, KeyRule, Spec};
 use crate::pipeline::call::{Call, PageRequest, Read};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -25,27 +25,21 @@ use crate::route::account::credentials::{new_password_hash, seal_password, verif
 use crate::route::routes::Routes;
 
 const GET: Spec = Spec {
-    path: "/v1/me",
-    operation: "get_me",
+    operation: op::get_me::OPERATION,
     tag: TAG,
     summary: "Returns the caller.",
-    success: Success::One(schema_of::<UserBody>()),
     ..Spec::GET
 };
 const UPDATE: Spec = Spec {
-    path: "/v1/me",
-    operation: "update_me",
+    operation: op::update_me::OPERATION,
     tag: TAG,
     summary: "Changes the caller's name or phone number.",
     if_match: IfMatch::Accepted,
-    body: Some(schema_of::<ProfileChange>()),
-    success: Success::One(schema_of::<UserBody>()),
     codes: &[Code::NotFound],
     ..Spec::PATCH
 };
 const ERASE: Spec = Spec {
-    path: "/v1/me",
-    operation: "erase_me",
+    operation: op::erase_me::OPERATION,
     tag: TAG,
     summary: "Erases the caller: account, addresses, wishlist, places in line and sessions. For bookkeeping, their orders stay under the user's id, without a name or an address: items, amounts, times, payments, refunds, provider references, tracking numbers, and the reasons that staff gave for refunds and rejected returns. Refused while an order is not finished or the shop owes money.",
     if_match: IfMatch::Accepted,
@@ -53,15 +47,12 @@ const ERASE: Spec = Spec {
     ..Spec::DELETE
 };
 const PASSWORD: Spec = Spec {
-    path: "/v1/me/password",
-    operation: "change_password",
+    operation: op::change_password::OPERATION,
     tag: TAG,
     summary: "Sets a new password, and ends all other sessions.",
     budget: Budget::Auth,
     key: KeyRule::Unused,
-    body: Some(schema_of::<PasswordRequest>()),
     status: 204,
-    success: Success::Empty,
     codes: &[
         Code::LoginRefused,
         Code::LoginThrottled,
@@ -72,17 +63,14 @@ const PASSWORD: Spec = Spec {
     ..Spec::POST
 };
 const SESSIONS: Spec = Spec {
-    path: "/v1/me/sessions",
-    operation: "list_sessions",
+    operation: op::list_sessions::OPERATION,
     tag: TAG,
     summary: "Lists the caller's open sessions, newest first by default.",
     sortable: true,
-    success: Success::List(schema_of::<SessionBody>()),
     ..Spec::GET
 };
 const END_SESSION: Spec = Spec {
-    path: "/v1/me/sessions/{id}",
-    operation: "end_session",
+    operation: op::end_session::OPERATION,
     tag: TAG,
     summary: "Ends one of the caller's sessions, on every node.",
     if_match: IfMatch::Unused,

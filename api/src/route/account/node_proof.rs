@@ -3,11 +3,12 @@
 //! No row is read, so it works without a leader, and tells nobody whether a session exists.
 
 use firstcome_api_types::auth::{NodeProofBody, NodeProofRequest};
+use firstcome_api_types::op;
 use firstcome_domain::{Permission, SessionId};
 use firstcome_secrets::token::refresh::Challenge;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
@@ -15,18 +16,15 @@ use crate::route::account::TAG;
 use crate::route::routes::Routes;
 
 const PROVE: Spec = Spec {
-    path: "/v1/auth/node-proofs",
-    operation: "prove_node",
+    operation: op::prove_node::OPERATION,
     tag: TAG,
     summary: "Proves to the command line that this node belongs to the cluster of a session.",
     permission: Permission::AuthPublic,
     // As cheap as a health check, and an operator's commands must not wait behind a rush of logins.
     budget: Budget::Unbounded,
     key: KeyRule::Unused,
-    body: Some(schema_of::<NodeProofRequest>()),
     body_bytes_max: 1024,
     status: 200,
-    success: Success::One(schema_of::<NodeProofBody>()),
     ..Spec::POST
 };
 

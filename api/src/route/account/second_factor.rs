@@ -1,5 +1,6 @@
 //! The caller's second factor.
 
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::second_factor::{
     RecoveryCodesBody, SecondFactorBody, SecondFactorChangeRequest, SecondFactorConfirmRequest,
@@ -21,29 +22,24 @@ use super::TAG;
 use super::credentials::shop_name;
 use super::me::{current, unlock, verify};
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, Read};
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const GET: Spec = Spec {
-    path: "/v1/me/second-factor",
-    operation: "get_second_factor",
+    operation: op::get_second_factor::OPERATION,
     tag: TAG,
     summary: "Says whether the caller has a second factor, and how many recovery codes are left.",
-    success: Success::One(schema_of::<SecondFactorBody>()),
     codes: &[Code::FeatureUnavailable],
     ..Spec::GET
 };
 /// No keys: a receipt could not repeat the secrets in the responses.
 const BASE: Spec = Spec { tag: TAG, budget: Budget::Auth, key: KeyRule::Unused, ..Spec::POST };
 const BEGIN: Spec = Spec {
-    path: "/v1/me/second-factor",
-    operation: "begin_second_factor",
+    operation: op::begin_second_factor::OPERATION,
     summary: "Gives a member of staff the secret for an authenticator app. Logins stay as they are until it is confirmed; asking again replaces it.",
-    body: Some(schema_of::<SecondFactorSetupRequest>()),
-    success: Success::One(schema_of::<SecondFactorSetupBody>()),
     codes: &[
         Code::LoginRefused,
         Code::LoginThrottled,
@@ -56,12 +52,9 @@ const BEGIN: Spec = Spec {
     ..BASE
 };
 const CONFIRM: Spec = Spec {
-    path: "/v1/me/second-factor/confirm",
-    operation: "confirm_second_factor",
+    operation: op::confirm_second_factor::OPERATION,
     summary: "Turns the second factor on with the app's first code, and returns the recovery codes.",
-    body: Some(schema_of::<SecondFactorConfirmRequest>()),
     status: 200,
-    success: Success::One(schema_of::<RecoveryCodesBody>()),
     codes: &[
         Code::SecondFactorInvalid,
         Code::LoginThrottled,
@@ -72,11 +65,8 @@ const CONFIRM: Spec = Spec {
     ..BASE
 };
 const RENEW: Spec = Spec {
-    path: "/v1/me/second-factor/recovery-codes",
-    operation: "renew_recovery_codes",
+    operation: op::renew_recovery_codes::OPERATION,
     summary: "Replaces all of the caller's recovery codes.",
-    body: Some(schema_of::<SecondFactorChangeRequest>()),
-    success: Success::One(schema_of::<RecoveryCodesBody>()),
     codes: &[
         Code::LoginRefused,
         Code::SecondFactorInvalid,
@@ -88,11 +78,9 @@ const RENEW: Spec = Spec {
     ..BASE
 };
 const REMOVE: Spec = Spec {
-    path: "/v1/me/second-factor/removals",
-    operation: "remove_second_factor",
+    operation: op::remove_second_factor::OPERATION,
     summary: "Removes the caller's second factor and its recovery codes.",
     status: 204,
-    success: Success::Empty,
     ..RENEW
 };
 

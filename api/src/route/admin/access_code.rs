@@ -1,12 +1,13 @@
 //! Staff: access codes for a presale.
 
 use firstcome_api_types::access_code::{AccessCodesBody, NewAccessCodes};
+use firstcome_api_types::op;
 use firstcome_domain::access_code::command::AccessCodesAdd;
 use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_secrets::access_code::{codes, hash};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields;
@@ -14,14 +15,11 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const CREATE: Spec = Spec {
-    path: "/v1/admin/sales/{id}/access-codes",
-    operation: "create_access_codes",
+    operation: op::create_access_codes::OPERATION,
     tag: "staff: sales",
     summary: "Makes access codes for a sale. Only this response shows them, and a repeat with the same `Idempotency-Key`.",
     permission: Permission::SalesWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<NewAccessCodes>()),
-    success: Success::One(schema_of::<AccessCodesBody>()),
     codes: &[Code::PartOfSale, Code::SaleClosed, Code::IdInUse, Code::FeatureUnavailable],
     ..Spec::POST
 };

@@ -1,5 +1,6 @@
 //! Staff: keys for programs, such as a shop's own server.
 
+use firstcome_api_types::op;
 use std::net::IpAddr;
 
 use firstcome_api_types::api_key::{ApiKeyBody, ApiKeyRequest, NewApiKeyBody};
@@ -12,7 +13,7 @@ use ipnet::IpNet;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{IfMatch, KeyRule, Spec};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -24,8 +25,7 @@ use crate::route::routes::Routes;
 const TAG: &str = "staff: API keys";
 
 const CREATE: Spec = Spec {
-    path: "/v1/admin/api-keys",
-    operation: "create_api_key",
+    operation: op::create_api_key::OPERATION,
     tag: TAG,
     summary: "Creates a key for a program. The response is the only one that shows it.",
     permission: Permission::ApiKeysManage,
@@ -33,35 +33,28 @@ const CREATE: Spec = Spec {
     budget: Budget::Auth,
     // A receipt would not have the key.
     key: KeyRule::Unused,
-    body: Some(schema_of::<ApiKeyRequest>()),
-    success: Success::One(schema_of::<NewApiKeyBody<'_>>()),
     codes: &[Code::LoginRefused, Code::LoginThrottled, Code::AuthBusy, Code::IdInUse],
     ..Spec::POST
 };
 const LIST: Spec = Spec {
-    path: "/v1/admin/api-keys",
-    operation: "list_api_keys",
+    operation: op::list_api_keys::OPERATION,
     tag: TAG,
     summary: "Lists API keys, newest first by default; expired ones for 30 days.",
     permission: Permission::ApiKeysManage,
     budget: Budget::Admin,
     sortable: true,
-    success: Success::List(schema_of::<ApiKeyBody>()),
     ..Spec::GET
 };
 const GET: Spec = Spec {
-    path: "/v1/admin/api-keys/{id}",
-    operation: "get_api_key",
+    operation: op::get_api_key::OPERATION,
     tag: TAG,
     summary: "Returns an API key, without its secret.",
     permission: Permission::ApiKeysManage,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<ApiKeyBody>()),
     ..Spec::GET
 };
 const REVOKE: Spec = Spec {
-    path: "/v1/admin/api-keys/{id}",
-    operation: "revoke_api_key",
+    operation: op::revoke_api_key::OPERATION,
     tag: TAG,
     summary: "Revokes an API key, on every node.",
     permission: Permission::ApiKeysManage,
@@ -110,7 +103,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let reply = call.propose(Action::ApiKeyCreate(ask)).await?;
     let Outcome::Done(Done::ApiKey(key)) = &reply.outcome else { return Err(unexpected(&reply)) };
     let body = NewApiKeyBody { api_key: ApiKeyBody::of(key), key: text.as_str().into() };
-    Ok(call.wrote(&body, &reply)?.located(format!("{}/{id}", LIST.path)))
+    Ok(call.wrote(&body, &reply)?.located(format!("{}/{id}", LIST.operation.path)))
 }
 
 fn scopes(names: &[String], fields: &mut Fields) -> Scopes {

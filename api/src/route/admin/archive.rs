@@ -1,6 +1,7 @@
 //! Staff: the order archive.
 
 use firstcome_api_types::ledger::LedgerRowBody;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::order_archive::{ArchivedOrderBody, ContentsBody, CopiesBody, FileBody};
 use firstcome_api_types::payment::PaymentDetailsBody;
@@ -10,7 +11,7 @@ use firstcome_domain::{Permission, View as _};
 use firstcome_services::order_archive::{read_file, read_order};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
@@ -24,38 +25,30 @@ const READ: Spec = Spec {
     ..Spec::GET
 };
 const LIST: Spec = Spec {
-    path: "/v1/admin/archive/files",
-    operation: "list_archive_files",
+    operation: op::list_archive_files::OPERATION,
     summary: "Lists the files of the order archive, newest first by default.",
     sortable: true,
-    success: Success::List(schema_of::<FileBody>()),
     ..READ
 };
 const FILE: Spec = Spec {
-    path: "/v1/admin/archive/files/{id}",
     names: &[parameter("id", Form::Whole(1, u64::MAX), "Number of the file.")],
-    operation: "get_archive_file",
+    operation: op::get_archive_file::OPERATION,
     summary: "Returns the orders and ledger rows in a file, without addresses.",
     permission: Permission::ExportRun,
-    success: Success::One(schema_of::<ContentsBody>()),
     codes: &[Code::NotReady],
     ..READ
 };
 const ORDER: Spec = Spec {
-    path: "/v1/admin/archive/orders/{order_id}",
-    operation: "get_archived_order",
+    operation: op::get_archived_order::OPERATION,
     summary: "Returns an archived order, without its address.",
-    success: Success::One(schema_of::<ArchivedOrderBody>()),
     codes: &[Code::NotReady],
     ..READ
 };
 const VERIFY: Spec = Spec {
-    path: "/v1/cluster/archive-copies",
-    operation: "verify_archive_files",
+    operation: op::verify_archive_files::OPERATION,
     tag: "cluster",
     summary: "Has every member compare its files of the order archive with their checksums.",
     permission: Permission::ClusterRead,
-    success: Success::List(schema_of::<CopiesBody>()),
     ..LIST
 };
 

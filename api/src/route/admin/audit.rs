@@ -1,5 +1,6 @@
 //! Staff: personal data with a reason, and the log of what staff did.
 
+use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::address::DeliveryAddress;
@@ -17,7 +18,7 @@ use firstcome_secrets::seal::{DataKey, open_reason, seal_reason};
 use firstcome_services::order_archive;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, PageRequest, Read, unexpected};
 use crate::problem::Problem;
 use crate::request::address::open_address;
@@ -30,40 +31,32 @@ use crate::route::routes::Routes;
 pub(crate) const REASON_CHARS_MAX: usize = 200;
 
 const REVEAL_ORDER: Spec = Spec {
-    path: "/v1/admin/orders/{id}/reveals",
-    operation: "reveal_order",
+    operation: op::reveal_order::OPERATION,
     tag: "staff: orders",
     summary: "Shows the delivery address of an order. Who asks, and why, goes into the audit log.",
     // A key would answer a repeat from its receipt, and the audit log would not have it.
     key: KeyRule::Unused,
     permission: Permission::PiiReveal,
     budget: Budget::Admin,
-    body: Some(schema_of::<RevealRequest>()),
-    success: Success::One(schema_of::<OrderRevealBody>()),
     ..Spec::POST
 };
 const REVEAL_USER: Spec = Spec {
-    path: "/v1/admin/users/{id}/reveals",
-    operation: "reveal_user",
+    operation: op::reveal_user::OPERATION,
     tag: "staff: users",
     summary: "Shows a user's address, name and phone number. Who asks, and why, goes into the audit log.",
     // A key would answer a repeat from its receipt, and the audit log would not have it.
     key: KeyRule::Unused,
     permission: Permission::PiiReveal,
     budget: Budget::Admin,
-    body: Some(schema_of::<RevealRequest>()),
-    success: Success::One(schema_of::<UserRevealBody>()),
     ..Spec::POST
 };
 const LIST: Spec = Spec {
-    path: "/v1/admin/audit-log",
-    operation: "list_audit_log",
+    operation: op::list_audit_log::OPERATION,
     tag: "staff: audit",
     summary: "Lists what staff did, newest first by default. Each entry has the hash of the one before.",
     permission: Permission::AuditRead,
     budget: Budget::Admin,
     sortable: true,
-    success: Success::List(schema_of::<AuditEntryBody>()),
     ..Spec::GET
 };
 

@@ -1,15 +1,16 @@
 //! Admins of a test cluster: moving log time.
 
+use firstcome_api_types::op;
 use std::time::Duration;
 
-use firstcome_api_types::time::{Advance, TimeBody};
+use firstcome_api_types::time::Advance;
 use firstcome_domain::command::ClockAdvance;
 use firstcome_domain::test_clock::AHEAD_MAX_MS;
 use firstcome_domain::{Action, Permission, View, field};
 use tokio::time::Instant;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields;
@@ -18,14 +19,11 @@ use crate::route::routes::Routes;
 use crate::route::shop::catalogue::time_body;
 
 const ADVANCE: Spec = Spec {
-    path: "/v1/admin/test-clock/advances",
-    operation: "advance_test_clock",
+    operation: op::advance_test_clock::OPERATION,
     tag: "staff: settings",
     summary: "Moves log time forward, on nodes that were started with --test-clock.",
     permission: Permission::ClusterAdmin,
     budget: Budget::Admin,
-    body: Some(schema_of::<Advance>()),
-    success: Success::One(schema_of::<TimeBody>()),
     codes: &[Code::TestClockOff],
     ..Spec::POST
 };

@@ -2,6 +2,8 @@
 //! and resending a failed mail.
 
 use firstcome_api_types::effect::{BreakerBody, EffectBody, EffectsBody, ResendBody};
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::MailResend;
 use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Work, resendable};
@@ -11,17 +13,15 @@ use firstcome_domain::{Action, Done, Outcome, Permission, View as _};
 use firstcome_services::outbound::breaker::{BreakerState, BreakerView};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
-use crate::request::body::EmptyBody;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const LIST: Spec = Spec {
-    path: "/v1/admin/effects",
-    operation: "list_effects",
+    operation: op::list_effects::OPERATION,
     tag: "staff: effects",
     summary: "Lists mails that are not sent and calls to payment providers that are not done, newest first by default. Failed mails stay for 7 days.",
     permission: Permission::PaymentsRead,
@@ -31,19 +31,15 @@ const LIST: Spec = Spec {
         parameter("kind", Form::Words(&["mail", "payment"]), "`mail` or `payment`."),
     ],
     sortable: true,
-    success: Success::List(schema_of::<EffectBody>()),
     ..Spec::GET
 };
 const RESEND: Spec = Spec {
-    path: "/v1/admin/effects/{id}/resends",
-    operation: "resend_mail",
+    operation: op::resend_mail::OPERATION,
     tag: "staff: effects",
     summary: "Puts a failed mail back into the queue. A code can be resent until it expires.",
     permission: Permission::OrdersAct,
     budget: Budget::Admin,
-    body: Some(schema_of::<EmptyBody>()),
     body_optional: true,
-    success: Success::One(schema_of::<ResendBody>()),
     codes: &[Code::MailNotFailed, Code::MailExpired, Code::FeatureUnavailable],
     ..Spec::POST
 };

@@ -1,5 +1,6 @@
 //! Staff: the numbered events.
 
+use firstcome_api_types::op;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use firstcome_domain::value::Revision;
 use firstcome_storage::query::{Page, ReadView};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::pipeline::identity;
 use crate::problem::{Code, Problem};
@@ -23,8 +24,7 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const LIST: Spec = Spec {
-    path: "/v1/admin/events",
-    operation: "list_events",
+    operation: op::list_events::OPERATION,
     tag: "staff: records",
     summary: "Lists events in log order, without gaps. With `Accept: text/event-stream`, streams them as they happen: behind `Last-Event-ID` or `after`, or from now on.",
     permission: Permission::EventsRead,
@@ -41,7 +41,6 @@ const LIST: Spec = Spec {
             "Only events of the order with this ID or number; not for streams. A page may be empty and still have a next one.",
         ),
     ],
-    success: Success::List(schema_of::<EventBody>()),
     codes: &[Code::CursorExpired],
     ..Spec::GET
 };

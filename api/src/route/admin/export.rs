@@ -3,6 +3,7 @@
 //! A file is written page by page while the client reads it, so its size takes no memory. It has the rows
 //! that were there when it was asked for, each as it is when its turn comes.
 
+use firstcome_api_types::op;
 use std::borrow::Cow;
 use std::io;
 
@@ -28,7 +29,7 @@ use super::ledger;
 use super::order_columns::OrderColumns;
 use super::order_search::{FILTERS, OrderSearch};
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Parameter, Spec, Success, parameter};
+use crate::openapi::spec::{Form, Parameter, Spec, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -67,25 +68,21 @@ const EXPORT: Spec = Spec {
     tag: "staff: files",
     permission: Permission::ExportRun,
     budget: Budget::Admin,
-    success: Success::Media(sheet::MEDIA),
     ..Spec::GET
 };
 const ORDERS: Spec = Spec {
-    path: "/v1/admin/exports/orders",
-    operation: "export_orders",
+    operation: op::export_orders::OPERATION,
     summary: "Returns orders as a CSV file, oldest first, with a line for each line of an order. Paid orders with addresses, the list for labels, leave out refunded units, and orders whose payment is under review. In production, sandbox orders are left out.",
     query: &ORDER_QUERY,
     ..EXPORT
 };
 const PRODUCTS: Spec = Spec {
-    path: "/v1/admin/exports/products",
-    operation: "export_products",
+    operation: op::export_products::OPERATION,
     summary: "Returns all products with their general stock as a CSV file, oldest first. Variants follow their parent.",
     ..EXPORT
 };
 const LEDGER: Spec = Spec {
-    path: "/v1/admin/exports/ledger",
-    operation: "export_ledger",
+    operation: op::export_ledger::OPERATION,
     summary: "Returns all stock movements as a CSV file, oldest first.",
     ..EXPORT
 };
@@ -265,7 +262,7 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
                 text(&product.id),
                 text(&product.name),
                 text(&format_price(product.price.amount, product.price.currency.as_str())),
-                status.into(),
+                status.to_string().into(),
                 text(&pool.balances.available),
                 text(&pool.balances.held),
                 text(&pool.balances.sold),
@@ -300,8 +297,8 @@ async fn ledger(call: Call) -> Result<ApiResponse, Problem> {
                 text(&row.key.offset),
                 text(&rfc3339::format(row.stamp.now)),
                 text(&pool_text(row.key.pool)),
-                bucket_word(row.movement.from).into(),
-                bucket_word(row.movement.to).into(),
+                bucket_word(row.movement.from).to_string().into(),
+                bucket_word(row.movement.to).to_string().into(),
                 text(&row.movement.quantity),
                 row.movement.reason.as_str().into(),
                 optional(row.order),

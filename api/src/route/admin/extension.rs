@@ -1,7 +1,7 @@
 //! Staff: more time to pay, for one order or for all unpaid orders of a sale.
 
 use firstcome_api_types::extension::{ExtensionBody, NewExtension};
-use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::{ExtensionTarget, OrderExtend};
 use firstcome_domain::extension::ExtensionLength;
@@ -9,7 +9,7 @@ use firstcome_domain::settings::PAY_WITHIN_MS;
 use firstcome_domain::{Action, Done, Outcome, Permission};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -18,25 +18,20 @@ use crate::route::routes::Routes;
 use crate::route::shop::order::answer;
 
 const ORDER: Spec = Spec {
-    path: "/v1/admin/orders/{id}/extensions",
-    operation: "extend_order",
+    operation: op::extend_order::OPERATION,
     tag: "staff: orders",
     summary: "Gives an unpaid order more time to pay, at most 14 days from now.",
     permission: Permission::OrdersCreate,
     budget: Budget::Admin,
     key: KeyRule::Required,
-    body: Some(schema_of::<NewExtension>()),
-    success: Success::One(schema_of::<OrderBody>()),
     codes: &[Code::WrongStatus],
     ..Spec::POST
 };
 const SALE: Spec = Spec {
-    path: "/v1/admin/sales/{id}/extensions",
-    operation: "extend_sale_orders",
+    operation: op::extend_sale_orders::OPERATION,
     tag: "staff: sales",
     summary: "Gives all unpaid orders of a sale more time to pay, at most 14 days from now. Those that have longer keep it.",
     permission: Permission::SalesWrite,
-    success: Success::One(schema_of::<ExtensionBody>()),
     codes: &[],
     ..ORDER
 };

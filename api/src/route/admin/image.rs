@@ -1,5 +1,6 @@
 //! Staff: uploading, listing and removing pictures.
 
+use firstcome_api_types::op;
 use std::time::Duration;
 
 use firstcome_api_types::image::{self, ImageBody, ListedImageBody};
@@ -14,10 +15,9 @@ use firstcome_storage::query::ReadView;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
-use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, Spec, Success, schema_of};
+use crate::openapi::spec::{IfMatch, Spec};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
@@ -33,36 +33,29 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(100);
 
 const UPLOAD: Spec = Spec {
-    path: "/v1/admin/images",
-    operation: "upload_image",
+    operation: op::upload_image::OPERATION,
     tag: "staff: products",
     summary: "Stores a picture. The same file gets the same ID, and is stored once.",
     permission: Permission::ProductsWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<ImageFile>()),
-    body_media: "application/octet-stream",
     body_bytes_max: IMAGE_BYTES_MAX,
-    success: Success::One(schema_of::<ImageBody>()),
     codes: &[Code::NotReady],
     // A slow line may take a minute for the body alone.
     time_max: Duration::from_secs(90),
     ..Spec::POST
 };
 const LIST: Spec = Spec {
-    path: "/v1/admin/images",
-    operation: "list_images",
+    operation: op::list_images::OPERATION,
     tag: "staff: products",
     summary: "Lists pictures, newest first by default.",
     permission: Permission::ProductsWrite,
     budget: Budget::Admin,
     sortable: true,
-    success: Success::List(schema_of::<ListedImageBody>()),
     codes: &[Code::FeatureUnavailable],
     ..Spec::GET
 };
 const REMOVE: Spec = Spec {
-    path: "/v1/admin/images/{id}",
-    operation: "remove_image",
+    operation: op::remove_image::OPERATION,
     tag: "staff: products",
     summary: "Removes a picture that no product shows and that is not the shop's logo.",
     permission: Permission::ProductsWrite,
@@ -71,12 +64,6 @@ const REMOVE: Spec = Spec {
     codes: &[Code::ImageInUse],
     ..Spec::DELETE
 };
-
-/// A JPEG, PNG or WebP file of at most 2 MiB. Its bytes say which, whatever `Content-Type` says.
-#[derive(ToSchema)]
-#[schema(format = Binary, example = "the bytes of the file")]
-#[expect(dead_code, reason = "describes a body that is not JSON")]
-struct ImageFile(String);
 
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {

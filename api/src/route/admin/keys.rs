@@ -1,6 +1,8 @@
 //! Admins: which version of the master key signs and seals, which is no longer used, and new keys of
 //! the cluster itself.
 
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -18,47 +20,40 @@ use firstcome_secrets::keyring::{next_key, wrap_again};
 use firstcome_storage::query::ReadView;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Parameter, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Parameter, Spec, parameter};
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
-use crate::request::body::EmptyBody;
 use crate::request::fields;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const GET: Spec = Spec {
-    path: "/v1/admin/keys",
-    operation: "get_keyring",
+    operation: op::get_keyring::OPERATION,
     tag: "staff: keys",
     summary: "Returns the versions of the master key and the keys of the cluster, with what each is used for.",
     permission: Permission::ClusterRead,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<KeyringBody>()),
     ..Spec::GET
 };
 const CHANGE: Spec = Spec {
     tag: "staff: keys",
     permission: Permission::KeysRotate,
     budget: Budget::Admin,
-    body: Some(schema_of::<EmptyBody>()),
     body_optional: true,
-    success: Success::One(schema_of::<KeyringBody>()),
     ..Spec::POST
 };
 const VERSION: Parameter =
     parameter("version", Form::Whole(1, 4_294_967_295), "Its number in the key files.");
 const ACTIVATE: Spec = Spec {
-    path: "/v1/admin/keys/{version}/activations",
     names: &[VERSION],
-    operation: "activate_key_version",
+    operation: op::activate_key_version::OPERATION,
     summary: "Makes a version of the master key that every member has the one that signs and seals.",
     codes: &[Code::NotFound, Code::KeyVersionMissing, Code::KeyVersionRetired],
     ..CHANGE
 };
 const RETIRE: Spec = Spec {
-    path: "/v1/admin/keys/{version}/retirements",
     names: &[VERSION],
-    operation: "retire_key_version",
+    operation: op::retire_key_version::OPERATION,
     summary: "Ends the use of a version of the master key that no row needs. Its tokens are refused from then on. Earlier backups still need it.",
     codes: &[Code::NotFound, Code::KeyVersionInUse],
     // It looks at every row.
@@ -67,15 +62,13 @@ const RETIRE: Spec = Spec {
 };
 
 const ROTATE: Spec = Spec {
-    path: "/v1/admin/keys/{name}/rotations",
     names: &[parameter(
         "name",
         Form::Words(&["access_token", "refresh_token", "email_code", "email_index"]),
         "What the key is for.",
     )],
-    operation: "rotate_cluster_key",
+    operation: op::rotate_cluster_key::OPERATION,
     summary: "Replaces a key of the cluster: `access_token`, `refresh_token`, `email_code` or `email_index`. Nobody is logged out.",
-    body: Some(schema_of::<RotationRequest>()),
     ..CHANGE
 };
 

@@ -1,6 +1,7 @@
 //! Staff: the ledger of stock movements.
 
 use firstcome_api_types::ledger::{LedgerRowBody, OpeningBody};
+use firstcome_api_types::op;
 use firstcome_api_types::words::pool_of;
 use firstcome_domain::journal::LedgerRow;
 use firstcome_domain::order_archive::CarryForward;
@@ -9,7 +10,7 @@ use firstcome_domain::{Permission, View as _};
 use firstcome_storage::query::{Page, ReadView};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
@@ -18,8 +19,7 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const LIST: Spec = Spec {
-    path: "/v1/admin/stock-ledger",
-    operation: "list_ledger",
+    operation: op::list_ledger::OPERATION,
     tag: "staff: records",
     summary: "Lists stock movements, oldest first: those of one pool, or of all pools, in the order of the log.",
     permission: Permission::StockAdjust,
@@ -29,18 +29,15 @@ const LIST: Spec = Spec {
         Form::Id("pool"),
         "ID of the product or sale; all pools by default.",
     )],
-    success: Success::List(schema_of::<LedgerRowBody>()),
     codes: &[Code::CursorExpired],
     ..Spec::GET
 };
 const OPENING: Spec = Spec {
-    path: "/v1/admin/opening-balances/{pool_id}",
-    operation: "get_opening_balance",
+    operation: op::get_opening_balance::OPERATION,
     tag: "staff: records",
     summary: "Returns the sums of a pool's archived movements, from which its ledger continues.",
     permission: Permission::StockAdjust,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<OpeningBody>()),
     ..Spec::GET
 };
 

@@ -1,5 +1,7 @@
 //! Staff: the orders of all customers, without their addresses.
 
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::order::{
     NewOrder, NewOrderFor, OrderBody, PaidOutside, ReturnReceipt, ReturnRejection, Shipment,
 };
@@ -16,10 +18,9 @@ use firstcome_secrets::account::external_name;
 
 use super::order_search::{FILTERS, OrderSearch};
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, Customer, PageRequest};
 use crate::problem::{Code, Problem};
-use crate::request::body::EmptyBody;
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
@@ -27,101 +28,82 @@ use crate::route::routes::Routes;
 use crate::route::shop::order::{answer, current, fresh_id, order_command, read_order};
 
 const LIST: Spec = Spec {
-    path: "/v1/admin/orders",
-    operation: "list_all_orders",
+    operation: op::list_all_orders::OPERATION,
     tag: "staff: orders",
     summary: "Lists the orders of all customers by ticket, newest first by default.",
     permission: Permission::OrdersRead,
     budget: Budget::Admin,
     query: &FILTERS,
     sortable: true,
-    success: Success::List(schema_of::<OrderBody>()),
     ..Spec::GET
 };
 const CREATE: Spec = Spec {
-    path: "/v1/admin/orders",
-    operation: "create_order_for",
+    operation: op::create_order_for::OPERATION,
     tag: "staff: orders",
     summary: "Places an order for a customer, by the same rules as their own.",
     permission: Permission::OrdersCreate,
     budget: Budget::Admin,
-    body: Some(schema_of::<NewOrderFor>()),
     ..crate::route::shop::order::CREATE
 };
 const GET: Spec = Spec {
-    path: "/v1/admin/orders/{id}",
-    operation: "get_any_order",
+    operation: op::get_any_order::OPERATION,
     tag: "staff: orders",
     summary: "Returns any customer's order, without its address.",
     permission: Permission::OrdersRead,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<OrderBody>()),
     ..Spec::GET
 };
 const STEP: Spec = Spec {
     tag: "staff: orders",
     permission: Permission::OrdersAct,
     budget: Budget::Admin,
-    body: Some(schema_of::<EmptyBody>()),
     body_optional: true,
-    success: Success::One(schema_of::<OrderBody>()),
     codes: &[Code::WrongStatus],
     ..Spec::POST
 };
 const SETTLE: Spec = Spec {
-    path: "/v1/admin/orders/{id}/settlements",
-    operation: "settle_order",
+    operation: op::settle_order::OPERATION,
     summary: "Records that an unpaid order was paid outside the shop, for example by bank transfer.",
     key: KeyRule::Required,
-    body: Some(schema_of::<PaidOutside>()),
     codes: &[Code::OrderNotPayable, Code::AddressRequired],
     ..STEP
 };
 const CANCEL: Spec = Spec {
-    path: "/v1/admin/orders/{id}/cancellations",
-    operation: "cancel_any_order",
+    operation: op::cancel_any_order::OPERATION,
     summary: "Cancels an unpaid or paid order.",
     key: KeyRule::Required,
     codes: &[Code::NotCancelable, Code::RefundLimitExceeded],
     ..STEP
 };
 const SHIP: Spec = Spec {
-    path: "/v1/admin/orders/{id}/shipments",
-    operation: "ship_order",
+    operation: op::ship_order::OPERATION,
     summary: "Marks a paid order as shipped, or corrects the tracking number and the carrier of a shipped one.",
-    body: Some(schema_of::<Shipment>()),
     codes: &[Code::WrongStatus, Code::PaymentUnderReview, Code::FeatureUnavailable],
     ..STEP
 };
 const DELIVER: Spec = Spec {
-    path: "/v1/admin/orders/{id}/deliveries",
-    operation: "deliver_order",
+    operation: op::deliver_order::OPERATION,
     summary: "Marks a shipped order as delivered, or a paid one that needs no shipping.",
     codes: &[Code::WrongStatus, Code::PaymentUnderReview],
     ..STEP
 };
 const RECEIVE: Spec = Spec {
-    path: "/v1/admin/orders/{id}/return-receipts",
-    operation: "receive_return",
+    operation: op::receive_return::OPERATION,
     summary: "Records that a returned order has arrived.",
     key: KeyRule::Required,
-    body: Some(schema_of::<ReturnReceipt>()),
     body_optional: false,
     codes: &[Code::WrongStatus, Code::RefundLimitExceeded],
     ..STEP
 };
 const REJECT: Spec = Spec {
-    path: "/v1/admin/orders/{id}/return-rejections",
-    operation: "reject_return",
+    operation: op::reject_return::OPERATION,
     summary: "Refuses a return. The order goes back to its earlier status and deadline.",
-    body: Some(schema_of::<ReturnRejection>()),
     body_optional: false,
     codes: &[Code::WrongStatus, Code::FeatureUnavailable],
     ..STEP
 };
 const REINSTATE: Spec = Spec {
-    path: "/v1/admin/orders/{id}/reinstatements",
-    operation: "reinstate_order",
+    operation: op::reinstate_order::OPERATION,
     summary: "Places a new, unpaid order with the lines, prices and address of an expired one, if the units are free and nobody waits for them.",
     permission: Permission::OrdersCreate,
     codes: &[

@@ -142,7 +142,7 @@ fn bookkeeping_cells(
     [
         optional(order.number()),
         text(&order.is_test()),
-        payment_word(order.payment.status).into(),
+        payment_word(order.payment.status).to_string().into(),
         optional(order.paid_at().map(rfc3339::format)),
         optional(capture.map(|it| it.provider.map_or("outside", Provider::as_str))),
         optional(capture.map(|it| &it.provider_ref)),

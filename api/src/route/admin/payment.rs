@@ -1,5 +1,6 @@
 //! Staff: payments that need review or whose outcome is unknown, and failed refunds.
 
+use firstcome_api_types::op;
 use firstcome_api_types::payment::{
     AuditReason, NewResolution, PaymentDetailsBody, ResolutionKind,
 };
@@ -14,7 +15,7 @@ use firstcome_storage::query::Attention;
 
 use super::audit::sealed_reason;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -24,8 +25,7 @@ use crate::route::routes::Routes;
 use crate::route::shop::order::read_order;
 
 const LIST: Spec = Spec {
-    path: "/v1/admin/payments",
-    operation: "list_payments",
+    operation: op::list_payments::OPERATION,
     tag: "staff: payments",
     summary: "Lists the payments that need attention, by the ticket of their order.",
     permission: Permission::PaymentsRead,
@@ -36,63 +36,48 @@ const LIST: Spec = Spec {
         "`owed`, the default: money has to go back and is not confirmed back, also money that was paid by transfer. `review`: staff have to decide.",
     )],
     sortable: true,
-    success: Success::List(schema_of::<PaymentDetailsBody>()),
     ..Spec::GET
 };
 const GET: Spec = Spec {
-    path: "/v1/admin/payments/{id}",
-    operation: "get_any_payment",
+    operation: op::get_any_payment::OPERATION,
     tag: "staff: payments",
     summary: "Returns any payment, with the provider's names for it.",
     permission: Permission::PaymentsRead,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<PaymentDetailsBody>()),
     ..Spec::GET
 };
 const LOOK: Spec = Spec {
-    path: "/v1/admin/payments/{id}/lookups",
-    operation: "look_up_payment",
+    operation: op::look_up_payment::OPERATION,
     tag: "staff: payments",
     summary: "Has the provider asked what became of a payment.",
     permission: Permission::PaymentsResolve,
     budget: Budget::Admin,
-    body: Some(schema_of::<AuditReason>()),
-    success: Success::One(schema_of::<PaymentDetailsBody>()),
     ..Spec::POST
 };
 const RESOLVE: Spec = Spec {
-    path: "/v1/admin/payments/{id}/resolutions",
-    operation: "resolve_payment",
+    operation: op::resolve_payment::OPERATION,
     tag: "staff: payments",
     summary: "Closes by hand what no provider can tell. It cannot undo what is known.",
     permission: Permission::PaymentsResolve,
     budget: Budget::Admin,
-    body: Some(schema_of::<NewResolution>()),
-    success: Success::One(schema_of::<PaymentDetailsBody>()),
     codes: &[Code::NothingToResolve, Code::AddressRequired],
     ..Spec::POST
 };
 const RETRY: Spec = Spec {
-    path: "/v1/admin/payments/{id}/refund-retries",
-    operation: "retry_refund",
+    operation: op::retry_refund::OPERATION,
     tag: "staff: payments",
     summary: "Makes a new refund for the money that a failed one did not give back.",
     permission: Permission::RefundsCreate,
     budget: Budget::Admin,
-    body: Some(schema_of::<AuditReason>()),
-    success: Success::One(schema_of::<PaymentDetailsBody>()),
     codes: &[Code::NothingToResolve, Code::TooManyRefunds, Code::FeatureUnavailable],
     ..Spec::POST
 };
 const REVIEW: Spec = Spec {
-    path: "/v1/admin/payments/{id}/reviews",
-    operation: "review_payment",
+    operation: op::review_payment::OPERATION,
     tag: "staff: payments",
     summary: "Closes the review of a payment, so that its order can be shipped.",
     permission: Permission::OrdersAct,
     budget: Budget::Admin,
-    body: Some(schema_of::<AuditReason>()),
-    success: Success::One(schema_of::<PaymentDetailsBody>()),
     codes: &[Code::NothingToResolve, Code::FeatureUnavailable],
     ..Spec::POST
 };

@@ -2,6 +2,7 @@
 
 use std::iter;
 
+use firstcome_api_types::op;
 use firstcome_api_types::product::{
     NewProduct, NewProductImage, ProductBody, ProductChange, ProductStatus,
 };
@@ -13,10 +14,11 @@ use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::value::{Currency, IMAGE_URL_CHARS_MAX, IMAGES_MAX, Money};
 use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_raft::Reply;
+use serde_json::json;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -24,26 +26,20 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const CREATE: Spec = Spec {
-    path: "/v1/admin/products",
-    operation: "create_product",
+    operation: op::create_product::OPERATION,
     tag: "staff: products",
     summary: "Creates a product, or a variant of one, with its initial stock.",
     permission: Permission::ProductsWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<NewProduct>()),
-    success: Success::One(schema_of::<ProductBody>()),
     codes: &[Code::NotFound, Code::SkuTaken, Code::IdInUse, Code::FeatureUnavailable],
     ..Spec::POST
 };
 const UPDATE: Spec = Spec {
-    path: "/v1/admin/products/{id}",
-    operation: "update_product",
+    operation: op::update_product::OPERATION,
     tag: "staff: products",
     summary: "Changes a product and what its variants inherit. A change of status must be the only change.",
     permission: Permission::ProductsWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<ProductChange>()),
-    success: Success::One(schema_of::<ProductBody>()),
     codes: &[
         Code::CurrencyFixed,
         Code::SkuTaken,
@@ -53,8 +49,7 @@ const UPDATE: Spec = Spec {
     ..Spec::PATCH
 };
 const DISCONTINUE: Spec = Spec {
-    path: "/v1/admin/products/{id}",
-    operation: "discontinue_product",
+    operation: op::discontinue_product::OPERATION,
     tag: "staff: products",
     summary: "Discontinues a product: it and its sales accept no new orders; existing orders continue.",
     permission: Permission::ProductsWrite,

@@ -1,5 +1,6 @@
 //! Staff: reconciliation reports.
 
+use firstcome_api_types::op;
 use firstcome_api_types::reconciliation::{NewReconciliation, ReconciliationBody, day_text};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::ReconciliationRequest;
@@ -8,7 +9,7 @@ use firstcome_domain::reconciliation::Reconciliation;
 use firstcome_domain::{Action, Done, Outcome, Permission};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::Problem;
 use crate::request::fields::Fields;
@@ -18,8 +19,7 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const LIST: Spec = Spec {
-    path: "/v1/admin/reconciliations",
-    operation: "list_reconciliations",
+    operation: op::list_reconciliations::OPERATION,
     tag: "staff: payments",
     summary: "Lists what the books of payment providers say about each day, against the orders; the latest day first by default.",
     permission: Permission::PaymentsRead,
@@ -30,18 +30,14 @@ const LIST: Spec = Spec {
         "A day in UTC, such as 2026-12-21; all days by default.",
     )],
     sortable: true,
-    success: Success::List(schema_of::<ReconciliationBody>()),
     ..Spec::GET
 };
 const CREATE: Spec = Spec {
-    path: "/v1/admin/reconciliations",
-    operation: "reconcile",
+    operation: op::reconcile::OPERATION,
     tag: "staff: payments",
     summary: "Has the books of a payment provider compared with the orders, for one day. The report is there when `requested_at` is `null` again.",
     permission: Permission::PaymentsResolve,
     budget: Budget::Admin,
-    body: Some(schema_of::<NewReconciliation>()),
-    success: Success::One(schema_of::<ReconciliationBody>()),
     ..Spec::POST
 };
 

@@ -1,13 +1,14 @@
 //! Staff: refunds, whole or in part.
 
-use firstcome_api_types::order::{NewLine, OrderBody};
+use firstcome_api_types::op;
+use firstcome_api_types::order::NewLine;
 use firstcome_api_types::refund::NewRefund;
 use firstcome_domain::command::{OrderRefund, RequestedLine};
 use firstcome_domain::value::{LINES_MAX, NOTE_CHARS_MAX};
 use firstcome_domain::{Action, Permission, field};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -16,16 +17,13 @@ use crate::route::routes::Routes;
 use crate::route::shop::order::{answer, requested_line};
 
 const REFUND: Spec = Spec {
-    path: "/v1/admin/orders/{id}/refunds",
-    operation: "refund_order",
+    operation: op::refund_order::OPERATION,
     tag: "staff: orders",
     summary: "Gives money back: an amount, some units, or all that is left. For an order that has ended, that retries a failed refund.",
     permission: Permission::RefundsCreate,
     budget: Budget::Admin,
     key: KeyRule::Required,
-    body: Some(schema_of::<NewRefund>()),
     body_optional: true,
-    success: Success::One(schema_of::<OrderBody>()),
     codes: &[
         Code::WrongStatus,
         Code::RefundExceedsPayment,

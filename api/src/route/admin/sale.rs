@@ -1,5 +1,7 @@
 //! Staff: sales and their units.
 
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::sale::{
     AllotFrom, AllotmentChange, NewSale, NewSaleVariant, ProductAllotment, SaleBody, SaleChange,
     SaleContext,
@@ -18,23 +20,19 @@ use uuid::Uuid;
 
 use super::admission::AdmissionFields;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
-use crate::request::body::EmptyBody;
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const CREATE: Spec = Spec {
-    path: "/v1/admin/sales",
-    operation: "create_sale",
+    operation: op::create_sale::OPERATION,
     tag: "staff: sales",
     summary: "Creates a sale. Its units come out of the available stock of the product, or of each variant.",
     permission: Permission::SalesWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<NewSale>()),
-    success: Success::One(schema_of::<SaleBody>()),
     codes: &[
         Code::FeatureUnavailable,
         Code::NotFound,
@@ -45,14 +43,11 @@ const CREATE: Spec = Spec {
     ..Spec::POST
 };
 const UPDATE: Spec = Spec {
-    path: "/v1/admin/sales/{id}",
-    operation: "update_sale",
+    operation: op::update_sale::OPERATION,
     tag: "staff: sales",
     summary: "Changes a sale. Once it is open, its price, opening and time to pay are fixed.",
     permission: Permission::SalesWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<SaleChange>()),
-    success: Success::One(schema_of::<SaleBody>()),
     codes: &[Code::SaleOpen, Code::SaleClosed, Code::PartOfSale],
     ..Spec::PATCH
 };
@@ -60,48 +55,35 @@ const STEP: Spec = Spec {
     tag: "staff: sales",
     permission: Permission::SalesWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<EmptyBody>()),
     body_optional: true,
-    success: Success::One(schema_of::<SaleBody>()),
     codes: &[Code::SaleClosed, Code::PartOfSale, Code::VersionMismatch],
     ..Spec::POST
 };
 const PAUSE: Spec = Spec {
-    path: "/v1/admin/sales/{id}/pauses",
-    operation: "pause_sale",
+    operation: op::pause_sale::OPERATION,
     summary: "Pauses new orders for a sale. Payments and timers continue.",
     ..STEP
 };
-const RESUME: Spec = Spec {
-    path: "/v1/admin/sales/{id}/resumptions",
-    operation: "resume_sale",
-    summary: "Resumes a paused sale.",
-    ..STEP
-};
+const RESUME: Spec =
+    Spec { operation: op::resume_sale::OPERATION, summary: "Resumes a paused sale.", ..STEP };
 const CLOSE: Spec = Spec {
-    path: "/v1/admin/sales/{id}/closures",
-    operation: "close_sale",
+    operation: op::close_sale::OPERATION,
     summary: "Closes a sale now. Unsold units return to the product.",
     ..STEP
 };
 const ALLOT: Spec = Spec {
-    path: "/v1/admin/sales/{id}/allotments",
-    operation: "allot_units",
+    operation: op::allot_units::OPERATION,
     tag: "staff: stock",
     summary: "Moves units between a sale and its product's general stock.",
     permission: Permission::StockAdjust,
     budget: Budget::Admin,
     key: KeyRule::Required,
-    body: Some(schema_of::<AllotmentChange>()),
-    success: Success::One(schema_of::<SaleBody>()),
     codes: &[Code::SaleClosed, Code::NotEnoughUnits, Code::VariantRequired],
     ..Spec::POST
 };
 const ALLOT_OF_PRODUCT: Spec = Spec {
-    path: "/v1/admin/products/{id}/allotments",
-    operation: "allot_units_of_product",
+    operation: op::allot_units_of_product::OPERATION,
     summary: "Moves units between a product's general stock and one of its sales.",
-    body: Some(schema_of::<ProductAllotment>()),
     ..ALLOT
 };
 

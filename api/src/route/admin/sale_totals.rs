@@ -4,6 +4,7 @@
 //! Payments belong to whole orders, so an order's money is split over its lines, and so is its
 //! shipping fee.
 
+use firstcome_api_types::op;
 use std::time::Duration;
 
 use firstcome_api_types::money::MoneyBody;
@@ -19,7 +20,7 @@ use firstcome_domain::{Permission, View as _};
 use firstcome_storage::query::{Direction, OrderFilter};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, Read};
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
@@ -29,13 +30,11 @@ use crate::route::routes::Routes;
 const PAGE_ROWS: usize = 200;
 
 const GET: Spec = Spec {
-    path: "/v1/admin/sales/{id}/totals",
-    operation: "get_sale_totals",
+    operation: op::get_sale_totals::OPERATION,
     tag: "staff: sales",
     summary: "Returns what was paid for a sale, what was refunded, and what is owed. Reads all of its orders.",
     permission: Permission::PaymentsRead,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<SaleTotalsBody>()),
     time_max: Duration::from_mins(1),
     ..Spec::GET
 };

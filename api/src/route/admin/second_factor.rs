@@ -1,14 +1,14 @@
 //! Admins: resetting the second factor of someone who has lost it.
 
+use firstcome_api_types::op;
 use firstcome_api_types::second_factor::SecondFactorResetRequest;
-use firstcome_api_types::user::StaffUserBody;
 use firstcome_domain::command::SecondFactorReset;
 use firstcome_domain::user::by_email;
 use firstcome_domain::user::row::ActiveAdmins;
 use firstcome_domain::{Action, Permission, UserId, View as _};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{FACTOR_RESET, Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
@@ -18,15 +18,12 @@ use crate::route::account::second_factor::require_level;
 use crate::route::routes::Routes;
 
 const RESET: Spec = Spec {
-    path: "/v1/admin/second-factor-resets",
-    operation: FACTOR_RESET,
+    operation: op::reset_second_factor::OPERATION,
     tag: "staff: users",
     summary: "Removes another user's second factor, and ends their sessions. In production, a token of `firstcome token` may do this for the only admin.",
     permission: Permission::UsersManage,
     budget: Budget::Admin,
-    body: Some(schema_of::<SecondFactorResetRequest>()),
     status: 200,
-    success: Success::One(schema_of::<StaffUserBody>()),
     codes: &[Code::NotFound, Code::FeatureUnavailable],
     ..Spec::POST
 };

@@ -1,35 +1,31 @@
 //! Admins: the replicated settings.
 
+use firstcome_api_types::op;
 use firstcome_api_types::settings::{SettingsBody, SettingsChange};
 use firstcome_domain::command::SettingsUpdate;
 use firstcome_domain::{Action, Done, Outcome, Permission, View};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const GET: Spec = Spec {
-    path: "/v1/admin/settings",
-    operation: "get_settings",
+    operation: op::get_settings::OPERATION,
     tag: "staff: settings",
     summary: "Returns the replicated settings.",
     permission: Permission::SettingsWrite,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<SettingsBody>()),
     ..Spec::GET
 };
 const UPDATE: Spec = Spec {
-    path: "/v1/admin/settings",
-    operation: "update_settings",
+    operation: op::update_settings::OPERATION,
     tag: "staff: settings",
     summary: "Changes settings. They apply to statuses that orders enter from then on; a timer that is switched off stops at once.",
     permission: Permission::SettingsWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<SettingsChange>()),
-    success: Success::One(schema_of::<SettingsBody>()),
     codes: &[Code::FeatureUnavailable],
     ..Spec::PATCH
 };

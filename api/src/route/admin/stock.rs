@@ -1,5 +1,6 @@
 //! Staff: stock adjustments of a product or a sale.
 
+use firstcome_api_types::op;
 use std::str::FromStr;
 
 use firstcome_api_types::stock::{StockBody, StockChange};
@@ -8,7 +9,7 @@ use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Action, Done, Outcome, Permission};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -20,20 +21,16 @@ const ADJUST: Spec = Spec {
     permission: Permission::StockAdjust,
     budget: Budget::Admin,
     key: KeyRule::Required,
-    body: Some(schema_of::<StockChange>()),
-    success: Success::One(schema_of::<StockBody>()),
     codes: &[Code::NotEnoughUnits, Code::SaleClosed, Code::VariantRequired],
     ..Spec::POST
 };
 const ADJUST_PRODUCT: Spec = Spec {
-    path: "/v1/admin/products/{id}/stock-adjustments",
-    operation: "adjust_product_stock",
+    operation: op::adjust_product_stock::OPERATION,
     summary: "Adds or removes units of a product's general stock.",
     ..ADJUST
 };
 const ADJUST_SALE: Spec = Spec {
-    path: "/v1/admin/sales/{id}/stock-adjustments",
-    operation: "adjust_sale_stock",
+    operation: op::adjust_sale_stock::OPERATION,
     summary: "Adds or removes units of a sale.",
     ..ADJUST
 };

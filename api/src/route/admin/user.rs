@@ -1,10 +1,11 @@
 //! Staff: users, their roles, and blocking. E-mail addresses are masked.
 
+use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::rfc3339;
-use firstcome_api_types::session::{IssuedTokenBody, SessionBody};
-use firstcome_api_types::user::{AdminRequest, StaffUserBody, TokenRequest, UserBody, UserChange};
+use firstcome_api_types::session::IssuedTokenBody;
+use firstcome_api_types::user::{AdminRequest, TokenRequest, UserChange};
 use firstcome_domain::command::{
     AdminBootstrap, SessionClose, SessionIssue, UserErase, UserManage,
 };
@@ -19,7 +20,7 @@ use firstcome_storage::query::{Cursor, Page};
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, IfMatch, KeyRule, SETUP, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, IfMatch, KeyRule, Spec, parameter};
 use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -33,8 +34,7 @@ use crate::route::routes::Routes;
 const TAG: &str = "staff: users";
 
 const LIST: Spec = Spec {
-    path: "/v1/admin/users",
-    operation: "list_users",
+    operation: op::list_users::OPERATION,
     tag: TAG,
     summary: "Lists users, newest first by default. Users without a row are not listed.",
     permission: Permission::UsersManage,
@@ -48,34 +48,27 @@ const LIST: Spec = Spec {
         parameter("email", Form::Text, "The one user with this e-mail address."),
     ],
     sortable: true,
-    success: Success::List(schema_of::<StaffUserBody>()),
     ..Spec::GET
 };
 const GET: Spec = Spec {
-    path: "/v1/admin/users/{id}",
-    operation: "get_user",
+    operation: op::get_user::OPERATION,
     tag: TAG,
     summary: "Returns a user. An unknown ID is an active customer: a shop's own users have no row at first.",
     permission: Permission::UsersManage,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<StaffUserBody>()),
     ..Spec::GET
 };
 const MANAGE: Spec = Spec {
-    path: "/v1/admin/users/{id}",
-    operation: "manage_user",
+    operation: op::manage_user::OPERATION,
     tag: TAG,
     summary: "Changes a user's role, or blocks or unblocks them. Blocking ends their sessions on every node.",
     permission: Permission::UsersManage,
     budget: Budget::Admin,
-    body: Some(schema_of::<UserChange>()),
-    success: Success::One(schema_of::<StaffUserBody>()),
     codes: &[Code::LastAdmin],
     ..Spec::PATCH
 };
 const ERASE: Spec = Spec {
-    path: "/v1/admin/users/{id}",
-    operation: "erase_user",
+    operation: op::erase_user::OPERATION,
     tag: TAG,
     summary: "Erases a user, as `DELETE /v1/me` does. Their orders, payments and refunds stay for bookkeeping, without a name or an address. Refused while an order is not finished or the shop owes money.",
     permission: Permission::UsersManage,
@@ -84,19 +77,16 @@ const ERASE: Spec = Spec {
     ..Spec::DELETE
 };
 const SESSIONS: Spec = Spec {
-    path: "/v1/admin/users/{id}/sessions",
-    operation: "list_user_sessions",
+    operation: op::list_user_sessions::OPERATION,
     tag: TAG,
     summary: "Lists a user's open sessions, newest first by default: logins, and those of issued tokens.",
     permission: Permission::UsersManage,
     budget: Budget::Admin,
     sortable: true,
-    success: Success::List(schema_of::<SessionBody>()),
     ..Spec::GET
 };
 const END_SESSION: Spec = Spec {
-    path: "/v1/admin/users/{id}/sessions/{session}",
-    operation: "end_user_session",
+    operation: op::end_user_session::OPERATION,
     tag: TAG,
     summary: "Ends one of a user's sessions, and with it its token, on every node.",
     permission: Permission::UsersManage,
@@ -105,28 +95,22 @@ const END_SESSION: Spec = Spec {
     ..Spec::DELETE
 };
 const BOOTSTRAP: Spec = Spec {
-    path: "/v1/admin/bootstrap",
-    operation: SETUP,
+    operation: op::create_first_admin::OPERATION,
     tag: TAG,
     summary: "Creates the first admin. Needs a token of `firstcome token --role admin`, which takes the master key. Refused once there is an admin.",
     permission: Permission::UsersManage,
     budget: Budget::Admin,
     key: KeyRule::Unused,
-    body: Some(schema_of::<AdminRequest>()),
-    success: Success::One(schema_of::<UserBody>()),
     codes: &[Code::AdminExists, Code::EmailTaken, Code::IdInUse, Code::AuthBusy],
     ..Spec::POST
 };
 const ISSUE: Spec = Spec {
-    path: "/v1/admin/tokens",
-    operation: "issue_token",
+    operation: op::issue_token::OPERATION,
     tag: TAG,
     summary: "Makes a short-lived token for a customer, so that a shop's own server needs no keys.",
     permission: Permission::TokensIssue,
     budget: Budget::Admin,
     key: KeyRule::Unused,
-    body: Some(schema_of::<TokenRequest>()),
-    success: Success::One(schema_of::<IssuedTokenBody>()),
     codes: &[Code::IdInUse],
     ..Spec::POST
 };
@@ -233,7 +217,7 @@ async fn bootstrap(call: Call) -> Result<ApiResponse, Problem> {
     let reply = call.propose(Action::AdminBootstrap(ask)).await?;
     let user = call.decided_user(&reply).await?;
     let answer = call.wrote(&user_body(keys, &user)?, &reply)?;
-    Ok(answer.located(format!("{}/{}", LIST.path, user.id)).tagged(user.row.version))
+    Ok(answer.located(format!("{}/{}", LIST.operation.path, user.id)).tagged(user.row.version))
 }
 
 async fn issue(call: Call) -> Result<ApiResponse, Problem> {

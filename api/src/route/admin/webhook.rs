@@ -1,6 +1,7 @@
 //! Staff: webhooks, which tell a shop's own server of events.
 
 use firstcome_api_types::event::{EventBody, event_position};
+use firstcome_api_types::op;
 use firstcome_api_types::webhook::{
     DeliveriesBody, DeliveryBody, NewWebhook, Replay, Rotation, WebhookBody, WebhookChange,
     WebhookWithSecret,
@@ -21,7 +22,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{IfMatch, KeyRule, Spec};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::{self, Fields};
@@ -32,54 +33,43 @@ use crate::route::routes::Routes;
 const TAG: &str = "staff: webhooks";
 
 const CREATE: Spec = Spec {
-    path: "/v1/admin/webhooks",
-    operation: "create_webhook",
+    operation: op::create_webhook::OPERATION,
     tag: TAG,
     summary: "Has events sent to a server from now on, signed by the rules of Standard Webhooks. The response is the only one that shows the secret.",
     permission: Permission::WebhooksWrite,
     budget: Budget::Admin,
     // A receipt would not have the secret.
     key: KeyRule::Unused,
-    body: Some(schema_of::<NewWebhook>()),
-    success: Success::One(schema_of::<WebhookWithSecret<'_>>()),
     codes: &[Code::IdInUse],
     ..Spec::POST
 };
 const LIST: Spec = Spec {
-    path: "/v1/admin/webhooks",
-    operation: "list_webhooks",
+    operation: op::list_webhooks::OPERATION,
     tag: TAG,
     summary: "Lists webhooks, newest first by default.",
     permission: Permission::WebhooksWrite,
     budget: Budget::Admin,
     sortable: true,
-    success: Success::List(schema_of::<WebhookBody>()),
     ..Spec::GET
 };
 const GET: Spec = Spec {
-    path: "/v1/admin/webhooks/{id}",
-    operation: "get_webhook",
+    operation: op::get_webhook::OPERATION,
     tag: TAG,
     summary: "Returns a webhook, and how far its deliveries are.",
     permission: Permission::WebhooksWrite,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<WebhookBody>()),
     ..Spec::GET
 };
 const UPDATE: Spec = Spec {
-    path: "/v1/admin/webhooks/{id}",
-    operation: "update_webhook",
+    operation: op::update_webhook::OPERATION,
     tag: TAG,
     summary: "Changes, enables or disables a webhook. Deliveries that failed are tried again at once.",
     permission: Permission::WebhooksWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<WebhookChange>()),
-    success: Success::One(schema_of::<WebhookBody>()),
     ..Spec::PATCH
 };
 const REMOVE: Spec = Spec {
-    path: "/v1/admin/webhooks/{id}",
-    operation: "remove_webhook",
+    operation: op::remove_webhook::OPERATION,
     tag: TAG,
     summary: "Removes a webhook.",
     permission: Permission::WebhooksWrite,
@@ -88,49 +78,39 @@ const REMOVE: Spec = Spec {
     ..Spec::DELETE
 };
 const ROTATE: Spec = Spec {
-    path: "/v1/admin/webhooks/{id}/secret-rotations",
-    operation: "rotate_webhook_secret",
+    operation: op::rotate_webhook_secret::OPERATION,
     tag: TAG,
     summary: "Replaces the secret of a webhook. For a while, both sign. The response is the only one that shows the new one.",
     permission: Permission::WebhooksWrite,
     budget: Budget::Admin,
     key: KeyRule::Unused,
-    body: Some(schema_of::<Rotation>()),
     body_optional: true,
-    success: Success::One(schema_of::<WebhookWithSecret<'_>>()),
     ..Spec::POST
 };
 const TEST: Spec = Spec {
-    path: "/v1/admin/webhooks/{id}/tests",
-    operation: "test_webhook",
+    operation: op::test_webhook::OPERATION,
     tag: TAG,
     summary: "Sends an event of the type `webhook.test` at once, also to a disabled webhook, and returns what became of it.",
     permission: Permission::WebhooksWrite,
     budget: Budget::Admin,
     key: KeyRule::Unused,
     status: 200,
-    success: Success::One(schema_of::<DeliveryBody>()),
     ..Spec::POST
 };
 const DELIVERIES: Spec = Spec {
-    path: "/v1/admin/webhooks/{id}/deliveries",
-    operation: "list_webhook_deliveries",
+    operation: op::list_webhook_deliveries::OPERATION,
     tag: TAG,
     summary: "Lists the last attempts to deliver events, 20 that succeeded and 20 that failed, newest first. They appear about a second late.",
     permission: Permission::WebhooksWrite,
     budget: Budget::Admin,
-    success: Success::One(schema_of::<DeliveriesBody>()),
     ..Spec::GET
 };
 const REPLAY: Spec = Spec {
-    path: "/v1/admin/webhooks/{id}/replays",
-    operation: "replay_webhook",
+    operation: op::replay_webhook::OPERATION,
     tag: TAG,
     summary: "Goes on behind an event: what came later is sent again, with the same ids, or skipped.",
     permission: Permission::WebhooksWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<Replay>()),
-    success: Success::One(schema_of::<WebhookBody>()),
     ..Spec::POST
 };
 
@@ -156,7 +136,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let ask = WebhookCreate { id, url, events, secret: sealed };
     let reply = call.propose(Action::WebhookCreate(ask)).await?;
     let answer = with_secret(&call, &reply, &secret)?;
-    Ok(answer.located(format!("{}/{id}", LIST.path)))
+    Ok(answer.located(format!("{}/{id}", LIST.operation.path)))
 }
 
 fn url(call: &Call, url: &str, fields: &mut Fields) -> String {

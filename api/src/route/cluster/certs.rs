@@ -2,34 +2,30 @@
 //! there is none.
 
 use firstcome_api_types::certificate::{Certificate, CertificatesBody, MemberCertificates};
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{CertificateInfo, ClusterStatus, Member};
 
 use super::{CHANGE, READ, record};
-use crate::openapi::spec::{Reads, Spec, Success, schema_of};
+use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
-use crate::request::body::EmptyBody;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const STATUS: Spec = Spec {
-    path: "/v1/cluster/certs",
-    operation: "get_certificates",
+    operation: op::get_certificates::OPERATION,
     summary: "Returns the certificates that each member shows and trusts.",
     reads: Reads::None,
-    success: Success::One(schema_of::<CertificatesBody>()),
     ..READ
 };
 const RELOAD: Spec = Spec {
-    path: "/v1/cluster/certs/reloads",
-    operation: "reload_certificates",
+    operation: op::reload_certificates::OPERATION,
     summary: "Has every member read its certificates again. Open connections stay.",
-    body: Some(schema_of::<EmptyBody>()),
     is_for_outages: true,
     status: 200,
-    success: STATUS.success,
     codes: &[],
     ..CHANGE
 };

@@ -1,5 +1,6 @@
 //! The checklist for going live, and its test mail.
 
+use firstcome_api_types::op;
 use std::time::Duration;
 
 use firstcome_api_types::diagnosis::{ChecklistBody, ChecklistItem, MailTestBody, MailTestRequest};
@@ -12,7 +13,7 @@ use firstcome_storage::query::ReadView;
 
 use super::READ;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -25,24 +26,19 @@ use crate::route::routes::Routes;
 const RELAY_TIMEOUT: Duration = Duration::from_secs(12);
 
 const CHECKLIST: Spec = Spec {
-    path: "/v1/admin/checklist",
-    operation: "get_checklist",
+    operation: op::get_checklist::OPERATION,
     tag: "staff: settings",
     summary: "Lists what the shop needs before it sells, what of it is missing, and where to set it.",
-    success: Success::One(schema_of::<ChecklistBody>()),
     ..READ
 };
 const TEST_MAIL: Spec = Spec {
-    path: "/v1/admin/mail-tests",
-    operation: "send_test_mail",
+    operation: op::send_test_mail::OPERATION,
     tag: "staff: settings",
     summary: "Sends a test mail from this node at once, and returns what the relay said. A mail that the relay refuses is a 200 too, with `accepted: false`.",
     permission: Permission::SettingsWrite,
     budget: Budget::Admin,
     key: KeyRule::Unused,
-    body: Some(schema_of::<MailTestRequest>()),
     status: 200,
-    success: Success::One(schema_of::<MailTestBody>()),
     ..Spec::POST
 };
 

@@ -1,13 +1,13 @@
 //! Diagnostics of the cluster. All of them work without a leader.
 
-use firstcome_api_types::cluster::Alarm;
 use firstcome_api_types::diagnosis::{DiagnosisBody, DumpBody};
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Permission;
 use firstcome_services::{advice, alarm};
 
 use super::{READ, checklist, short_list};
-use crate::openapi::spec::{Reads, Spec, Success, schema_of};
+use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::cluster::{cluster_body, quorum_body};
@@ -17,27 +17,21 @@ use crate::route::routes::Routes;
 use crate::telemetry::recent_log;
 
 const ALARMS: Spec = Spec {
-    path: "/v1/cluster/alarms",
-    operation: "list_alarms",
+    operation: op::list_alarms::OPERATION,
     summary: "Lists the alarms of the cluster and its members, the most urgent first, on one page unless `limit` is sent.",
     reads: Reads::None,
-    success: Success::List(schema_of::<Alarm>()),
     ..READ
 };
 const DIAGNOSIS: Spec = Spec {
-    path: "/v1/cluster/diagnosis",
-    operation: "get_diagnosis",
+    operation: op::get_diagnosis::OPERATION,
     summary: "Checks the cluster, and returns what fails with its remedy.",
-    success: Success::One(schema_of::<DiagnosisBody>()),
     ..ALARMS
 };
 const DUMP: Spec = Spec {
-    path: "/v1/cluster/dump",
-    operation: "get_dump",
+    operation: op::get_dump::OPERATION,
     summary: "Returns what a bug report needs from this node: no secrets and no rows.",
     permission: Permission::ClusterAdmin,
     is_for_outages: true,
-    success: Success::One(schema_of::<DumpBody>()),
     ..ALARMS
 };
 

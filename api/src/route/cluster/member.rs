@@ -1,5 +1,7 @@
 //! Changes of members, and what each would do to the majority.
 
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use std::num::NonZeroU64;
 
 use firstcome_api_types::membership::{
@@ -9,10 +11,9 @@ use firstcome_domain::command::ClusterRequest;
 use firstcome_raft::{MemberRole, MembershipChange};
 
 use super::{CHANGE, READ, record, rejected};
-use crate::openapi::spec::{Form, Parameter, Reads, Spec, Success, Verb, parameter, schema_of};
+use crate::openapi::spec::{Form, Parameter, Reads, Spec, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::request::body::EmptyBody;
 use crate::request::fields::Fields;
 use crate::request::query;
 use crate::response::cluster::quorum_body;
@@ -20,78 +21,60 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const ADD: Spec = Spec {
-    path: "/v1/cluster/members",
-    operation: "add_member",
+    operation: op::add_member::OPERATION,
     summary: "Adds a node that is waiting to join, as a learner.",
-    body: Some(schema_of::<NewMember>()),
     body_optional: false,
-    success: Success::One(schema_of::<MemberChangeBody>()),
     ..CHANGE
 };
 const MEMBER: Parameter = parameter("id", Form::Whole(1, u64::MAX), "ID of the member.");
 const REMOVE: Spec = Spec {
-    verb: Verb::Delete,
-    path: "/v1/cluster/members/{id}",
     names: &[MEMBER],
-    operation: "remove_member",
+    operation: op::remove_member::OPERATION,
     summary: "Removes a member. Its ID is never used again.",
     status: 204,
     ..CHANGE
 };
 const PROMOTE: Spec = Spec {
-    path: "/v1/cluster/members/{id}/promotions",
     names: &[MEMBER],
-    operation: "promote_member",
+    operation: op::promote_member::OPERATION,
     summary: "Makes a learner that is in sync a voter.",
-    body: Some(schema_of::<EmptyBody>()),
-    success: Success::One(schema_of::<MemberChangeBody>()),
     ..CHANGE
 };
 const MOVE: Spec = Spec {
-    path: "/v1/cluster/members/{id}/addresses",
     names: &[MEMBER],
-    operation: "move_member",
+    operation: op::move_member::OPERATION,
     summary: "Changes where a member is reached. It has to answer there already.",
-    body: Some(schema_of::<NewAddress>()),
     body_optional: false,
-    success: Success::One(schema_of::<MemberChangeBody>()),
     ..CHANGE
 };
 const DEMOTE: Spec = Spec {
-    path: "/v1/cluster/members/{id}/demotions",
-    operation: "demote_member",
+    operation: op::demote_member::OPERATION,
     summary: "Makes a voter a learner: it still serves requests, but does not count for a majority.",
     ..PROMOTE
 };
 const REPLACE: Spec = Spec {
-    path: "/v1/cluster/members/{id}/replacements",
-    operation: "replace_member",
+    operation: op::replace_member::OPERATION,
     summary: "Removes a voter and promotes a learner, in one change.",
-    body: Some(schema_of::<Replacement>()),
     body_optional: false,
     ..PROMOTE
 };
 const DRAIN: Spec = Spec {
-    path: "/v1/cluster/members/{id}/drain",
-    operation: "drain_member",
+    operation: op::drain_member::OPERATION,
     summary: "Prepares a member for a stop: it fails `/readyz` and hands leadership over.",
     ..PROMOTE
 };
 const UNDRAIN: Spec = Spec {
-    path: DRAIN.path,
-    operation: "undrain_member",
+    operation: op::undrain_member::OPERATION,
     summary: "Makes a drained member ready again.",
     ..REMOVE
 };
 const CHANGES: &[&str] = &["promote", "demote", "remove", "replace", "drain", "undrain"];
 const PLAN: Spec = Spec {
-    path: "/v1/cluster/members/{id}/plans/{change}",
     names: &[MEMBER, parameter("change", Form::Words(CHANGES), "What would be done.")],
     query: &[parameter("with", Form::Whole(1, u64::MAX), "For `replace`: ID of the learner.")],
-    operation: "plan_member_change",
+    operation: op::plan_member_change::OPERATION,
     summary: "A dry run: counts the voters before and after a change, or refuses it.",
     reads: Reads::None,
-    success: Success::One(schema_of::<PlanBody>()),
     codes: &[Code::ClusterChangeRejected, Code::NoQuorum],
     ..READ
 };

@@ -10,11 +10,12 @@ mod setup;
 mod test_clock;
 mod upgrade;
 
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use std::io;
 
 use axum::body::Body;
 use bytes::Bytes;
-use firstcome_api_types::cluster::{ClusterBody, HashBody, MemberBody};
 use firstcome_api_types::membership::{LeaderTransferBody, SnapshotBody, Transfer};
 use firstcome_domain::command::{ClusterChange, ClusterRequest};
 use firstcome_domain::value::Revision;
@@ -25,10 +26,9 @@ use serde::Serialize;
 
 use super::routes::Routes;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, KeyRule, Reads, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, KeyRule, Reads, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
-use crate::request::body::EmptyBody;
 use crate::request::paging::ListName;
 use crate::request::query::Consistency;
 use crate::response::cluster::{cluster_body, hash_body, member_body};
@@ -41,22 +41,17 @@ const READ: Spec = Spec {
     ..Spec::GET
 };
 const STATUS: Spec = Spec {
-    path: "/v1/cluster",
-    operation: "get_cluster",
+    operation: op::get_cluster::OPERATION,
     summary: "Returns the status of the cluster. `?consistency=local` works without a leader.",
-    success: Success::One(schema_of::<ClusterBody>()),
     ..READ
 };
 const MEMBERS: Spec = Spec {
-    path: "/v1/cluster/members",
-    operation: "list_members",
+    operation: op::list_members::OPERATION,
     summary: "Lists all members by ID, on one page unless `limit` is sent.",
-    success: Success::List(schema_of::<MemberBody>()),
     ..READ
 };
 const HASH: Spec = Spec {
-    path: "/v1/cluster/hash",
-    operation: "get_hash",
+    operation: op::get_hash::OPERATION,
     summary: "Returns the state hash of every member at one revision.",
     query: &[parameter(
         "revision",
@@ -65,7 +60,6 @@ const HASH: Spec = Spec {
     )],
     budget: Budget::StateHash,
     reads: Reads::None,
-    success: Success::One(schema_of::<HashBody>()),
     ..READ
 };
 const CHANGE: Spec = Spec {
@@ -79,30 +73,22 @@ const CHANGE: Spec = Spec {
     ..Spec::POST
 };
 const TRANSFER: Spec = Spec {
-    path: "/v1/cluster/leader-transfers",
-    operation: "transfer_leader",
+    operation: op::transfer_leader::OPERATION,
     summary: "Transfers leadership and waits until the new leader is known.",
-    body: Some(schema_of::<Transfer>()),
-    success: Success::One(schema_of::<LeaderTransferBody>()),
     ..CHANGE
 };
 const SNAPSHOT: Spec = Spec {
-    path: "/v1/cluster/snapshots",
-    operation: "take_snapshot",
+    operation: op::take_snapshot::OPERATION,
     summary: "Takes a snapshot of this node now and compacts its log as far as retention allows.",
-    body: Some(schema_of::<EmptyBody>()),
-    success: Success::One(schema_of::<SnapshotBody>()),
     ..CHANGE
 };
 
 const BACKUP: Spec = Spec {
-    path: "/v1/cluster/backup",
-    operation: "get_backup",
+    operation: op::get_backup::OPERATION,
     summary: "Returns everything this node has applied as a file for `firstcome backup restore`.",
     permission: Permission::ClusterAdmin,
     is_for_outages: true,
     reads: Reads::None,
-    success: Success::Media("application/octet-stream"),
     ..READ
 };
 
@@ -134,7 +120,7 @@ async fn status(call: Call) -> Result<ApiResponse, Problem> {
 
 /// A list that is short, as clusters are small. It has one page unless the request sends a `limit`.
 fn short_list(call: &Call, all: &[impl Serialize], revision: u64) -> Result<ApiResponse, Problem> {
-    let page: PageRequest<u64> = call.page_of(ListName::new(call.route.operation), &[])?;
+    let page: PageRequest<u64> = call.page_of(ListName::new(call.route.operation.name), &[])?;
     let limit = if call.query.get("limit").is_some() { page.limit } else { all.len() };
     let mut rest = (0_u64..).zip(all).skip_while(|(at, _)| Some(*at) <= page.after);
     let (places, items): (Vec<_>, Vec<_>) = rest.by_ref().take(limit).unzip();

@@ -1,5 +1,6 @@
 //! Ends the alarm of a cluster that was restored or recovered.
 
+use firstcome_api_types::op;
 use firstcome_api_types::reconciliation::day_text;
 use firstcome_domain::command::EffectsRelease;
 use firstcome_domain::payment::Provider;
@@ -14,8 +15,7 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const CLEAR: Spec = Spec {
-    path: "/v1/cluster/alarms/restored",
-    operation: "clear_restored_alarm",
+    operation: op::clear_restored_alarm::OPERATION,
     tag: "cluster",
     summary: "Opens the shop after a restore or a recovery, and releases the payments, mail and webhooks that are held.",
     permission: Permission::ClusterAdmin,

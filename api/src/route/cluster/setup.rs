@@ -1,7 +1,7 @@
 //! Creates the first admin from the set-up link, which nodes print until there is one.
 
+use firstcome_api_types::op;
 use firstcome_api_types::setup::{SetupCheckRequest, SetupRequest};
-use firstcome_api_types::user::UserBody;
 use firstcome_domain::command::{AdminBootstrap, ShopUpdate};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Actor, Permission, Role, UserId, View as _};
@@ -11,7 +11,7 @@ use uuid::Uuid;
 
 use crate::app::setup_token;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -21,25 +21,19 @@ use crate::route::account::credentials::{NewAccount, email_index, mailbox};
 use crate::route::routes::Routes;
 
 const CREATE: Spec = Spec {
-    path: "/v1/auth/setup",
-    operation: "set_up",
+    operation: op::set_up::OPERATION,
     tag: "accounts and sessions",
     summary: "Creates the first admin, with the token of the link that a node prints at its start. Refused once there is an admin.",
     permission: Permission::AuthPublic,
     budget: Budget::Auth,
     key: KeyRule::Unused,
-    body: Some(schema_of::<SetupRequest>()),
-    success: Success::One(schema_of::<UserBody>()),
     codes: &[Code::SetupLinkInvalid, Code::AdminExists, Code::EmailTaken, Code::AuthBusy],
     ..Spec::POST
 };
 const CHECK: Spec = Spec {
-    path: "/v1/auth/setup/checks",
-    operation: "check_setup_token",
+    operation: op::check_setup_token::OPERATION,
     summary: "Checks that the token of such a link still works, and changes nothing.",
-    body: Some(schema_of::<SetupCheckRequest>()),
     status: 204,
-    success: Success::Empty,
     codes: &[Code::SetupLinkInvalid, Code::AdminExists],
     ..CREATE
 };

@@ -1,5 +1,6 @@
 //! Ends the alarm of data whose test clock was advanced.
 
+use firstcome_api_types::op;
 use firstcome_domain::command::ClockAdvance;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Permission, Refusal, View};
@@ -12,8 +13,7 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const CLEAR: Spec = Spec {
-    path: "/v1/cluster/alarms/test_clock",
-    operation: "clear_test_clock_alarm",
+    operation: op::clear_test_clock_alarm::OPERATION,
     tag: "cluster",
     summary: "Forgets that the test clock was advanced. Log time does not go back.",
     permission: Permission::ClusterAdmin,

@@ -1,5 +1,7 @@
 //! The last step of a rolling upgrade: raising the feature level once every member knows the next one.
 
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use firstcome_api_types::upgrade::UpgradeBody;
 use firstcome_domain::Action;
 use firstcome_domain::command::FeatureLevelRaise;
@@ -7,29 +9,23 @@ use firstcome_domain::kernel::version::RELEASE;
 use firstcome_raft::ClusterStatus;
 
 use super::{CHANGE, READ, rejected};
-use crate::openapi::spec::{Reads, Spec, Success, schema_of};
+use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::request::body::EmptyBody;
 use crate::response::cluster::member_body;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const STATUS: Spec = Spec {
-    path: "/v1/cluster/upgrade",
-    operation: "get_upgrade",
+    operation: op::get_upgrade::OPERATION,
     summary: "Returns the feature level, the release of each member, and what blocks a finalization.",
     reads: Reads::None,
-    success: Success::One(schema_of::<UpgradeBody>()),
     codes: &[Code::NoQuorum],
     ..READ
 };
 const FINALIZE: Spec = Spec {
-    path: "/v1/cluster/upgrade/finalizations",
-    operation: "finalize_upgrade",
+    operation: op::finalize_upgrade::OPERATION,
     summary: "Raises the feature level to the highest one. Earlier releases cannot run afterwards.",
-    body: Some(schema_of::<EmptyBody>()),
-    success: STATUS.success,
     ..CHANGE
 };
 
@@ -77,5 +73,5 @@ async fn finalize(call: Call) -> Result<ApiResponse, Problem> {
         let raise = FeatureLevelRaise { to: upgrade.feature_level, release: RELEASE.to_owned() };
         call.propose(Action::FeatureLevelRaise(raise)).await?;
     }
-    Ok(ApiResponse::json(call.route, &upgrade)?.located(STATUS.path.to_owned()))
+    Ok(ApiResponse::json(call.route, &upgrade)?.located(STATUS.operation.path.to_owned()))
 }

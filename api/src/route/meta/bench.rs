@@ -1,30 +1,26 @@
 //! The upper bound of the HTTP side: does everything a purchase does here, except propose it.
 //! Served only if the options enable it, never in production.
 
+use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
-use firstcome_api_types::stock::StockBody;
 use serde::Serialize;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, Customer};
 use crate::problem::Problem;
-use crate::request::body::EmptyBody;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 use crate::route::shop::order::order_command;
 
 /// `POST /v1/bench/noop`
 const NOOP: Spec = Spec {
-    path: "/v1/bench/noop",
-    operation: "noop",
+    operation: op::noop::OPERATION,
     is_direct: true,
     tag: "bench",
     summary: "Parses an order and responds without proposing it.",
     budget: Budget::Purchase,
     key: KeyRule::Accepted,
-    body: Some(schema_of::<EmptyBody>()),
-    success: Success::One(schema_of::<StockBody>()),
     hidden: true,
     ..Spec::POST
 };

@@ -3,6 +3,7 @@
 //! The viewer is Swagger UI, as npm has it: `assets/swagger-ui` holds its files, compressed.
 //! `just swagger-ui VERSION` replaces them.
 
+use firstcome_api_types::op;
 use std::fmt::Write as _;
 use std::sync::OnceLock;
 
@@ -12,7 +13,7 @@ use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
 use crate::limit::budget::Budget;
 use crate::openapi;
-use crate::openapi::spec::{Reads, Spec, Success};
+use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
@@ -26,34 +27,23 @@ const OPEN: Spec = Spec {
     is_cacheable: true,
     ..Spec::GET
 };
-const OPENAPI: Spec = Spec {
-    path: "/openapi.json",
-    operation: "openapi",
-    summary: "Returns this document.",
-    success: Success::Media("application/json"),
-    ..OPEN
-};
+const OPENAPI: Spec =
+    Spec { operation: op::openapi::OPERATION, summary: "Returns this document.", ..OPEN };
 const VIEWER: Spec = Spec {
-    path: "/docs",
-    operation: "viewer",
+    operation: op::viewer::OPERATION,
     summary: "Shows this document as a web page, from which requests can be sent.",
-    success: Success::Media("text/html"),
     ..OPEN
 };
 const FILE: Spec = Spec {
-    path: "/docs/{file}",
-    operation: "viewer_file",
+    operation: op::viewer_file::OPERATION,
     summary: "What the web pages load.",
-    success: Success::Media("text/javascript"),
     codes: &[Code::NotFound],
     hidden: true,
     ..OPEN
 };
 const ERRORS: Spec = Spec {
-    path: "/docs/errors",
-    operation: "error_codes",
+    operation: op::error_codes::OPERATION,
     summary: "Explains each error code: what happened, whether the request ran, and what to do.",
-    success: Success::Media("text/html"),
     ..OPEN
 };
 

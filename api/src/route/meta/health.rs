@@ -1,6 +1,7 @@
 //! Health and counters, for monitoring. Tokens are ignored.
 
 use firstcome_api_types::health::HealthBody;
+use firstcome_api_types::op;
 use firstcome_domain::Permission;
 use firstcome_domain::kernel::version::RELEASE;
 use firstcome_services::alarm;
@@ -9,7 +10,7 @@ use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Reads, Spec, Success, schema_of};
+use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
@@ -24,25 +25,19 @@ const OPEN: Spec = Spec {
     ..Spec::GET
 };
 const LIVE: Spec = Spec {
-    path: "/livez",
-    operation: "live",
+    operation: op::live::OPERATION,
     summary: "Whether the process serves requests, with or without a quorum.",
-    success: Success::One(schema_of::<HealthBody>()),
     ..OPEN
 };
 const READY: Spec = Spec {
-    path: "/readyz",
-    operation: "ready",
+    operation: op::ready::OPERATION,
     summary: "Whether the node is ready for traffic; otherwise 503 lists what it is waiting for.",
-    success: Success::One(schema_of::<HealthBody>()),
     codes: &[Code::NotReady],
     ..OPEN
 };
 const METRICS: Spec = Spec {
-    path: "/metrics",
-    operation: "metrics",
+    operation: op::metrics::OPERATION,
     summary: "Returns metrics as Prometheus text.",
-    success: Success::Media("text/plain"),
     ..OPEN
 };
 

@@ -9,34 +9,38 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 use crate::route::shop::order::answer;
 
+#[expect(dead_code, unreachable_pub, reason = "no client calls them")]
+mod op {
+    use super::{Note, OrderBody, Raise};
+
+    firstcome_api_types::operations! {
+        annotate_order(id): Post "/v1/admin/orders/{id}/notes", Note => OrderBody;
+        raise_feature_level(): Post "/v1/cluster/feature-levels", Raise => Raise;
+    }
+}
+
 const NOTE: Spec = Spec {
-    path: "/v1/admin/orders/{id}/notes",
-    operation: "annotate_order",
+    operation: op::annotate_order::OPERATION,
     tag: "next",
     summary: "Notes something on an order.",
     permission: Permission::OrdersAct,
     budget: Budget::Admin,
-    body: Some(schema_of::<Note>()),
-    success: Success::One(schema_of::<OrderBody>()),
     hidden: true,
     ..Spec::POST
 };
 const RAISE: Spec = Spec {
-    path: "/v1/cluster/feature-levels",
-    operation: "raise_feature_level",
+    operation: op::raise_feature_level::OPERATION,
     tag: "next",
     summary: "Raises the feature level of the cluster by one.",
     permission: Permission::ClusterAdmin,
     budget: Budget::Admin,
-    body: Some(schema_of::<Raise>()),
-    success: Success::One(schema_of::<Raise>()),
     hidden: true,
     ..Spec::POST
 };
@@ -47,9 +51,9 @@ pub(crate) fn register(routes: Routes) -> Routes {
 }
 
 /// A note.
-#[derive(Deserialize, ToSchema)]
+#[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct Note {
+pub(super) struct Note {
     text: String,
 }
 
@@ -63,7 +67,7 @@ async fn note(call: Call) -> Result<ApiResponse, Problem> {
 /// A feature level.
 #[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct Raise {
+pub(super) struct Raise {
     to: u16,
 }
 

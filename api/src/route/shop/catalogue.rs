@@ -1,5 +1,6 @@
 //! Public reads: log time, products, sales, stock.
 
+use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::money::{CurrenciesBody, CurrencyBody};
@@ -24,7 +25,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use crate::caller::Caller;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Reads, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Reads, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
@@ -43,24 +44,19 @@ pub(super) const READ: Spec = Spec {
 };
 
 const TIME: Spec = Spec {
-    path: "/v1/time",
-    operation: "get_time",
+    operation: op::get_time::OPERATION,
     summary: "Returns log time, for countdowns.",
     is_cacheable: false,
-    success: Success::One(schema_of::<TimeBody>()),
     ..READ
 };
 const CURRENCIES: Spec = Spec {
-    path: "/v1/currencies",
-    operation: "list_currencies",
+    operation: op::list_currencies::OPERATION,
     summary: "Lists the currencies that prices can have, with their number of decimals. All are on one page.",
     reads: Reads::None,
-    success: Success::One(schema_of::<CurrenciesBody>()),
     ..READ
 };
 const PRODUCTS: Spec = Spec {
-    path: "/v1/products",
-    operation: "list_products",
+    operation: op::list_products::OPERATION,
     is_direct: true,
     summary: "Lists products without their variants, newest first unless asked otherwise; staff also see drafts, and find discontinued ones with `status=discontinued`. A filtered page may be short: go on while there is a `next_cursor`.",
     reads: Reads::Local,
@@ -77,29 +73,23 @@ const PRODUCTS: Spec = Spec {
             "Only products whose name contains this text, ignoring case. It must have a letter or a digit.",
         ),
     ],
-    success: Success::List(schema_of::<ProductBody>()),
     codes: &[Code::TokenMissing, Code::PermissionDenied],
     ..READ
 };
 const PRODUCT: Spec = Spec {
-    path: "/v1/products/{id}",
-    operation: "get_product",
+    operation: op::get_product::OPERATION,
     is_direct: true,
     summary: "Returns a product with its current stock and its open and upcoming sales.",
-    success: Success::One(schema_of::<ProductBody>()),
     ..READ
 };
 const PRODUCT_STOCK: Spec = Spec {
-    path: "/v1/products/{id}/stock",
-    operation: "get_product_stock",
+    operation: op::get_product_stock::OPERATION,
     is_direct: true,
     summary: "Returns the general stock of a product.",
-    success: Success::One(schema_of::<StockBody>()),
     ..READ
 };
 const SALES: Spec = Spec {
-    path: "/v1/sales",
-    operation: "list_sales",
+    operation: op::list_sales::OPERATION,
     is_direct: true,
     summary: "Lists sales without those of their variants, newest first unless asked otherwise. A filtered page may be short: go on while there is a `next_cursor`.",
     reads: Reads::Local,
@@ -109,33 +99,26 @@ const SALES: Spec = Spec {
         Form::Words(&["scheduled", "open", "closed", "sold_out", "paused", "discontinued"]),
         "Only sales in this state: `scheduled`, `open`, `closed`, `sold_out`, `paused` or `discontinued`.",
     )],
-    success: Success::List(schema_of::<SaleBody>()),
     ..READ
 };
 const SALE: Spec = Spec {
-    path: "/v1/sales/{id}",
-    operation: "get_sale",
+    operation: op::get_sale::OPERATION,
     is_direct: true,
     summary: "Returns a sale with its opening times, state and stock.",
     is_polled: true,
-    success: Success::One(schema_of::<SaleBody>()),
     ..READ
 };
 const SALE_STOCK: Spec = Spec {
-    path: "/v1/sales/{id}/stock",
-    operation: "get_sale_stock",
+    operation: op::get_sale_stock::OPERATION,
     is_direct: true,
     summary: "Returns the stock of a sale, as far as it is disclosed.",
-    success: Success::One(schema_of::<StockBody>()),
     ..READ
 };
 
 const SALE_EVENTS: Spec = Spec {
-    path: "/v1/sales/{id}/events",
-    operation: "watch_sale",
+    operation: op::watch_sale::OPERATION,
     summary: "Streams what happens to a sale, as server-sent events: its stock, and when it opens, sells out or closes. The first event shows how it is now.",
     is_cacheable: false,
-    success: Success::Media("text/event-stream"),
     ..READ
 };
 
@@ -217,7 +200,7 @@ fn revision_of(view: &ReadView) -> Revision {
 
 fn wanted(view: &ReadView, product: &Product, status: Option<&str>, part: Option<&str>) -> bool {
     part.is_none_or(|part| product.name.to_lowercase().contains(part))
-        && status.is_none_or(|status| show_product(view, product, status_of) == status)
+        && status.is_none_or(|status| show_product(view, product, status_of).as_str() == status)
 }
 
 /// Reads the stock and the variants of a product, and shows it.

@@ -1,5 +1,6 @@
 //! Public reads of a fair opening: a draw, its leaves, and how the lines of a sale move.
 
+use firstcome_api_types::op;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
@@ -21,7 +22,7 @@ use futures_util::{StreamExt as _, stream};
 use super::catalogue::{READ, is_staff, missing, visible};
 use super::image::unavailable;
 use crate::app::App;
-use crate::openapi::spec::{Form, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Spec, parameter};
 use crate::pipeline::call::{Call, Read};
 use crate::problem::{Code, Problem};
 use crate::request::fields;
@@ -36,35 +37,27 @@ const LINE_BYTES: u32 = 65;
 const TEXT: &str = "text/plain";
 
 const DRAW: Spec = Spec {
-    path: "/v1/sales/{id}/draw",
-    operation: "get_draw",
+    operation: op::get_draw::OPERATION,
     tag: "waitlists",
     summary: "Returns the draw of a sale or of one variant: its state, root, randomness and signature. Once drawn, it never changes.",
-    success: Success::One(schema_of::<DrawBody>()),
     codes: &[Code::FeatureUnavailable, Code::VariantRequired],
     ..READ
 };
 const LEAVES: Spec = Spec {
-    path: "/v1/sales/{id}/draw/leaves",
-    operation: "list_draw_leaves",
+    operation: op::list_draw_leaves::OPERATION,
     summary: "Lists the leaves of a draw, oldest first.",
     query: &[parameter("limit", Form::Whole(1, 1_000), "Maximum number of rows; default 1000.")],
-    success: Success::List(schema_of::<LeafBody>()),
     ..DRAW
 };
 const LEAVES_FILE: Spec = Spec {
-    path: "/v1/sales/{id}/draw/leaves.txt",
-    operation: "download_draw_leaves",
+    operation: op::download_draw_leaves::OPERATION,
     summary: "Returns all leaves of a draw as one file: one in hex on each line, oldest first. Once frozen, it never changes.",
-    success: Success::Media(TEXT),
     ..DRAW
 };
 const LINE: Spec = Spec {
-    path: "/v1/sales/{id}/line",
-    operation: "get_line",
+    operation: op::get_line::OPERATION,
     summary: "Returns how the lines of a whole sale move, the same for every buyer. The ID of a variant's sale gives the whole sale.",
     is_polled: true,
-    success: Success::One(schema_of::<LineBody>()),
     codes: &[Code::FeatureUnavailable],
     ..DRAW
 };
@@ -203,7 +196,7 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
         let line = LineBody {
             object: "line".into(),
             sale_id: whole.id.to_string(),
-            state: phase_word(state.ok_or_else(|| missing("sale"))?).into(),
+            state: phase_word(state.ok_or_else(|| missing("sale"))?),
             admit_per_second: whole.extra.admission.per_second,
             lines: whole.lines().filter_map(show).collect(),
         };

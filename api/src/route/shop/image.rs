@@ -1,5 +1,6 @@
 //! Pictures, for anyone.
 
+use firstcome_api_types::op;
 use std::io;
 use std::sync::Arc;
 
@@ -13,22 +14,20 @@ use futures_util::{StreamExt as _, stream};
 
 use crate::app::App;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Reads, Spec, Success};
+use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const GET: Spec = Spec {
-    path: "/v1/images/{id}",
-    operation: "get_image",
+    operation: op::get_image::OPERATION,
     tag: "catalogue",
     summary: "Returns a picture as it was uploaded. It never changes, so caches may keep it for good.",
     // A token would make the response private.
     permission: Permission::Open,
     budget: Budget::Image,
     reads: Reads::Local,
-    success: Success::Media("image/*"),
     codes: &[Code::FeatureUnavailable],
     ..Spec::GET
 };

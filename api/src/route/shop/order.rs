@@ -1,5 +1,7 @@
 //! The caller's orders. Another customer's order gives the same 404 as no order.
 
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::order::{NewLine, NewOrder, OrderBody};
@@ -19,11 +21,10 @@ use uuid::Uuid;
 
 use super::delivery::Delivery;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, KeyRule, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, KeyRule, Spec, parameter};
 use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::address::open_address;
-use crate::request::body::EmptyBody;
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::request::query::Query;
@@ -32,15 +33,12 @@ use crate::route::routes::Routes;
 
 /// `POST /v1/orders`: the hot path.
 pub(crate) const CREATE: Spec = Spec {
-    path: "/v1/orders",
-    operation: "create_order",
+    operation: op::create_order::OPERATION,
     is_direct: true,
     tag: "orders",
     summary: "Places an order: holds its units until `pay_by`, all lines or none.",
     budget: Budget::Purchase,
     key: KeyRule::Required,
-    body: Some(schema_of::<NewOrder>()),
-    success: Success::One(schema_of::<OrderBody>()),
     codes: &[
         Code::NotFound,
         Code::ProductDiscontinued,
@@ -75,56 +73,42 @@ const STATUS_WORDS: [&str; Status::ALL.len()] = {
     words
 };
 const LIST: Spec = Spec {
-    path: "/v1/orders",
-    operation: "list_orders",
+    operation: op::list_orders::OPERATION,
     tag: "orders",
     summary: "Lists the caller's orders by ticket, newest first by default.",
     query: &[parameter("status", STATUS, "Only orders in this status.")],
     sortable: true,
-    success: Success::List(schema_of::<OrderBody>()),
     ..Spec::GET
 };
 const GET: Spec = Spec {
-    path: "/v1/orders/{id}",
-    operation: "get_order",
+    operation: op::get_order::OPERATION,
     tag: "orders",
     summary: "Returns one of the caller's orders, with its address.",
-    success: Success::One(schema_of::<OrderBody>()),
     ..Spec::GET
 };
-const STEP: Spec = Spec {
-    tag: "orders",
-    body: Some(schema_of::<EmptyBody>()),
-    body_optional: true,
-    success: Success::One(schema_of::<OrderBody>()),
-    ..Spec::POST
-};
+const STEP: Spec = Spec { tag: "orders", body_optional: true, ..Spec::POST };
 const CANCEL: Spec = Spec {
-    path: "/v1/orders/{id}/cancellations",
-    operation: "cancel_order",
+    operation: op::cancel_order::OPERATION,
     summary: "Cancels an unpaid or paid order.",
     key: KeyRule::Required,
     codes: &[Code::NotCancelable],
     ..STEP
 };
 const RETURN: Spec = Spec {
-    path: "/v1/orders/{id}/returns",
-    operation: "return_order",
+    operation: op::return_order::OPERATION,
     summary: "Requests the return of an order that is on its way or delivered.",
     key: KeyRule::Required,
     codes: &[Code::NotReturnable],
     ..STEP
 };
 const WITHDRAW: Spec = Spec {
-    path: "/v1/orders/{id}/return-withdrawals",
-    operation: "withdraw_return",
+    operation: op::withdraw_return::OPERATION,
     summary: "Withdraws a return. The order goes back to its earlier status and deadline.",
     codes: &[Code::WrongStatus, Code::FeatureUnavailable],
     ..STEP
 };
 const RECEIVE: Spec = Spec {
-    path: "/v1/orders/{id}/receptions",
-    operation: "confirm_order",
+    operation: op::confirm_order::OPERATION,
     summary: "Confirms a delivered order; it can no longer be returned.",
     codes: &[Code::WrongStatus],
     ..STEP

@@ -1,5 +1,6 @@
 //! The address of an order: given late or corrected, by its customer or by staff.
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
 use firstcome_domain::command::OrderAddressSet;
 use firstcome_domain::order::Order;
@@ -9,7 +10,7 @@ use firstcome_domain::{Action, Done, OrderId, Outcome, Permission, View as _};
 use super::delivery::Delivery;
 use super::order::read_order;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, Customer, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -17,12 +18,9 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const SET: Spec = Spec {
-    path: "/v1/orders/{id}/address",
-    operation: "set_order_address",
+    operation: op::set_order_address::OPERATION,
     tag: "orders",
     summary: "Gives an order its address, or another one, until it is shipped. Before the payment, the shipping fee follows, and a changed total voids the chosen payment.",
-    body: Some(schema_of::<OrderAddress>()),
-    success: Success::One(schema_of::<OrderBody>()),
     codes: &[
         Code::WrongStatus,
         Code::CountryNotServed,
@@ -34,8 +32,7 @@ const SET: Spec = Spec {
     ..Spec::PUT
 };
 const SET_ANY: Spec = Spec {
-    path: "/v1/admin/orders/{id}/address",
-    operation: "set_any_order_address",
+    operation: op::set_any_order_address::OPERATION,
     tag: "staff: orders",
     summary: "Gives any customer's order its address, or another one, until it is shipped. A paid order keeps its total.",
     permission: Permission::OrdersAct,

@@ -1,5 +1,6 @@
 //! Paying for an order: choosing a provider, confirming, and what became of it.
 
+use firstcome_api_types::op;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,7 +19,7 @@ use firstcome_services::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, 
 
 use super::order::read_order;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, Customer, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
@@ -26,14 +27,11 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const SELECT: Spec = Spec {
-    path: "/v1/orders/{id}/payments",
-    operation: "create_payment",
+    operation: op::create_payment::OPERATION,
     tag: "payments",
     summary: "Chooses how an unpaid order is paid. No money moves before the payment is confirmed. If the provider has to prepare the payment, this waits up to 8 seconds for it.",
     budget: Budget::Payment,
     key: KeyRule::Required,
-    body: Some(schema_of::<NewPayment>()),
-    success: Success::One(schema_of::<PaymentBody>()),
     codes: &[
         Code::OrderNotPayable,
         Code::AddressRequired,
@@ -43,23 +41,18 @@ const SELECT: Spec = Spec {
     ..Spec::POST
 };
 const GET: Spec = Spec {
-    path: "/v1/payments/{id}",
-    operation: "get_payment",
+    operation: op::get_payment::OPERATION,
     tag: "payments",
     summary: "Returns the payment of one of the caller's orders.",
-    success: Success::One(schema_of::<PaymentBody>()),
     ..Spec::GET
 };
 const CONFIRM: Spec = Spec {
-    path: "/v1/payments/{id}/confirmations",
-    operation: "confirm_payment",
+    operation: op::confirm_payment::OPERATION,
     tag: "payments",
     summary: "Has the provider take the money, and waits up to 8 seconds for the result.",
     budget: Budget::Payment,
     key: KeyRule::Required,
-    body: Some(schema_of::<Confirmation>()),
     status: 200,
-    success: Success::One(schema_of::<PaymentBody>()),
     codes: &[
         Code::PaymentDeclined,
         Code::OrderNotPayable,

@@ -3,6 +3,7 @@
 //! A callback never says what became of money: at most it has the provider called. So a forged one
 //! does no harm.
 
+use firstcome_api_types::op;
 use std::sync::Arc;
 
 use firstcome_api_types::payment_method::{ReceivedBody, SandboxCallback};
@@ -20,24 +21,21 @@ use firstcome_storage::query::ReadView;
 
 use super::payment::provider_of;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, KeyRule, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, KeyRule, Spec, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const WEBHOOK: Spec = Spec {
-    path: "/v1/webhooks/{provider}",
     names: &[parameter("provider", Form::Words(&["sandbox", "toss", "stripe"]), "Who sends them.")],
-    operation: "receive_webhook",
+    operation: op::receive_webhook::OPERATION,
     tag: "payments",
     summary: "Takes a payment provider's word that there is news, and has the provider asked.",
     permission: Permission::ProviderCallback,
     budget: Budget::Callback,
     key: KeyRule::Unused,
-    body: Some(schema_of::<SandboxCallback>()),
     status: 200,
-    success: Success::One(schema_of::<ReceivedBody>()),
     ..Spec::POST
 };
 

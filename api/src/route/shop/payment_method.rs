@@ -1,5 +1,6 @@
 //! Which payment providers a buyer can choose.
 
+use firstcome_api_types::op;
 use firstcome_api_types::payment_method::{MethodBody, MethodsBody};
 use firstcome_domain::Permission;
 use firstcome_domain::field;
@@ -8,7 +9,7 @@ use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::value::{Currency, Money};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, Reads, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, Reads, Spec, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::request::fields;
@@ -17,8 +18,7 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const LIST: Spec = Spec {
-    path: "/v1/payment-methods",
-    operation: "list_payment_methods",
+    operation: op::list_payment_methods::OPERATION,
     tag: "payments",
     summary: "Lists the payment providers, and whether each can be used now, or for a given total.",
     permission: Permission::PublicRead,
@@ -32,7 +32,6 @@ const LIST: Spec = Spec {
             "Its currency, such as `EUR`; with `amount`.",
         ),
     ],
-    success: Success::One(schema_of::<MethodsBody>()),
     ..Spec::GET
 };
 

@@ -1,5 +1,6 @@
 //! The shop's profile: anyone reads it, and admins change it.
 
+use firstcome_api_types::op;
 use firstcome_api_types::shop::{ShopBody, ShopChange, TermsBody};
 use firstcome_domain::command::ShopUpdate;
 use firstcome_domain::kernel::version::Level;
@@ -7,7 +8,7 @@ use firstcome_domain::shop::Terms;
 use firstcome_domain::{Action, Done, Outcome, Permission, View};
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Spec, Success, schema_of};
+use crate::openapi::spec::Spec;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::profile;
@@ -15,34 +16,27 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 
 const GET: Spec = Spec {
-    path: "/v1/shop",
-    operation: "get_shop",
+    operation: op::get_shop::OPERATION,
     tag: "catalogue",
     summary: "Returns the shop's profile.",
     permission: Permission::PublicRead,
     budget: Budget::PublicRead,
-    success: Success::One(schema_of::<ShopBody>()),
     codes: &[Code::FeatureUnavailable],
     ..Spec::GET
 };
 const TERMS: Spec = Spec {
-    path: "/v1/shop/terms/{version}",
-    operation: "get_terms",
+    operation: op::get_terms::OPERATION,
     summary: "Returns one version of the shop's terms, such as the one that a user accepted.",
-    success: Success::One(schema_of::<TermsBody>()),
     ..GET
 };
 const UPDATE: Spec = Spec {
-    path: "/v1/admin/shop",
-    operation: "update_shop",
+    operation: op::update_shop::OPERATION,
     tag: "staff: settings",
     summary: "Changes the shop's profile. `If-Match` comes from `GET /v1/shop`. An API key cannot change `url`.",
     permission: Permission::SettingsWrite,
     budget: Budget::Admin,
-    body: Some(schema_of::<ShopChange>()),
     // Three legal pages, in a script with three bytes a letter.
     body_bytes_max: 512 * 1024,
-    success: Success::One(schema_of::<ShopBody>()),
     codes: &[Code::FeatureUnavailable],
     ..Spec::PATCH
 };

@@ -1,6 +1,7 @@
 //! The caller's places in line: for sold-out stock, or in a draw.
 
 use firstcome_api_types::draw::EntryDrawBody;
+use firstcome_api_types::op;
 use firstcome_api_types::waitlist::{NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody};
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{WaitlistJoin, WaitlistLeave};
@@ -21,7 +22,7 @@ use uuid::Uuid;
 use super::delivery::Delivery;
 use super::order::no_target;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Form, IfMatch, Spec, Success, parameter, schema_of};
+use crate::openapi::spec::{Form, IfMatch, Spec, parameter};
 use crate::pipeline::call::{Call, Customer, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::address::open_address;
@@ -33,14 +34,11 @@ use crate::route::routes::Routes;
 const TAG: &str = "waitlists";
 
 const JOIN: Spec = Spec {
-    path: "/v1/sales/{id}/waitlist-entries",
-    operation: "join_sale_waitlist",
+    operation: op::join_sale_waitlist::OPERATION,
     is_direct: true,
     tag: TAG,
     summary: "Enters the draw of a sale before its opening, or takes a place in its line. When its turn comes, it becomes an unpaid order.",
     budget: Budget::Purchase,
-    body: Some(schema_of::<NewWaitlistEntry>()),
-    success: Success::One(schema_of::<WaitlistEntryBody>()),
     codes: &[
         Code::WaitlistOff,
         Code::CurrencyMixed,
@@ -64,8 +62,7 @@ const JOIN: Spec = Spec {
     ..Spec::POST
 };
 const JOIN_PRODUCT: Spec = Spec {
-    path: "/v1/products/{id}/waitlist-entries",
-    operation: "join_product_waitlist",
+    operation: op::join_product_waitlist::OPERATION,
     summary: "Takes a place in line for the sold-out general stock of a product.",
     codes: &[
         Code::WaitlistOff,
@@ -83,24 +80,20 @@ const JOIN_PRODUCT: Spec = Spec {
     ..JOIN
 };
 const GET: Spec = Spec {
-    path: "/v1/waitlist-entries/{id}",
-    operation: "get_waitlist_entry",
+    operation: op::get_waitlist_entry::OPERATION,
     tag: TAG,
     summary: "Returns one of the caller's places with its position and address, and after a draw with its place and proof. Ended ones are kept for 30 days.",
-    success: Success::One(schema_of::<WaitlistEntryBody>()),
     ..Spec::GET
 };
 const LEAVE: Spec = Spec {
-    path: "/v1/waitlist-entries/{id}",
-    operation: "leave_waitlist",
+    operation: op::leave_waitlist::OPERATION,
     tag: TAG,
     summary: "Gives up a place in line.",
     if_match: IfMatch::Unused,
     ..Spec::DELETE
 };
 const LIST: Spec = Spec {
-    path: "/v1/me/waitlist-entries",
-    operation: "list_waitlist_entries",
+    operation: op::list_waitlist_entries::OPERATION,
     tag: TAG,
     summary: "Lists the caller's places, newest first by default.",
     query: &[parameter(
@@ -109,7 +102,6 @@ const LIST: Spec = Spec {
         "`waiting` for places in line only, `ended` for all others.",
     )],
     sortable: true,
-    success: Success::List(schema_of::<WaitlistEntryBody>()),
     ..Spec::GET
 };
 

@@ -1,6 +1,6 @@
 //! The caller's wishlist: what they keep for later, at the prices of now.
 
-use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::op;
 use firstcome_api_types::wishlist::{NewQuantity, NewWishlistOrder, WishBody};
 use firstcome_api_types::words;
 use firstcome_domain::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
@@ -16,7 +16,7 @@ use super::catalogue::{is_staff, pool_of};
 use super::delivery::Delivery;
 use super::order::{self, fresh_id};
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, KeyRule, Spec, Success, schema_of};
+use crate::openapi::spec::{IfMatch, KeyRule, Spec};
 use crate::pipeline::call::{Call, Customer, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::fields::{self, Fields};
@@ -27,48 +27,38 @@ use crate::route::routes::Routes;
 const TAG: &str = "wishlist";
 
 const LIST: Spec = Spec {
-    path: "/v1/me/wishlist",
-    operation: "list_wishlist",
+    operation: op::list_wishlist::OPERATION,
     tag: TAG,
     summary: "Lists what is on the wishlist with current prices and stock, newest first by default.",
     sortable: true,
-    success: Success::List(schema_of::<WishBody>()),
     ..Spec::GET
 };
 const SET: Spec = Spec {
-    path: "/v1/me/wishlist/{target_id}",
-    operation: "set_wishlist_item",
+    operation: op::set_wishlist_item::OPERATION,
     tag: TAG,
     summary: "Puts a sale or product on the wishlist, or changes its quantity. Stock is not checked.",
-    body: Some(schema_of::<NewQuantity>()),
-    success: Success::One(schema_of::<WishBody>()),
     codes: &[Code::ProductDiscontinued, Code::VariantRequired, Code::WishlistFull],
     ..Spec::PUT
 };
 const REMOVE: Spec = Spec {
-    path: "/v1/me/wishlist/{target_id}",
-    operation: "remove_wishlist_item",
+    operation: op::remove_wishlist_item::OPERATION,
     tag: TAG,
     summary: "Removes a sale or product from the wishlist.",
     if_match: IfMatch::Unused,
     ..Spec::DELETE
 };
 const CLEAR: Spec = Spec {
-    path: "/v1/me/wishlist",
-    operation: "clear_wishlist",
+    operation: op::clear_wishlist::OPERATION,
     summary: "Removes everything from the wishlist.",
     ..REMOVE
 };
 const ORDER: Spec = Spec {
-    path: "/v1/me/wishlist/orders",
-    operation: "order_wishlist",
+    operation: op::order_wishlist::OPERATION,
     tag: TAG,
     summary: "Orders everything on the wishlist at its current prices, or nothing; at most 20 items. What was bought leaves the wishlist.",
     budget: Budget::Purchase,
     key: KeyRule::Required,
-    body: Some(schema_of::<NewWishlistOrder>()),
     body_optional: true,
-    success: Success::One(schema_of::<OrderBody>()),
     codes: &ORDER_CODES,
     ..Spec::POST
 };

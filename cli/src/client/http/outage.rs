@@ -1,8 +1,10 @@
 //! A node without a leader refuses sessions. The tools for an outage then use the master key.
 
-use http::Method;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::{Call, Operation};
 
-use super::{Client, Request, Response};
+use super::{Client, Response};
 use crate::output;
 
 /// What a refused session is told.
@@ -11,8 +13,8 @@ pub(super) const ADVICE: &str = "\n  if no node has a leader, the master key wor
 
 impl Client {
     /// The token to repeat a request with, if `refused` says that the node has no leader.
-    pub(super) fn outage_token(&self, request: &Request<'_>, refused: &Response) -> Option<&str> {
-        let is_outage = refused.has_code("stale_node");
+    pub(super) fn outage_token(&self, request: &Call, refused: &Response) -> Option<&str> {
+        let is_outage = refused.has_code(Code::StaleNode);
         let token = self.token.as_deref().filter(|_| is_outage && is_for_outages(request))?;
         output::note("the node has no leader and cannot check your login; using the master key");
         Some(token)
@@ -20,7 +22,9 @@ impl Client {
 }
 
 /// Nothing that changes the shop or its members: that must not be done in another's name.
-fn is_for_outages(Request { method, path, .. }: &Request<'_>) -> bool {
-    let is_about_nodes = path.starts_with("/v1/cluster") || path.starts_with("/v1/admin/keys");
-    (*method == Method::GET && is_about_nodes) || *path == "/v1/cluster/certs/reloads"
+fn is_for_outages(call: &Call) -> bool {
+    let is_below = |root: &Operation| call.operation.path.starts_with(root.path);
+    let is_about_nodes =
+        is_below(op::get_cluster::OPERATION) || is_below(op::get_keyring::OPERATION);
+    (!call.is_write() && is_about_nodes) || is_below(op::reload_certificates::OPERATION)
 }

@@ -7,11 +7,12 @@
 use std::sync::atomic::Ordering;
 
 use firstcome_api_types::auth::{NodeProofBody, NodeProofRequest};
+use firstcome_api_types::op;
 use firstcome_secrets::token::refresh::{Challenge, RefreshToken};
 use http::Uri;
 use http_body_util::{BodyExt as _, Limited};
 
-use super::{Client, Request, encode, unreachable};
+use super::{Client, encode, unreachable};
 use crate::session::StoredSession;
 
 /// A few proofs of 43 characters each.
@@ -74,7 +75,7 @@ impl Client {
         let nonce = format!("{:032x}", rand::random::<u128>());
         let (session_id, generation) = (token.session(), token.generation);
         let body = NodeProofRequest { session_id, generation, nonce: nonce.clone() };
-        let request = encode(node, &Request::post("/v1/auth/node-proofs", &body), None);
+        let request = encode(node, &super::keyed(op::prove_node(&body)), None);
         let request = request.map_err(|error| error.to_string())?;
         let answer = async {
             let response = self.pool.request(request).await;

@@ -4,8 +4,9 @@
 //! token, as it does after a lost response. A later process finds the new token in the file.
 
 use firstcome_api_types::auth::RefreshRequest;
+use firstcome_api_types::op;
 
-use super::{Client, Request};
+use super::Client;
 use crate::exit::SessionEnded;
 use crate::session::{Session, StoredSession};
 
@@ -22,7 +23,7 @@ impl Client {
         }
         let space = stored.file.reserve()?;
         let body = RefreshRequest { refresh_token: mine.refresh_token.clone() };
-        let request = Request::post("/v1/auth/refresh", &body);
+        let request = super::keyed(op::refresh_session(&body));
         let response = self.send_as(&request, None, Some(stored)).await?;
         if response.status.is_success() {
             let next = Session::of(&mine.email, &mine.other_urls, response.parse()?);

@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use firstcome_api_types::cluster::ClusterBody;
+use firstcome_api_types::operation::Request;
 use firstcome_domain::Role;
 use indicatif::HumanBytes;
 
-use crate::client::{Remote, Request, print};
+use crate::client::{Remote, print};
 use crate::command::doctor;
 use crate::command::member::tolerates;
 use crate::exit::Exit;
@@ -15,13 +16,13 @@ use crate::output::{self, Cell, Format, cells, labeled, table_of};
 /// Shows the status every second. An error is shown in its place: outages are why people watch.
 pub(super) async fn watch(
     remote: &Remote,
-    path: &str,
+    read: Request<ClusterBody>,
     is_local: bool,
     format: Format,
 ) -> anyhow::Result<Exit> {
     loop {
         // A new client each time, because a generated token expires.
-        let response = remote.client(Role::Admin)?.send(Request::get(path)).await;
+        let response = remote.client(Role::Admin)?.send(read.clone()).await;
         if !format.is_json() {
             output::clear_screen();
         }

@@ -1,11 +1,11 @@
 //! `firstcome order list`.
 
 use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::order::Status;
 
-use super::base;
-use crate::client::{Client, Request, next_page, page, show};
+use crate::client::{Client, next_page, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, table_of};
 use crate::parse;
@@ -55,10 +55,10 @@ impl Args {
             ("external_subject", &self.external_subject),
             ("issuer", &self.issuer),
         ];
-        let named = named.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?)));
-        let filters: Vec<_> = named.collect();
-        let path = page(base(self.staff), self.limit, self.cursor.as_deref(), &filters);
-        show(client, Request::get(&path), format, |page: &List<OrderBody>| {
+        let list = if self.staff { op::list_all_orders() } else { op::list_orders() };
+        let list =
+            named.into_iter().fold(list, |list, (name, value)| list.filter(name, value.as_ref()));
+        show(client, list.page(self.limit, self.cursor), format, |page: &List<OrderBody>| {
             table(&page.data) + &next_page(page.next_cursor.as_deref())
         })
         .await

@@ -1,16 +1,14 @@
 //! How the command line names an order: by its id, or by the number that mails and pages show.
 
 use std::convert::Infallible;
-use std::fmt;
 use std::str::FromStr;
 
-use firstcome_api_types::list::List;
-use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::op;
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::order::OrderNumber;
 use firstcome_input::code;
 
-use crate::client::{Client, escape, page};
+use crate::client::Client;
 use crate::exit::{Exit, ExitError};
 
 /// An order's id or number. The node says whether it names an order.
@@ -26,40 +24,30 @@ impl FromStr for OrderName {
     }
 }
 
-/// As a segment of a path.
-impl fmt::Display for OrderName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&escape(&self.0))
-    }
-}
-
 impl OrderName {
     /// Its path for staff.
-    pub(crate) fn staff_path(&self) -> String {
-        format!("/v1/admin/orders/{self}")
+    pub(crate) fn as_str(&self) -> &str {
+        &self.0
     }
 
     /// The path of its payment for staff. The payment's own id names it too.
-    pub(crate) async fn payment_path(&self, client: &Client) -> anyhow::Result<String> {
-        let id = if self.0.starts_with(PaymentId::PREFIX) {
-            self.to_string()
-        } else {
-            client.get::<OrderBody>(&self.staff_path()).await?.payment.id
-        };
-        Ok(format!("/v1/admin/payments/{id}"))
+    pub(crate) async fn payment_id(&self, client: &Client) -> anyhow::Result<String> {
+        if self.0.starts_with(PaymentId::PREFIX) {
+            return Ok(self.0.clone());
+        }
+        Ok(client.get(op::get_any_order(&self.0)).await?.payment.id)
     }
 
     /// Its path for its customer. That takes only ids, so a number is looked up among their orders.
-    pub(super) async fn own_path(&self, client: &Client) -> anyhow::Result<String> {
+    pub(super) async fn own_id(&self, client: &Client) -> anyhow::Result<String> {
         let Ok(number) = self.0.parse::<OrderNumber>() else {
-            return Ok(format!("/v1/orders/{self}"));
+            return Ok(self.0.clone());
         };
         let (wanted, mut cursor) = (number.to_string(), None::<String>);
         loop {
-            let path = page("/v1/orders", 100, cursor.as_deref(), &[]);
-            let orders: List<OrderBody> = client.get(&path).await?;
+            let orders = client.get(op::list_orders().page(100, cursor.as_deref())).await?;
             if let Some(order) = orders.data.iter().find(|order| order.name() == wanted) {
-                return Ok(format!("/v1/orders/{}", order.id));
+                return Ok(order.id.clone());
             }
             cursor = orders.next_cursor;
             if cursor.is_none() {

@@ -1,12 +1,11 @@
 //! `firstcome order create`, and the arguments that it shares with the wishlist and the waitlist.
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::{NewLine, NewOrderFor, OrderBody};
-use firstcome_api_types::product::ProductBody;
-use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::words::OrderStatus;
 use serde_json::Value;
 
-use super::base;
-use crate::client::{Client, Request, show};
+use crate::client::{Client, show};
 use crate::command::argument::with_raw;
 use crate::command::price::Price;
 use crate::exit::Exit;
@@ -71,15 +70,19 @@ impl Args {
     /// The currency of what is ordered.
     async fn currency(&self, client: &Client) -> anyhow::Result<Option<String>> {
         let price = match (&self.sale, &self.product) {
-            (Some(id), _) => client.get::<SaleBody>(&format!("/v1/sales/{id}")).await?.price,
-            (_, Some(id)) => client.get::<ProductBody>(&format!("/v1/products/{id}")).await?.price,
+            (Some(id), _) => client.get(op::get_sale(id)).await?.price,
+            (_, Some(id)) => client.get(op::get_product(id)).await?.price,
             (None, None) => return Ok(None),
         };
         Ok(Some(price.currency))
     }
 
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
-        let path = base(self.is_for_another());
+        let create = if self.is_for_another() {
+            op::create_order_for::OPERATION
+        } else {
+            op::create_order::OPERATION
+        };
         let expected_total = match self.expected_total.clone() {
             Some(total) => Some(total.resolve(self.currency(client)).await?),
             None => None,
@@ -100,7 +103,7 @@ impl Args {
         };
         // Without the fields for staff, this is also the body that a customer sends.
         let body = with_raw(&order, "address", address);
-        show(client, Request::post_keyed(path, &body, self.key), format, placed).await
+        show(client, create.with_fields::<()>(&[], body).key_if_any(self.key), format, placed).await
     }
 }
 
@@ -108,7 +111,7 @@ impl Args {
 pub(crate) fn placed(order: &OrderBody) -> String {
     let OrderBody { id, ticket, .. } = order;
     let number = order.number.as_ref().map(|it| format!("number {it}, ")).unwrap_or_default();
-    let next = if order.status == "paid" {
+    let next = if order.status == OrderStatus::Paid {
         "nothing to pay".to_owned()
     } else {
         format!("pay by {}", order.pay_by.cell())

@@ -1,12 +1,13 @@
 //! `firstcome order refund`: money and units go back, whole or in part.
 
-use firstcome_api_types::order::{NewLine, OrderBody};
+use firstcome_api_types::op;
+use firstcome_api_types::order::NewLine;
 use firstcome_api_types::refund::NewRefund;
 use firstcome_api_types::words::pool_of;
 use firstcome_domain::stock::PoolId;
 
 use super::{ORDER, OrderName};
-use crate::client::{Client, Request, show};
+use crate::client::{Client, show};
 use crate::command::argument::minor_units;
 use crate::command::price::Price;
 use crate::exit::Exit;
@@ -46,11 +47,13 @@ pub(super) struct Args {
 
 impl Args {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
-        let order = self.id.staff_path();
+        let order = self.id.as_str();
         let amount = match &self.amount {
-            Some(amount) => {
-                Some(minor_units(amount, &client.get::<OrderBody>(&order).await?.total, format)?)
-            }
+            Some(amount) => Some(minor_units(
+                amount,
+                &client.get(op::get_any_order(order)).await?.total,
+                format,
+            )?),
             None => None,
         };
         let lines: Vec<_> = self.lines.into_iter().map(line).collect();
@@ -60,8 +63,8 @@ impl Args {
             restock: (self.restock || self.scrap).then_some(self.restock),
             reason: self.reason,
         };
-        let path = format!("{order}/refunds");
-        show(client, Request::post_keyed(&path, &body, self.key), format, object).await
+
+        show(client, op::refund_order(order, &body).key_if_any(self.key), format, object).await
     }
 }
 

@@ -1,10 +1,11 @@
 //! `firstcome product create`: a product, or a variant of one.
 
-use firstcome_api_types::product::{NewProduct, ProductBody};
+use firstcome_api_types::op;
+use firstcome_api_types::product::NewProduct;
 
 use super::pictures::Pictures;
 use super::{options, parse_option, shown};
-use crate::client::{Client, Request, show};
+use crate::client::{Client, show};
 use crate::command::price::{Price, TaxRate};
 use crate::command::shop;
 use crate::exit::Exit;
@@ -108,7 +109,7 @@ impl Args {
             parent_id: self.parent,
             options,
         };
-        show(client, Request::post("/v1/admin/products", &body), format, shown).await
+        show(client, op::create_product(&body), format, shown).await
     }
 }
 
@@ -117,6 +118,6 @@ async fn currency(client: &Client, parent: Option<&str>) -> anyhow::Result<Optio
     let Some(parent) = parent else {
         return Ok(shop::profile(client).await?.and_then(|shop| shop.currency));
     };
-    let parent: ProductBody = client.get(&format!("/v1/products/{parent}")).await?;
+    let parent = client.get(op::get_product(parent)).await?;
     Ok(Some(parent.price.currency))
 }

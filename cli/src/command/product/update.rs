@@ -1,10 +1,11 @@
 //! `firstcome product update`.
 
+use firstcome_api_types::op;
 use firstcome_api_types::product::{ProductBody, ProductChange};
 
 use super::pictures::Pictures;
 use super::{options, parse_option, shown};
-use crate::client::{Client, Request, show};
+use crate::client::{Client, show};
 use crate::command::argument::or_null;
 use crate::command::price::{Price, TaxRate};
 use crate::exit::Exit;
@@ -70,7 +71,7 @@ pub(super) struct Args {
 impl Args {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
         let options = options(self.options)?;
-        let read = client.send_ok(Request::get(&format!("/v1/products/{}", self.id))).await?;
+        let read = client.send_ok(op::get_product(&self.id)).await?;
         let product: ProductBody = read.parse()?;
         let price = self.price.map(|it| it.or_in(Some(&product.price.currency))).transpose()?;
         let images = self.pictures.upload(client, &product.images).await?;
@@ -91,7 +92,8 @@ impl Args {
             options,
             status: None,
         };
-        let path = format!("/v1/admin/products/{}", self.id);
-        show(client, Request::patch(&path, &body, read.etag()?), format, shown).await
+
+        show(client, op::update_product(&self.id, &body).if_match(read.etag()?), format, shown)
+            .await
     }
 }

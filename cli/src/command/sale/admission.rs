@@ -2,6 +2,7 @@
 
 use clap::ValueEnum;
 use firstcome_api_types::admission::OpeningBody;
+use firstcome_api_types::words::DrawRandomness;
 use firstcome_domain::sale::admission::ADMIT_PER_SECOND;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -89,7 +90,7 @@ impl Flags {
                 Some(typed) if is_unset(&typed) => None,
                 typed => time::resolve(client, "--entries-open-at", typed, format).await?,
             };
-            let kept = || json!(current.randomness.as_deref().unwrap_or("local"));
+            let kept = || json!(current.randomness.as_ref().unwrap_or(&DrawRandomness::Local));
             let randomness = self.randomness.map_or_else(kept, |chosen| json!(chosen));
             request["opening"] = json!({ "mode": "draw", "randomness": randomness, "entries_open_at": entries_open_at });
         } else if self.opening.is_some() && current.is_draw() {

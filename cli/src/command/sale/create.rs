@@ -1,13 +1,14 @@
 //! `firstcome sale create`: a sale of a product, or over its variants.
 
 use firstcome_api_types::admission::OpeningBody;
+use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
 use firstcome_api_types::variant::ProductVariantBody;
 use serde_json::Value;
 
 use super::{admission, shown};
-use crate::client::{Client, Request, show};
+use crate::client::{Client, show};
 use crate::command::argument::{signed, with_raw};
 use crate::command::price::Price;
 use crate::command::time;
@@ -61,8 +62,8 @@ pub(super) struct Args {
 
 impl Args {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
-        let path = format!("/v1/products/{}", self.product);
-        let currency = async { Ok(Some(client.get::<ProductBody>(&path).await?.price.currency)) };
+        let product = op::get_product(&self.product);
+        let currency = async { Ok(Some(client.get(product.clone()).await?.price.currency)) };
         let price = match self.price {
             Some(price) => Some(price.resolve(currency).await?),
             None => None,
@@ -70,7 +71,7 @@ impl Args {
         let variants = if self.variants.is_empty() {
             None
         } else {
-            Some(variants(&client.get(&path).await?, &self.variants)?)
+            Some(variants(&client.get(product.clone()).await?, &self.variants)?)
         };
         if self.admission.asks_for_draw() && self.opens_at == "now" {
             output::remark(
@@ -99,7 +100,7 @@ impl Args {
         };
         let mut body = with_raw(&sale, "disclosure", self.disclosure.map(Value::from));
         self.admission.add_to(&mut body, &OpeningBody::default(), client, format).await?;
-        show(client, Request::post("/v1/admin/sales", &body), format, shown).await
+        show(client, op::create_sale::OPERATION.with_fields::<()>(&[], body), format, shown).await
     }
 }
 

@@ -1,10 +1,11 @@
 //! `firstcome sale update`: changes the given fields of a sale.
 
+use firstcome_api_types::op;
 use firstcome_api_types::sale::{SaleBody, SaleChange};
 use serde_json::Value;
 
 use super::{admission, shown};
-use crate::client::{Client, Request, show};
+use crate::client::{Client, show};
 use crate::command::argument::{signed, with_raw};
 use crate::command::price::Price;
 use crate::command::time;
@@ -52,7 +53,7 @@ impl Args {
     pub(super) async fn run(self, client: &Client, format: Format) -> anyhow::Result<Exit> {
         let opens_at = time::resolve(client, "--opens-at", self.opens_at, format).await?;
         let closes_at = time::resolve(client, "--closes-at", self.closes_at, format).await?;
-        let read = client.send_ok(Request::get(&format!("/v1/sales/{}", self.id))).await?;
+        let read = client.send_ok(op::get_sale(&self.id)).await?;
         let sale: SaleBody = read.parse()?;
         let change = SaleChange {
             title: self.title,
@@ -66,7 +67,7 @@ impl Args {
         };
         let mut body = with_raw(&change, "disclosure", self.disclosure.map(Value::from));
         self.admission.add_to(&mut body, &sale.opening, client, format).await?;
-        let path = format!("/v1/admin/sales/{}", self.id);
-        show(client, Request::patch(&path, &body, read.etag()?), format, shown).await
+        let change = op::update_sale::OPERATION.with_fields::<()>(&[&self.id], body);
+        show(client, change.if_match(read.etag()?), format, shown).await
     }
 }

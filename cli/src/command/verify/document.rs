@@ -58,7 +58,7 @@ impl Document {
     pub(super) fn read(json: Value) -> Result<Self, String> {
         let body = DrawBody::deserialize(&json).map_err(|why| why.to_string())?;
         let states = [DrawState::Collecting, DrawState::Frozen, DrawState::Drawn];
-        let state = states.into_iter().find(|state| state.as_str() == body.state);
+        let state = states.into_iter().find(|state| state.as_str() == body.state.as_str());
         let state = state.ok_or("state is not collecting, frozen or drawn")?;
         let announced = match (&body.beacon, body.round, &body.commitment) {
             (Some(beacon), Some(round), None) => Announced::Beacon { chain: chain(beacon)?, round },

@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use firstcome_api_types::draw::LineBody;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
+use firstcome_api_types::operation;
 use firstcome_domain::SaleId;
 use firstcome_domain::draw::tree::Hash;
 use firstcome_input::{blank, code};
@@ -12,7 +14,7 @@ use firstcome_input::{blank, code};
 use super::document::Document;
 use super::files;
 use super::leaves::{LEAVES_MAX, Reader};
-use crate::client::{Client, Remote, Request, Response};
+use crate::client::{Client, Remote, Response};
 use crate::exit::{Exit, ExitError};
 
 /// A cache or a follower may still have a list from before the freeze. These are the waits after a
@@ -80,7 +82,8 @@ fn address(text: &str) -> Option<(Option<String>, SaleId)> {
     let url = blank::trim(text).trim_matches(['<', '>', '"']).split(['?', '#']).next()?;
     let (shop, rest) = url.rsplit_once("/sales/")?;
     let sale = code::id(rest.split('/').next()?).parse().ok()?;
-    let shop = ["/v1/admin", "/v1", "/console"]
+    let api = operation::PREFIX.trim_end_matches('/');
+    let shop = [&format!("{api}/admin"), api, "/console"]
         .iter()
         .find_map(|it| shop.strip_suffix(it))
         .unwrap_or(shop);
@@ -93,11 +96,11 @@ fn address(text: &str) -> Option<(Option<String>, SaleId)> {
 }
 
 async fn fetch_documents(client: &Client, sale: SaleId) -> anyhow::Result<Vec<Document>> {
-    let response = client.send(Request::get(&format!("/v1/sales/{sale}/draw"))).await?;
-    if !response.has_code("variant_required") {
+    let response = client.send(op::get_draw(&sale.to_string())).await?;
+    if !response.has_code(Code::VariantRequired) {
         return Ok(vec![document_of(response, sale)?]);
     }
-    let whole: LineBody = client.get(&format!("/v1/sales/{sale}/line")).await?;
+    let whole = client.get(op::get_line(&sale.to_string())).await?;
     let variants: Option<Vec<SaleId>> =
         whole.lines.iter().map(|it| it.sale_id.parse().ok()).collect();
     let variants = variants.filter(|variants| !variants.is_empty());
@@ -105,7 +108,7 @@ async fn fetch_documents(client: &Client, sale: SaleId) -> anyhow::Result<Vec<Do
     for variant in
         variants.ok_or_else(|| unreadable(sale, "the shop does not name its variants"))?
     {
-        let response = client.send(Request::get(&format!("/v1/sales/{variant}/draw"))).await?;
+        let response = client.send(op::get_draw(&variant.to_string())).await?;
         documents.push(document_of(response, variant)?);
     }
     Ok(documents)
@@ -132,12 +135,12 @@ async fn fetch_list(
     document: &Document,
     room: usize,
 ) -> anyhow::Result<Vec<Hash>> {
-    let path = format!("/v1/sales/{}/draw/leaves.txt", document.sale);
-    let cannot = || format!("cannot read {}{path}", client.base());
+    let request = op::download_draw_leaves(&document.sale.to_string());
+    let cannot = || format!("cannot read {}{}", client.base(), request.target());
     let mut pauses = RETRY_PAUSES.into_iter();
     loop {
         let mut reader = Reader::new(room);
-        client.download(&path, |part| reader.push(part)).await.with_context(cannot)?;
+        client.download(request.clone(), |part| reader.push(part)).await.with_context(cannot)?;
         let leaves = reader.finish().with_context(cannot)?;
         match pauses.next() {
             Some(pause) if leaves.len() < document.entries as usize => {

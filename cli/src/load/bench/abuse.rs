@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use firstcome_api_types::op;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{sleep, timeout};
@@ -20,22 +21,23 @@ impl Abuse {
         let get = |path: &str, more: &str| {
             format!("GET {path} HTTP/1.1\r\nHost: {address}\r\n{more}\r\n").into_bytes()
         };
-        let list = "/v1/products?limit=100";
+        let list = op::list_products().query("limit", 100);
         let request = match self {
-            Self::Scan => get("/v1/products?q=zzzz&limit=100", ""),
-            Self::Wait => get("/v1/products", "Min-Revision: 9000000000000\r\n"),
-            Self::Mute => get(list, ""),
-            Self::Reconnect => get("/v1/time", "Connection: close\r\n"),
+            Self::Scan => get(&list.query("q", "zzzz").target(), ""),
+            Self::Wait => get(op::list_products::OPERATION.path, "Min-Revision: 9000000000000\r\n"),
+            Self::Mute => get(&list.target(), ""),
+            Self::Reconnect => get(op::get_time::OPERATION.path, "Connection: close\r\n"),
             Self::SlowBody => {
                 let head = "Content-Type: application/json\r\nContent-Length: 60000\r\n";
-                format!("POST /v1/auth/login HTTP/1.1\r\nHost: {address}\r\n{head}\r\n")
-                    .into_bytes()
+                let login = op::log_in::OPERATION.path;
+                format!("POST {login} HTTP/1.1\r\nHost: {address}\r\n{head}\r\n").into_bytes()
             }
             Self::Junk => {
                 let mut bytes = Vec::new();
                 let nothing =
                     r#"{"lines":[{"product_id":"prd_0000000000000000000000000","quantity":1}]}"#;
-                Post::new(&address, "/v1/orders", nothing).write(&mut bytes, &token, "junk");
+                Post::new(&address, op::create_order::OPERATION.path, nothing)
+                    .write(&mut bytes, &token, "junk");
                 bytes
             }
         };

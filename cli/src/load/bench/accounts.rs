@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};
 
 use firstcome_api_types::bench::BenchAccountBody;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use futures_util::future::try_join_all;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -31,7 +32,11 @@ pub(super) async fn create(target: &Target, count: u64) -> anyhow::Result<Vec<Be
         "recipient": "Ann Lee", "phone": "010-1234-5678", "country": "KR", "postcode": "04524",
         "region": "Seoul", "city": "Jung-gu", "line1": "110 Sejong-daero", "line2": "3rd floor",
     });
-    let post = Post::json("firstcome", "/v1/bench/accounts", &json!({ "address": address }));
+    let post = Post::json(
+        "firstcome",
+        op::create_bench_account::OPERATION.path,
+        &json!({ "address": address }),
+    );
     let style = ProgressStyle::with_template("accounts {wide_bar} {pos} of {len}")?;
     let bar = ProgressBar::new(count).with_style(style);
     let (begun, accounts) = (Cell::new(0), RefCell::new(Vec::new()));

@@ -3,10 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use firstcome_api_types::cluster::HashBody;
-use firstcome_api_types::list::List;
-use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::stock::StockBody;
+use firstcome_api_types::op;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
@@ -45,8 +42,8 @@ pub(super) async fn run(
     let deadline = Instant::now() + READ_BACK_LIMIT;
     let (mut sold, mut held, mut orders_checked, mut per_buyer_max) = (0, 0, 0, 0);
     for sale_id in sales {
-        let path = format!("/v1/sales/{sale_id}/stock?consistency=linearizable");
-        let stock = requests::read::<StockBody>(&admin, &path).await?.numbers.unwrap_or_default();
+        let stock = op::get_sale_stock(sale_id).linearizable();
+        let stock = requests::read(&admin, stock).await?.numbers.unwrap_or_default();
         sold += stock.sold;
         held += stock.held;
         let (checked, per_buyer) = read_back(target, sale_id, deadline).await?;
@@ -92,17 +89,16 @@ async fn read_back(
 ) -> anyhow::Result<(u64, u64)> {
     let admin = target.admin(0)?;
     let mut per_buyer: BTreeMap<String, u64> = BTreeMap::new();
-    let (mut checked, mut cursor) = (0, String::new());
+    let (mut checked, mut cursor) = (0, None);
     while Instant::now() < deadline {
-        let path =
-            format!("/v1/admin/orders?sale_id={sale_id}&limit=100&consistency=local{cursor}");
-        let page: List<OrderBody> = requests::read(&admin, &path).await?;
+        let orders = op::list_all_orders().query("sale_id", sale_id).local();
+        let page = requests::read(&admin, orders.page(100, cursor)).await?;
         for order in page.data {
             checked += 1;
             *per_buyer.entry(order.customer_id).or_default() += 1;
         }
         match page.next_cursor {
-            Some(next) => cursor = format!("&cursor={next}"),
+            Some(next) => cursor = Some(next),
             None => break,
         }
     }
@@ -114,7 +110,7 @@ pub(super) async fn hashes_equal(target: &Target) -> anyhow::Result<bool> {
     let admin = target.admin(0)?;
     let deadline = Instant::now() + HASH_LIMIT;
     loop {
-        let found: HashBody = requests::read(&admin, "/v1/cluster/hash").await?;
+        let found = requests::read(&admin, op::get_hash()).await?;
         let hashes: Vec<_> = found.nodes.into_iter().map(|node| node.hash).collect();
         let different: BTreeSet<_> = hashes.iter().flatten().collect();
         if different.len() > 1 {

@@ -5,6 +5,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use tokio::task::JoinSet;
 
@@ -65,7 +66,7 @@ async fn connection(work: Rc<Work>) -> anyhow::Result<()> {
         let product =
             requests::product(&format!("Glass lamp, model {at}"), &text, (15000, "KRW"), 1);
         let host = work.nodes.first().map_or("", String::as_str);
-        let post = Post::json(host, "/v1/admin/products", &product);
+        let post = Post::json(host, op::create_product::OPERATION.path, &product);
         let key = format!("{}-{at}", work.run);
         let deadline = Instant::now() + PRODUCT_LIMIT;
         let asked = client.post(at, &post, &work.token, &key, deadline).await;

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use firstcome_api_types::draw::DrawBody;
+use firstcome_api_types::op;
 use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
 
@@ -53,7 +53,7 @@ pub(super) async fn run(plan: &Plan, entrants: u64) -> anyhow::Result<Drawn> {
     let load = Load {
         addresses: target.through(plan.through).await?,
         tls: None,
-        path: format!("/v1/sales/{sale_id}/waitlist-entries"),
+        path: op::join_sale_waitlist(&sale_id, &requests::entry()).target(),
         bodies: vec![json!(requests::entry()).to_string()],
         connections: plan.connections,
         warmup: Duration::ZERO,
@@ -73,9 +73,10 @@ pub(super) async fn run(plan: &Plan, entrants: u64) -> anyhow::Result<Drawn> {
         return Err(ExitError::new(Exit::Refused, message).into());
     }
     let opening = Opening::run(&admin, &sale_id).await?;
-    let list: DrawBody = requests::read(&admin, &format!("/v1/sales/{sale_id}/draw")).await?;
+    let list = requests::read(&admin, op::get_draw(&sale_id)).await?;
     let leaves = u64::from(list.entries);
-    let (verify_seconds, refusal) = verify(format!("{}/v1/sales/{sale_id}", admin.base())).await?;
+    let (verify_seconds, refusal) =
+        verify(admin.base().to_owned() + &op::get_sale(&sale_id).target()).await?;
 
     let mut violations = Vec::from_iter(refusal);
     if !(acknowledged..=acknowledged + unknown).contains(&leaves) {

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::payment::{Confirmation, NewPayment};
 
@@ -20,11 +21,11 @@ pub(super) async fn pay(
     let choice = NewPayment { provider: "sandbox".to_owned(), token: Some("ok".to_owned()) };
     let confirmation =
         Confirmation { amount: order.total.amount, payment_key: None, provider_order_id: None };
-    let confirmations = format!("/v1/payments/{}/confirmations", order.payment.id);
+
     let mut request = Vec::new();
     for (post, wanted) in [
-        (Post::json("firstcome", &format!("/v1/orders/{}/payments", order.id), &choice), 201),
-        (Post::json("firstcome", &confirmations, &confirmation), 200),
+        (Post::of("firstcome", op::create_payment(&order.id, &choice)), 201),
+        (Post::of("firstcome", op::confirm_payment(&order.payment.id, &confirmation)), 200),
     ] {
         post.write(&mut request, token, &order.id);
         let response = connection.exchange(&request).await?;

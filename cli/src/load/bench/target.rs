@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use firstcome_api_types::cluster::ClusterBody;
+use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_secrets::keys::Keys;
 use serde_json::json;
@@ -96,7 +96,7 @@ impl Target {
     pub(super) async fn term(&self) -> anyhow::Result<u64> {
         let mut highest = 0;
         for at in 0..self.addresses.len() {
-            let cluster: ClusterBody = self.admin(at)?.get("/v1/cluster?consistency=local").await?;
+            let cluster = self.admin(at)?.get(op::get_cluster().local()).await?;
             highest = highest.max(cluster.term);
         }
         Ok(highest)
@@ -107,7 +107,7 @@ impl Target {
         if through == Through::All {
             return Ok(self.addresses.clone());
         }
-        let cluster: ClusterBody = self.admin(0)?.get("/v1/cluster").await?;
+        let cluster = self.admin(0)?.get(op::get_cluster()).await?;
         let leader = cluster.members.iter().find(|it| Some(&it.name) == cluster.leader.as_ref());
         let api = leader.map_or("", |leader| &leader.api);
         let wanted = |address: &&String| (address.as_str() == api) == (through == Through::Leader);

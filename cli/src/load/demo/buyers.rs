@@ -7,6 +7,7 @@
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::problem::ProblemBody;
 use tokio::task::JoinSet;
@@ -89,8 +90,7 @@ async fn wait_in_line(
     attempt: u32,
     deadline: Instant,
 ) -> bool {
-    let path = format!("/v1/sales/{}/waitlist-entries", sale.id);
-    let post = Post::json("firstcome", &path, &requests::entry());
+    let post = Post::of("firstcome", op::join_sale_waitlist(&sale.id, &requests::entry()));
     let key = format!("wait-{at}-{attempt}");
     let token = sale.buyers.get(at).map_or("", |buyer| &buyer.token);
     let told = match client.post(at, &post, token, &key, deadline).await {

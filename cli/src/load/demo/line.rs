@@ -6,9 +6,9 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::stock::{Numbers, StockBody};
+use firstcome_api_types::stock::Numbers;
 use firstcome_api_types::time::Advance;
 use tokio::task::JoinSet;
 
@@ -54,9 +54,8 @@ pub(super) async fn serve(
         }
         round += 1;
         let by = Advance { seconds: PAY_WITHIN_SECONDS.cast_signed() };
-        admin.retry("/v1/admin/test-clock/advances", &by).await?;
-        let stock = format!("/v1/sales/{}/stock?consistency=linearizable", sale.id);
-        let stock: StockBody = admin.get(&stock).await?;
+        admin.retry(op::advance_test_clock(&by)).await?;
+        let stock = admin.get(op::get_sale_stock(&sale.id).linearizable()).await?;
         let Numbers { sold, held, waiting, .. } = stock.numbers.unwrap_or_default();
         say(
             plan,
@@ -73,15 +72,14 @@ pub(super) async fn serve(
 /// All orders of the sale that hold units.
 async fn unpaid(admin: &Client, sale_id: &str) -> anyhow::Result<Vec<OrderBody>> {
     let mut orders = Vec::new();
-    let mut cursor = String::new();
+    let mut cursor = None;
     loop {
-        let path = format!(
-            "/v1/admin/orders?sale_id={sale_id}&status=payment_pending&order=asc&limit=100{cursor}"
-        );
-        let page: List<OrderBody> = admin.get(&path).await?;
+        let unpaid =
+            op::list_all_orders().query("sale_id", sale_id).query("status", "payment_pending");
+        let page = admin.get(unpaid.query("order", "asc").page(100, cursor)).await?;
         orders.extend(page.data);
         match page.next_cursor {
-            Some(next) => cursor = format!("&cursor={next}"),
+            Some(next) => cursor = Some(next),
             None => return Ok(orders),
         }
     }

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::payment::{Confirmation, NewPayment};
 use firstcome_api_types::problem::ProblemBody;
@@ -84,9 +85,9 @@ async fn choose(
     deadline: Instant,
 ) -> Result<(), String> {
     let id = &order.id;
-    let path = format!("/v1/orders/{id}/payments");
+
     let body = NewPayment { provider: "sandbox".to_owned(), token: Some(token.to_owned()) };
-    let post = Post::json("firstcome", &path, &body);
+    let post = Post::of("firstcome", op::create_payment(id, &body));
     let chosen = send(sale, client, buyer, &post, &format!("choose-{id}"), deadline).await?;
     if chosen.status == 201 { Ok(()) } else { Err(format!("{}: {}", chosen.label(), chosen.body)) }
 }
@@ -102,8 +103,7 @@ async fn confirm(
 ) -> Result<Response, String> {
     let body =
         Confirmation { amount: order.total.amount, payment_key: None, provider_order_id: None };
-    let path = format!("/v1/payments/{}/confirmations", order.payment.id);
-    let post = Post::json("firstcome", &path, &body);
+    let post = Post::of("firstcome", op::confirm_payment(&order.payment.id, &body));
     let key = format!("pay-{}-{attempt}", order.id);
     send(sale, client, buyer, &post, &key, deadline).await
 }

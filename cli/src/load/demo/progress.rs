@@ -4,8 +4,8 @@ use std::io::IsTerminal as _;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use firstcome_api_types::cluster::ClusterBody;
-use firstcome_api_types::stock::{Numbers, StockBody};
+use firstcome_api_types::op;
+use firstcome_api_types::stock::Numbers;
 use indicatif::style::TemplateError;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 
@@ -150,9 +150,8 @@ pub(super) async fn show(
 /// Asks one node for its applied state.
 async fn poll(sale_id: &str, node: &str, token: &str) -> Option<SaleStatus> {
     let client = Client::new(&format!("http://{node}"), Some(token.to_owned()), POLL_LIMIT).ok()?;
-    let path = format!("/v1/sales/{sale_id}/stock?consistency=local");
-    let stock: StockBody = client.get(&path).await.ok()?;
-    let cluster: ClusterBody = client.get("/v1/cluster?consistency=local").await.ok()?;
+    let stock = client.get(op::get_sale_stock(sale_id).local()).await.ok()?;
+    let cluster = client.get(op::get_cluster().local()).await.ok()?;
     let Numbers { sold, held, available, .. } = stock.numbers?;
     Some(SaleStatus { sold, held, available, leader: cluster.leader })
 }

@@ -4,7 +4,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::OrderSource;
 use firstcome_domain::{Role, UserId};
 use hdrhistogram::Histogram;
 use tokio::sync::watch;
@@ -136,7 +138,7 @@ impl Sale {
         if tally.acknowledged.contains_key(&id) {
             return None;
         }
-        if order.source != "waitlist" {
+        if order.source != OrderSource::Waitlist {
             tally.violations.push(format!("{customer} was never told of order {id}"));
         }
         tally.acknowledged.insert(id, customer);
@@ -210,6 +212,6 @@ impl Sale {
 
     /// The request for one unit.
     pub(super) fn order(&self, host: &str) -> Post {
-        Post::json(host, "/v1/orders", &requests::order(&self.id))
+        Post::of(host, op::create_order(&requests::order(&self.id)))
     }
 }

@@ -3,15 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use firstcome_api_types::cluster::{ClusterBody, HashBody};
-use firstcome_api_types::stock::{Numbers, StockBody};
+use firstcome_api_types::cluster::HashBody;
+use firstcome_api_types::op;
+use firstcome_api_types::stock::Numbers;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::money;
 use super::plan::{ADMIN_LIMIT, CURRENCY, Outage, Plan};
 use super::sale::Sale;
-use crate::client::{Client, Request};
+use crate::client::Client;
 use crate::exit::{Exit, ExitError};
 use crate::load::latency::milliseconds;
 use crate::load::local_cluster::LocalCluster;
@@ -77,7 +78,7 @@ async fn same_revision(clients: &[(String, Client)]) -> anyhow::Result<u64> {
     loop {
         let mut seen = BTreeSet::new();
         for (_, client) in clients {
-            let cluster = client.get::<ClusterBody>("/v1/cluster?consistency=local").await;
+            let cluster = client.get(op::get_cluster().local()).await;
             seen.insert(cluster.ok().map(|cluster| cluster.revision));
         }
         if let (1, Some(Some(revision))) = (seen.len(), seen.first()) {
@@ -93,8 +94,7 @@ async fn same_revision(clients: &[(String, Client)]) -> anyhow::Result<u64> {
 }
 
 async fn stock(name: &str, client: &Client, sale_id: &str) -> anyhow::Result<NodeStock> {
-    let path = format!("/v1/sales/{sale_id}/stock?consistency=local");
-    let stock: StockBody = client.get(&path).await?;
+    let stock = client.get(op::get_sale_stock(sale_id).local()).await?;
     let Numbers { stocked, sold, held, available, .. } = stock.numbers.unwrap_or_default();
     Ok(NodeStock {
         name: name.to_owned(),
@@ -109,11 +109,10 @@ async fn stock(name: &str, client: &Client, sale_id: &str) -> anyhow::Result<Nod
 
 /// Fetches the state hash of every node. If the revision has moved on, uses the latest one.
 async fn hashes(client: &Client, revision: u64, nodes: &mut [NodeStock]) -> anyhow::Result<()> {
-    let response =
-        client.send(Request::get(&format!("/v1/cluster/hash?revision={revision}"))).await?;
+    let response = client.send(op::get_hash().query("revision", revision)).await?;
     let hashes: HashBody = match response.parse_success()? {
         Some(hashes) => hashes,
-        None => client.get("/v1/cluster/hash").await?,
+        None => client.get(op::get_hash()).await?,
     };
     for found in hashes.nodes {
         if let Some(node) = nodes.iter_mut().find(|node| node.name == found.name) {

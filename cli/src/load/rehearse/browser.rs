@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::op;
 use serde::Serialize;
 use tokio::sync::Semaphore;
 use tokio::time::sleep;
@@ -156,7 +157,7 @@ impl Browser {
         }
         if page.text.contains(" data-until=") {
             // The script sets its clock beside the page, which does not wait for that.
-            let clock = self.attempt("/v1/time?consistency=local", None).await;
+            let clock = self.attempt(&op::get_time().local().target(), None).await;
             if let Some(reason) = refusal(&clock) {
                 *self.log.refusals.entry(reason).or_default() += 1;
             }

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use firstcome_api_types::auth::{CodeRequest, EmailRequest, LoginRequest, SignUpRequest};
+use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::payment::{Confirmation, NewPayment, PaymentBody};
 use firstcome_api_types::session::{TokensBody, VerificationBody};
@@ -27,14 +28,15 @@ pub(super) struct ByApi {
 impl Way for ByApi {
     async fn ask_for_code(&mut self, email: &str) -> Result<(), String> {
         let body = EmailRequest { email: email.to_owned() };
-        let response = self.post(Stage::Code, "/v1/auth/email-verifications", &body).await;
+        let response =
+            self.post(Stage::Code, op::request_email_verification::OPERATION.path, &body).await;
         // 429 means that an attempt whose response was lost has sent the code.
         if response.status == 429 { Ok(()) } else { response.ok().map(|IgnoredAny| ()) }
     }
 
     async fn sign_up(&mut self, email: &str, code: &str) -> Result<(), String> {
         let (path, body) = (
-            "/v1/auth/email-verifications/confirm",
+            op::confirm_email_verification::OPERATION.path,
             CodeRequest { email: email.to_owned(), code: code.to_owned() },
         );
         let verified: VerificationBody<'_> = self.post(Stage::SignUp, path, &body).await.ok()?;
@@ -47,7 +49,10 @@ impl Way for ByApi {
             address: None,
             terms_version: None,
         };
-        self.post(Stage::SignUp, "/v1/auth/sign-up", &account).await.ok().map(|IgnoredAny| ())
+        self.post(Stage::SignUp, op::sign_up::OPERATION.path, &account)
+            .await
+            .ok()
+            .map(|IgnoredAny| ())
     }
 
     async fn prepare(&mut self, email: &str) -> Option<()> {
@@ -59,7 +64,7 @@ impl Way for ByApi {
 
     async fn order(&mut self) -> Result<Option<String>, String> {
         let body = requests::order(&self.crowd.sale.id);
-        let response = self.post(Stage::Order, "/v1/orders", &body).await;
+        let response = self.post(Stage::Order, op::create_order::OPERATION.path, &body).await;
         if response.label() == "409 sold_out" {
             return Ok(None);
         }
@@ -67,14 +72,14 @@ impl Way for ByApi {
     }
 
     async fn enter(&mut self) -> Result<String, String> {
-        let path = format!("/v1/sales/{}/waitlist-entries", self.crowd.sale.id);
+        let path = op::join_sale_waitlist(&self.crowd.sale.id, &requests::entry()).target();
         let entry: WaitlistEntryBody =
             self.post(Stage::Entry, &path, &requests::entry()).await.ok()?;
         entry.draw.map(|_| entry.id).ok_or_else(|| "entered after the opening".to_owned())
     }
 
     async fn result(&mut self, entry_id: &str) -> Result<Option<String>, String> {
-        let path = format!("/v1/waitlist-entries/{entry_id}");
+        let path = op::get_waitlist_entry(entry_id).target();
         let (token, retried) =
             (self.token.as_deref().unwrap_or_default(), self.crowd.retries(Stage::Order));
         let entry: WaitlistEntryBody =
@@ -83,12 +88,12 @@ impl Way for ByApi {
     }
 
     async fn choose_provider(&mut self, order_id: &str) -> Result<Checkout, String> {
-        let path = format!("/v1/orders/{order_id}/payments");
         let body = NewPayment { provider: self.crowd.plan.preset.key().to_owned(), token: None };
+        let path = op::create_payment(order_id, &body).target();
         let payment: PaymentBody = self.post(Stage::Checkout, &path, &body).await.ok()?;
         let form =
             payment.checkout.ok_or("the hold ended before the provider's form could be shown")?;
-        let path = format!("/v1/payments/{}/confirmations", payment.id);
+        let path = op::confirm_payment::OPERATION.request::<()>(&[&payment.id], None).target();
         Ok(Checkout { path, amount: payment.amount.amount, form })
     }
 
@@ -106,7 +111,8 @@ impl ByApi {
             device_token: None,
             code: None,
         };
-        let session: TokensBody = self.post(Stage::Login, "/v1/auth/login", &body).await.ok()?;
+        let session: TokensBody =
+            self.post(Stage::Login, op::log_in::OPERATION.path, &body).await.ok()?;
         Ok(session.access_token)
     }
 

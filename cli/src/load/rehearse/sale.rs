@@ -3,12 +3,13 @@
 use std::cell::OnceCell;
 use std::time::Duration;
 
-use firstcome_api_types::sale::{NewSale, SaleBody, SaleChange};
+use firstcome_api_types::op;
+use firstcome_api_types::sale::{NewSale, SaleChange};
 use tokio::sync::{self, Barrier};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::plan::{Opening, Plan};
-use crate::client::{Client, Request};
+use crate::client::Client;
 use crate::load::{draw, requests};
 
 const TITLE: &str = "Rehearsal";
@@ -47,7 +48,7 @@ impl Sale {
                 let product_id = requests::create_product(&admin, &product).await?;
                 let sale = requests::sale(product_id, product.stock, TITLE, Some(plan.hold))?;
                 let sale = NewSale { opens_at: draw::time_in(POSTPONED)?, ..sale };
-                admin.retry("/v1/admin/sales", &sale).await?.parse::<SaleBody>()?.id
+                admin.retry(op::create_sale(&sale)).await?.id
             }
             Opening::FirstCome => {
                 requests::create_sale(&admin, &product, TITLE, Some(plan.hold), false).await?
@@ -92,10 +93,10 @@ impl Sale {
     }
 
     async fn open_in(&self, time: Duration) -> anyhow::Result<()> {
-        let etag = self.admin.etag(&format!("/v1/sales/{}", self.id)).await?;
+        let etag = self.admin.etag(op::get_sale(&self.id)).await?;
         let change = SaleChange { opens_at: Some(draw::time_in(time)?), ..SaleChange::default() };
-        let path = format!("/v1/admin/sales/{}", self.id);
-        self.admin.send_ok(Request::patch(&path, &change, etag)).await.map(drop)
+
+        self.admin.send_ok(op::update_sale(&self.id, &change).if_match(etag)).await.map(drop)
     }
 
     /// Opens the sale, once, and waits until its draw has handed out the units.

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use firstcome_api_types::op;
 use tokio::task::JoinSet;
 
 use super::browser::{Browser, Page, Site, rest};
@@ -27,7 +28,7 @@ impl Tab {
             let polled = match sale {
                 Some(sale) => {
                     listen(&browser, &sale).await;
-                    format!("/v1/sales/{sale}?consistency=local")
+                    op::get_sale(&sale).local().target()
                 }
                 None => line.unwrap_or(own),
             };
@@ -42,7 +43,7 @@ async fn listen(browser: &Browser, sale: &str) -> Option<()> {
     let site = &browser.site;
     let _file = site.streams.try_acquire().ok()?;
     let mut connection = site.nodes.connect(browser.number).await.ok()?;
-    let request = browser.request(&format!("/v1/sales/{sale}/events?consistency=local"), None);
+    let request = browser.request(&op::watch_sale(sale).local().target(), None);
     connection.subscribe(request.as_bytes()).await.ok().filter(|status| *status == 200)?;
     site.count(|counts| counts.streams += 1);
     connection.drain().await;

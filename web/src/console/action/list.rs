@@ -1,5 +1,7 @@
 //! Every button that sends one request: its label, its note and its fields.
 
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Operation;
 use firstcome_i18n::{Locale, text};
 
 use crate::console::field::Kind::{
@@ -22,8 +24,8 @@ const PRODUCT: &[Field] = &[
 ];
 const SHIPMENT: &[Field] = &[Field("tracking_no", Text), Field("carrier", Text)];
 
-#[derive(Default)]
 pub(super) struct Action {
+    pub(super) operation: &'static Operation,
     pub(super) label: String,
     /// What to know before pressing the button.
     pub(super) note: Option<String>,
@@ -32,14 +34,18 @@ pub(super) struct Action {
 }
 
 pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
-    let labelled = |label| Action { label, ..Action::default() };
+    let labelled =
+        |operation, label| Action { operation, label, note: None, required: &[], optional: &[] };
     let irreversible = || Some(text!(locale, "console-action-irreversible"));
     Some(match path.split('/').collect::<Vec<_>>()[..] {
         ["products"] => Action {
             note: Some(text!(locale, "console-action-create-product-note")),
             required: &[Field("name", Text), Field("price", Price), Field("stock", Number)],
             optional: PRODUCT,
-            ..labelled(text!(locale, "console-action-create-product"))
+            ..labelled(
+                op::create_product::OPERATION,
+                text!(locale, "console-action-create-product"),
+            )
         },
         ["products", "variant"] => Action {
             note: Some(text!(locale, "console-action-add-variant-note")),
@@ -49,89 +55,126 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
                 Field("stock", Number),
             ],
             optional: &[Field("sku", Text), Field("price", Price)],
-            ..labelled(text!(locale, "console-action-add-variant"))
+            ..labelled(op::create_product::OPERATION, text!(locale, "console-action-add-variant"))
         },
-        ["sales", _, "pauses"] => labelled(text!(locale, "console-action-pause")),
-        ["sales", _, "resumptions"] => labelled(text!(locale, "console-action-resume")),
+        ["sales", _, "pauses"] => {
+            labelled(op::pause_sale::OPERATION, text!(locale, "console-action-pause"))
+        }
+        ["sales", _, "resumptions"] => {
+            labelled(op::resume_sale::OPERATION, text!(locale, "console-action-resume"))
+        }
         ["sales", _, "closures"] => Action {
             note: Some(text!(locale, "console-action-close-sale-note")),
-            ..labelled(text!(locale, "console-action-close-for-good"))
+            ..labelled(op::close_sale::OPERATION, text!(locale, "console-action-close-for-good"))
         },
         ["sales", _, "access-codes"] => Action {
             note: Some(text!(locale, "console-codes-note")),
             required: &[Field("count", Number), Field("uses", Number)],
-            ..labelled(text!(locale, "console-codes-create"))
+            ..labelled(op::create_access_codes::OPERATION, text!(locale, "console-codes-create"))
         },
         ["sales", _, "allotments"] => Action {
             note: Some(text!(locale, "console-action-allot-note")),
             required: &[Field("delta", Number)],
-            ..labelled(text!(locale, "console-action-allot"))
+            ..labelled(op::allot_units::OPERATION, text!(locale, "console-action-allot"))
         },
         ["sales" | "products", _, "stock-adjustments"] => Action {
             note: Some(text!(locale, "console-action-restock-note")),
             required: &[Field("delta", Number), Field("reason", Text)],
-            ..labelled(text!(locale, "console-action-restock"))
+            ..labelled(
+                if path.starts_with("sales") {
+                    op::adjust_sale_stock::OPERATION
+                } else {
+                    op::adjust_product_stock::OPERATION
+                },
+                text!(locale, "console-action-restock"),
+            )
         },
         ["sales" | "orders", _, "extensions"] => Action {
             required: &[Field("add_seconds", Number)],
-            ..labelled(text!(locale, "console-action-extend"))
+            ..labelled(
+                if path.starts_with("sales") {
+                    op::extend_sale_orders::OPERATION
+                } else {
+                    op::extend_order::OPERATION
+                },
+                text!(locale, "console-action-extend"),
+            )
         },
         ["orders", _, "settlements"] => Action {
             optional: &[Field("reference", Text)],
-            ..labelled(text!(locale, "console-action-mark-as-paid"))
+            ..labelled(op::settle_order::OPERATION, text!(locale, "console-action-mark-as-paid"))
         },
         ["orders", _, "shipments"] => Action {
             optional: SHIPMENT,
-            ..labelled(text!(locale, "console-action-mark-as-shipped"))
+            ..labelled(op::ship_order::OPERATION, text!(locale, "console-action-mark-as-shipped"))
         },
         ["orders", _, "shipments", "correction"] => Action {
             note: Some(text!(locale, "console-action-correct-tracking-note")),
             optional: SHIPMENT,
-            ..labelled(text!(locale, "console-action-correct-tracking"))
+            ..labelled(op::ship_order::OPERATION, text!(locale, "console-action-correct-tracking"))
         },
         ["orders", _, "deliveries", "handover"] => {
-            labelled(text!(locale, "console-action-hand-over"))
+            labelled(op::deliver_order::OPERATION, text!(locale, "console-action-hand-over"))
         }
-        ["orders", _, "deliveries"] => labelled(text!(locale, "console-action-mark-as-delivered")),
+        ["orders", _, "deliveries"] => labelled(
+            op::deliver_order::OPERATION,
+            text!(locale, "console-action-mark-as-delivered"),
+        ),
         ["orders", _, "return-receipts"] => Action {
             required: &[Field("restock", Flag)],
-            ..labelled(text!(locale, "console-action-receive-return"))
+            ..labelled(
+                op::receive_return::OPERATION,
+                text!(locale, "console-action-receive-return"),
+            )
         },
         ["orders", _, "cancellations"] => Action {
             note: irreversible(),
-            ..labelled(text!(locale, "console-action-cancel-order"))
+            ..labelled(
+                op::cancel_any_order::OPERATION,
+                text!(locale, "console-action-cancel-order"),
+            )
         },
         ["orders", _, "return-rejections"] => Action {
             note: Some(text!(locale, "console-action-reject-return-note")),
             required: &[Field("reason", Text)],
-            ..labelled(text!(locale, "console-action-reject-return"))
+            ..labelled(op::reject_return::OPERATION, text!(locale, "console-action-reject-return"))
         },
         ["orders", _, "reinstatements"] => Action {
             note: Some(text!(locale, "console-action-reinstate-note")),
-            ..labelled(text!(locale, "console-action-reinstate"))
+            ..labelled(op::reinstate_order::OPERATION, text!(locale, "console-action-reinstate"))
         },
         ["payments", _, "refund-retries"] => Action {
             note: Some(text!(locale, "console-action-retry-refund-note")),
             required: &[Field("reason", Text)],
-            ..labelled(text!(locale, "console-action-retry-refund"))
+            ..labelled(op::retry_refund::OPERATION, text!(locale, "console-action-retry-refund"))
         },
         ["payments", _, "resolutions"] => Action {
             note: Some(text!(locale, "console-action-mark-refunded-note")),
             required: &[Field("outcome", Given), Field("reason", Text)],
-            ..labelled(text!(locale, "console-action-mark-as-refunded"))
+            ..labelled(
+                op::resolve_payment::OPERATION,
+                text!(locale, "console-action-mark-as-refunded"),
+            )
         },
         ["payments", _, "reviews"] => Action {
             note: Some(text!(locale, "console-action-close-review-note")),
             required: &[Field("reason", Text)],
-            ..labelled(text!(locale, "console-action-close-review"))
+            ..labelled(op::review_payment::OPERATION, text!(locale, "console-action-close-review"))
         },
         ["orders" | "users", _, "reveals"] => Action {
             note: Some(text!(locale, "console-action-reveal-note")),
             required: &[Field("reason", Text)],
-            ..labelled(text!(locale, "console-action-show-personal-data"))
+            ..labelled(
+                if path.starts_with("orders") {
+                    op::reveal_order::OPERATION
+                } else {
+                    op::reveal_user::OPERATION
+                },
+                text!(locale, "console-action-show-personal-data"),
+            )
         },
         ["users", _, "sessions", _, "removal"] => {
-            labelled(text!(locale, "console-action-end-session"))
+            labelled(op::end_user_session::OPERATION, text!(locale, "console-action-end-session"))
         }
         ["api-keys"] => Action {
             required: &[Field("name", Text), Field("current_password", Password)],
@@ -140,29 +183,38 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
                 Field("networks", Words),
                 Field("scopes", Scopes),
             ],
-            ..labelled(text!(locale, "console-action-create-key"))
+            ..labelled(op::create_api_key::OPERATION, text!(locale, "console-action-create-key"))
         },
-        ["api-keys", _, "removal"] => {
-            Action { note: irreversible(), ..labelled(text!(locale, "console-action-revoke")) }
+        ["api-keys", _, "removal"] => Action {
+            note: irreversible(),
+            ..labelled(op::revoke_api_key::OPERATION, text!(locale, "console-action-revoke"))
+        },
+        ["effects", _, "resends"] => {
+            labelled(op::resend_mail::OPERATION, text!(locale, "console-action-resend"))
         }
-        ["effects", _, "resends"] => labelled(text!(locale, "console-action-resend")),
         ["webhooks"] => Action {
             required: &[Field("url", Text)],
             optional: &[Field("events", Words)],
-            ..labelled(text!(locale, "console-action-add-webhook"))
+            ..labelled(op::create_webhook::OPERATION, text!(locale, "console-action-add-webhook"))
         },
-        ["webhooks", _, "tests"] => labelled(text!(locale, "console-action-send-test-event")),
+        ["webhooks", _, "tests"] => {
+            labelled(op::test_webhook::OPERATION, text!(locale, "console-action-send-test-event"))
+        }
         ["webhooks", _, "secret-rotations"] => Action {
             note: Some(text!(locale, "console-action-rotate-secret-note")),
-            ..labelled(text!(locale, "console-action-rotate-secret"))
+            ..labelled(
+                op::rotate_webhook_secret::OPERATION,
+                text!(locale, "console-action-rotate-secret"),
+            )
         },
-        ["webhooks", _, "removal"] => {
-            Action { note: irreversible(), ..labelled(text!(locale, "console-action-delete")) }
-        }
+        ["webhooks", _, "removal"] => Action {
+            note: irreversible(),
+            ..labelled(op::remove_webhook::OPERATION, text!(locale, "console-action-delete"))
+        },
         ["cluster", "members"] => Action {
             note: Some(text!(locale, "console-action-add-node-note")),
             required: &[Field("name", Text), Field("api", Text), Field("peer", Text)],
-            ..labelled(text!(locale, "console-action-add-node"))
+            ..labelled(op::add_member::OPERATION, text!(locale, "console-action-add-node"))
         },
         _ => return None,
     })

@@ -1,5 +1,8 @@
 //! The fields that can be edited, for each kind of object.
 
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Operation;
+
 use crate::console::admission;
 use crate::console::field::Kind::{
     Date, Flag, Number, NumberOr, OneOf, Paragraphs, Price, Text, Time, VariantOptions,
@@ -58,14 +61,21 @@ const SETTINGS: &[Field] = &[
     Field("ledger_retention_seconds", NumberOr("off")),
 ];
 
-/// The editable fields of the object at a path.
-pub(in crate::console) fn fields(object: &[&str]) -> Option<Vec<Field>> {
+/// The operation that changes the object at a path, and its editable fields.
+pub(in crate::console) fn fields(object: &[&str]) -> Option<(&'static Operation, Vec<Field>)> {
     Some(match object {
-        ["products", _] => [PRODUCT, &VARIANT[..1]].concat(),
-        ["sales", _] => [SALE, BEFORE_OPENING, admission::OPENING, admission::TERMS].concat(),
-        ["users", _] => vec![Field("role", OneOf(ROLES)), Field("blocked", Flag)],
-        ["webhooks", _] => vec![Field("url", Text), Field("enabled", Flag)],
-        ["settings"] => SETTINGS.to_vec(),
+        ["products", _] => (op::update_product::OPERATION, [PRODUCT, &VARIANT[..1]].concat()),
+        ["sales", _] => (
+            op::update_sale::OPERATION,
+            [SALE, BEFORE_OPENING, admission::OPENING, admission::TERMS].concat(),
+        ),
+        ["users", _] => {
+            (op::manage_user::OPERATION, vec![Field("role", OneOf(ROLES)), Field("blocked", Flag)])
+        }
+        ["webhooks", _] => {
+            (op::update_webhook::OPERATION, vec![Field("url", Text), Field("enabled", Flag)])
+        }
+        ["settings"] => (op::update_settings::OPERATION, SETTINGS.to_vec()),
         _ => return None,
     })
 }

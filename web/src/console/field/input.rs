@@ -81,7 +81,7 @@ impl Field {
             Kind::Flag => select(words(&["false", "true"])),
             Kind::OneOf(names) => select(words(names)),
             Kind::Pick(values) => {
-                let labelled = |it: &&str| ((*it).to_owned(), word(v, &format!("{name}.{it}")));
+                let labelled = |it: &&str| ((*it).to_owned(), word(v, format!("{name}.{it}")));
                 select(values.iter().map(labelled).collect())
             }
             Kind::Choice(list) => select(with_blank(list(v), text)),

@@ -1,10 +1,9 @@
 //! The page of all pictures, and the address to which the script uploads.
 
 use firstcome_api_types::image::ListedImageBody;
-use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_domain::ImageId;
 use firstcome_i18n::text;
-use http::Method;
 use maud::html;
 
 use super::{Kind, style};
@@ -31,8 +30,7 @@ pub(in crate::console) async fn page(
 }
 
 async fn list(v: &Visit) -> Result<Page, PageError> {
-    let list: List<ListedImageBody> =
-        v.get(&format!("/v1/admin/images?limit=24{}", v.cursor())).await?;
+    let list = v.send(v.page(op::list_images(), 24, &[])).await?;
     let body = html! {
         (style())
         p.hint { (text!(v, "pictures-library-hint")) }
@@ -65,7 +63,7 @@ async fn uploaded(v: &Visit, kind: &str) -> Result<Page, PageError> {
 
 async fn remove(v: &Visit, id: &str) -> Result<Page, PageError> {
     let id: ImageId = id.parse().map_err(|_| PageError::NotFound)?;
-    match v.send(Method::DELETE, &format!("/v1/admin/images/{id}"), None, &()).await {
+    match v.send(op::remove_image(&id.to_string())).await {
         // A second click.
         Err(PageError::Refused(problem)) if problem.status == 404 => {}
         Err(error) => return Err(error),

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use firstcome_api_types::file::ImageFile;
 use firstcome_api_types::image::ImageBody;
+use firstcome_api_types::op;
 use firstcome_domain::image::IMAGE_BYTES_MAX;
 use firstcome_domain::value::IMAGES_MAX;
 use firstcome_i18n::text;
@@ -114,16 +116,17 @@ async fn add(v: &Visit, part: &Part, pictures: &mut Vec<Picture>) -> Result<(), 
     }
     let too_large = || text!(v, "pictures-too-large", file = file);
     let content = part.content.clone().ok_or_else(too_large)?;
-    let ImageBody { id, .. } = v.send_picture(content).await.map_err(|error| match error {
-        PageError::Refused(problem) if problem.status == 413 => too_large(),
-        PageError::Refused(problem) if problem.status == 415 => {
-            text!(v, "pictures-not-a-picture", file = file)
-        }
-        PageError::Refused(problem) => {
-            text!(v, "pictures-refused", file = file, reason = problem.title.as_str())
-        }
-        _ => text!(v, "pictures-failed", file = file),
-    })?;
+    let ImageBody { id, .. } =
+        v.send(op::upload_image(&ImageFile(content))).await.map_err(|error| match error {
+            PageError::Refused(problem) if problem.status == 413 => too_large(),
+            PageError::Refused(problem) if problem.status == 415 => {
+                text!(v, "pictures-not-a-picture", file = file)
+            }
+            PageError::Refused(problem) => {
+                text!(v, "pictures-refused", file = file, reason = problem.title.as_str())
+            }
+            _ => text!(v, "pictures-failed", file = file),
+        })?;
     if pictures.iter().all(|picture| picture.id != id) {
         pictures.push(Picture { id, alt: None });
     }

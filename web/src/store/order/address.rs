@@ -1,13 +1,12 @@
 //! The address of an order: given while the hold runs, and corrected until it is shipped.
 
 use firstcome_api_types::address::{AddressBody, DeliveryAddress};
-use firstcome_api_types::list::List;
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
 use firstcome_domain::value::ADDRESSES_MAX;
 use firstcome_i18n::text;
-use http::Method;
 use maud::{Markup, html};
-use serde::de::IgnoredAny;
 
 use super::{has_parcel, is_confirming, is_unshipped, load, page};
 use crate::error::PageError;
@@ -28,17 +27,17 @@ pub(super) async fn section(
     let is_changeable = has_parcel(order) && is_unshipped(order) && !is_confirming(order);
     let current = order.address.as_ref().filter(|_| has_parcel(order));
     let forms = if is_changeable {
-        let saved: List<AddressBody> = v.get("/v1/me/addresses?consistency=local").await?;
+        let saved = v.send(op::list_addresses().local()).await?;
         Some(forms(v, order, &saved.data, refusal.is_some()))
     } else {
         None
     };
     Ok(html! {
         @if current.is_some() || is_changeable { h2 #address { (text!(v, "order-delivery-address")) } }
-        @match refusal.map(|problem| problem.code.as_str()) {
-            Some("wrong_status") => p.refused role="alert" { (text!(v, "order-address-too-late")) },
-            Some("price_changed") => p.refused role="alert" { (text!(v, "order-address-other-fee")) },
-            Some("country_not_served") => p.refused role="alert" data-code="country_not_served" {
+        @match refusal.map(|problem| problem.code) {
+            Some(Code::WrongStatus) => p.refused role="alert" { (text!(v, "order-address-too-late")) },
+            Some(Code::PriceChanged) => p.refused role="alert" { (text!(v, "order-address-other-fee")) },
+            Some(Code::CountryNotServed) => p.refused role="alert" data-code="country_not_served" {
                 @match v.optional_form_value("country") {
                     Some(country) => (shipping::not_served_text(v, &country)),
                     None => (text!(v, "error-country-not-served")),
@@ -107,7 +106,7 @@ pub(in crate::store) async fn set(v: &Visit, id: &str) -> Result<Page, PageError
         Ok(()) => Ok(Page::Redirect(url::order(id))),
         Err(PageError::Refused(problem))
             if matches!(problem.status, 404 | 409 | 422)
-                && problem.code != "feature_unavailable" =>
+                && problem.code != Code::FeatureUnavailable =>
         {
             v.mark(&problem);
             page(v, &load(v, id).await?, Some(&problem)).await
@@ -124,12 +123,11 @@ async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
     if let Some(address) = address.as_mut().filter(|it| it.country.is_none()) {
         address.country = load(v, id).await?.address.and_then(|it| it.country);
     }
-    let (body, key) = (OrderAddress { address_id, address }, Some(v.form_value("key")));
-    let path = format!("/v1{}/address", url::order(id));
-    v.send::<IgnoredAny>(Method::PUT, &path, key, &body).await?;
+    let body = OrderAddress { address_id, address };
+    v.submit(op::set_order_address(id, &body)).await?;
     if let Some(address) = body.address.filter(|_| saves == Some(true)) {
         // The order has its address and the hold is running, so an error here must not stop the buyer.
-        if v.send::<IgnoredAny>(Method::POST, "/v1/me/addresses", key, &address).await.is_err() {
+        if v.submit(op::add_address(&address)).await.is_err() {
             tracing::debug!("the address of an order was not saved to its account");
         }
     }

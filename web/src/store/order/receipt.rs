@@ -1,6 +1,7 @@
 //! The receipt of an order that was paid, made to be printed.
 
 use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
 use maud::html;
 
@@ -14,9 +15,9 @@ use crate::visit::Visit;
 
 /// Whether the order was ever paid. Feature level 1 does not always record when.
 pub(super) fn exists(order: &OrderBody) -> bool {
-    match &*order.status {
-        "payment_pending" | "expired" | "payment_failed" => false,
-        "canceled" => order.paid_at.is_some() || !order.payment.captures.is_empty(),
+    match order.status {
+        OrderStatus::PaymentPending | OrderStatus::Expired | OrderStatus::PaymentFailed => false,
+        OrderStatus::Canceled => order.paid_at.is_some() || !order.payment.captures.is_empty(),
         _ => true,
     }
 }

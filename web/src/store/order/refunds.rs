@@ -1,6 +1,7 @@
 //! The refunds of an order, as its buyer sees them.
 
 use firstcome_api_types::payment::{PaymentBody, RefundBody};
+use firstcome_api_types::words::RefundProgress;
 use firstcome_domain::payment::facts::RefundReason;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -14,7 +15,7 @@ pub(super) fn section(v: &Visit, payment: &PaymentBody) -> Markup {
         @if !payment.refunds.is_empty() {
             h2 { (text!(v, "order-refunds")) }
             @for (position, refund) in payment.refunds.iter().enumerate() {
-                @if refund.status != "failed" || !is_made_up_for(payment, position, refund) {
+                @if refund.status != RefundProgress::Failed || !is_made_up_for(payment, position, refund) {
                     (row(v, refund))
                 }
             }
@@ -25,10 +26,10 @@ pub(super) fn section(v: &Visit, payment: &PaymentBody) -> Markup {
 fn row(v: &Visit, refund: &RefundBody) -> Markup {
     let amount = money(v, &refund.amount);
     html! {
-        p.refused[refund.status == "failed"] {
-            @match &*refund.status {
-                "pending" => (text!(v, "order-refund-pending", amount = amount)),
-                "succeeded" => (text!(v, "order-refund-succeeded", amount = amount)),
+        p.refused[refund.status == RefundProgress::Failed] {
+            @match refund.status {
+                RefundProgress::Pending => (text!(v, "order-refund-pending", amount = amount)),
+                RefundProgress::Succeeded => (text!(v, "order-refund-succeeded", amount = amount)),
                 _ => (text!(v, "order-refund-failed", amount = amount)),
             }
             @if is_written_by_staff(&refund.reason) { " " q { (refund.reason) } }
@@ -40,7 +41,7 @@ fn row(v: &Visit, refund: &RefundBody) -> Markup {
 /// Whether a failed refund was tried again, or all money goes back anyway.
 fn is_made_up_for(payment: &PaymentBody, position: usize, failed: &RefundBody) -> bool {
     let is_retried = payment.refunds.iter().skip(position + 1).any(|it| it.amount == failed.amount);
-    let others = payment.refunds.iter().filter(|it| it.status != "failed");
+    let others = payment.refunds.iter().filter(|it| it.status != RefundProgress::Failed);
     let going_back: i128 = others.map(|it| i128::from(it.amount.amount)).sum();
     is_retried || going_back >= payment.captures.iter().map(|it| i128::from(it.amount.amount)).sum()
 }

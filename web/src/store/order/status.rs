@@ -1,6 +1,7 @@
 //! What has become of an order, in words. What a timer assumed is never stated as a fact.
 
 use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::words::{OrderEnd, OrderStatus};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -14,27 +15,31 @@ use crate::words::{SLOT, fill};
 /// The status in a few words.
 pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
     // Level 1 does not record whether a timer set the status, but a tracking number came from staff.
-    let is_unknown =
-        order.number.is_none() && (order.status == "delivered" || order.tracking_no.is_none());
+    let is_unknown = order.number.is_none()
+        && (order.status == OrderStatus::Delivered || order.tracking_no.is_none());
     let (has_parcel, is_assumed) = (has_parcel(order), order.status_assumed || is_unknown);
-    match &*order.status {
-        "payment_pending" if is_confirming(order) => text!(v, "order-status-confirming"),
-        "payment_pending" if order.address_required => text!(v, "order-status-address-required"),
-        "payment_pending" => text!(v, "order-status-payment-pending"),
-        "paid" if order.total.amount == 0 => text!(v, "order-status-free"),
-        "paid" => text!(v, "order-status-paid"),
-        "shipping" if !has_parcel => text!(v, "order-status-in-progress"),
-        "shipping" if is_assumed => text!(v, "order-status-shipping-assumed"),
-        "shipping" => text!(v, "order-status-shipping"),
-        "delivered" if !has_parcel && is_assumed => text!(v, "order-status-provided-assumed"),
-        "delivered" if !has_parcel => text!(v, "order-status-provided"),
-        "delivered" if is_assumed => text!(v, "order-status-delivered-assumed"),
-        "delivered" => text!(v, "order-status-delivered"),
-        "confirmed" => text!(v, "order-status-confirmed"),
-        "return_requested" => text!(v, "order-status-return-requested"),
-        "returned" => text!(v, "order-status-returned"),
-        "canceled" => text!(v, "order-status-canceled"),
-        "expired" => text!(v, "order-status-expired"),
+    match order.status {
+        OrderStatus::PaymentPending if is_confirming(order) => text!(v, "order-status-confirming"),
+        OrderStatus::PaymentPending if order.address_required => {
+            text!(v, "order-status-address-required")
+        }
+        OrderStatus::PaymentPending => text!(v, "order-status-payment-pending"),
+        OrderStatus::Paid if order.total.amount == 0 => text!(v, "order-status-free"),
+        OrderStatus::Paid => text!(v, "order-status-paid"),
+        OrderStatus::Shipping if !has_parcel => text!(v, "order-status-in-progress"),
+        OrderStatus::Shipping if is_assumed => text!(v, "order-status-shipping-assumed"),
+        OrderStatus::Shipping => text!(v, "order-status-shipping"),
+        OrderStatus::Delivered if !has_parcel && is_assumed => {
+            text!(v, "order-status-provided-assumed")
+        }
+        OrderStatus::Delivered if !has_parcel => text!(v, "order-status-provided"),
+        OrderStatus::Delivered if is_assumed => text!(v, "order-status-delivered-assumed"),
+        OrderStatus::Delivered => text!(v, "order-status-delivered"),
+        OrderStatus::Confirmed => text!(v, "order-status-confirmed"),
+        OrderStatus::ReturnRequested => text!(v, "order-status-return-requested"),
+        OrderStatus::Returned => text!(v, "order-status-returned"),
+        OrderStatus::Canceled => text!(v, "order-status-canceled"),
+        OrderStatus::Expired => text!(v, "order-status-expired"),
         _ => text!(v, "order-status-payment-failed"),
     }
 }
@@ -43,16 +48,16 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
 pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
     let has_parcel = has_parcel(order);
     html! {
-        @if order.status == "paid" {
+        @if order.status == OrderStatus::Paid {
             div.won {
                 p { strong { (text!(v, "order-thanks")) } }
                 @if has_parcel { p { (text!(v, "order-thanks-parcel")) } }
             }
         }
-        @if order.status_assumed && matches!(&*order.status, "shipping" | "delivered") {
+        @if order.status_assumed && matches!(order.status, OrderStatus::Shipping | OrderStatus::Delivered) {
             p { (text!(v, "order-assumed-hint")) }
         }
-        @if order.reason.as_deref() == Some("by_staff") && order.status == "canceled" {
+        @if order.reason == Some(OrderEnd::ByStaff) && order.status == OrderStatus::Canceled {
             p { (text!(v, "order-canceled-by-staff")) }
         }
         @if let Some(id) = &order.reinstated_as {
@@ -61,7 +66,7 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
         @if let Some(id) = &order.reinstates {
             p { (text!(v, "order-reinstates")) " " a href=(url::order(id)) { (text!(v, "order-go-to-expired")) } }
         }
-        @if order.status == "return_requested" {
+        @if order.status == OrderStatus::ReturnRequested {
             div.waiting {
                 @if has_parcel { p { (text!(v, "order-return-send-back")) } (legal::return_address(v)) }
                 @else { p { (text!(v, "order-return-shop-decides")) } }

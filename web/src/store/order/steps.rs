@@ -1,10 +1,11 @@
 //! What a buyer can do with an order. Steps that give up paid goods ask for confirmation first.
 
+use firstcome_api_types::code::Code;
+use firstcome_api_types::op;
 use firstcome_api_types::order::{LineBody, OrderBody};
+use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
-use http::Method;
 use maud::{Markup, html};
-use serde::de::IgnoredAny;
 
 use super::{has_parcel, is_confirming, is_unshipped, load};
 use crate::error::PageError;
@@ -16,7 +17,7 @@ use crate::visit::Visit;
 use crate::{form, url};
 
 /// The refusals of a step that the order no longer offers.
-const OUT_OF_DATE: [&str; 3] = ["not_cancelable", "not_returnable", "wrong_status"];
+const OUT_OF_DATE: [Code; 3] = [Code::NotCancelable, Code::NotReturnable, Code::WrongStatus];
 
 /// A step that a buyer takes.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,7 +36,6 @@ impl Step {
         Self::ALL.into_iter().find(|step| step.segment() == segment).ok_or(PageError::NotFound)
     }
 
-    /// The same for the page and for the API.
     const fn segment(self) -> &'static str {
         match self {
             Self::Cancel => "cancellations",
@@ -52,27 +52,31 @@ impl Step {
     fn is_offered(self, order: &OrderBody) -> bool {
         match self {
             Self::Cancel => is_unshipped(order) && !is_confirming(order),
-            Self::Receive => order.status == "delivered",
+            Self::Receive => order.status == OrderStatus::Delivered,
             Self::Return => {
-                matches!(&*order.status, "shipping" | "delivered")
+                matches!(order.status, OrderStatus::Shipping | OrderStatus::Delivered)
                     && order.lines.iter().any(|line| line.returnable && units_left(line) > 0)
             }
-            Self::WithdrawReturn => order.status == "return_requested",
+            Self::WithdrawReturn => order.status == OrderStatus::ReturnRequested,
         }
     }
 
     fn is_done(self, order: &OrderBody) -> bool {
         match self {
-            Self::Cancel => order.status == "canceled",
-            Self::Receive => order.status == "confirmed",
-            Self::Return => matches!(&*order.status, "return_requested" | "returned"),
-            Self::WithdrawReturn => matches!(&*order.status, "shipping" | "delivered"),
+            Self::Cancel => order.status == OrderStatus::Canceled,
+            Self::Receive => order.status == OrderStatus::Confirmed,
+            Self::Return => {
+                matches!(order.status, OrderStatus::ReturnRequested | OrderStatus::Returned)
+            }
+            Self::WithdrawReturn => {
+                matches!(order.status, OrderStatus::Shipping | OrderStatus::Delivered)
+            }
         }
     }
 
     fn needs_confirmation(self, order: &OrderBody) -> bool {
         match self {
-            Self::Cancel => order.status == "paid",
+            Self::Cancel => order.status == OrderStatus::Paid,
             Self::Return => self.is_offered(order),
             Self::Receive | Self::WithdrawReturn => false,
         }
@@ -120,9 +124,13 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
     if v.form_value("confirmed").is_empty() && step.needs_confirmation(&load(v, id).await?) {
         return Ok(Page::Redirect(step.path(id)));
     }
-    let path = format!("/v1{}", step.path(id));
-    let sent = v.send::<IgnoredAny>(Method::POST, &path, Some(v.form_value("key")), &()).await;
-    let is_done = match sent {
+    let request = match step {
+        Step::Cancel => op::cancel_order(id),
+        Step::Receive => op::confirm_order(id),
+        Step::Return => op::return_order(id),
+        Step::WithdrawReturn => op::withdraw_return(id),
+    };
+    let is_done = match v.submit(request).await {
         Ok(_) => true,
         // The button was on an old page.
         Err(error) if error.code().is_some_and(|code| OUT_OF_DATE.contains(&code)) => {

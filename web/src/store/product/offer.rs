@@ -5,6 +5,7 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::stock::StockBody;
 use firstcome_api_types::variant::Options;
+use firstcome_api_types::words::{Availability, DrawState, SaleAccess, SaleState, StockLevel};
 use firstcome_i18n::text;
 use http::Method;
 use xxhash_rust::xxh3::xxh3_64;
@@ -46,21 +47,21 @@ pub(super) struct Variant<'a> {
 
 impl<'a> Offer<'a> {
     pub(in crate::store) fn of_sale(sale: &'a SaleBody) -> Self {
-        let offered = sale.variants.iter().filter(|it| it.state != "discontinued");
+        let offered = sale.variants.iter().filter(|it| it.state != SaleState::Discontinued);
         let variants = offered.map(|it| Variant {
             id: &it.sale_id,
             product_id: &it.product_id,
             options: &it.options,
             price: &it.price,
             stock: &it.stock,
-            is_gone: it.state == "sold_out" || is_empty(&it.stock),
+            is_gone: it.state == SaleState::SoldOut || is_empty(&it.stock),
             is_in_sale: false,
         });
         Self {
             id: &sale.id,
             sale: Some(sale),
             variants: variants.collect(),
-            is_sold_out: sale.state == "sold_out",
+            is_sold_out: sale.state == SaleState::SoldOut,
             has_waitlist: sale.waitlist,
             own_price: &sale.price,
             chosen: None,
@@ -73,23 +74,26 @@ impl<'a> Offer<'a> {
     pub(in crate::store) fn of_product(product: &'a ProductBody, sales: &[SaleBody]) -> Self {
         let has_units = |sale: &SaleBody, id: &str| {
             sale.product_id == id
-                || sale.variants.iter().any(|it| it.product_id == id && it.state != "sold_out")
+                || sale
+                    .variants
+                    .iter()
+                    .any(|it| it.product_id == id && it.state != SaleState::SoldOut)
         };
-        let offered = product.variants.iter().filter(|it| it.status != "discontinued");
+        let offered = product.variants.iter().filter(|it| it.status != Availability::Discontinued);
         let variants = offered.map(|it| Variant {
             id: &it.id,
             product_id: &it.id,
             options: &it.options,
             price: &it.price,
             stock: &it.stock,
-            is_gone: it.status != "available",
+            is_gone: it.status != Availability::Available,
             is_in_sale: sales.iter().any(|sale| has_units(sale, &it.id)),
         });
         Self {
             id: &product.id,
             sale: None,
             variants: variants.collect(),
-            is_sold_out: product.status != "available",
+            is_sold_out: product.status != Availability::Available,
             has_waitlist: product.waitlist,
             own_price: &product.price,
             chosen: None,
@@ -119,10 +123,11 @@ impl<'a> Offer<'a> {
     /// Reads what a draw or a pace means for somebody who comes now.
     pub(super) async fn with_admission(mut self, v: &Visit) -> Result<Self, PageError> {
         let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
-        if matches!(&*sale.state, "open" | "sold_out") {
+        if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
             let lines = load::lines(v, sale).await?.lines.into_iter();
-            let queued = lines
-                .filter(|it| it.waiting > 0 || it.draw.as_ref().is_some_and(|it| it != "drawn"));
+            let queued = lines.filter(|it| {
+                it.waiting > 0 || it.draw.as_ref().is_some_and(|it| *it != DrawState::Drawn)
+            });
             self.queued = queued.map(|it| it.sale_id).collect();
         } else if let Some(at) = sale.opening.entries_open_at.as_deref()
             && load::ms_until(v, at).await? > 0
@@ -134,16 +139,16 @@ impl<'a> Offer<'a> {
 
     /// Whether buyers wait for the opening, to press a button then.
     pub(super) fn is_early(&self) -> bool {
-        self.sale.is_some_and(|sale| sale.state == "scheduled" && !sale.opening.is_draw())
+        self.sale.is_some_and(|sale| sale.state == SaleState::Scheduled && !sale.opening.is_draw())
     }
 
     /// Whether buyers enter a draw.
     pub(super) fn is_collecting(&self) -> bool {
-        self.sale.is_some_and(|sale| sale.state == "scheduled" && sale.opening.is_draw())
+        self.sale.is_some_and(|sale| sale.state == SaleState::Scheduled && sale.opening.is_draw())
     }
 
     pub(super) fn needs_code(&self) -> bool {
-        self.sale.is_some_and(|sale| sale.access == "code")
+        self.sale.is_some_and(|sale| sale.access == SaleAccess::Code)
     }
 
     /// Whether the free units of this sale, or of this variant of it, are kept for its line.
@@ -209,15 +214,15 @@ pub(in crate::store) fn is_sale_of(sale: &SaleBody, product: &ProductBody) -> bo
 }
 
 fn is_empty(stock: &StockBody) -> bool {
-    stock.numbers.is_some_and(|it| it.available == 0) || stock.level.as_deref() == Some("none")
+    stock.numbers.is_some_and(|it| it.available == 0) || stock.level == Some(StockLevel::None)
 }
 
 /// How much is left, as far as that is disclosed.
 pub(in crate::store) fn stock_text(v: &Visit, stock: &StockBody) -> String {
-    match (stock.numbers, stock.level.as_deref()) {
+    match (stock.numbers, &stock.level) {
         _ if is_empty(stock) => text!(v, "catalogue-sold-out"),
         (Some(numbers), _) => text!(v, "stock-left", count = numbers.available),
-        (None, Some("low")) => text!(v, "stock-almost-gone"),
+        (None, Some(StockLevel::Low)) => text!(v, "stock-almost-gone"),
         (None, Some(_)) => text!(v, "stock-in-stock"),
         (None, None) => String::new(),
     }

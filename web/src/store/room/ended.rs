@@ -1,6 +1,7 @@
 //! An entry that no longer waits: its turn, or why it had none.
 
-use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::op;
+use firstcome_api_types::words::{OrderStatus, SaleState, WaitlistEntryEnd};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -21,8 +22,8 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
 }
 
 async fn turn(v: &Visit, id: &str) -> Result<(String, Markup), PageError> {
-    let order: OrderBody = v.get(&format!("/v1/orders/{id}")).await?;
-    if order.status != "payment_pending" {
+    let order = v.send(op::get_order(id)).await?;
+    if order.status != OrderStatus::PaymentPending {
         let link =
             html! { p { a.button.big href=(url::order(id)) { (text!(v, "account-your-order")) } } };
         return Ok((text!(v, "room-served"), link));
@@ -36,18 +37,18 @@ async fn turn(v: &Visit, id: &str) -> Result<(String, Markup), PageError> {
 
 fn without_order(v: &Visit, entry: &Entry) -> (String, Markup) {
     let refused = |why: String| (text!(v, "room-ended"), Some(why));
-    let (title, detail) = match entry.body.reason.as_deref() {
-        Some("by_customer") => {
-            let is_early = entry.sale.opening.is_draw() && entry.sale.state == "scheduled";
+    let (title, detail) = match &entry.body.reason {
+        Some(WaitlistEntryEnd::ByCustomer) => {
+            let is_early = entry.sale.opening.is_draw() && entry.sale.state == SaleState::Scheduled;
             (text!(v, "room-left"), is_early.then(|| text!(v, "room-left-early")))
         }
-        Some("bought") => (text!(v, "room-bought"), None),
-        Some("sale_closed") | None => {
+        Some(WaitlistEntryEnd::Bought) => (text!(v, "room-bought"), None),
+        Some(WaitlistEntryEnd::SaleClosed) | None => {
             (text!(v, "catalogue-this-sale-is-over"), Some(text!(v, "room-closed")))
         }
-        Some("already_holding") => refused(text!(v, "room-ended-holding")),
-        Some("too_many_pending_orders") => refused(text!(v, "room-ended-pending")),
-        Some("limit_reached") => refused(text!(v, "error-limit-reached")),
+        Some(WaitlistEntryEnd::AlreadyHolding) => refused(text!(v, "room-ended-holding")),
+        Some(WaitlistEntryEnd::TooManyPendingOrders) => refused(text!(v, "room-ended-pending")),
+        Some(WaitlistEntryEnd::LimitReached) => refused(text!(v, "error-limit-reached")),
         Some(_) => refused(text!(v, "room-ended-other")),
     };
     let content = html! {

@@ -1,10 +1,11 @@
 //! A buyer's entry with its sale, and its receipt.
 
 use axum::body::Body;
-use firstcome_api_types::list::List;
+use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
+use firstcome_api_types::words::{SaleAccess, SaleState, WaitlistEntryStatus};
 use serde_json::json;
 
 use crate::error::PageError;
@@ -24,8 +25,7 @@ pub(in crate::store) struct Entry {
 
 impl Entry {
     pub(in crate::store) async fn load(v: &Visit, id: &str) -> Result<Self, PageError> {
-        let path = format!("/v1/waitlist-entries/{}", url::encode(id));
-        let body: WaitlistEntryBody = v.get(&path).await?;
+        let body = v.send(op::get_waitlist_entry(id)).await?;
         let line = body.sale_id.clone().ok_or(PageError::NotFound)?;
         let sale = load::whole_sale(v, &line).await?;
         Ok(Self { body, line, sale })
@@ -34,11 +34,14 @@ impl Entry {
     /// The same, or the entry that has taken its place: a change of size gives one up and makes another.
     pub(super) async fn current(v: &Visit, id: &str) -> Result<Self, PageError> {
         let named = Self::load(v, id).await?;
-        if named.body.status != "left" {
+        if named.body.status != WaitlistEntryStatus::Left {
             return Ok(named);
         }
         match own_in(v, &named.sale).await? {
-            Some(other) if other.status != "left" && other.revision > named.body.revision => {
+            Some(other)
+                if other.status != WaitlistEntryStatus::Left
+                    && other.revision > named.body.revision =>
+            {
                 Self::load(v, &other.id).await
             }
             _ => Ok(named),
@@ -47,12 +50,14 @@ impl Entry {
 
     /// A sale that has closed ends its entries a few at a time.
     pub(super) fn is_waiting(&self) -> bool {
-        self.body.status == "waiting" && self.sale.state != "closed"
+        self.body.status == WaitlistEntryStatus::Waiting && self.sale.state != SaleState::Closed
     }
 
     /// Whether it can move to another size. An access code would have to be typed again.
     pub(super) fn can_change(&self) -> bool {
-        self.body.draw.is_some() && self.sale.variants.len() > 1 && self.sale.access != "code"
+        self.body.draw.is_some()
+            && self.sale.variants.len() > 1
+            && self.sale.access != SaleAccess::Code
     }
 
     /// The title of the sale, with the size.
@@ -84,10 +89,14 @@ pub(super) async fn own_in(
         line == Some(&sale.id) || sale.variants.iter().any(|it| line == Some(&it.sale_id))
     };
     for status in ["waiting", "ended"] {
-        let path = format!("/v1/me/waitlist-entries?limit=100&status={status}");
-        let entries: List<WaitlistEntryBody> = v.get(&path).await?;
+        let entries = op::list_waitlist_entries().query("limit", 100).query("status", status);
+        let entries = v.send(entries).await?;
         // One that was given up for another size matters least.
-        let own = entries.data.into_iter().filter(is_own).min_by_key(|it| it.status == "left");
+        let own = entries
+            .data
+            .into_iter()
+            .filter(is_own)
+            .min_by_key(|it| it.status == WaitlistEntryStatus::Left);
         if own.is_some() {
             return Ok(own);
         }

@@ -4,6 +4,7 @@ use std::cmp::Ordering;
 
 use firstcome_api_types::draw::LineStateBody;
 use firstcome_api_types::stock::StockBody;
+use firstcome_api_types::words::{SaleState, StockLevel};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -83,9 +84,9 @@ fn units(v: &Visit, stock: &StockBody) -> Markup {
         div {
             dt { (text!(v, "room-units")) }
             dd data-units=(unknown) data-plenty=(plenty) data-low=(low) {
-                @match (available(stock), stock.level.as_deref()) {
+                @match (available(stock), &stock.level) {
                     (Some(units), _) => (number(v, units)),
-                    (None, Some("low")) => (low),
+                    (None, Some(StockLevel::Low)) => (low),
                     (None, Some(_)) => (plenty),
                     (None, None) => (unknown),
                 }
@@ -96,7 +97,6 @@ fn units(v: &Visit, stock: &StockBody) -> Markup {
 
 /// Every sale discloses that nothing is left.
 fn available(stock: &StockBody) -> Option<u64> {
-    let is_empty =
-        stock.level.as_deref() == Some("none") || stock.state.as_deref() == Some("sold_out");
+    let is_empty = stock.level == Some(StockLevel::None) || stock.state == Some(SaleState::SoldOut);
     stock.numbers.map(|it| it.available).or_else(|| is_empty.then_some(0))
 }

@@ -1,7 +1,9 @@
 //! An entry that waits: for the draw, or in line. The script shows the parts that are hidden here when
 //! their time comes.
 
+use firstcome_api_types::op;
 use firstcome_api_types::variant::options_text;
+use firstcome_api_types::words::{DrawRandomness, DrawState, SaleState};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -17,21 +19,20 @@ use crate::visit::Visit;
 
 /// The title, and the content with its heading.
 pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), PageError> {
-    let path = format!("/v1/sales/{}/line", entry.sale.id);
+    let path = op::get_line(&entry.sale.id).local().target();
     let lines = load::lines(v, &entry.sale).await?;
     let line = lines.lines.iter().find(|it| it.sale_id == entry.line).ok_or(PageError::NotFound)?;
     let place = entry.body.draw.as_ref().and_then(|draw| draw.place);
     let is_undrawn = entry.body.draw.is_some() && place.is_none();
-    let is_collecting = is_undrawn && line.draw.as_deref() == Some("collecting");
+    let is_collecting = is_undrawn && line.draw == Some(DrawState::Collecting);
     let title = if is_undrawn { text!(v, "room-entered") } else { text!(v, "room-in-line") };
-    let has_beacon = entry.sale.opening.randomness.as_deref() == Some("beacon");
-    let is_frozen =
-        if is_undrawn { !is_collecting } else { line.draw.as_deref() == Some("frozen") };
+    let has_beacon = entry.sale.opening.randomness == Some(DrawRandomness::Beacon);
+    let is_frozen = if is_undrawn { !is_collecting } else { line.draw == Some(DrawState::Frozen) };
     let content = html! {
-        div data-follow={ (path) "?consistency=local" } data-line=(entry.line)
+        div data-follow=(path) data-line=(entry.line)
             data-undrawn[is_undrawn] data-poll=(polling::seconds(v, &entry.sale)) data-place=[place] {
             h1 { (title) }
-            p.waiting data-when="paused" hidden[!matches!(&*lines.state, "paused" | "discontinued")] {
+            p.waiting data-when="paused" hidden[!matches!(lines.state, SaleState::Paused | SaleState::Discontinued)] {
                 (text!(v, "room-paused"))
             }
             @if is_collecting { div data-when="collecting" { (timing(v, &entry.sale)) } }
@@ -75,7 +76,7 @@ fn early_steps(v: &Visit, entry: &Entry) -> Markup {
                 form.search method="post" action={ (page) "/change" } {
                     (hidden("next", &page)) (form::key())
                     select name="target" aria-label=(text!(v, "room-change")) {
-                        @for it in variants.iter().filter(|it| it.state != "discontinued") {
+                        @for it in variants.iter().filter(|it| it.state != SaleState::Discontinued) {
                             option value=(it.sale_id) selected[it.sale_id == entry.line] {
                                 (options_text(&it.options)) " · " (money(v, &it.price))
                             }

@@ -6,9 +6,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use firstcome_api_types::event::EventBody;
-use firstcome_api_types::list::List;
-use firstcome_api_types::time::TimeBody;
+use firstcome_api_types::op;
 use serde::Serialize;
 use tokio::time::timeout;
 
@@ -36,7 +34,7 @@ pub(super) struct Opening {
 impl Opening {
     /// Opens the sale, and waits for its winners.
     pub(super) async fn run(admin: &Client, sale_id: &str) -> anyhow::Result<Self> {
-        let before = requests::read::<TimeBody>(admin, "/v1/time").await?.revision;
+        let before = requests::read(admin, op::get_time()).await?.revision;
         let began = Instant::now();
         draw::open(admin, sale_id).await?;
         let stock = timeout(SERVE_LIMIT, draw::served(admin, sale_id)).await.map_err(|_| {
@@ -72,16 +70,16 @@ impl Opening {
 
 /// For each type of event after a revision, the log times of the first and the last.
 async fn event_times(admin: &Client, after: u64) -> anyhow::Result<BTreeMap<String, (i64, i64)>> {
-    let (mut times, mut cursor) = (BTreeMap::new(), String::new());
+    let (mut times, mut cursor) = (BTreeMap::new(), None);
     loop {
-        let path = format!("/v1/admin/events?after={after}&limit=100{cursor}");
-        let page: List<EventBody> = requests::read(admin, &path).await?;
+        let events = op::list_events().query("after", after).page(100, cursor);
+        let page = requests::read(admin, events).await?;
         for event in page.data {
             let at = draw::milliseconds(&event.at)?;
             times.entry(event.r#type.into_owned()).or_insert((at, at)).1 = at;
         }
         match page.next_cursor {
-            Some(next) => cursor = format!("&cursor={next}"),
+            Some(next) => cursor = Some(next),
             None => return Ok(times),
         }
     }

@@ -7,6 +7,7 @@ mod form;
 
 use std::collections::BTreeMap;
 
+use firstcome_api_types::op;
 use firstcome_api_types::payment::{CheckoutBody, Confirmation};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use serde_json::{Value, json};
@@ -256,7 +257,11 @@ impl Stripe {
         .to_string();
         mac.update(format!("{now}.{event}").as_bytes());
         let signature = format!("t={now},v1={}", hex::encode(mac.finalize().into_bytes()));
-        let webhook = Post::new("firstcome", "/v1/webhooks/stripe", &event);
+        let webhook = Post::new(
+            "firstcome",
+            &op::receive_webhook::OPERATION.request::<()>(&["stripe"], None).target(),
+            &event,
+        );
         self.webhooks.push(webhook.header("Stripe-Signature", &signature));
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use firstcome_api_types::op;
 use firstcome_api_types::payment::{CheckoutBody, Confirmation};
 use serde_json::{Value, json};
 
@@ -195,7 +196,11 @@ impl Toss {
         }));
         let event =
             json!({"eventType": "PAYMENT_STATUS_CHANGED", "createdAt": now, "data": payment});
-        self.webhooks.push(Post::new("firstcome", "/v1/webhooks/toss", &event.to_string()));
+        self.webhooks.push(Post::new(
+            "firstcome",
+            &op::receive_webhook::OPERATION.request::<()>(&["toss"], None).target(),
+            &event.to_string(),
+        ));
         Ok(payment)
     }
 

@@ -58,11 +58,13 @@ impl Content {
         Self { compressed: Some(Arc::default()), ..self }
     }
 
-    pub(crate) const fn plain(&self) -> &Bytes {
+    /// Its bytes, not compressed.
+    pub const fn plain(&self) -> &Bytes {
         &self.plain
     }
 
-    pub(crate) fn into_plain(self) -> Bytes {
+    /// The same, owned.
+    pub fn into_plain(self) -> Bytes {
         self.plain
     }
 

@@ -2,44 +2,43 @@
 //!
 //! The code and its status are the contract. Its title and detail are in the message catalogue.
 
-use http::StatusCode;
+use serde::{Deserialize, Deserializer};
 
 macro_rules! codes {
     ($($name:ident $code:literal $status:literal $retry:ident;)*) => {
         /// A stable error code.
-        #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-        pub(crate) enum Code { $(
-            #[doc = concat!("`", $code, "`")]
-            $name,
-        )* }
-
-        /// Every code that this build can respond with, and its status.
-        pub const CODES: &[(&str, u16)] = &[$(($code, $status)),*];
+        #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+        pub enum Code {
+            $(#[doc = concat!("`", $code, "`")] $name,)*
+            /// One that a later release has added. No node responds with it.
+            #[default]
+            Other,
+        }
 
         impl Code {
-            /// Every code, in the order of the table.
-            pub(crate) const ALL: &[Self] = &[$(Self::$name),*];
+            /// Every code that this build can respond with, in the order of the table.
+            pub const ALL: &[Self] = &[$(Self::$name),*];
 
-            const fn row(self) -> Row {
-                match self { $(
-                    Self::$name => Row {
-                        code: $code,
-                        status: $status,
-                        retryable: codes!(@ $retry),
-                    },
-                )* }
+            /// The code on the wire, its status, and whether it is retryable.
+            const fn row(self) -> (&'static str, u16, bool) {
+                match self {
+                    $(Self::$name => ($code, $status, codes!(@ $retry)),)*
+                    Self::Other => ("other", 500, false),
+                }
+            }
+        }
+
+        impl From<&str> for Code {
+            fn from(word: &str) -> Self {
+                match word {
+                    $($code => Self::$name,)*
+                    _ => Self::Other,
+                }
             }
         }
     };
     (@ retry) => { true };
     (@ final) => { false };
-}
-
-/// One line of the table.
-struct Row {
-    code: &'static str,
-    status: u16,
-    retryable: bool,
 }
 
 codes! {
@@ -153,23 +152,35 @@ codes! {
 
 impl Code {
     /// The code as clients see it.
-    pub(crate) const fn as_str(self) -> &'static str {
-        self.row().code
+    pub const fn as_str(self) -> &'static str {
+        self.row().0
     }
 
     /// The HTTP status.
-    pub(crate) fn status(self) -> StatusCode {
-        StatusCode::from_u16(self.row().status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+    pub const fn status(self) -> u16 {
+        self.row().1
     }
 
     /// Whether repeating the request can help.
-    pub(crate) const fn is_retryable(self) -> bool {
-        self.row().retryable
+    pub const fn is_retryable(self) -> bool {
+        self.row().2
     }
 
     /// Its position in [`Code::ALL`].
-    pub(crate) const fn index(self) -> usize {
+    pub const fn index(self) -> usize {
         self as usize
+    }
+}
+
+impl std::fmt::Display for Code {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(self.as_str())
+    }
+}
+
+impl<'de> Deserialize<'de> for Code {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        String::deserialize(from).map(|word| word.as_str().into())
     }
 }
 
@@ -183,7 +194,7 @@ mod tests {
     fn documented() -> BTreeMap<&'static str, u16> {
         let mut status = 0;
         let mut codes = BTreeMap::new();
-        for line in include_str!("../../../docs/reference/errors.md").lines() {
+        for line in include_str!("../../docs/reference/errors.md").lines() {
             if let Some(code) = line.strip_prefix("### ") {
                 let code = code.trim().trim_matches('`');
                 assert_eq!(codes.insert(code, status), None, "{code} has two paragraphs");
@@ -196,8 +207,9 @@ mod tests {
 
     #[test]
     fn errors_md_has_every_code_under_its_status_and_no_other() {
-        let table: BTreeMap<&str, u16> = CODES.iter().copied().collect();
-        assert_eq!(table.len(), CODES.len(), "a code is listed twice");
+        let table: BTreeMap<&str, u16> =
+            Code::ALL.iter().map(|code| (code.as_str(), code.status())).collect();
+        assert_eq!(table.len(), Code::ALL.len(), "a code is listed twice");
         assert_eq!(documented(), table);
     }
 }

@@ -1,0 +1,309 @@
+//! What an operation of the API is, and a typed request for one. [`crate::op`] lists them all.
+
+use std::borrow::Cow;
+use std::fmt::{self, Write as _};
+use std::marker::PhantomData;
+
+use bytes::Bytes;
+use serde::Serialize;
+use serde_json::Value;
+use utoipa::openapi::RefOr;
+use utoipa::openapi::schema::Schema;
+use utoipa::{PartialSchema, ToSchema};
+
+use crate::list::List;
+
+/// The media type of most bodies.
+pub const JSON: &str = "application/json";
+
+/// How the paths of the versioned API begin.
+pub const PREFIX: &str = "/v1/";
+
+/// An HTTP method.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Verb {
+    Get,
+    Post,
+    Put,
+    Patch,
+    Delete,
+}
+
+impl Verb {
+    /// The method on the wire.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Get => "GET",
+            Self::Post => "POST",
+            Self::Put => "PUT",
+            Self::Patch => "PATCH",
+            Self::Delete => "DELETE",
+        }
+    }
+}
+
+/// What the server and its clients agree on about one route.
+#[derive(Clone, Copy)]
+pub struct Operation {
+    /// Unique: the `operationId` of OpenAPI, and the scope of idempotency keys.
+    pub name: &'static str,
+    pub verb: Verb,
+    /// With `{parameters}`.
+    pub path: &'static str,
+    /// The media type and the schema of its request.
+    pub body: Option<(&'static str, SchemaOf)>,
+    pub success: Success,
+}
+
+/// The schema of a type, and its name.
+#[derive(Clone, Copy)]
+pub struct SchemaOf {
+    pub name: fn() -> Cow<'static, str>,
+    pub schema: fn() -> RefOr<Schema>,
+    pub nested: fn(&mut Vec<(String, RefOr<Schema>)>),
+}
+
+/// The schema of a type.
+pub const fn schema_of<T: ToSchema>() -> SchemaOf {
+    SchemaOf { name: T::name, schema: <T as PartialSchema>::schema, nested: T::schemas }
+}
+
+/// What a success carries.
+#[derive(Clone, Copy)]
+pub enum Success {
+    Empty,
+    One(SchemaOf),
+    /// A page of objects.
+    List(SchemaOf),
+    /// A document of this media type.
+    Media(&'static str),
+}
+
+/// The body of a request.
+pub trait RequestBody: ToSchema {
+    const MEDIA: &'static str;
+
+    fn to_bytes(&self) -> Bytes;
+}
+
+impl<T: Serialize + ToSchema> RequestBody for T {
+    const MEDIA: &'static str = JSON;
+
+    fn to_bytes(&self) -> Bytes {
+        serde_json::to_vec(self).expect("request types have only strings as keys").into()
+    }
+}
+
+/// The JSON body of a success.
+pub trait ResponseBody {
+    const SUCCESS: Success;
+}
+
+impl<T: ToSchema> ResponseBody for T {
+    const SUCCESS: Success = Success::One(schema_of::<T>());
+}
+
+impl<T: ToSchema> ResponseBody for List<T> {
+    const SUCCESS: Success = Success::List(schema_of::<T>());
+}
+
+/// The response type of an operation that returns a file or a stream instead of JSON.
+pub struct Document;
+
+/// A request whose success has a body of type `T`.
+#[must_use]
+pub struct Request<T> {
+    pub call: Call,
+    response: PhantomData<fn() -> T>,
+}
+
+/// A request without its types, as a client sends it.
+#[derive(Clone)]
+pub struct Call {
+    pub operation: &'static Operation,
+    /// The values of the parameters of its path, in order.
+    pub ids: Vec<String>,
+    pub query: Vec<(&'static str, String)>,
+    pub body: Option<Bytes>,
+    /// For `Idempotency-Key`.
+    pub key: Option<String>,
+    /// For `If-Match`.
+    pub version: Option<String>,
+}
+
+impl Operation {
+    /// A request whose operation is chosen at run time, or whose body is built from a table of fields.
+    /// Prefer the typed functions of [`crate::op`].
+    pub fn request<T>(&'static self, ids: &[&str], body: Option<Bytes>) -> Request<T> {
+        let body = body.or_else(|| (self.verb == Verb::Post).then_some(Bytes::from_static(b"{}")));
+        let ids = ids.iter().map(|&id| id.to_owned()).collect();
+        let call = Call { operation: self, ids, query: Vec::new(), body, key: None, version: None };
+        Request { call, response: PhantomData }
+    }
+
+    /// The same with JSON that a form has made from a table of fields.
+    pub fn with_fields<T>(&'static self, ids: &[&str], fields: impl Into<Value>) -> Request<T> {
+        self.request(ids, Some(fields.into().to_string().into()))
+    }
+}
+
+impl<T> Request<T> {
+    /// Adds a query parameter.
+    pub fn query(mut self, name: &'static str, value: impl fmt::Display) -> Self {
+        self.call.query.push((name, value.to_string()));
+        self
+    }
+
+    /// Adds a query parameter, if it has a value.
+    pub fn filter(self, name: &'static str, value: Option<impl fmt::Display>) -> Self {
+        value.into_iter().fold(self, |request, value| request.query(name, value))
+    }
+
+    /// Reads what the node has applied, without asking the leader.
+    pub fn local(self) -> Self {
+        self.query("consistency", "local")
+    }
+
+    /// Reads what the leader confirms to be current.
+    pub fn linearizable(self) -> Self {
+        self.query("consistency", "linearizable")
+    }
+
+    /// Sets the idempotency key: a retry with the same one gets the same response.
+    pub fn key(mut self, key: impl Into<String>) -> Self {
+        self.call.key = Some(key.into());
+        self
+    }
+
+    /// The same, if there is a key.
+    pub fn key_if_any(self, key: Option<String>) -> Self {
+        key.into_iter().fold(self, Self::key)
+    }
+
+    /// Makes the change only if the object still has this `ETag`.
+    pub fn if_match(mut self, version: impl Into<String>) -> Self {
+        self.call.version = Some(version.into());
+        self
+    }
+
+    /// The path and the query, for a link.
+    pub fn target(&self) -> String {
+        self.call.target()
+    }
+}
+
+impl<T> Request<List<T>> {
+    /// Asks for one page: the first, or the one at a `next_cursor`.
+    pub fn page(self, limit: u32, cursor: Option<impl fmt::Display>) -> Self {
+        self.query("limit", limit).filter("cursor", cursor)
+    }
+}
+
+impl<T> From<Request<T>> for Call {
+    fn from(request: Request<T>) -> Self {
+        request.call
+    }
+}
+
+impl<T> Clone for Request<T> {
+    fn clone(&self) -> Self {
+        Self { call: self.call.clone(), response: PhantomData }
+    }
+}
+
+impl Call {
+    /// Whether it may change something.
+    pub fn is_write(&self) -> bool {
+        self.operation.verb != Verb::Get
+    }
+
+    /// The media type of its body.
+    pub fn media(&self) -> &'static str {
+        self.operation.body.map_or(JSON, |(media, _)| media)
+    }
+
+    /// The path and the query. No value can change their shape.
+    pub fn target(&self) -> String {
+        let (mut target, mut ids) = (String::new(), self.ids.iter());
+        for segment in self.operation.path.split('/').skip(1) {
+            target.push('/');
+            match segment.starts_with('{').then(|| ids.next()).flatten() {
+                Some(id) => escape(id, &mut target),
+                None => target.push_str(segment),
+            }
+        }
+        for (place, (name, value)) in self.query.iter().enumerate() {
+            target.extend([if place == 0 { "?" } else { "&" }, name, "="]);
+            escape(value, &mut target);
+        }
+        target
+    }
+}
+
+/// Percent-encodes all but the unreserved characters of RFC 3986.
+fn escape(text: &str, into: &mut String) {
+    for byte in text.bytes() {
+        if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
+            into.push(char::from(byte));
+        } else {
+            write!(into, "%{byte:02X}").expect("a string takes any text");
+        }
+    }
+}
+
+/// Declares operations: `name(ids): Verb "path", Request => Response;`. Either type may be missing, and
+/// `as "media/type"` stands for a response that is not JSON.
+///
+/// Each becomes a function that makes its [`Request`], and a module of the same name that has its
+/// `OPERATION`.
+#[macro_export]
+macro_rules! operations {
+    ($($name:ident($($id:ident),*): $verb:ident $path:literal
+        $(, $body:ty)? $(=> $response:ty)? $(as $media:literal)?;)*) => {$(
+        #[doc = concat!("`", stringify!($verb), " ", $path, "`")]
+        pub mod $name {
+            #[allow(unused_imports, clippy::wildcard_imports, reason = "the types, if it has any")]
+            use super::*;
+            use $crate::operation as of;
+
+            /// What its route serves.
+            pub const OPERATION: &of::Operation = &of::Operation {
+                name: stringify!($name),
+                verb: of::Verb::$verb,
+                path: $path,
+                body: $crate::operations!(@first
+                    $(Some((<$body as of::RequestBody>::MEDIA, of::schema_of::<$body>())),)? None,),
+                success: $crate::operations!(@first $(<$response as of::ResponseBody>::SUCCESS,)?
+                    $(of::Success::Media($media),)? of::Success::Empty,),
+            };
+        }
+
+        #[doc = concat!("`", stringify!($verb), " ", $path, "`")]
+        #[inline]
+        pub fn $name($($id: &str,)* $(body: &$body)?)
+            -> $crate::operation::Request<$crate::operations!(@type [$($response)?] $($media)?)>
+        {
+            let body = $crate::operations!(@first
+                $(Some(<$body as $crate::operation::RequestBody>::to_bytes(body)),)? None,);
+            $name::OPERATION.request(&[$($id),*], body)
+        }
+    )*};
+    (@first $first:expr, $($rest:tt)*) => { $first };
+    (@type []) => { () };
+    (@type [$response:ty]) => { $response };
+    (@type [] $media:literal) => { $crate::operation::Document };
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::op;
+
+    #[test]
+    fn no_value_changes_the_shape_of_a_target() {
+        let request = op::list_user_sessions("a/../b?c#").page(5, Some("a+b=&c")).local();
+        assert_eq!(
+            request.target(),
+            "/v1/admin/users/a%2F..%2Fb%3Fc%23/sessions?limit=5&cursor=a%2Bb%3D%26c&consistency=local"
+        );
+    }
+}

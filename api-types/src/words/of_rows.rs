@@ -1,0 +1,125 @@
+//! The words and ids that responses use for the values of the domain.
+
+use firstcome_domain::Actor;
+use firstcome_domain::order::{self, EndReason, RefundState, Source};
+use firstcome_domain::sale::{self, Phase};
+use firstcome_domain::stock::{Bucket, Pool, PoolId};
+
+use super::{
+    Availability, Disclosure, OrderEnd, OrderSource, PaymentStatus, RefundStatus, SaleState,
+    StockAccount,
+};
+
+/// The id of a pool: that of its product or sale.
+pub fn pool_text(pool: PoolId) -> String {
+    match pool {
+        PoolId::Product(id) => id.to_string(),
+        PoolId::Sale(id) => id.to_string(),
+    }
+}
+
+/// Reads the id of a pool.
+pub fn pool_of(text: &str) -> Option<PoolId> {
+    let sale = text.parse().map(PoolId::Sale).ok();
+    sale.or_else(|| text.parse().map(PoolId::Product).ok())
+}
+
+/// The derived status of a product.
+pub fn status_word(discontinued: bool, pool: &Pool) -> Availability {
+    if discontinued {
+        Availability::Discontinued
+    } else if pool.balances.available == 0 {
+        Availability::OutOfStock
+    } else {
+        Availability::Available
+    }
+}
+
+pub fn actor_text(actor: Actor) -> String {
+    match actor {
+        Actor::Node => "node".to_owned(),
+        Actor::Anyone => "anyone".to_owned(),
+        Actor::User { id, .. } | Actor::Session { user: id, .. } => id.to_string(),
+        Actor::ApiKey { key, .. } => key.to_string(),
+    }
+}
+
+pub const fn bucket_word(account: Bucket) -> StockAccount {
+    match account {
+        Bucket::Outside => StockAccount::Outside,
+        Bucket::Available => StockAccount::Available,
+        Bucket::Held => StockAccount::Held,
+        Bucket::Sold => StockAccount::Sold,
+        Bucket::Scrapped => StockAccount::Scrapped,
+    }
+}
+
+pub const fn payment_word(status: order::PaymentStatus) -> PaymentStatus {
+    match status {
+        order::PaymentStatus::Pending => PaymentStatus::Pending,
+        order::PaymentStatus::Confirming => PaymentStatus::Confirming,
+        order::PaymentStatus::Paid => PaymentStatus::Paid,
+        order::PaymentStatus::Failed => PaymentStatus::Failed,
+        order::PaymentStatus::Canceled => PaymentStatus::Canceled,
+        order::PaymentStatus::RefundPending => PaymentStatus::RefundPending,
+        order::PaymentStatus::Refunded => PaymentStatus::Refunded,
+    }
+}
+
+/// How far the giving back of a capture is.
+pub const fn refund_word(refund: RefundState) -> RefundStatus {
+    match refund {
+        RefundState::None => RefundStatus::None,
+        RefundState::Pending => RefundStatus::Pending,
+        RefundState::Done => RefundStatus::Done,
+    }
+}
+
+/// The word for a source.
+pub const fn source_word(source: Source) -> OrderSource {
+    match source {
+        Source::Direct => OrderSource::Direct,
+        Source::Wishlist => OrderSource::Wishlist,
+        Source::Waitlist => OrderSource::Waitlist,
+    }
+}
+
+pub const fn end_reason_word(reason: EndReason) -> OrderEnd {
+    match reason {
+        EndReason::Unpaid => OrderEnd::Unpaid,
+        EndReason::ByCustomer => OrderEnd::ByCustomer,
+        EndReason::ByStaff => OrderEnd::ByStaff,
+        EndReason::PaymentRefused => OrderEnd::PaymentRefused,
+    }
+}
+
+/// The word for a phase.
+pub const fn phase_word(phase: Phase) -> SaleState {
+    match phase {
+        Phase::Closed => SaleState::Closed,
+        Phase::Discontinued => SaleState::Discontinued,
+        Phase::Paused => SaleState::Paused,
+        Phase::Scheduled => SaleState::Scheduled,
+        Phase::SoldOut => SaleState::SoldOut,
+        Phase::Open => SaleState::Open,
+    }
+}
+
+/// Every phase with its word, for filters.
+pub const PHASES: [(&str, Phase); 6] = [
+    ("scheduled", Phase::Scheduled),
+    ("open", Phase::Open),
+    ("closed", Phase::Closed),
+    ("sold_out", Phase::SoldOut),
+    ("paused", Phase::Paused),
+    ("discontinued", Phase::Discontinued),
+];
+
+/// The word for a disclosure.
+pub const fn disclosure_word(disclosure: sale::Disclosure) -> Disclosure {
+    match disclosure {
+        sale::Disclosure::Exact => Disclosure::Exact,
+        sale::Disclosure::Bucketed => Disclosure::Bucketed,
+        sale::Disclosure::Hidden => Disclosure::Hidden,
+    }
+}

@@ -1,0 +1,110 @@
+//! The node, as its pages see it.
+
+use std::sync::{Arc, LazyLock};
+
+use axum::body::Body;
+use bytes::Bytes;
+use firstcome_domain::draw::plan::Chain;
+use firstcome_domain::value::Sealed;
+use firstcome_domain::{Millis, View as _};
+use firstcome_http::{BrowserTokens, Host, Priority, ProviderRate, ShopDefaults, ShopState};
+use firstcome_secrets::seal;
+use firstcome_services::outbound::{self, Connection, WebUrl};
+use futures_util::future::BoxFuture;
+use http::{Request, StatusCode};
+use http_body_util::{BodyExt as _, Limited};
+use tokio_rustls::TlsConnector;
+
+use super::{polling, priority};
+use crate::app::App;
+use crate::request::body;
+
+/// No node's metrics are longer.
+const METRICS_BYTES_MAX: usize = 4 << 20;
+
+static TLS: LazyLock<Option<TlsConnector>> = LazyLock::new(outbound::tls);
+
+pub(crate) struct NodeHost(pub(crate) Arc<App>);
+
+impl Host for NodeHost {
+    fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority> {
+        Box::pin(priority::purchase(&self.0, tokens))
+    }
+
+    fn admit_form<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority> {
+        Box::pin(priority::form(&self.0, tokens))
+    }
+
+    fn admit_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Option<Priority>> {
+        Box::pin(priority::page(&self.0, tokens))
+    }
+
+    fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()> {
+        Box::pin(priority::cached_page(&self.0, tokens))
+    }
+
+    fn hold_back(&self) -> BoxFuture<'_, ()> {
+        Box::pin(self.0.options.shedder.hold_back())
+    }
+
+    fn is_busy(&self) -> bool {
+        self.0.options.shedder.load() > 0
+    }
+
+    fn poll_seconds(&self, opens_at: Option<Millis>) -> u32 {
+        polling::interval_seconds(&self.0, opens_at)
+    }
+
+    fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>> {
+        Box::pin(async move { body::read(body, bytes_max).await.map_err(|why| why.status()) })
+    }
+
+    fn seal_form(&self, action: &str, plain: &[u8]) -> Option<Vec<u8>> {
+        Some(seal::seal_form(&self.0.keys, action, plain)?.0)
+    }
+
+    fn open_form(&self, action: &str, sealed: Vec<u8>) -> Option<Vec<u8>> {
+        seal::open_form(&self.0.keys, action, &Sealed(sealed))
+    }
+
+    fn shop(&self) -> Option<ShopState> {
+        let read = self.0.node.read(|rows| ShopState {
+            shop: rows.shop(),
+            level: rows.level(),
+            pay_within_seconds: rows.settings().pay_within_ms / 1000,
+        });
+        read.ok()
+    }
+
+    fn defaults(&self) -> ShopDefaults {
+        let options = &self.0.options;
+        let (toss, stripe) = (&options.payment_options.toss, &options.payment_options.stripe);
+        let (toss_key, stripe_key) = (&toss.secret_file, &stripe.secret_file);
+        // A payment is one request at Toss, and one to each of two endpoints at Stripe.
+        let rates = [
+            (toss_key, "Toss Payments", "payments.toss.rate", toss.limits.rate, 1),
+            (stripe_key, "Stripe", "payments.stripe.rate", stripe.limits.rate, 1),
+            (stripe_key, "Stripe", "payments.stripe.total_rate", stripe.limits.total_rate, 2),
+        ];
+        let rates = rates.into_iter().filter_map(|(key, provider, setting, rate, calls)| {
+            (!key.is_empty() && rate > 0).then_some(ProviderRate { provider, setting, rate, calls })
+        });
+        let name = options.mail.shop_name.to_string();
+        ShopDefaults { name, country: options.country, provider_rates: rates.collect() }
+    }
+
+    fn peer_metrics<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Bytes>> {
+        Box::pin(async move {
+            let url = &WebUrl::parse(url)?;
+            let tls = if url.is_encrypted { TLS.as_ref() } else { None };
+            let mut connection = Connection::open(url, tls, |_| true).await.ok()?;
+            let response = connection.send(url, Request::default()).await.ok();
+            let body = response.filter(|response| response.status().is_success())?.into_body();
+            Some(Limited::new(body, METRICS_BYTES_MAX).collect().await.ok()?.to_bytes())
+        })
+    }
+
+    fn quicknet(&self) -> Chain {
+        firstcome_services::beacon::quicknet()
+    }
+}

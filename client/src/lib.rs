@@ -1,0 +1,107 @@
+//! The typed client of the REST API: `client.send(op::pause_sale(id))`.
+//!
+//! A transport implements [`Client::exchange`]. The command line's is a socket, and that of the pages is
+//! the router of their own node. Both send what [`encode`] makes of a call.
+
+use bytes::Bytes;
+use firstcome_api_types::operation::{Call, Request};
+use http::{HeaderMap, Response, header};
+use serde::de::DeserializeOwned;
+
+/// Sends typed requests.
+pub trait Client: Sync {
+    /// A refusal, or a failure of the transport.
+    type Error;
+
+    /// Sends a call. Any response but a success is an error.
+    fn exchange(
+        &self,
+        call: Call,
+    ) -> impl Future<Output = Result<Response<Bytes>, Self::Error>> + Send;
+
+    /// The error for a success whose body is not the type of its operation.
+    fn unreadable(is_write: bool, error: serde_json::Error) -> Self::Error;
+
+    /// Sends a request, and reads its response.
+    fn send<T: DeserializeOwned>(
+        &self,
+        request: Request<T>,
+    ) -> impl Future<Output = Result<T, Self::Error>> + Send {
+        let (is_write, response) = (request.call.is_write(), self.exchange(request.call));
+        async move { decode(response.await?.body()).map_err(|why| Self::unreadable(is_write, why)) }
+    }
+
+    /// The same with the `ETag` of the response, which a later change names.
+    fn send_tagged<T: DeserializeOwned>(
+        &self,
+        request: Request<T>,
+    ) -> impl Future<Output = Result<(T, String), Self::Error>> + Send {
+        let (is_write, response) = (request.call.is_write(), self.exchange(request.call));
+        async move {
+            let response = response.await?;
+            let body = decode(response.body()).map_err(|why| Self::unreadable(is_write, why))?;
+            Ok((body, etag(response.headers()).unwrap_or_default().to_owned()))
+        }
+    }
+}
+
+/// The HTTP request of a call. `base` is the URL of a node without a final slash, or empty in process.
+///
+/// # Errors
+///
+/// If `base` is no URL, or the token, the key or the version cannot be a header.
+pub fn encode(call: &Call, base: &str, token: Option<&str>) -> http::Result<http::Request<Bytes>> {
+    let mut target = call.target();
+    target.insert_str(0, base);
+    let mut request = http::Request::builder().method(call.operation.verb.as_str()).uri(target);
+    if let Some(token) = token {
+        request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
+    }
+    if let Some(key) = &call.key {
+        request = request.header("idempotency-key", key);
+    }
+    if let Some(version) = &call.version {
+        request = request.header(header::IF_MATCH, version);
+    }
+    if call.body.is_some() {
+        request = request.header(header::CONTENT_TYPE, call.media());
+    }
+    request.body(call.body.clone().unwrap_or_default())
+}
+
+/// Reads a JSON body. An empty one is `()`.
+///
+/// # Errors
+///
+/// If it is not a `T`.
+pub fn decode<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<T> {
+    serde_json::from_slice(if body.is_empty() { b"null" } else { body })
+}
+
+/// The version of what a response carries.
+pub fn etag(headers: &HeaderMap) -> Option<&str> {
+    headers.get(header::ETAG)?.to_str().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_api_types::op;
+
+    use super::*;
+
+    #[test]
+    fn a_call_becomes_a_request_with_its_headers() {
+        let call = op::cancel_order("ord_1").key("k").if_match("\"2\"").call;
+        let request = encode(&call, "http://127.0.0.1:1", Some("t")).unwrap();
+        assert_eq!(request.method(), "POST");
+        assert_eq!(request.uri(), "http://127.0.0.1:1/v1/orders/ord_1/cancellations");
+        let values: Vec<_> = request.headers().values().collect();
+        assert_eq!(values, ["Bearer t", "k", "\"2\"", "application/json"]);
+        assert_eq!(request.body(), "{}");
+    }
+
+    #[test]
+    fn a_key_cannot_add_a_header() {
+        assert!(encode(&op::cancel_order("ord_1").key("k\r\nx: y").call, "", None).is_err());
+    }
+}

@@ -1,0 +1,122 @@
+//! Content negotiation: compression and conditional requests.
+
+use std::io::Write as _;
+
+use axum::response::Response;
+use bytes::Bytes;
+use flate2::write::GzDecoder;
+use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+
+use crate::content::{Content, Encoding};
+
+/// Shorter bodies are not worth the work.
+const COMPRESSED_FROM: usize = 1024;
+
+/// What a read says about the form of its response.
+#[derive(Debug, Default)]
+pub struct Accept {
+    takes_zstd: bool,
+    takes_gzip: bool,
+    /// Tags of what the client has.
+    known: Option<HeaderValue>,
+}
+
+impl Encoding {
+    /// Whether the client takes it.
+    fn is_taken(self, headers: &HeaderMap) -> bool {
+        let sent = headers.get_all(header::ACCEPT_ENCODING).iter();
+        let mut words =
+            sent.filter_map(|value| value.to_str().ok()).flat_map(|text| text.split(','));
+        words.any(|word| {
+            let (name, weight) = word.split_once(';').unwrap_or((word, ""));
+            let refused =
+                weight.trim().strip_prefix("q=").is_some_and(|q| q.parse() == Ok(0.0_f32));
+            !refused && name.trim().eq_ignore_ascii_case(self.word())
+        })
+    }
+}
+
+impl Accept {
+    /// Only reads have any: the response to a write is what a retry must get again.
+    pub fn of(method: &Method, headers: &HeaderMap) -> Self {
+        if *method != Method::GET && *method != Method::HEAD {
+            return Self::default();
+        }
+        let known = headers.get(header::IF_NONE_MATCH).cloned();
+        let takes_zstd = Encoding::Zstd.is_taken(headers);
+        Self { takes_zstd, takes_gzip: Encoding::Gzip.is_taken(headers), known }
+    }
+
+    /// The best encoding that the client takes.
+    fn encoding(&self) -> Option<Encoding> {
+        let gzip = self.takes_gzip.then_some(Encoding::Gzip);
+        self.takes_zstd.then_some(Encoding::Zstd).or(gzip)
+    }
+
+    /// Whether the client has the body already. If so, the response becomes a 304.
+    pub fn is_unmodified(&self, response: &mut Response) -> bool {
+        let tag = response.headers().get(header::ETAG);
+        let is_known = self.known.as_ref().zip(tag).is_some_and(|(known, tag)| names(known, tag));
+        if is_known {
+            response.headers_mut().remove(header::CONTENT_TYPE);
+            *response.status_mut() = StatusCode::NOT_MODIFIED;
+        }
+        is_known
+    }
+
+    /// Turns the response to a read into what the client wants, and returns the body to send: none if
+    /// the client has it, a compressed one if it is long. A body with a `Content-Encoding` is gzip already.
+    pub fn grant(&self, response: &mut Response, body: Content) -> Bytes {
+        if self.is_unmodified(response) {
+            return Bytes::new();
+        }
+        let headers = response.headers_mut();
+        if body.plain().len() < COMPRESSED_FROM {
+            return body.into_plain();
+        }
+        headers.append(header::VARY, HeaderValue::from_static("accept-encoding"));
+        if headers.contains_key(header::CONTENT_ENCODING) {
+            if self.takes_gzip {
+                return body.into_plain();
+            }
+            headers.remove(header::CONTENT_ENCODING);
+            return unpacked(body.plain());
+        }
+        let compressed =
+            self.encoding().and_then(|encoding| Some((encoding, body.compressed(encoding)?)));
+        let Some((encoding, compressed)) = compressed else { return body.into_plain() };
+        headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static(encoding.word()));
+        compressed
+    }
+}
+
+/// What gzip has compressed.
+fn unpacked(body: &[u8]) -> Bytes {
+    let mut decoder = GzDecoder::new(Vec::new());
+    let written = decoder.write_all(body).and_then(|()| decoder.finish());
+    written.map(Bytes::from).unwrap_or_default()
+}
+
+/// Whether `If-None-Match` names a tag; weak ones count too (RFC 9110, 13.1.2).
+fn names(known: &HeaderValue, tag: &HeaderValue) -> bool {
+    let strong = |tag: &str| tag.trim().trim_start_matches("W/").to_owned();
+    let (Ok(known), Ok(tag)) = (known.to_str(), tag.to_str()) else { return false };
+    known.trim() == "*" || known.split(',').any(|one| strong(one) == strong(tag))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_best_encoding_that_the_client_takes_is_used() {
+        let wanted = |text: &'static str| {
+            let mut headers = HeaderMap::new();
+            headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(text));
+            Accept::of(&Method::GET, &headers).encoding()
+        };
+        assert_eq!(wanted("gzip, deflate, br, zstd"), Some(Encoding::Zstd));
+        assert_eq!(wanted("zstd;q=0, GZIP;q=0.5"), Some(Encoding::Gzip));
+        assert_eq!(wanted("identity, br"), None);
+    }
+}

@@ -1,0 +1,80 @@
+//! The node, as its pages see it. Everything else that a page needs is an operation of the API.
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use bytes::Bytes;
+use firstcome_api_types::country::Country;
+use firstcome_domain::Millis;
+use firstcome_domain::draw::plan::Chain;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::shop::row::Shop;
+use futures_util::future::BoxFuture;
+use http::StatusCode;
+
+use crate::{BrowserTokens, Priority};
+
+/// What pages ask of the node that serves them.
+pub trait Host: Send + Sync {
+    /// Waits for the turn of a purchase or an entry.
+    fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
+    /// Waits for the turn of any other form.
+    fn admit_form<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
+    /// Waits for the turn of a page that has to be made. `None` if it is shed.
+    fn admit_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Option<Priority>>;
+    /// Waits for the turn of a page from the cache, which is never refused.
+    fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()>;
+    /// Delays the refusal of a page that was shed.
+    fn hold_back(&self) -> BoxFuture<'_, ()>;
+    /// Whether the node's threads are behind.
+    fn is_busy(&self) -> bool;
+    /// The seconds between two polls of a page, about a sale with this opening.
+    fn poll_seconds(&self, opens_at: Option<Millis>) -> u32;
+    /// Reads a whole body, within the API's time limits.
+    fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>>;
+    /// Encrypts a form so that every node can open it, for this action only.
+    fn seal_form(&self, action: &str, plain: &[u8]) -> Option<Vec<u8>>;
+    /// Opens such a form.
+    fn open_form(&self, action: &str, sealed: Vec<u8>) -> Option<Vec<u8>>;
+    /// The shop in this node's rows, if they can be read.
+    fn shop(&self) -> Option<ShopState>;
+    /// What the node's configuration says of the shop.
+    fn defaults(&self) -> ShopDefaults;
+    /// Fetches the metrics of another node.
+    fn peer_metrics<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Bytes>>;
+    /// The public chain of drand.
+    fn quicknet(&self) -> Chain;
+}
+
+/// What every page needs of the rows.
+pub struct ShopState {
+    /// The profile.
+    pub shop: Arc<Shop>,
+    /// The feature level of the cluster.
+    pub level: Level,
+    /// The time to pay, unless a sale has its own.
+    pub pay_within_seconds: i64,
+}
+
+/// What pages need of a node's configuration.
+pub struct ShopDefaults {
+    /// The name of a shop whose profile has none.
+    pub name: String,
+    /// Likewise its country.
+    pub country: Country,
+    /// The rate limits of the providers that are set up.
+    pub provider_rates: Vec<ProviderRate>,
+}
+
+/// One rate limit of one payment provider.
+#[derive(Clone, Copy)]
+pub struct ProviderRate {
+    /// Its name, for people.
+    pub provider: &'static str,
+    /// The setting that holds the limit.
+    pub setting: &'static str,
+    /// Requests a second.
+    pub rate: u64,
+    /// The requests of one payment that count against it.
+    pub calls: u64,
+}

@@ -1,0 +1,18 @@
+//! What the API and the pages share, so that neither depends on the other: content negotiation, and
+//! the [`Host`], which is the node as its pages see it.
+
+mod accept;
+mod content;
+mod host;
+mod visitor;
+
+pub use accept::Accept;
+pub use content::Content;
+pub use host::{Host, ProviderRate, ShopDefaults, ShopState};
+pub use visitor::{BareProxy, BrowserTokens, PeerAddress, Priority};
+
+/// Only files of this site, no script inside a page, and no page inside that of another site.
+/// Pictures of products may be anywhere on the web.
+pub const HTML_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
+                      img-src 'self' data: https: http:; connect-src 'self'; form-action 'self'; \
+                      base-uri 'none'; frame-ancestors 'none'";
