@@ -194,8 +194,9 @@ impl<T> Request<T> {
 
 impl<T> Request<List<T>> {
     /// Asks for one page: the first, or the one at a `next_cursor`.
-    pub fn page(self, limit: u32, cursor: Option<impl fmt::Display>) -> Self {
-        self.query("limit", limit).filter("cursor", cursor)
+    pub fn page(mut self, limit: u32, cursor: Option<impl fmt::Display>) -> Self {
+        self.call.query.insert(0, ("limit", limit.to_string()));
+        self.filter("cursor", cursor)
     }
 }
 
