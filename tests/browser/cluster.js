@@ -47,6 +47,9 @@ async function freePorts(count) {
 
 const freeAddress = async () => `127.0.0.1:${await freePorts(1)}`;
 
+/** The URLs of the nodes that a test has made die. */
+const doomed = new Set();
+
 class Node {
   static async plan(name) {
     const [api, peer] = [await freeAddress(), await freeAddress()];
@@ -68,6 +71,7 @@ class Node {
 
   /** Has a fault build panic when it has applied its next entry, before anybody is answered. */
   async doom() {
+    doomed.add(this.url);
     const control = net.connect(`${SCRATCH}/${this.name}.sock`);
     control.end(`${JSON.stringify({ do: "failpoint", name: "apply_commit_after", action: "panic" })}\n`);
     await once(control.resume(), "close");
@@ -167,4 +171,4 @@ function run(script) {
 
 const tomorrow = () => new Date(Date.now() + 86_400_000).toISOString();
 
-module.exports = { ADMIN, PASSWORD, PATIENCE_MS, PHONE, Cluster, customers, firstcome, freePorts, place, run, tabs, tomorrow, until };
+module.exports = { ADMIN, PASSWORD, PATIENCE_MS, PHONE, Cluster, customers, doomed, firstcome, freePorts, place, run, tabs, tomorrow, until };

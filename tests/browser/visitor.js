@@ -1,13 +1,16 @@
 // A person with a browser, and what they do on every page.
 
 const { chromium } = require("playwright-core");
-const { PASSWORD, PATIENCE_MS, tabs } = require("./cluster");
+const { PASSWORD, PATIENCE_MS, doomed, tabs } = require("./cluster");
 
 const [PHONE_SIZE, DESK_SIZE] = [{ width: 360, height: 740 }, { width: 1200, height: 760 }];
 /** Errors in the console (violations of the CSP among them), requests to other hosts, and the like. */
 const complaints = new Set();
 // Chromium also logs the refusals and the broken connections that these tests provoke.
-const PROVOKED = /^Failed to load resource: .*(status of (401|404|409|422|503|504)|ERR_(CONNECTION|EMPTY|INCOMPLETE|SOCKET_NOT_CONNECTED))/;
+const PROVOKED = /^Failed to load resource: .*(status of (401|404|409|422|503|504)|ERR_(CONNECTION|EMPTY|INCOMPLETE))/;
+// Its name for a new connection that was closed before the request was written. A dying node does that
+// to those in its backlog; a living one must not.
+const wasCutByDeath = (message) => message.text().includes("ERR_SOCKET_NOT_CONNECTED") && doomed.has(new URL(message.location().url).origin);
 let browser;
 
 /** A tab in a browser of its own. `hosts` are those that it may ask besides the nodes. */
@@ -16,7 +19,7 @@ async function visitor(node, { hosts = [], ...options } = {}) {
   const context = await browser.newContext({ baseURL: node.url, locale: "en-GB", viewport: DESK_SIZE, ...options });
   context.setDefaultTimeout(PATIENCE_MS);
   context.on("console", (message) => {
-    const isProvoked = PROVOKED.test(message.text()) && !message.location().url.includes("/assets/");
+    const isProvoked = (PROVOKED.test(message.text()) || wasCutByDeath(message)) && !message.location().url.includes("/assets/");
     if (message.type() === "error" && !isProvoked) complaints.add(`${message.page()?.url()}: ${message.text()}`);
   });
   context.on("weberror", (failure) => complaints.add(`${failure.page()?.url()}: ${failure.error()}`));
