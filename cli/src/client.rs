@@ -22,7 +22,7 @@ mod tls;
 mod url;
 
 pub(crate) use self::http::{Client, Response};
-pub(crate) use self::list::{next_page, page_table};
+pub(crate) use self::list::{Paging, next_page, page_table};
 pub(crate) use self::remote::{DEFAULT_URL, Endpoint, Remote};
 pub(crate) use self::save::save;
 pub(crate) use self::show::{print, show};

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use firstcome_api_types::code::Code;
+use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_api_types::operation::{Call, Document, JSON, Request, Verb};
 use firstcome_api_types::problem::ProblemBody;
@@ -310,6 +311,20 @@ impl Client {
     /// Reads a resource; any response but a success becomes an error.
     pub(crate) async fn get<T: DeserializeOwned>(&self, request: Request<T>) -> anyhow::Result<T> {
         firstcome_client::Client::send(self, request).await
+    }
+
+    /// Reads all pages of a list.
+    pub(crate) async fn all<T: DeserializeOwned>(
+        &self,
+        list: impl Fn() -> Request<List<T>>,
+    ) -> anyhow::Result<Vec<T>> {
+        let (mut items, mut cursor) = (Vec::new(), None);
+        loop {
+            let page = self.get(list().page(100, cursor)).await?;
+            items.extend(page.data);
+            let Some(next) = page.next_cursor else { return Ok(items) };
+            cursor = Some(next);
+        }
     }
 
     /// Hands the response to a read to `take`, part by part. Fails if it ends early.

@@ -13,6 +13,17 @@ pub(crate) fn page_table<T>(
     table_of(&page.data, headers, row) + &next_page(page.next_cursor.as_deref())
 }
 
+/// Which page of a list.
+#[derive(clap::Args)]
+pub(crate) struct Paging {
+    /// Rows per page, 1 to 100.
+    #[arg(long, default_value_t = 20, value_parser = crate::parse::count::<u32>)]
+    pub(crate) limit: u32,
+    /// Cursor of the next page, as printed with the previous one.
+    #[arg(long)]
+    pub(crate) cursor: Option<String>,
+}
+
 /// How to get the next page, if there is one.
 pub(crate) fn next_page(cursor: Option<&str>) -> String {
     cursor.map(|cursor| format!("next page: --cursor {cursor}\n")).unwrap_or_default()

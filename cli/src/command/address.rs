@@ -8,7 +8,7 @@ use firstcome_domain::Role;
 use serde_json::Value;
 
 use super::argument::or_null;
-use crate::client::{Remote, page_table, show};
+use crate::client::{Paging, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object};
 use crate::parse;
@@ -50,14 +50,7 @@ enum Verb {
         key: Option<String>,
     },
     /// List the addresses, newest first.
-    List {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    List(Paging),
     /// Show an address.
     Show {
         /// Address id (adr_...).
@@ -137,8 +130,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             };
             show(&client, op::add_address(&body).key_if_any(key), format, object).await
         }
-        Verb::List { limit, cursor } => {
-            show(&client, op::list_addresses().page(limit, cursor), format, list).await
+        Verb::List(paging) => {
+            show(&client, op::list_addresses().page(paging.limit, paging.cursor), format, list)
+                .await
         }
         Verb::Show { id } => show(&client, op::get_address(&id), format, object).await,
         Verb::Set { id, recipient, phone, line1, optional } => {

@@ -10,7 +10,7 @@ use firstcome_domain::Role;
 use serde_json::{Value, json};
 
 use super::argument::signed;
-use crate::client::{Remote, page_table, print, show};
+use crate::client::{Paging, Remote, page_table, print, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object};
 use crate::parse;
@@ -59,14 +59,7 @@ enum Verb {
         password_file: Option<PathBuf>,
     },
     /// List the keys.
-    List {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    List(Paging),
     /// Show a key, without its secret.
     Show {
         /// Key id (key_...).
@@ -104,8 +97,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             };
             print(&response, format, created)
         }
-        Verb::List { limit, cursor } => {
-            show(&client, op::list_api_keys().page(limit, cursor), format, list).await
+        Verb::List(paging) => {
+            show(&client, op::list_api_keys().page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Show { id } => show(&client, op::get_api_key(&id), format, object).await,
         Verb::Revoke { id } => {

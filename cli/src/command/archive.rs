@@ -7,7 +7,7 @@ use firstcome_domain::order::OrderNumber;
 use firstcome_domain::{OrderId, Role};
 use serde_json::{Value, json};
 
-use crate::client::{Client, Remote, next_page, page_table, print, show};
+use crate::client::{Client, Paging, Remote, next_page, page_table, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{self, Format, cells, object, table_of};
 use crate::parse;
@@ -33,14 +33,7 @@ pub(crate) struct Args {
 #[derive(clap::Subcommand)]
 enum Verb {
     /// List the files, newest first.
-    List {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    List(Paging),
     /// Show an archived order, or everything in a file.
     Show {
         /// Order id (ord_...) or number (K0F3QZ), or the number of a file.
@@ -69,8 +62,9 @@ fn parse_target(text: &str) -> Result<Target, &'static str> {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Operator)?;
     match args.verb {
-        Verb::List { limit, cursor } => {
-            show(&client, op::list_archive_files().page(limit, cursor), format, list).await
+        Verb::List(paging) => {
+            show(&client, op::list_archive_files().page(paging.limit, paging.cursor), format, list)
+                .await
         }
         Verb::Show { target: Target::Order(id) } => {
             show(&client, op::get_archived_order(&id), format, object).await

@@ -9,11 +9,10 @@ use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::{Value, json};
 
-use crate::client::{Remote, page_table, show};
+use crate::client::{Paging, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output;
 use crate::output::{Format, cells};
-use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -34,14 +33,7 @@ pub(crate) struct Args {
 #[derive(Subcommand)]
 enum Verb {
     /// List what staff did, newest first.
-    List {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    List(Paging),
     /// Read the whole log and recompute its hashes.
     Verify {
         /// Number and hash of an entry as a node logged it; the log must still have it.
@@ -53,8 +45,9 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
-        Verb::List { limit, cursor } => {
-            show(&client, op::list_audit_log().page(limit, cursor), format, list).await
+        Verb::List(paging) => {
+            show(&client, op::list_audit_log().page(paging.limit, paging.cursor), format, list)
+                .await
         }
         Verb::Verify { head } => {
             let mut chain = Chain { head, ..Chain::default() };

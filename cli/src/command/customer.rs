@@ -9,7 +9,7 @@ use firstcome_domain::Role;
 use serde_json::Value;
 
 use super::session;
-use crate::client::{Client, Remote, page_table, show};
+use crate::client::{Client, Paging, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object};
 use crate::parse;
@@ -44,12 +44,8 @@ enum Verb {
         /// Only the user with this e-mail address.
         #[arg(long)]
         email: Option<String>,
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
+        #[command(flatten)]
+        paging: Paging,
     },
     /// Show a user.
     Show {
@@ -89,12 +85,8 @@ enum Verb {
         /// User id (usr_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
+        #[command(flatten)]
+        paging: Paging,
     },
     /// End one of a user's sessions, on every node.
     EndSession {
@@ -118,9 +110,9 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
-        Verb::List { role, email, limit, cursor } => {
+        Verb::List { role, email, paging } => {
             let users = op::list_users().filter("role", role).filter("email", email);
-            show(&client, users.page(limit, cursor), format, list).await
+            show(&client, users.page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Show { id } => show(&client, op::get_user(&id), format, object).await,
         Verb::Block { id } => {
@@ -141,9 +133,14 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let done = |_: &Value| format!("{id} is erased\n");
             show(&client, op::erase_user(&id).if_match(etag), format, done).await
         }
-        Verb::Sessions { id, limit, cursor } => {
-            show(&client, op::list_user_sessions(&id).page(limit, cursor), format, session::list)
-                .await
+        Verb::Sessions { id, paging } => {
+            show(
+                &client,
+                op::list_user_sessions(&id).page(paging.limit, paging.cursor),
+                format,
+                session::list,
+            )
+            .await
         }
         Verb::EndSession { id, session } => {
             let done = |_: &Value| format!("{session} has ended\n");

@@ -9,10 +9,9 @@ use firstcome_api_types::op;
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use crate::client::{Client, Remote, page_table, show};
+use crate::client::{Client, Paging, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{self, Format, cells};
-use crate::parse;
 
 /// How often new events are asked for.
 const PERIOD: Duration = Duration::from_millis(500);
@@ -40,12 +39,8 @@ enum Verb {
         /// Only events of the order with this id or number.
         #[arg(long)]
         order: Option<String>,
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
+        #[command(flatten)]
+        paging: Paging,
     },
     /// Print events as they happen, one per line.
     Tail {
@@ -58,9 +53,9 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
-        Verb::List { after, order, limit, cursor } => {
+        Verb::List { after, order, paging } => {
             let events = op::list_events().filter("after", after).filter("order_id", order);
-            show(&client, events.page(limit, cursor), format, list).await
+            show(&client, events.page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Tail { after } => tail(&client, after, format).await,
     }

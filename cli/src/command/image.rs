@@ -13,7 +13,7 @@ use firstcome_domain::Role;
 use firstcome_domain::image::IMAGE_BYTES_MAX;
 use serde_json::Value;
 
-use crate::client::{Client, Remote, Response, page_table, print, show};
+use crate::client::{Client, Paging, Remote, Response, page_table, print, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells};
 use crate::parse;
@@ -46,14 +46,7 @@ enum Verb {
         files: Vec<PathBuf>,
     },
     /// List the pictures, newest first.
-    List {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    List(Paging),
     /// Remove a picture that nothing shows.
     Remove {
         /// Picture id (img_...).
@@ -77,8 +70,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             }
             Ok(Exit::Done)
         }
-        Verb::List { limit, cursor } => {
-            show(&client, op::list_images().page(limit, cursor), format, list).await
+        Verb::List(paging) => {
+            show(&client, op::list_images().page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Remove { id } => {
             let done = |_: &Value| format!("{id} is removed\n");

@@ -9,7 +9,7 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
 
-use crate::client::{Remote, page_table, print, show};
+use crate::client::{Paging, Remote, page_table, print, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells};
 use crate::parse;
@@ -39,12 +39,8 @@ enum Verb {
         /// Only mails in this state.
         #[arg(long, value_parser = ["waiting", "failed"])]
         state: Option<String>,
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
+        #[command(flatten)]
+        paging: Paging,
     },
     /// Put a failed mail back into the queue. A code can be resent until it expires.
     Resend {
@@ -64,9 +60,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let role = if matches!(args.verb, Verb::Test { .. }) { Role::Admin } else { Role::Support };
     let client = args.remote.client(role)?;
     match args.verb {
-        Verb::List { state, limit, cursor } => {
+        Verb::List { state, paging } => {
             let effects = op::list_effects().query("kind", "mail").filter("state", state);
-            show(&client, effects.page(limit, cursor), format, mails).await
+            show(&client, effects.page(paging.limit, paging.cursor), format, mails).await
         }
         Verb::Resend { id } => {
             let queued = |mail: &ResendBody| format!("mail {} is queued again\n", mail.id);

@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 use super::argument::minor_units;
 use super::order::OrderName;
 use super::price::Price;
-use crate::client::{Client, Remote, next_page, page_table, show};
+use crate::client::{Client, Paging, Remote, next_page, page_table, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{self, Cell, Format, cells, object, table_of};
 use crate::parse;
@@ -86,12 +86,8 @@ enum Verb {
         /// Which ones.
         #[arg(long, default_value = "owed")]
         attention: Attention,
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
+        #[command(flatten)]
+        paging: Paging,
     },
     /// Staff: make a new refund for the money that a failed one did not give back.
     RetryRefund {
@@ -115,14 +111,7 @@ enum Verb {
         id: OrderName,
     },
     /// Staff: list mails and calls to payment providers that are not done, and circuit breakers.
-    Calls {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    Calls(Paging),
     /// Admins: have the provider asked what became of a payment.
     Lookup {
         #[arg(help = PAYMENT)]
@@ -161,14 +150,7 @@ enum Verb {
         provider: Provider,
     },
     /// Staff: list what the books of payment providers said about each day.
-    Reconciliations {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    Reconciliations(Paging),
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
@@ -183,10 +165,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Show { id } => {
             show(&client, op::get_any_payment(&id.payment_id(&client).await?), format, object).await
         }
-        Verb::Calls { limit, cursor } => {
-            show(&client, op::list_effects().page(limit, cursor), format, calls).await
+        Verb::Calls(paging) => {
+            show(&client, op::list_effects().page(paging.limit, paging.cursor), format, calls).await
         }
-        Verb::List { attention, limit, cursor } => {
+        Verb::List { attention, paging } => {
             let attention = match attention {
                 Attention::Owed => "owed",
                 Attention::Review => "review",
@@ -194,7 +176,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 
             show(
                 &client,
-                op::list_payments().page(limit, cursor).query("attention", attention),
+                op::list_payments().page(paging.limit, paging.cursor).query("attention", attention),
                 format,
                 payments,
             )
@@ -238,9 +220,14 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             }
             Ok(Exit::Done)
         }
-        Verb::Reconciliations { limit, cursor } => {
-            show(&client, op::list_reconciliations().page(limit, cursor), format, reconciliations)
-                .await
+        Verb::Reconciliations(paging) => {
+            show(
+                &client,
+                op::list_reconciliations().page(paging.limit, paging.cursor),
+                format,
+                reconciliations,
+            )
+            .await
         }
     }
 }

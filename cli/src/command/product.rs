@@ -13,7 +13,7 @@ use firstcome_api_types::variant::{Options, ProductVariantBody, options_text};
 use firstcome_domain::Role;
 use serde_json::Value;
 
-use crate::client::{Remote, page_table, show};
+use crate::client::{Paging, Remote, page_table, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Format, cells, object, object_with_table};
 use crate::parse;
@@ -43,14 +43,7 @@ enum Verb {
     /// Create a product, or a variant of one.
     Create(create::Args),
     /// List the products on offer.
-    List {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    List(Paging),
     /// Show a product, its stock and its variants.
     Show {
         /// Product id (prd_...).
@@ -89,8 +82,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
         Verb::Create(product) => product.run(&client, format).await,
-        Verb::List { limit, cursor } => {
-            show(&client, op::list_products().page(limit, cursor), format, list).await
+        Verb::List(paging) => {
+            show(&client, op::list_products().page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Show { id } => show(&client, op::get_product(&id), format, shown).await,
         Verb::Update(change) => change.run(&client, format).await,

@@ -18,7 +18,7 @@ use firstcome_domain::Role;
 use serde_json::Value;
 
 use super::order::extension;
-use crate::client::{Remote, page_table, show};
+use crate::client::{Paging, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, object, object_with_table};
 use crate::parse;
@@ -61,12 +61,8 @@ enum Verb {
         /// Only sales in this state: scheduled, open, closed or sold_out.
         #[arg(long)]
         state: Option<String>,
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
+        #[command(flatten)]
+        paging: Paging,
     },
     /// Show a sale, its stock and its variants.
     Show {
@@ -172,9 +168,14 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Admin)?;
     match args.verb {
         Verb::Create(sale) => Box::pin(sale.run(&client, format)).await,
-        Verb::List { state, limit, cursor } => {
-            show(&client, op::list_sales().filter("state", state).page(limit, cursor), format, list)
-                .await
+        Verb::List { state, paging } => {
+            show(
+                &client,
+                op::list_sales().filter("state", state).page(paging.limit, paging.cursor),
+                format,
+                list,
+            )
+            .await
         }
         Verb::Show { id } => show(&client, op::get_sale(&id), format, shown).await,
         Verb::Totals { id } => {

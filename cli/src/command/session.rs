@@ -6,7 +6,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::session::SessionBody;
 use serde_json::Value;
 
-use crate::client::{Remote, page_table, show};
+use crate::client::{Paging, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells};
 use crate::parse;
@@ -26,14 +26,7 @@ pub(crate) struct Args {
 #[derive(Subcommand)]
 enum Verb {
     /// List your open sessions.
-    List {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    List(Paging),
     /// End one of your sessions.
     End {
         /// Session id (ses_...).
@@ -45,8 +38,8 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.authenticated_client()?;
     match args.verb {
-        Verb::List { limit, cursor } => {
-            show(&client, op::list_sessions().page(limit, cursor), format, list).await
+        Verb::List(paging) => {
+            show(&client, op::list_sessions().page(paging.limit, paging.cursor), format, list).await
         }
         Verb::End { id } => {
             let done = |_: &Value| format!("{id} has ended\n");

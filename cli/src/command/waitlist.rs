@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::argument::with_raw;
 use super::order::place::Delivery;
-use crate::client::{Remote, page_table, show};
+use crate::client::{Paging, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{Cell, Format, cells, object};
 use crate::parse;
@@ -60,12 +60,8 @@ enum Verb {
         /// Only places in line (waiting), or only the others (ended).
         #[arg(long)]
         status: Option<String>,
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
+        #[command(flatten)]
+        paging: Paging,
     },
     /// Show a place and how many are ahead; in a draw, --json gives the receipt for `verify draw`.
     Show {
@@ -103,9 +99,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, join.with_fields::<()>(&[&id], body).key_if_any(key), format, joined)
                 .await
         }
-        Verb::List { status, limit, cursor } => {
+        Verb::List { status, paging } => {
             let entries = op::list_waitlist_entries().filter("status", status);
-            show(&client, entries.page(limit, cursor), format, list).await
+            show(&client, entries.page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Show { id } => show(&client, op::get_waitlist_entry(&id), format, object).await,
         Verb::Leave { id } => {

@@ -12,7 +12,7 @@ use firstcome_services::webhook::TIME_MAX;
 use serde_json::Value;
 
 use super::argument::signed;
-use crate::client::{Remote, page_table, show};
+use crate::client::{Paging, Remote, page_table, show};
 use crate::exit::Exit;
 use crate::output::{self, Cell, Format, cells, object, table_of};
 use crate::parse;
@@ -47,14 +47,7 @@ enum Verb {
         events: Vec<String>,
     },
     /// List the webhooks.
-    List {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    List(Paging),
     /// Show a webhook, and how far its deliveries are.
     Show {
         /// Webhook id (whk_...).
@@ -129,8 +122,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let body = NewWebhook { url: to, events };
             show(&client, op::create_webhook(&body), format, with_secret).await
         }
-        Verb::List { limit, cursor } => {
-            show(&client, op::list_webhooks().page(limit, cursor), format, list).await
+        Verb::List(paging) => {
+            show(&client, op::list_webhooks().page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Show { id } => show(&client, op::get_webhook(&id), format, object).await,
         Verb::Update { id, to, events, all_events, enable, disable } => {

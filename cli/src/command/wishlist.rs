@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::argument::with_raw;
 use super::order::place::{Delivery, placed};
 use super::price::Price;
-use crate::client::{Client, Remote, page_table, show};
+use crate::client::{Client, Paging, Remote, page_table, show};
 use crate::exit::{Exit, ExitError};
 use crate::output::{Cell, Format, cells};
 use crate::parse;
@@ -34,14 +34,7 @@ pub(crate) struct Args {
 #[derive(Subcommand)]
 enum Verb {
     /// List the items with their current prices, newest first.
-    List {
-        /// Rows per page, 1 to 100.
-        #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-        limit: u32,
-        /// Cursor of the next page, as printed with the previous one.
-        #[arg(long)]
-        cursor: Option<String>,
-    },
+    List(Paging),
     /// Put a sale or product on the wishlist, or change its quantity.
     Set {
         /// Sale or product (sal_..., prd_...).
@@ -78,8 +71,8 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.client(Role::Customer)?;
     match args.verb {
-        Verb::List { limit, cursor } => {
-            show(&client, op::list_wishlist().page(limit, cursor), format, list).await
+        Verb::List(paging) => {
+            show(&client, op::list_wishlist().page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Set { id, quantity } => {
             let done = |item: &WishBody| {

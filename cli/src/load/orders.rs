@@ -50,15 +50,6 @@ pub(super) async fn of_sale(
     admin: &Client,
     sale_id: &str,
 ) -> anyhow::Result<BTreeMap<String, Order>> {
-    let mut orders = BTreeMap::new();
-    let mut cursor = None;
-    loop {
-        let page =
-            admin.get(op::list_all_orders().query("sale_id", sale_id).page(100, cursor)).await?;
-        orders.extend(page.data.iter().map(|order| (order.id.clone(), Order::read(order))));
-        match page.next_cursor {
-            Some(next) => cursor = Some(next),
-            None => return Ok(orders),
-        }
-    }
+    let orders = admin.all(|| op::list_all_orders().query("sale_id", sale_id)).await?;
+    Ok(orders.iter().map(|order| (order.id.clone(), Order::read(order))).collect())
 }

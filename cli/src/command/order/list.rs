@@ -5,7 +5,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::order::Status;
 
-use crate::client::{Client, next_page, show};
+use crate::client::{Client, Paging, next_page, show};
 use crate::exit::Exit;
 use crate::output::{Format, cells, table_of};
 use crate::parse;
@@ -36,12 +36,8 @@ pub(super) struct Args {
     /// Whose subject --external-subject is, if several issuers are configured.
     #[arg(long, requires = "external_subject")]
     issuer: Option<String>,
-    /// Rows per page, 1 to 100.
-    #[arg(long, default_value_t = 20, value_parser = parse::count::<u32>)]
-    limit: u32,
-    /// Cursor of the next page, as printed with the previous one.
-    #[arg(long)]
-    cursor: Option<String>,
+    #[command(flatten)]
+    paging: Paging,
 }
 
 impl Args {
@@ -58,9 +54,12 @@ impl Args {
         let list = if self.staff { op::list_all_orders() } else { op::list_orders() };
         let list =
             named.into_iter().fold(list, |list, (name, value)| list.filter(name, value.as_ref()));
-        show(client, list.page(self.limit, self.cursor), format, |page: &List<OrderBody>| {
-            table(&page.data) + &next_page(page.next_cursor.as_deref())
-        })
+        show(
+            client,
+            list.page(self.paging.limit, self.paging.cursor),
+            format,
+            |page: &List<OrderBody>| table(&page.data) + &next_page(page.next_cursor.as_deref()),
+        )
         .await
     }
 }

@@ -71,18 +71,8 @@ pub(super) async fn serve(
 
 /// All orders of the sale that hold units.
 async fn unpaid(admin: &Client, sale_id: &str) -> anyhow::Result<Vec<OrderBody>> {
-    let mut orders = Vec::new();
-    let mut cursor = None;
-    loop {
-        let unpaid =
-            op::list_all_orders().query("sale_id", sale_id).query("status", "payment_pending");
-        let page = admin.get(unpaid.query("order", "asc").page(100, cursor)).await?;
-        orders.extend(page.data);
-        match page.next_cursor {
-            Some(next) => cursor = Some(next),
-            None => return Ok(orders),
-        }
-    }
+    let orders = || op::list_all_orders().query("sale_id", sale_id).query("order", "asc");
+    admin.all(|| orders().query("status", "payment_pending")).await
 }
 
 /// Has each buyer do with their order what they intend.
