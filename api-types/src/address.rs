@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::country::{Country, USUAL_LAYOUT};
-use crate::patch::nullable;
+use crate::patch::patch;
 use crate::rfc3339;
 
 /// A saved address; only its owner sees it.
@@ -157,47 +157,37 @@ impl DeliveryAddress {
     }
 }
 
-/// The fields to change; all others keep their values.
-#[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "is_default": true }))]
-pub struct AddressChange {
-    /// `null` or an empty text removes it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 50)]
-    pub label: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = String, required = false, min_length = 1, max_length = 50)]
-    pub recipient: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = String, required = false, min_length = 8)]
-    pub phone: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = String, required = false, example = "KR", pattern = "^[A-Za-z]{2}$")]
-    pub country: Option<Option<String>>,
-    /// `null` or an empty text removes it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 20)]
-    pub postcode: Option<Option<String>>,
-    /// `null` or an empty text removes it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
-    pub region: Option<Option<String>>,
-    /// `null` or an empty text removes it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 100)]
-    pub city: Option<Option<String>>,
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = String, required = false, min_length = 1, max_length = 200)]
-    pub line1: Option<Option<String>>,
-    /// `null` or an empty text removes it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, min_length = 1, max_length = 200)]
-    pub line2: Option<Option<String>>,
-    /// `true` takes the default from the address that has it. The default itself cannot be `false`.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = bool, required = false)]
-    pub is_default: Option<Option<bool>>,
+patch! {
+    /// The fields to change; all others keep their values.
+    #[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
+    #[schema(example = json!({ "is_default": true }))]
+    pub struct AddressChange {
+        /// `null` or an empty text removes it.
+        #[schema(min_length = 1, max_length = 50)]
+        pub label: Option<String>,
+        #[schema(min_length = 1, max_length = 50)]
+        pub recipient: Option<String> as String,
+        #[schema(min_length = 8)]
+        pub phone: Option<String> as String,
+        #[schema(example = "KR", pattern = "^[A-Za-z]{2}$")]
+        pub country: Option<String> as String,
+        /// `null` or an empty text removes it.
+        #[schema(min_length = 1, max_length = 20)]
+        pub postcode: Option<String>,
+        /// `null` or an empty text removes it.
+        #[schema(min_length = 1, max_length = 100)]
+        pub region: Option<String>,
+        /// `null` or an empty text removes it.
+        #[schema(min_length = 1, max_length = 100)]
+        pub city: Option<String>,
+        #[schema(min_length = 1, max_length = 200)]
+        pub line1: Option<String> as String,
+        /// `null` or an empty text removes it.
+        #[schema(min_length = 1, max_length = 200)]
+        pub line2: Option<String>,
+        /// `true` takes the default from the address that has it. The default itself cannot be `false`.
+        pub is_default: Option<bool> as bool,
+    }
 }
 
 #[cfg(test)]

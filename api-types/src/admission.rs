@@ -6,7 +6,7 @@ use firstcome_domain::sale::Sale;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::patch::not_null;
+use crate::patch::present;
 use crate::{rfc3339, words};
 
 /// Who is served first when a sale opens. All but `mode` is `null` without a draw.
@@ -62,7 +62,7 @@ pub struct NewOpening {
     #[schema(value_type = words::OpeningMode)]
     pub mode: OpeningMode,
     /// Of a draw: a round of the drand beacon, or a secret of the cluster; default `local`.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::DrawRandomness>, nullable = false)]
     pub randomness: Option<RandomnessKind>,
     /// Of a draw: from when buyers can enter, before `opens_at`; default: at once.

@@ -56,6 +56,7 @@ pub mod payment;
 pub mod payment_method;
 pub mod problem;
 pub mod product;
+pub mod product_flag;
 pub mod reconciliation;
 pub mod refund;
 pub mod rfc3339;

@@ -8,23 +8,22 @@ use utoipa::ToSchema;
 use crate::address::AddressBody;
 use crate::order::OrderBody;
 use crate::password::Password;
-use crate::patch::not_null;
+use crate::patch::patch;
 use crate::session::SessionBody;
 use crate::user::UserBody;
 use crate::waitlist::WaitlistEntryBody;
 
-#[derive(Clone, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "phone": "010-1234-5678" }))]
-pub struct ProfileChange {
-    /// 1 to 50 characters.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 50, nullable = false)]
-    pub name: Option<String>,
-    /// 8 to 20 digits, `+` and `-`.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 8, nullable = false)]
-    pub phone: Option<String>,
+patch! {
+    #[derive(Clone, Serialize, Deserialize, ToSchema)]
+    #[schema(example = json!({ "phone": "010-1234-5678" }))]
+    pub struct ProfileChange {
+        /// 1 to 50 characters.
+        #[schema(min_length = 1, max_length = 50)]
+        pub name: String,
+        /// 8 to 20 digits, `+` and `-`.
+        #[schema(min_length = 8)]
+        pub phone: String,
+    }
 }
 
 #[derive(Serialize, Deserialize, ToSchema)]

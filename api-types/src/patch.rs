@@ -2,20 +2,32 @@
 
 use serde::{Deserialize, Deserializer};
 
-/// Distinguishes `null` (remove) from an absent field (keep) in a PATCH.
-pub fn nullable<'de, T, D>(deserializer: D) -> Result<Option<Option<T>>, D::Error>
-where
-    T: Deserialize<'de>,
-    D: Deserializer<'de>,
-{
-    Option::deserialize(deserializer).map(Some)
-}
-
-/// Refuses `null` in a field that may be absent, where ignoring it would hide a mistake.
-pub fn not_null<'de, T, D>(deserializer: D) -> Result<Option<T>, D::Error>
+/// Reads a field that may be absent. `null` is an error unless `T` is an `Option`, because ignoring it
+/// would hide a mistake.
+pub fn present<'de, T, D>(deserializer: D) -> Result<Option<T>, D::Error>
 where
     T: Deserialize<'de>,
     D: Deserializer<'de>,
 {
     T::deserialize(deserializer).map(Some)
 }
+
+/// Declares the body of a PATCH. Each field is wrapped in an `Option`, whose `None` keeps the value.
+/// One that is declared as an `Option` itself can be removed with `null`.
+/// `as` names the type that OpenAPI shows, if that is another.
+macro_rules! patch {
+    ($(#[$outer:meta])* pub struct $name:ident { $($(#[$inner:meta])* pub $field:ident: $kind:ty $(as $shown:ty)?,)* }) => {
+        patch! { [$(#[$outer])*] $name $($field [$(#[$inner])*] ($kind) ($($shown,)? $kind))* }
+    };
+    ([$($outer:tt)*] $name:ident $($field:ident [$($inner:tt)*] ($kind:ty) ($shown:ty $(, $_own:ty)?))*) => {
+        $($outer)*
+        #[serde(deny_unknown_fields)]
+        pub struct $name {$(
+            $($inner)*
+            #[serde(default, deserialize_with = "crate::patch::present", skip_serializing_if = "Option::is_none")]
+            #[schema(value_type = $shown, required = false)]
+            pub $field: Option<$kind>,
+        )*}
+    };
+}
+pub(crate) use patch;

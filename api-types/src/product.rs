@@ -1,6 +1,7 @@
 //! Products.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use firstcome_domain::product::{Product, ProductImage, Variant};
 use firstcome_domain::stock::Pool;
@@ -8,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::money::MoneyBody;
-use crate::patch::{not_null, nullable};
+use crate::patch::{patch, present};
 use crate::sale::SaleBody;
 use crate::stock::StockBody;
 use crate::variant::{Options, ProductVariantBody};
@@ -179,7 +180,7 @@ impl ProductBody {
 }))]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags of the JSON object")]
 pub struct NewProduct {
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 100, example = "Lamp", nullable = false)]
     pub name: Option<String>,
     /// Markdown. Raw HTML is shown as text.
@@ -193,7 +194,7 @@ pub struct NewProduct {
     #[serde(default)]
     pub no_shipping: bool,
     /// Whether buyers may return it. By default they may.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub returnable: Option<bool>,
     /// Of a pre-order: the first day of shipping. No timer ships it earlier.
@@ -201,7 +202,7 @@ pub struct NewProduct {
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
     /// With tax. A variant without one has the price of its parent.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub price: Option<MoneyBody>,
     /// Initial stock, in units; 0 for a product that will have variants.
@@ -238,67 +239,46 @@ pub struct NewProduct {
     pub options: Option<Options>,
 }
 
-/// The fields to change; all others keep their values. A variant has only `sku`, `options`, `price`
-/// and `status` of its own.
-#[derive(Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "price": { "amount": 12000, "currency": "KRW" } }))]
-pub struct ProductChange {
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 100, example = "Lamp", nullable = false)]
-    pub name: Option<String>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 5000)]
-    pub description: Option<Option<String>>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 500)]
-    pub image_url: Option<Option<String>>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub no_shipping: Option<bool>,
-    /// Orders that exist keep the terms that they were placed with.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub returnable: Option<bool>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, format = Date, example = "2027-03-01")]
-    pub ships_from: Option<Option<String>>,
-    /// In the currency of the product.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub price: Option<MoneyBody>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub waitlist: Option<bool>,
-    /// `null` removes it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 64, example = "RUN-42")]
-    pub sku: Option<Option<String>>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub draft: Option<bool>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub sale_only: Option<bool>,
-    /// All its pictures, in order.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false, max_items = 8)]
-    pub images: Option<Vec<NewProductImage>>,
-    /// `null`: the shop's. Orders that exist keep their rate.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<u16>, maximum = 10_000)]
-    pub tax_basis_points: Option<Option<u16>>,
-    /// Of a variant: all its options.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<BTreeMap<String, String>>, nullable = false, example = json!({ "Size": "42" }))]
-    pub options: Option<Options>,
-    /// Discontinues the product, or makes it available again. Must be the only field.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub status: Option<ProductStatus>,
+patch! {
+    /// The fields to change; all others keep their values. A variant has only `sku`, `options`, `price`
+    /// and `status` of its own.
+    #[derive(Default, Serialize, Deserialize, ToSchema)]
+    #[schema(example = json!({ "price": { "amount": 12000, "currency": "KRW" } }))]
+    pub struct ProductChange {
+        #[schema(min_length = 1, max_length = 100, example = "Lamp")]
+        pub name: String,
+        /// `null` removes it.
+        #[schema(max_length = 5000)]
+        pub description: Option<String>,
+        /// `null` removes it.
+        #[schema(max_length = 500)]
+        pub image_url: Option<String>,
+        pub no_shipping: bool,
+        /// Orders that exist keep the terms that they were placed with.
+        pub returnable: bool,
+        /// `null` removes it.
+        #[schema(format = Date, example = "2027-03-01")]
+        pub ships_from: Option<String>,
+        /// In the currency of the product.
+        pub price: MoneyBody,
+        pub waitlist: bool,
+        /// `null` removes it.
+        #[schema(max_length = 64, example = "RUN-42")]
+        pub sku: Option<String>,
+        pub draft: bool,
+        pub sale_only: bool,
+        /// All its pictures, in order.
+        #[schema(max_items = 8)]
+        pub images: Vec<NewProductImage>,
+        /// `null`: the shop's. Orders that exist keep their rate.
+        #[schema(maximum = 10_000)]
+        pub tax_basis_points: Option<u16>,
+        /// Of a variant: all its options.
+        #[schema(example = json!({ "Size": "42" }))]
+        pub options: BTreeMap<String, String>,
+        /// Discontinues the product, or makes it available again. Must be the only field.
+        pub status: ProductStatus,
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::NewLine;
-use crate::patch::not_null;
+use crate::patch::present;
 
 /// What goes back. Without `amount` and `lines`: all money and all units that are left.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
@@ -13,17 +13,17 @@ use crate::patch::not_null;
 pub struct NewRefund {
     /// Minor units. Without `lines`, no units move, unless it is all the money of an order that is not
     /// shipped.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub amount: Option<i64>,
     /// These units go back, and their price unless `amount` says otherwise. The last unit ends the
     /// order.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,
     /// Whether the units can be sold again; otherwise they are scrapped. By default they can, except
     /// while the order is `shipping` or `confirmed`.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub restock: Option<bool>,
     /// Shown and mailed to the customer. It stays with the order, so leave personal data out.

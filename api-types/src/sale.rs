@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 
 use crate::admission::{Access, Identity, NewOpening, OpeningBody, limit_by_words};
 use crate::money::MoneyBody;
-use crate::patch::{not_null, nullable};
+use crate::patch::{patch, present};
 use crate::rfc3339;
 use crate::stock::StockBody;
 use crate::variant::Options;
@@ -205,11 +205,11 @@ pub struct NewSale {
     #[schema(min_length = 1, max_length = 100)]
     pub title: String,
     /// Units to take from the product's available stock. Send either this or `variants`.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 1_000_000_000, nullable = false)]
     pub units: Option<u64>,
     /// For a product with variants: those that are on sale, each with its units.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100, nullable = false)]
     pub variants: Option<Vec<NewSaleVariant>>,
     /// Price of one unit; default: that of the product, or of each variant.
@@ -238,7 +238,7 @@ pub struct NewSale {
     #[serde(default)]
     pub waitlist: bool,
     /// Default: first come, first served.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub opening: Option<NewOpening>,
     /// The most entries of its line that become orders in one second; default: any number.
@@ -250,7 +250,7 @@ pub struct NewSale {
     #[schema(value_type = Option<Vec<words::Identity>>)]
     pub limit_by: Option<Vec<Identity>>,
     /// `code`: orders and entries need an `access_code`; default `open`.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::SaleAccess>, nullable = false)]
     pub access: Option<Access>,
     /// Needed for a window that is over, or an `opens_at` more than a day past or five years ahead:
@@ -290,56 +290,39 @@ impl From<DisclosureBody> for Disclosure {
     }
 }
 
-/// The fields to change; all others keep their values.
-#[derive(Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "title": "Summer" }))]
-pub struct SaleChange {
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 100, nullable = false)]
-    pub title: Option<String>,
-    /// Only before the sale opens.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub price: Option<MoneyBody>,
-    /// Only before the sale opens, and before anybody has entered its draw.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(format = DateTime, nullable = false)]
-    pub opens_at: Option<String>,
-    /// In the future; `null`: when staff close it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, format = DateTime)]
-    pub closes_at: Option<Option<String>>,
-    /// Lowering it does not take units from customers who have more.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(minimum = 1, maximum = 100, nullable = false)]
-    pub per_customer_limit: Option<u32>,
-    /// Only before the sale opens; `null`: the setting of the cluster.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<i64>, minimum = 60, maximum = 1_209_600)]
-    pub pay_within_seconds: Option<Option<i64>>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<words::Disclosure>, nullable = false)]
-    pub disclosure: Option<DisclosureBody>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub waitlist: Option<bool>,
-    /// Replaces the whole opening. Only before the sale opens, and before anybody has entered its draw.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub opening: Option<NewOpening>,
-    /// `null`: any number.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<u32>, minimum = 1, maximum = 100_000)]
-    pub admit_per_second: Option<Option<u32>>,
-    /// Counts for later orders and entries; `null`: the setting of the cluster.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Vec<words::Identity>>)]
-    pub limit_by: Option<Option<Vec<Identity>>>,
-    /// Counts for later orders and entries.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<words::SaleAccess>, nullable = false)]
-    pub access: Option<Access>,
+patch! {
+    /// The fields to change; all others keep their values.
+    #[derive(Default, Serialize, Deserialize, ToSchema)]
+    #[schema(example = json!({ "title": "Summer" }))]
+    pub struct SaleChange {
+        #[schema(min_length = 1, max_length = 100)]
+        pub title: String,
+        /// Only before the sale opens.
+        pub price: MoneyBody,
+        /// Only before the sale opens, and before anybody has entered its draw.
+        #[schema(format = DateTime)]
+        pub opens_at: String,
+        /// In the future; `null`: when staff close it.
+        #[schema(format = DateTime)]
+        pub closes_at: Option<String>,
+        /// Lowering it does not take units from customers who have more.
+        #[schema(minimum = 1, maximum = 100)]
+        pub per_customer_limit: u32,
+        /// Only before the sale opens; `null`: the setting of the cluster.
+        #[schema(minimum = 60, maximum = 1_209_600)]
+        pub pay_within_seconds: Option<i64>,
+        pub disclosure: DisclosureBody as words::Disclosure,
+        pub waitlist: bool,
+        /// Replaces the whole opening. Only before the sale opens, and before anybody has entered its draw.
+        pub opening: NewOpening,
+        /// `null`: any number.
+        #[schema(minimum = 1, maximum = 100_000)]
+        pub admit_per_second: Option<u32>,
+        /// Counts for later orders and entries; `null`: the setting of the cluster.
+        pub limit_by: Option<Vec<Identity>> as Option<Vec<words::Identity>>,
+        /// Counts for later orders and entries.
+        pub access: Access as words::SaleAccess,
+    }
 }
 
 /// Units to move.

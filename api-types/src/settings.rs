@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::admission::{Identity, limit_by, limit_by_words};
-use crate::patch::{not_null, nullable};
+use crate::patch::patch;
 use crate::words;
 
 /// The replicated settings that decisions depend on.
@@ -102,82 +102,41 @@ impl SettingsBody {
     }
 }
 
-/// The settings to change; all others keep their values.
-#[derive(Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "pay_within_seconds": 600 }))]
-pub struct SettingsChange {
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub pay_within_seconds: Option<i64>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub confirm_grace_seconds: Option<i64>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub pay_attempts: Option<u32>,
-    /// `null`: any amount.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<i64>)]
-    pub refund_limit: Option<Option<i64>>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub max_pending_orders: Option<u32>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub waitlist_cap: Option<u32>,
-    /// The account always counts.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Vec<words::Identity>>, nullable = false)]
-    pub limit_by: Option<Vec<Identity>>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub outage_grace_min_seconds: Option<i64>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub outage_grace_max_seconds: Option<i64>,
-    /// `null`: only staff move the order on.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<i64>)]
-    pub ship_after_seconds: Option<Option<i64>>,
-    /// `null`: only staff move the order on.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<i64>)]
-    pub deliver_after_seconds: Option<Option<i64>>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub return_window_seconds: Option<i64>,
-    /// `null`: only staff move the order on.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<i64>)]
-    pub return_after_seconds: Option<Option<i64>>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub receipt_retention_seconds: Option<i64>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub event_retention_seconds: Option<i64>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub access_token_seconds: Option<i64>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub refresh_idle_seconds: Option<i64>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub refresh_absolute_seconds: Option<i64>,
-    /// `null`: never archive.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<i64>)]
-    pub order_retention_seconds: Option<Option<i64>>,
-    /// `null`: never archive.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<i64>)]
-    pub ledger_retention_seconds: Option<Option<i64>>,
-    /// Applies to later logins. An API key cannot change it.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub require_second_factor: Option<bool>,
+patch! {
+    /// The settings to change; all others keep their values.
+    #[derive(Default, Serialize, Deserialize, ToSchema)]
+    #[schema(example = json!({ "pay_within_seconds": 600 }))]
+    pub struct SettingsChange {
+        pub pay_within_seconds: i64,
+        pub confirm_grace_seconds: i64,
+        pub pay_attempts: u32,
+        /// `null`: any amount.
+        pub refund_limit: Option<i64>,
+        pub max_pending_orders: u32,
+        pub waitlist_cap: u32,
+        /// The account always counts.
+        pub limit_by: Vec<Identity> as Vec<words::Identity>,
+        pub outage_grace_min_seconds: i64,
+        pub outage_grace_max_seconds: i64,
+        /// `null`: only staff move the order on.
+        pub ship_after_seconds: Option<i64>,
+        /// `null`: only staff move the order on.
+        pub deliver_after_seconds: Option<i64>,
+        pub return_window_seconds: i64,
+        /// `null`: only staff move the order on.
+        pub return_after_seconds: Option<i64>,
+        pub receipt_retention_seconds: i64,
+        pub event_retention_seconds: i64,
+        pub access_token_seconds: i64,
+        pub refresh_idle_seconds: i64,
+        pub refresh_absolute_seconds: i64,
+        /// `null`: never archive.
+        pub order_retention_seconds: Option<i64>,
+        /// `null`: never archive.
+        pub ledger_retention_seconds: Option<i64>,
+        /// Applies to later logins. An API key cannot change it.
+        pub require_second_factor: bool,
+    }
 }
 
 impl SettingsChange {

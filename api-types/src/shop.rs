@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::money::MoneyBody;
-use crate::patch::nullable;
+use crate::patch::patch;
 use crate::{image, rfc3339};
 
 /// In a shipping rule: all countries that no rule names.
@@ -195,97 +195,79 @@ impl TermsBody {
     }
 }
 
-/// The fields to change; all others keep their values, and `null` removes one.
-#[derive(Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "url": "https://shop.example" }))]
-pub struct ShopChange {
-    /// What pages and mails call it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 100, example = "Nordkick")]
-    pub name: Option<Option<String>>,
-    /// Where buyers reach the storefront, without a query or a fragment. Mails link to it.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 200, example = "https://shop.example")]
-    pub url: Option<Option<String>>,
-    /// A zone of the IANA database, in which pages and mails show times.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 100, example = "Europe/Berlin")]
-    pub time_zone: Option<Option<String>>,
-    /// The currency of prices that are typed without one.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 3, example = "EUR")]
-    pub currency: Option<Option<String>>,
-    /// The country of addresses that are sent without one.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 2, example = "DE")]
-    pub country: Option<Option<String>>,
-    /// An uploaded picture: `img_...`
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 30, example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
-    pub logo: Option<Option<String>>,
-    /// The colour of buttons and links: `#rrggbb`.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 7, example = "#d9412b")]
-    pub accent_color: Option<Option<String>>,
-    /// Merged with what is there.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<SellerChange>)]
-    pub seller: Option<Option<SellerChange>>,
-    /// Merged with what is there.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<PagesChange>)]
-    pub pages: Option<Option<PagesChange>>,
-    /// All rules; each country may be in one.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Vec<ShippingRuleBody>>, max_items = 50)]
-    pub shipping: Option<Option<Vec<ShippingRuleBody>>>,
-    /// 1900 is 19 %. Orders that exist keep their rate.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<u16>, maximum = 10_000)]
-    pub tax_basis_points: Option<Option<u16>>,
+patch! {
+    /// The fields to change; all others keep their values, and `null` removes one.
+    #[derive(Default, Serialize, Deserialize, ToSchema)]
+    #[schema(example = json!({ "url": "https://shop.example" }))]
+    pub struct ShopChange {
+        /// What pages and mails call it.
+        #[schema(max_length = 100, example = "Nordkick")]
+        pub name: Option<String>,
+        /// Where buyers reach the storefront, without a query or a fragment. Mails link to it.
+        #[schema(max_length = 200, example = "https://shop.example")]
+        pub url: Option<String>,
+        /// A zone of the IANA database, in which pages and mails show times.
+        #[schema(max_length = 100, example = "Europe/Berlin")]
+        pub time_zone: Option<String>,
+        /// The currency of prices that are typed without one.
+        #[schema(max_length = 3, example = "EUR")]
+        pub currency: Option<String>,
+        /// The country of addresses that are sent without one.
+        #[schema(max_length = 2, example = "DE")]
+        pub country: Option<String>,
+        /// An uploaded picture: `img_...`
+        #[schema(max_length = 30, example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+        pub logo: Option<String>,
+        /// The colour of buttons and links: `#rrggbb`.
+        #[schema(max_length = 7, example = "#d9412b")]
+        pub accent_color: Option<String>,
+        /// Merged with what is there.
+        pub seller: Option<SellerChange>,
+        /// Merged with what is there.
+        pub pages: Option<PagesChange>,
+        /// All rules; each country may be in one.
+        #[schema(max_items = 50)]
+        pub shipping: Option<Vec<ShippingRuleBody>>,
+        /// 1900 is 19 %. Orders that exist keep their rate.
+        #[schema(maximum = 10_000)]
+        pub tax_basis_points: Option<u16>,
+    }
 }
 
-/// The details to change; `null` removes one.
-#[derive(Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct SellerChange {
-    /// The name of the company or person.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 500, example = "Nordkick GmbH")]
-    pub legal_name: Option<Option<String>>,
-    /// The postal address, in lines.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 500, example = "Torstr. 1, 10119 Berlin")]
-    pub address: Option<Option<String>>,
-    /// Where buyers write to.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 254, example = "hello@shop.example")]
-    pub email: Option<Option<String>>,
-    /// Where buyers call.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 500, example = "+49 30 1234567")]
-    pub phone: Option<Option<String>>,
-    /// Register and tax numbers, in lines.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 500, example = "HRB 12345")]
-    pub registration: Option<Option<String>>,
+patch! {
+    /// The details to change; `null` removes one.
+    #[derive(Default, Serialize, Deserialize, ToSchema)]
+    pub struct SellerChange {
+        /// The name of the company or person.
+        #[schema(max_length = 500, example = "Nordkick GmbH")]
+        pub legal_name: Option<String>,
+        /// The postal address, in lines.
+        #[schema(max_length = 500, example = "Torstr. 1, 10119 Berlin")]
+        pub address: Option<String>,
+        /// Where buyers write to.
+        #[schema(max_length = 254, example = "hello@shop.example")]
+        pub email: Option<String>,
+        /// Where buyers call.
+        #[schema(max_length = 500, example = "+49 30 1234567")]
+        pub phone: Option<String>,
+        /// Register and tax numbers, in lines.
+        #[schema(max_length = 500, example = "HRB 12345")]
+        pub registration: Option<String>,
+    }
 }
 
-/// The pages to change, in Markdown; `null` removes one.
-#[derive(Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct PagesChange {
-    /// The terms of sale.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 50_000, example = "# Terms")]
-    pub terms: Option<Option<String>>,
-    /// The privacy notice.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 50_000, example = "# Privacy")]
-    pub privacy: Option<Option<String>>,
-    /// The returns policy.
-    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 50_000, example = "# Returns")]
-    pub returns: Option<Option<String>>,
+patch! {
+    /// The pages to change, in Markdown; `null` removes one.
+    #[derive(Default, Serialize, Deserialize, ToSchema)]
+    pub struct PagesChange {
+        /// The terms of sale.
+        #[schema(max_length = 50_000, example = "# Terms")]
+        pub terms: Option<String>,
+        /// The privacy notice.
+        #[schema(max_length = 50_000, example = "# Privacy")]
+        pub privacy: Option<String>,
+        /// The returns policy.
+        #[schema(max_length = 50_000, example = "# Returns")]
+        pub returns: Option<String>,
+    }
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::password::Password;
-use crate::patch::not_null;
+use crate::patch::patch;
 use crate::words;
 
 /// The caller. A user without an account, such as a shop's own, has neither address nor name here.
@@ -76,18 +76,15 @@ pub struct StaffUserBody {
     pub revision: u64,
 }
 
-#[derive(Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "role": "support" }))]
-pub struct UserChange {
-    /// Staff need an account.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<words::Role>, nullable = false)]
-    pub role: Option<String>,
-    /// `true` blocks the user, `false` unblocks them.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub blocked: Option<bool>,
+patch! {
+    #[derive(Default, Serialize, Deserialize, ToSchema)]
+    #[schema(example = json!({ "role": "support" }))]
+    pub struct UserChange {
+        /// Staff need an account.
+        pub role: String as words::Role,
+        /// `true` blocks the user, `false` unblocks them.
+        pub blocked: bool,
+    }
 }
 
 #[derive(Serialize, Deserialize, ToSchema)]

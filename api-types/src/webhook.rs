@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::event::position_text;
-use crate::patch::not_null;
+use crate::patch::patch;
 use crate::{rfc3339, words};
 
 /// A webhook, without its secret.
@@ -168,21 +168,18 @@ pub struct NewWebhook {
     pub events: Vec<String>,
 }
 
-/// The fields to change; all others keep their values.
-#[derive(Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(example = json!({ "enabled": true }))]
-pub struct WebhookChange {
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 1000, nullable = false)]
-    pub url: Option<String>,
-    /// Empty for all.
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(max_items = 100, nullable = false)]
-    pub events: Option<Vec<String>>,
-    #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
-    pub enabled: Option<bool>,
+patch! {
+    /// The fields to change; all others keep their values.
+    #[derive(Serialize, Deserialize, ToSchema)]
+    #[schema(example = json!({ "enabled": true }))]
+    pub struct WebhookChange {
+        #[schema(min_length = 1, max_length = 1000)]
+        pub url: String,
+        /// Empty for all.
+        #[schema(max_items = 100)]
+        pub events: Vec<String>,
+        pub enabled: bool,
+    }
 }
 
 #[derive(Serialize, Deserialize, ToSchema)]

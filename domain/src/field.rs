@@ -248,3 +248,11 @@ pub(crate) fn version(row: RowStamp, if_version: Option<u64>) -> Result<(), Refu
     }
     Ok(())
 }
+
+/// Gives a field of a row the value of a change, if that has one.
+#[expect(clippy::ref_option, reason = "callers pass fields of a command")]
+pub(crate) fn set<T: Clone>(field: &mut T, change: &Option<T>) {
+    if let Some(value) = change {
+        field.clone_from(value);
+    }
+}

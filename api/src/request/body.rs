@@ -258,7 +258,7 @@ fn explain(pointer: &str, message: &str) -> FieldError {
 
 #[cfg(test)]
 mod tests {
-    use firstcome_api_types::patch::nullable;
+    use firstcome_api_types::patch::present;
     use firstcome_i18n::Locale;
     use http::HeaderValue;
     use serde::Deserialize;
@@ -287,7 +287,7 @@ mod tests {
         lines: Vec<Line>,
         #[serde(default)]
         delta: i64,
-        #[serde(default, deserialize_with = "nullable")]
+        #[serde(default, deserialize_with = "present")]
         note: Option<Option<String>>,
     }
 

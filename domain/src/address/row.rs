@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::{AddressId, UserId};
-use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{CountryCode, Revision, RowStamp, Sealed};
 
 /// One address row. Its key begins with the owner, so nobody else's command can name it.
@@ -41,13 +41,7 @@ impl Row for Address {
         (self.customer, self.id)
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         rows.add::<AddressesByCustomer>((self.customer, self.row.created.revision, self.id));

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::kernel::actor::Scopes;
 use crate::kernel::id::{ApiKeyId, UserId};
-use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp};
 
 /// How long an expired key is still listed, so that staff see why a program was refused: 30 days.
@@ -65,13 +65,7 @@ impl Row for ApiKey {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         rows.add::<ApiKeysByTicket>((self.row.created.revision, self.id));

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::queue::{MailBlocker, MailByPriority, Priority};
 use crate::kernel::id::{EffectId, OrderId, PaymentId, RefundId, UserId};
-use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
 use crate::order::row::Status;
 use crate::payment::row::{Call, CallKind, Provider};
@@ -199,13 +199,7 @@ impl Row for Effect {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         rows.add::<EffectsByTicket>((self.row.created.revision, self.id));

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{EmailIndex, Millis, RowStamp, constant_time_eq};
 use crate::kernel::version::Versioned;
 
@@ -124,13 +124,7 @@ impl Row for EmailCode {
         Self::key_of((self.purpose, self.email))
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         rows.add::<EmailCodesByEnd>((self.over_at(), self.key()));

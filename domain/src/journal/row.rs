@@ -7,7 +7,7 @@ use super::receipt::Receipt;
 use crate::kernel::actor::Actor;
 use crate::kernel::id::{EventId, OrderId, derived};
 use crate::kernel::key::Key;
-use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Revision, RowStamp, Stamp};
 use crate::kernel::version::Versioned;
 use crate::order::row::Source;
@@ -174,11 +174,5 @@ impl Row for Retention {
         Some(Key::of(&Revision::new(self.receipts.get().saturating_add(1))))
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }

@@ -157,6 +157,20 @@ macro_rules! indexes {
 }
 pub(crate) use indexes;
 
+/// Within `impl Row`: names the field with the row's version and stamps.
+macro_rules! stamped {
+    ($field:ident) => {
+        fn stamp(&self) -> Option<RowStamp> {
+            Some(self.$field)
+        }
+
+        fn set_stamp(&mut self, stamp: RowStamp) {
+            self.$field = stamp;
+        }
+    };
+}
+pub(crate) use stamped;
+
 indexes! {
     /// Rows that want to be looked at, by (`due_at`, table, id). Filled from [`Row::due_at`].
     Due(1000, "due", IndexKind::Live): (Millis, u16, u128);

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::email_code::row::{CODE_LIFE_MS, PROOF_LIFE_MS};
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
 
 /// What a version of the master key is used for.
@@ -214,11 +214,5 @@ impl Row for Keyring {
 
     fn key(&self) {}
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }

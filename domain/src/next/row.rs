@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::{OrderId, UserId};
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Versioned;
 
@@ -31,11 +31,5 @@ impl Row for OrderNote {
         self.order
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }

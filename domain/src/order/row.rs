@@ -8,7 +8,7 @@ use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{OrderId, PaymentId, ProductId, SaleId, UserId};
 use crate::kernel::identity::Digest;
 use crate::kernel::key::{Key, KeyPart};
-use crate::kernel::row::{Index, IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
+use crate::kernel::row::{Index, IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Currency, Millis, Money, Revision, RowStamp, Sealed, Stamp};
 use crate::payment::row::{Payment, PaymentStatus, Provider};
 use crate::product::row::Options;
@@ -426,13 +426,7 @@ impl Row for Order {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         let (id, ticket, status) = (self.id, self.ticket.revision, self.status);

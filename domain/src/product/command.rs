@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::row::{Options, ProductExtra, ProductImage};
+use super::row::{Options, Product, ProductExtra, ProductImage};
+use crate::field::set;
 use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::ProductId;
@@ -74,6 +75,60 @@ optional_fields! {
         pub tax_basis_points: Option<Option<u16>>,
         /// Of a variant: all its options.
         pub options: Option<Options>,
+    }
+}
+
+impl ProductUpdate {
+    /// An update of this product that changes nothing.
+    pub fn none(product: &Product) -> Self {
+        Self {
+            id: product.id,
+            if_version: product.row.version,
+            name: None,
+            description: None,
+            image_url: None,
+            no_shipping: None,
+            price: None,
+            waitlist: None,
+            extra: ProductChanges::default(),
+        }
+    }
+
+    /// Sets the fields that it names.
+    pub fn apply(&self, product: &mut Product) {
+        let (changes, extra) = (&self.extra, &mut product.extra);
+        set(&mut product.name, &self.name);
+        set(&mut product.description, &self.description);
+        set(&mut product.image_url, &self.image_url);
+        set(&mut product.no_shipping, &self.no_shipping);
+        set(&mut product.price, &self.price);
+        set(&mut product.waitlist, &self.waitlist);
+        set(&mut extra.is_final_sale, &changes.is_final_sale);
+        set(&mut extra.ships_from, &changes.ships_from);
+        set(&mut extra.sku, &changes.sku);
+        set(&mut extra.is_draft, &changes.is_draft);
+        set(&mut extra.is_sale_only, &changes.is_sale_only);
+        set(&mut extra.images, &changes.images);
+        set(&mut extra.tax_basis_points, &changes.tax_basis_points);
+        set(&mut extra.options, &changes.options);
+        extra.has_own_price |= extra.parent.is_some() && self.price.is_some();
+    }
+
+    /// The fields that a variant has from its parent, and whether it names each.
+    pub(super) fn inherited(&self) -> impl IntoIterator<Item = (&'static str, bool)> {
+        [
+            ("/name", self.name.is_some()),
+            ("/description", self.description.is_some()),
+            ("/image_url", self.image_url.is_some()),
+            ("/no_shipping", self.no_shipping.is_some()),
+            ("/waitlist", self.waitlist.is_some()),
+            ("/returnable", self.extra.is_final_sale.is_some()),
+            ("/ships_from", self.extra.ships_from.is_some()),
+            ("/draft", self.extra.is_draft.is_some()),
+            ("/sale_only", self.extra.is_sale_only.is_some()),
+            ("/images", self.extra.images.is_some()),
+            ("/tax_basis_points", self.extra.tax_basis_points.is_some()),
+        ]
     }
 }
 

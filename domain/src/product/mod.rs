@@ -10,3 +10,4 @@ mod variant_rules;
 
 pub use row::{Options, Product, ProductExtra, ProductImage};
 pub use variant::Variant;
+pub use variant_rules::inheriting;

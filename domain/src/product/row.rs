@@ -9,7 +9,7 @@ use crate::image::row::ProductsByImage;
 use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{ImageId, ProductId};
-use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Money, Revision, RowStamp};
 
 /// One product row.
@@ -144,13 +144,7 @@ impl Row for Product {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         if let Some(sku) = &self.extra.sku {

@@ -2,7 +2,7 @@
 
 use super::access::{done, insert, load, publish};
 use super::command::{ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate};
-use super::row::{Product, ProductExtra};
+use super::row::{Options, Product, ProductExtra};
 use super::{fields, variant_rules};
 use crate::draft::Draft;
 use crate::field;
@@ -78,15 +78,14 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<
         waitlist: command.waitlist,
         due_at: None,
         row: RowStamp::default(), // The draft sets it.
+        // What relates parents and variants is up to the rules.
         extra: ProductExtra {
-            is_final_sale: extra.is_final_sale,
-            ships_from: extra.ships_from,
-            sku: extra.sku.clone(),
-            is_draft: extra.is_draft,
-            is_sale_only: extra.is_sale_only,
-            images: extra.images.clone(),
-            tax_basis_points: extra.tax_basis_points,
-            ..ProductExtra::default()
+            variants: Vec::new(),
+            parent: None,
+            options: Options::new(),
+            has_own_price: false,
+            is_discontinued_alone: false,
+            ..extra.clone()
         },
     };
     Ok(insert(draft, product, command.stock))
@@ -105,34 +104,7 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<
     variant_rules::require_own_fields(draft, &product, command)?;
     errors.refuse()?;
     fields::sku(draft, changes.sku.as_ref().and_then(Option::as_ref), product.id)?;
-    if let Some(name) = &command.name {
-        product.name.clone_from(name);
-    }
-    if let Some(description) = &command.description {
-        product.description.clone_from(description);
-    }
-    if let Some(image_url) = &command.image_url {
-        product.image_url.clone_from(image_url);
-    }
-    product.no_shipping = command.no_shipping.unwrap_or(product.no_shipping);
-    product.price = command.price.unwrap_or(product.price);
-    product.waitlist = command.waitlist.unwrap_or(product.waitlist);
-    let extra = &mut product.extra;
-    extra.is_final_sale = changes.is_final_sale.unwrap_or(extra.is_final_sale);
-    extra.ships_from = changes.ships_from.unwrap_or(extra.ships_from);
-    extra.is_draft = changes.is_draft.unwrap_or(extra.is_draft);
-    extra.is_sale_only = changes.is_sale_only.unwrap_or(extra.is_sale_only);
-    extra.tax_basis_points = changes.tax_basis_points.unwrap_or(extra.tax_basis_points);
-    extra.has_own_price |= extra.parent.is_some() && command.price.is_some();
-    if let Some(sku) = &changes.sku {
-        extra.sku.clone_from(sku);
-    }
-    if let Some(images) = &changes.images {
-        extra.images.clone_from(images);
-    }
-    if let Some(options) = &changes.options {
-        extra.options.clone_from(options);
-    }
+    command.apply(&mut product);
     let product = draft.put(product);
     publish(draft, &product, ProductEvent::Updated);
     variant_rules::follow(draft, &product, ProductEvent::Updated);

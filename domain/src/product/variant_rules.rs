@@ -96,20 +96,7 @@ pub(super) fn require_own_fields<V: View>(
     let Some(parent) = product.extra.parent else {
         return field::require(options.is_none(), "/options", "needs_parent");
     };
-    let changes = [
-        ("/name", command.name.is_some()),
-        ("/description", command.description.is_some()),
-        ("/image_url", command.image_url.is_some()),
-        ("/no_shipping", command.no_shipping.is_some()),
-        ("/waitlist", command.waitlist.is_some()),
-        ("/returnable", command.extra.is_final_sale.is_some()),
-        ("/ships_from", command.extra.ships_from.is_some()),
-        ("/draft", command.extra.is_draft.is_some()),
-        ("/sale_only", command.extra.is_sale_only.is_some()),
-        ("/images", command.extra.images.is_some()),
-        ("/tax_basis_points", command.extra.tax_basis_points.is_some()),
-    ];
-    for (pointer, is_changed) in changes {
+    for (pointer, is_changed) in command.inherited() {
         field::require(!is_changed, pointer, "inherited")?;
     }
     let parent = load(draft, parent)?;
@@ -128,7 +115,7 @@ pub(super) fn follow<V: View>(draft: &mut Draft<'_, V>, parent: &Product, what: 
 }
 
 /// A variant with its own fields, and all others from the parent.
-fn inheriting(own: &Product, parent: &Product) -> Product {
+pub fn inheriting(own: &Product, parent: &Product) -> Product {
     Product {
         id: own.id,
         price: if own.extra.has_own_price { own.price } else { parent.price },

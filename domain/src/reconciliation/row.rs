@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::PaymentId;
-use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Money, RowStamp};
 use crate::payment::row::Provider;
 
@@ -117,11 +117,5 @@ impl Row for Reconciliation {
         }
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }

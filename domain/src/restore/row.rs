@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, RowStamp};
 use crate::kernel::version::Versioned;
 
@@ -25,11 +25,5 @@ impl Row for Restored {
 
     fn key(&self) {}
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::admission::Admission;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{ProductId, SaleId};
-use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Money, Revision, RowStamp};
 use crate::seeded::values as seeded;
 
@@ -160,13 +160,7 @@ impl Row for Sale {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         let ticket = self.row.created.revision;

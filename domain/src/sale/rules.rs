@@ -284,9 +284,7 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
     field::require(!has_draw || command.waitlist != Some(false), "/waitlist", "needed_by_draw")?;
     let closes_later = is_window(opens_at.max(draft.now()), closes_at);
     field::require(closes_later, "/closes_at", "out_of_range")?;
-    if let Some(title) = &command.title {
-        sale.title.clone_from(title);
-    }
+    field::set(&mut sale.title, &command.title);
     sale.price = price;
     sale.opens_at = opens_at;
     sale.closes_at = closes_at;

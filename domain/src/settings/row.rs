@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::field::{self, Errors};
 use crate::kernel::identity::LimitBy;
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Revision, RowStamp};
 use crate::order::row::Status;
 
@@ -177,13 +177,7 @@ impl Row for Settings {
 
     fn key(&self) {}
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }
 
 #[cfg(test)]

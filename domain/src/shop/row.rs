@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::ImageId;
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{CountryCode, Currency, Money, RowStamp};
 use crate::kernel::version::Versioned;
 
@@ -135,11 +135,5 @@ impl Row for Shop {
 
     fn key(&self) {}
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }

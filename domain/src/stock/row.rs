@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId};
 use crate::kernel::key::{Key, KeyPart};
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Versioned;
 use crate::seeded::values as seeded;
@@ -224,13 +224,7 @@ impl Row for Pool {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }
 
 impl Versioned for Usage {}
@@ -244,11 +238,5 @@ impl Row for Usage {
         (self.sale, self.customer)
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }

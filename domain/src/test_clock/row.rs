@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Versioned;
 
@@ -24,11 +24,5 @@ impl Row for TestClock {
 
     fn key(&self) {}
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }

@@ -6,7 +6,7 @@ use crate::kernel::actor::Role;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::UserId;
 use crate::kernel::identity::Digest;
-use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{EmailIndex, Language, Millis, Revision, RowStamp, Sealed};
 use crate::second_factor::row::SecondFactor;
 
@@ -145,13 +145,7 @@ impl Row for User {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         let ticket = self.row.created.revision;

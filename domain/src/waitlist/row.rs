@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::draw::row::Lot;
 use crate::kernel::id::{AddressId, OrderId, UserId, WaitlistEntryId};
 use crate::kernel::identity::Digest;
-use crate::kernel::row::{IndexKind, IndexRows, REVISIONS, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, REVISIONS, Row, TableId, indexes, stamped};
 use crate::kernel::value::{CountryCode, Millis, Revision, RowStamp, Sealed};
 use crate::stock::row::PoolId;
 
@@ -155,13 +155,7 @@ impl Row for WaitlistEntry {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         let (id, ticket, waits) = (self.id, self.row.created.revision, self.is_waiting());

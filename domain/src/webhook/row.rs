@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::journal::event::EventPosition;
 use crate::kernel::id::{EventId, WebhookId};
-use crate::kernel::row::{Row, TableId};
+use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
 
 /// Attempts that are kept of each webhook: this many that succeeded, and this many that failed.
@@ -69,13 +69,7 @@ impl Row for Webhook {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }
 
 /// How far the deliveries of a webhook are.
@@ -134,11 +128,5 @@ impl Row for WebhookProgress {
         self.id
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::id::{ProductId, UserId};
-use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Money, Revision, RowStamp};
 use crate::kernel::version::Versioned;
 use crate::product::row::{Options, Product};
@@ -76,13 +76,7 @@ impl Row for WishlistItem {
         (self.customer, self.target)
     }
 
-    fn stamp(&self) -> Option<RowStamp> {
-        Some(self.row)
-    }
-
-    fn set_stamp(&mut self, stamp: RowStamp) {
-        self.row = stamp;
-    }
+    stamped!(row);
 
     fn index(&self, rows: &mut IndexRows) {
         rows.add::<WishlistByCustomer>((self.customer, self.row.created.revision, self.target));

@@ -90,7 +90,7 @@ impl Edit {
                 if product.status == Availability::OutOfStock {
                     product.status = Availability::Available;
                 }
-                offered = if product.parent_id.is_some() { VARIANT } else { PRODUCT }.to_vec();
+                offered = if product.parent_id.is_some() { VARIANT } else { &PRODUCT }.to_vec();
                 // With pictures, `image_url` follows from the first.
                 offered.retain(|field| field.0 != "image_url" || product.images.is_empty());
                 (Some(full_name(&product.name, &product.options)), json!(product), version)

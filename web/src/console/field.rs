@@ -2,10 +2,14 @@
 
 mod input;
 
+use std::sync::LazyLock;
+
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::product_flag::PRODUCT_FLAGS;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::{Options, options_text};
 use firstcome_domain::Permission;
+use firstcome_domain::kernel::version::Level;
 use firstcome_i18n::text;
 use firstcome_input::{blank, date, number};
 use maud::{Markup, html};
@@ -61,6 +65,13 @@ pub(super) const DISCLOSURE: Field =
     Field("disclosure", Kind::OneOf(&["exact", "bucketed", "hidden"]));
 pub(super) const IMAGES: Field = Field("images", Kind::Pictures(pictures::Kind::List));
 pub(super) const TAX_RATE: Field = Field("tax_basis_points", Kind::Percent);
+/// What a product has besides its name, price, stock and status.
+pub(super) static PRODUCT_DETAILS: LazyLock<Vec<Field>> = LazyLock::new(|| {
+    let flags = PRODUCT_FLAGS.iter().rev().map(|flag| Field(flag.name, Kind::Flag));
+    let numbers = [Field("ships_from", Kind::Date), Field("sku", Kind::Text), TAX_RATE];
+    let shown = [Field("image_url", Kind::Text), Field("description", Kind::Paragraphs), IMAGES];
+    flags.chain(numbers).chain(shown).collect()
+});
 pub(super) const ROLES: &[&str] = &["customer", "support", "operator", "admin"];
 
 /// What was entered in these fields, by their names in the API; or all that is wrong with them. A
@@ -91,10 +102,11 @@ impl Field {
 
     /// Whether the cluster's feature level has it.
     pub(super) fn is_available(self, v: &Visit) -> bool {
-        let is_new = matches!(
-            self.0,
-            "sku" | "draft" | "sale_only" | "images" | "tax_basis_points" | "require_second_factor"
-        );
+        let is_new =
+            matches!(self.0, "sku" | "images" | "tax_basis_points" | "require_second_factor")
+                || PRODUCT_FLAGS
+                    .iter()
+                    .any(|flag| flag.name == self.0 && flag.since > Level::FIRST);
         let is_admission = self.0.starts_with("opening.")
             || matches!(self.0, "admit_per_second" | "limit_by" | "access");
         !(is_new || is_admission) || has_level_2(v)

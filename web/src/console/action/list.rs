@@ -5,23 +5,10 @@ use firstcome_api_types::operation::Operation;
 use firstcome_i18n::{Locale, text};
 
 use crate::console::field::Kind::{
-    Date, Flag, Given, Number, Paragraphs, Password, Price, Scopes, Text, VariantOptions, Words,
+    Flag, Given, Number, Password, Price, Scopes, Text, VariantOptions, Words,
 };
-use crate::console::field::{Field, IMAGES, TAX_RATE};
+use crate::console::field::{Field, PRODUCT_DETAILS};
 
-const PRODUCT: &[Field] = &[
-    Field("sale_only", Flag),
-    Field("draft", Flag),
-    Field("sku", Text),
-    TAX_RATE,
-    Field("no_shipping", Flag),
-    Field("returnable", Flag),
-    Field("ships_from", Date),
-    Field("waitlist", Flag),
-    Field("image_url", Text),
-    Field("description", Paragraphs),
-    IMAGES,
-];
 const SHIPMENT: &[Field] = &[Field("tracking_no", Text), Field("carrier", Text)];
 
 pub(super) struct Action {
@@ -41,7 +28,7 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
         ["products"] => Action {
             note: Some(text!(locale, "console-action-create-product-note")),
             required: &[Field("name", Text), Field("price", Price), Field("stock", Number)],
-            optional: PRODUCT,
+            optional: &PRODUCT_DETAILS,
             ..labelled(
                 op::create_product::OPERATION,
                 text!(locale, "console-action-create-product"),

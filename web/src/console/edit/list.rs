@@ -1,31 +1,20 @@
 //! The fields that can be edited, for each kind of object.
 
+use std::sync::LazyLock;
+
 use firstcome_api_types::op;
 use firstcome_api_types::operation::Operation;
 
 use crate::console::admission;
 use crate::console::field::Kind::{
-    Date, Flag, Number, NumberOr, OneOf, Paragraphs, Price, Text, Time, VariantOptions,
+    Flag, Number, NumberOr, OneOf, Price, Text, Time, VariantOptions,
 };
-use crate::console::field::{DISCLOSURE, Field, IMAGES, ROLES, TAX_RATE};
+use crate::console::field::{DISCLOSURE, Field, PRODUCT_DETAILS, ROLES};
 
 const STATUS: Field = Field("status", OneOf(&["available", "discontinued"]));
-pub(super) const PRODUCT: &[Field] = &[
-    Field("name", Text),
-    Field("price", Price),
-    STATUS,
-    Field("sale_only", Flag),
-    Field("draft", Flag),
-    Field("sku", Text),
-    TAX_RATE,
-    Field("no_shipping", Flag),
-    Field("returnable", Flag),
-    Field("ships_from", Date),
-    Field("waitlist", Flag),
-    Field("image_url", Text),
-    Field("description", Paragraphs),
-    IMAGES,
-];
+pub(super) static PRODUCT: LazyLock<Vec<Field>> = LazyLock::new(|| {
+    [&[Field("name", Text), Field("price", Price), STATUS], &PRODUCT_DETAILS[..]].concat()
+});
 pub(super) const VARIANT: &[Field] =
     &[Field("options", VariantOptions), Field("sku", Text), Field("price", Price), STATUS];
 pub(super) const SALE: &[Field] = &[
@@ -64,7 +53,7 @@ const SETTINGS: &[Field] = &[
 /// The operation that changes the object at a path, and its editable fields.
 pub(in crate::console) fn fields(object: &[&str]) -> Option<(&'static Operation, Vec<Field>)> {
     Some(match object {
-        ["products", _] => (op::update_product::OPERATION, [PRODUCT, &VARIANT[..1]].concat()),
+        ["products", _] => (op::update_product::OPERATION, [&PRODUCT, &VARIANT[..1]].concat()),
         ["sales", _] => (
             op::update_sale::OPERATION,
             [SALE, BEFORE_OPENING, admission::OPENING, admission::TERMS].concat(),

@@ -2,6 +2,7 @@
 
 use std::fmt::{Display, Write as _};
 
+use firstcome_api_types::product_flag::PRODUCT_FLAGS;
 use firstcome_domain::field;
 use firstcome_domain::product::Options;
 use firstcome_domain::value::{Currency, IMAGE_URL_CHARS_MAX, Money, SKU_CHARS_MAX};
@@ -13,9 +14,6 @@ use super::entry::Entry;
 use crate::request::fields::Fields;
 use crate::request::sheet::{self, Line, Table};
 
-/// The columns that hold yes or no.
-const FLAGS: [&str; 6] =
-    ["no_shipping", "requires_shipping", "waitlist", "returnable", "draft", "sale_only"];
 /// Characters of a cell that an error repeats.
 const SHOWN_CHARS_MAX: usize = 40;
 
@@ -45,7 +43,8 @@ impl<'a> Reader<'a> {
             Some(Err(error)) if error.needs_currency() => None,
             _ => shop,
         };
-        let is_circled = |line: &Line| FLAGS.iter().any(|name| flag::is_circle(line.cell(name)));
+        let flags = || PRODUCT_FLAGS.iter().map(|flag| flag.name).chain(["requires_shipping"]);
+        let is_circled = |line: &Line| flags().any(|name| flag::is_circle(line.cell(name)));
         Self { fields, report, currency, has_circles: table.lines.iter().any(is_circled) }
     }
 

@@ -1,6 +1,7 @@
 //! How an entry differs from the product that it names, and what that will be afterwards.
 
-use firstcome_domain::command::{ProductChanges, ProductUpdate};
+use firstcome_api_types::product_flag::{PRODUCT_FLAGS, ProductFlag};
+use firstcome_domain::command::ProductUpdate;
 use firstcome_domain::id::ProductId;
 use firstcome_domain::product::{Product, ProductExtra};
 use firstcome_domain::value::{Money, RowStamp};
@@ -56,30 +57,24 @@ pub(super) fn of(entry: &Entry, product: &Product) -> Changes {
     let mut diff = Diff { is_variant, columns: Vec::new(), differs_from_parent: false };
     let (description, image_url) = (entry.description.as_deref(), entry.image_url.as_deref());
     let options = Some(&entry.options).filter(|options| !options.is_empty());
-    let returnable = !extra.is_final_sale;
+
     let tax = entry.tax_basis_points.map(Some);
-    let update = ProductUpdate {
-        id: product.id,
-        if_version: product.row.version,
-        name: diff.text("name", entry.name.as_deref(), Some(&product.name)),
-        price: diff.value("price", entry.price, &product.price),
-        description: diff
-            .text("description", description, product.description.as_deref())
-            .map(Some),
-        image_url: diff.text("image_url", image_url, product.image_url.as_deref()).map(Some),
-        no_shipping: diff.value("no_shipping", entry.no_shipping, &product.no_shipping),
-        waitlist: diff.value("waitlist", entry.waitlist, &product.waitlist),
-        extra: ProductChanges {
-            is_final_sale: diff.value("returnable", entry.returnable, &returnable).map(|it| !it),
-            ships_from: diff.value("ships_from", entry.ships_from.map(Some), &extra.ships_from),
-            sku: diff.text("sku", new_sku(entry, product), extra.sku.as_deref()).map(Some),
-            is_draft: diff.value("draft", entry.draft, &extra.is_draft),
-            is_sale_only: diff.value("sale_only", entry.sale_only, &extra.is_sale_only),
-            images: None,
-            tax_basis_points: diff.value("tax_basis_points", tax, &extra.tax_basis_points),
-            options: diff.value("options", options, &&extra.options).cloned(),
-        },
-    };
+    let mut update = ProductUpdate::none(product);
+    update.name = diff.text("name", entry.name.as_deref(), Some(&product.name));
+    update.price = diff.value("price", entry.price, &product.price);
+    update.description =
+        diff.text("description", description, product.description.as_deref()).map(Some);
+    update.image_url = diff.text("image_url", image_url, product.image_url.as_deref()).map(Some);
+    for ProductFlag { name, of, set, .. } in PRODUCT_FLAGS {
+        if let Some(value) = diff.value(name, entry.flags.get(name).copied(), &of(product)) {
+            set(&mut update, value);
+        }
+    }
+    let changes = &mut update.extra;
+    changes.ships_from = diff.value("ships_from", entry.ships_from.map(Some), &extra.ships_from);
+    changes.sku = diff.text("sku", new_sku(entry, product), extra.sku.as_deref()).map(Some);
+    changes.tax_basis_points = diff.value("tax_basis_points", tax, &extra.tax_basis_points);
+    changes.options = diff.value("options", options, &&extra.options).cloned();
     Changes { update, columns: diff.columns, differs_from_parent: diff.differs_from_parent }
 }
 
@@ -105,22 +100,25 @@ pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
 /// A product with all that an entry says, its status aside.
 pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
     let sku = new_sku(entry, product).map(str::to_owned);
-    let (entry, old) = (entry.clone(), product.clone());
+    let mut flags = ProductUpdate::none(product);
+    for flag in PRODUCT_FLAGS {
+        entry.flags.get(flag.name).inspect(|value| (flag.set)(&mut flags, **value));
+    }
+    let (entry, mut old) = (entry.clone(), product.clone());
+    flags.apply(&mut old);
     let options = Some(entry.options).filter(|options| !options.is_empty());
     let is_named = old.extra.parent.is_none();
     Product {
         name: entry.name.filter(|_| is_named).unwrap_or(old.name),
         description: entry.description.or(old.description),
         image_url: entry.image_url.or(old.image_url),
-        no_shipping: entry.no_shipping.unwrap_or(old.no_shipping),
+
         price: entry.price.unwrap_or(old.price),
-        waitlist: entry.waitlist.unwrap_or(old.waitlist),
+
         extra: ProductExtra {
-            is_final_sale: entry.returnable.map_or(old.extra.is_final_sale, |it| !it),
             ships_from: entry.ships_from.or(old.extra.ships_from),
             sku: sku.or(old.extra.sku),
-            is_draft: entry.draft.unwrap_or(old.extra.is_draft),
-            is_sale_only: entry.sale_only.unwrap_or(old.extra.is_sale_only),
+
             tax_basis_points: entry.tax_basis_points.or(old.extra.tax_basis_points),
             options: options.unwrap_or(old.extra.options),
             ..old.extra
@@ -143,24 +141,5 @@ pub(super) fn plain(id: ProductId, price: Money) -> Product {
         due_at: None,
         row: RowStamp::default(),
         extra: ProductExtra::default(),
-    }
-}
-
-/// A variant once it has followed a change of its parent, as the rules have it.
-pub(super) fn following(variant: &Product, parent: &Product) -> Product {
-    let own = &variant.extra;
-    Product {
-        id: variant.id,
-        price: if own.has_own_price { variant.price } else { parent.price },
-        discontinued: parent.discontinued || own.is_discontinued_alone,
-        row: variant.row,
-        extra: ProductExtra {
-            sku: own.sku.clone(),
-            variants: Vec::new(),
-            parent: Some(parent.id),
-            options: own.options.clone(),
-            ..parent.extra.clone()
-        },
-        ..parent.clone()
     }
 }

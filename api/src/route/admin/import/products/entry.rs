@@ -1,5 +1,8 @@
 //! What a file says about a product, whatever its format.
 
+use std::collections::BTreeMap;
+
+use firstcome_api_types::product_flag::PRODUCT_FLAGS;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::id::ProductId;
 use firstcome_domain::kernel::date::Date;
@@ -25,12 +28,10 @@ pub(super) struct Entry {
     pub(super) stock: Option<u64>,
     /// Another shop's export has no number for it, so a new product gets no units.
     pub(super) is_stock_unknown: bool,
-    pub(super) no_shipping: Option<bool>,
-    pub(super) waitlist: Option<bool>,
-    pub(super) returnable: Option<bool>,
+    /// By the names of [`PRODUCT_FLAGS`].
+    pub(super) flags: BTreeMap<&'static str, bool>,
     pub(super) ships_from: Option<Date>,
-    pub(super) draft: Option<bool>,
-    pub(super) sale_only: Option<bool>,
+
     pub(super) tax_basis_points: Option<u16>,
     pub(super) discontinued: Option<bool>,
     pub(super) options: Options,
@@ -44,6 +45,12 @@ impl Entry {
         format!("{}/{column}", sheet::pointer(self.line))
     }
 
+    /// Sets a flag, if the file says anything about it.
+    pub(super) fn with(mut self, flag: &'static str, value: Option<bool>) -> Self {
+        self.flags.extend(value.map(|value| (flag, value)));
+        self
+    }
+
     /// Moves what variants inherit into an entry for their parent.
     pub(super) fn split_off_parent(&mut self) -> Self {
         Self {
@@ -51,12 +58,9 @@ impl Entry {
             name: self.name.take(),
             description: self.description.take(),
             image_url: self.image_url.take(),
-            no_shipping: self.no_shipping.take(),
-            waitlist: self.waitlist.take(),
-            returnable: self.returnable.take(),
+            flags: std::mem::take(&mut self.flags),
             ships_from: self.ships_from.take(),
-            draft: self.draft.take(),
-            sale_only: self.sale_only.take(),
+
             tax_basis_points: self.tax_basis_points.take(),
             ..Self::default()
         }
@@ -65,21 +69,24 @@ impl Entry {
     /// What the entry says. Release 0.1.0 hashed the first nine texts, so the others are there only
     /// where they are set: a file that it imported still names the same products.
     fn content(&self) -> Vec<String> {
+        let is_on = |name: &str| self.flags.get(name) == Some(&true);
         let mut parts = vec![
             "product".to_owned(),
             self.name.clone().unwrap_or_default(),
             self.description.clone().unwrap_or_default(),
             self.image_url.clone().unwrap_or_default(),
-            self.no_shipping.unwrap_or_default().to_string(),
+            is_on("no_shipping").to_string(),
             self.price.map(|price| price.amount.to_string()).unwrap_or_default(),
             self.price.map(|price| price.currency.as_str().to_owned()).unwrap_or_default(),
             self.stock.unwrap_or_default().to_string(),
-            self.waitlist.unwrap_or_default().to_string(),
+            is_on("waitlist").to_string(),
         ];
-        parts.extend((self.returnable == Some(false)).then(|| "not returnable".to_owned()));
+        parts.extend(
+            (self.flags.get("returnable") == Some(&false)).then(|| "not returnable".to_owned()),
+        );
         parts.extend(self.ships_from.map(rfc3339::format_date));
-        parts.extend((self.draft == Some(true)).then(|| "draft".to_owned()));
-        parts.extend((self.sale_only == Some(true)).then(|| "sale only".to_owned()));
+        let later = PRODUCT_FLAGS.iter().skip(3).filter(|flag| is_on(flag.name));
+        parts.extend(later.map(|flag| flag.name.replace('_', " ")));
         parts.extend((self.discontinued == Some(true)).then(|| "discontinued".to_owned()));
         parts.extend(self.sku.as_ref().map(|sku| format!("sku {sku}")));
         parts.extend(self.tax_basis_points.map(|rate| format!("tax {rate}")));

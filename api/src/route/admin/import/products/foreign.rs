@@ -61,12 +61,12 @@ impl Reader<'_> {
     /// Gives a parent what its variants say about shipping.
     pub(super) fn foreign_shipping(&mut self, family: &mut Family) {
         let said: Vec<_> =
-            family.variants.iter_mut().filter_map(|it| it.no_shipping.take()).collect();
+            family.variants.iter_mut().filter_map(|it| it.flags.remove("no_shipping")).collect();
         if said.contains(&true) && said.contains(&false) {
             self.report.note(family.head.line, Note::MixedShipping);
         }
         if !said.is_empty() {
-            family.head.no_shipping = Some(!said.contains(&false));
+            family.head.flags.insert("no_shipping", !said.contains(&false));
         }
     }
 

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use firstcome_api_types::product_flag::PRODUCT_FLAGS;
 use firstcome_domain::id::ProductId;
 use firstcome_domain::product::Options;
 use firstcome_domain::value::{DESCRIPTION_CHARS_MAX, NAME_CHARS_MAX, TAX_BASIS_POINTS_MAX};
@@ -83,7 +84,7 @@ fn entry(line: &Line, reader: &mut Reader<'_>) -> Entry {
     });
     let needs_shipping = reader.flag(line, "requires_shipping");
     let is_empty = |column: &&str| line.has(column) && line.filled(column).is_none();
-    let entry = Entry {
+    let mut entry = Entry {
         id,
         sku: reader.sku(line),
         name: reader.text(line, "name", NAME_CHARS_MAX),
@@ -91,17 +92,20 @@ fn entry(line: &Line, reader: &mut Reader<'_>) -> Entry {
         image_url: reader.image_url(line),
         price: reader.price(line, "price", false),
         stock: reader.stock(line),
-        no_shipping: reader.flag(line, "no_shipping").or(needs_shipping.map(|needs| !needs)),
-        waitlist: reader.flag(line, "waitlist"),
-        returnable: reader.flag(line, "returnable"),
+        flags: PRODUCT_FLAGS
+            .iter()
+            .filter_map(|it| Some((it.name, reader.flag(line, it.name)?)))
+            .collect(),
         ships_from: reader.value(line, "ships_from", "invalid", date::read),
-        draft: reader.flag(line, "draft"),
-        sale_only: reader.flag(line, "sale_only"),
+
         tax_basis_points: tax(line, reader),
         options: options_of(line, reader),
         empty: REMOVABLE.into_iter().filter(is_empty).collect(),
         ..Entry::default()
     };
+    if let Some(needs) = needs_shipping {
+        entry.flags.entry("no_shipping").or_insert(!needs);
+    }
     if ["name", "product_id", "sku", "parent_id"].iter().all(|it| line.filled(it).is_none()) {
         let column = ["name", "sku"].into_iter().find(|it| line.has(it)).unwrap_or("product_id");
         reader.wrong(line, column, "required", "must not be empty");
@@ -109,7 +113,7 @@ fn entry(line: &Line, reader: &mut Reader<'_>) -> Entry {
     match reader.value(line, "status", "invalid", status) {
         Some(Status::Offered) => Entry { discontinued: Some(false), ..entry },
         Some(Status::Discontinued) => Entry { discontinued: Some(true), ..entry },
-        Some(Status::Draft) => Entry { draft: Some(true), ..entry },
+        Some(Status::Draft) => entry.with("draft", Some(true)),
         None => entry,
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::id::ProductId;
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::product::Product;
+use firstcome_domain::product::{Product, inheriting};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Action, View as _};
 use firstcome_storage::query::ReadView;
@@ -174,7 +174,7 @@ impl<'a> Planner<'a> {
     pub(super) fn as_planned(&self, product: &Arc<Product>) -> Arc<Product> {
         let parent = product.extra.parent.and_then(|id| self.planned.get(&id));
         match parent {
-            Some(parent) => Arc::new(changes::following(product, parent)),
+            Some(parent) => Arc::new(inheriting(product, parent)),
             None => self.planned.get(&product.id).unwrap_or(product).clone(),
         }
     }

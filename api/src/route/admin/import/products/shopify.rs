@@ -98,8 +98,7 @@ fn product(line: &Line, reader: &mut Reader<'_>) -> Entry {
     Entry {
         name: reader.foreign_name(line, line.cell("name")),
         description: reader.foreign_description(line, &html::text(body, !body.contains('<'))),
-        draft: is_shown.map(|is_shown| !is_shown),
-        ..Entry::default()
+        ..Entry::default().with("draft", is_shown.map(|is_shown| !is_shown))
     }
 }
 
@@ -118,7 +117,7 @@ fn variant(line: &Line, first: &Line, reader: &mut Reader<'_>) -> Entry {
         sku: reader.sku(line),
         price: reader.price(line, "price", !line.cell("price").contains(',')),
         options: reader.options(line, &pairs),
-        no_shipping: reader.flag(line, "requires_shipping").map(|requires| !requires),
         ..reader.foreign_stock(line)
     }
+    .with("no_shipping", reader.flag(line, "requires_shipping").map(|requires| !requires))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use firstcome_domain::View as _;
 use firstcome_domain::id::ProductId;
-use firstcome_domain::product::{Options, Product};
+use firstcome_domain::product::{Options, Product, inheriting};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::value::VARIANTS_MAX;
 use firstcome_storage::query::ReadView;
@@ -85,7 +85,7 @@ fn create(planner: &mut Planner<'_>, id: ProductId, entry: &Entry, parent: &Prod
         return;
     }
     planner.check_currency(entry, parent);
-    let mut variant = changes::following(&changes::plain(id, parent.price), parent);
+    let mut variant = inheriting(&changes::plain(id, parent.price), parent);
     variant.extra.options.clone_from(&entry.options);
     if changes::of(entry, &variant).differs_from_parent {
         planner.report.note(entry.line, Note::Inherited);

@@ -119,9 +119,9 @@ fn product(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
     let mut entry = Entry {
         name: reader.foreign_name(line, &html::unescape(line.cell("name"))),
         description: reader.foreign_description(line, description.trim()),
-        draft: is_published(line, reader).map(|is_published| !is_published),
         ..offer(line, today, reader)
-    };
+    }
+    .with("draft", is_published(line, reader).map(|is_published| !is_published));
     pictures(line, &mut entry, reader);
     entry
 }
@@ -165,8 +165,7 @@ fn offer(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
         sku: reader.sku(line),
         // The export has the decimal separator of the shop's locale, and none for thousands.
         price: reader.price(line, column, !line.cell(column).contains(',')),
-        no_shipping: Some(is_of_type(line, "virtual")),
-        ..reader.foreign_stock(line)
+        ..reader.foreign_stock(line).with("no_shipping", Some(is_of_type(line, "virtual")))
     }
 }
 
