@@ -16,7 +16,6 @@ use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
 use crate::route::shop::order::answer;
 
-#[expect(dead_code, unreachable_pub, reason = "no client calls them")]
 mod op {
     use super::{Note, OrderBody, Raise};
 
