@@ -38,6 +38,7 @@ const once = () => ({ header: { "Idempotency-Key": randomUUID() } });
 async function mailedCode(): Promise<string> {
   for (let tries = 0; tries < 300; tries++) {
     for (const file of existsSync(mails) ? readdirSync(mails) : []) {
+      if (!file.endsWith(".eml")) continue; // It is still being written.
       const mail = readFileSync(`${mails}/${file}`, "utf8");
       const code = mail.includes(email) && mail.match(/^\d{6}\r?$/m);
       if (code) return code[0].trim();
