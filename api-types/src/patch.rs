@@ -14,7 +14,7 @@ where
 
 /// Declares the body of a PATCH. Each field is wrapped in an `Option`, whose `None` keeps the value.
 /// One that is declared as an `Option` itself can be removed with `null`.
-/// `as` names the type that OpenAPI shows, if that is another.
+/// `as` names the type that OpenAPI shows, if it differs from the Rust type.
 macro_rules! patch {
     ($(#[$outer:meta])* pub struct $name:ident { $($(#[$inner:meta])* pub $field:ident: $kind:ty $(as $shown:ty)?,)* }) => {
         patch! { [$(#[$outer])*] $name $($field [$(#[$inner])*] ($kind) ($($shown,)? $kind))* }

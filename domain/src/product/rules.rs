@@ -78,7 +78,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &ProductCreate) -> Result<
         waitlist: command.waitlist,
         due_at: None,
         row: RowStamp::default(), // The draft sets it.
-        // What relates parents and variants is up to the rules.
+        // The rules set the fields that link parents and variants.
         extra: ProductExtra {
             variants: Vec::new(),
             parent: None,

@@ -85,6 +85,7 @@ impl Entry {
             (self.flags.get("returnable") == Some(&false)).then(|| "not returnable".to_owned()),
         );
         parts.extend(self.ships_from.map(rfc3339::format_date));
+        // The first three flags are written above, in the form that released versions hashed.
         let later = PRODUCT_FLAGS.iter().skip(3).filter(|flag| is_on(flag.name));
         parts.extend(later.map(|flag| flag.name.replace('_', " ")));
         parts.extend((self.discontinued == Some(true)).then(|| "discontinued".to_owned()));
