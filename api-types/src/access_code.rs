@@ -37,3 +37,26 @@ pub struct AccessCodesBody {
     #[schema(example = json!(["7K3M-Q9XD-2HRT-B8WN"]))]
     pub codes: Vec<String>,
 }
+
+/// Codes to withdraw.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewRevocation {
+    /// Case, blanks and dashes do not matter.
+    #[schema(min_items = 1, max_items = 10_000, example = json!(["7K3M-Q9XD-2HRT-B8WN"]))]
+    pub codes: Vec<String>,
+}
+
+/// Codes that let nobody in any more. Orders and places that were made with them stay.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = AccessCodeRevocation)]
+pub struct RevocationBody {
+    /// Always `access_code_revocation`.
+    #[schema(example = "access_code_revocation")]
+    pub object: Cow<'static, str>,
+    /// `sal_...`
+    pub sale_id: String,
+    /// How many different codes were named.
+    #[schema(example = 1)]
+    pub revoked: u64,
+}

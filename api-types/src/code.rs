@@ -110,6 +110,7 @@ codes! {
     OrdersOpen "orders_open" 409 final;
     WaitlistOff "waitlist_off" 409 final;
     AlreadyWaiting "already_waiting" 409 final;
+    NotWaiting "not_waiting" 409 final;
     NotSoldOut "not_sold_out" 409 final;
     WaitlistFull "waitlist_full" 409 final;
     NotEnoughUnits "not_enough_units" 409 final;

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use firstcome_domain::draw::row::Lot;
 use firstcome_domain::draw::{Chain, Draw, DrawLeaf, Randomness};
 use firstcome_domain::sale::Sale;
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,10 @@ pub struct DrawBody {
     pub state: words::DrawState,
     /// When the list is frozen.
     pub opens_at: String,
+    /// The openings that staff put off after somebody had entered, oldest first.
+    #[serde(default)]
+    #[schema(required = true, example = json!([]))]
+    pub earlier_openings: Vec<String>,
     /// Leaves, those of entries that were given up included.
     pub entries: u32,
     /// The RFC 9162 Merkle tree hash of the leaves.
@@ -63,6 +68,13 @@ impl DrawBody {
             sale_id: sale.id.to_string(),
             state: draw.state().as_str().into(),
             opens_at: rfc3339::format(sale.opens_at),
+            earlier_openings: sale
+                .extra
+                .earlier_openings
+                .iter()
+                .copied()
+                .map(rfc3339::format)
+                .collect(),
             entries: draw.entries,
             root: draw.root.map(hex::encode),
             commitment,
@@ -137,6 +149,21 @@ pub struct EntryDrawBody {
     pub place: Option<u32>,
     /// The RFC 9162 inclusion proof, from the leaf up; `null` until the draw.
     pub path: Option<Vec<String>>,
+}
+
+impl EntryDrawBody {
+    /// What an entry has from the start, with its leaf and the cluster's signature.
+    pub fn of(lot: Lot, leaf: [u8; 32], signature: &[u8]) -> Self {
+        let (leaf, salt) = (hex::encode(leaf), hex::encode(lot.salt));
+        Self {
+            index: lot.index,
+            leaf,
+            salt,
+            signature: hex::encode(signature),
+            place: None,
+            path: None,
+        }
+    }
 }
 
 /// How the lines of a whole sale move. It is the same for every buyer.

@@ -144,13 +144,20 @@ fn data(fact: &Event, stamp: Stamp, currency: Option<Currency>) -> Value {
                     json!({ "lines": shown_lines(lines, currency) })
                 }
                 OrderEvent::Reinstated(new) => json!({ "new_order_id": new.to_string() }),
+                OrderEvent::Exchanged(from, to) => {
+                    json!({ "from": pool_text(from.pool), "to": pool_text(to.pool), "quantity": to.quantity })
+                }
                 OrderEvent::AddressChanged
+                | OrderEvent::ShipsFromChanged
                 | OrderEvent::ReturnRejected
                 | OrderEvent::ReturnWithdrawn => json!({}),
             };
             data["order_id"] = order.to_string().into();
             data["status"] = status.as_str().into();
             data
+        }
+        Event::WaitlistLowered { entry, pool, quantity } => {
+            json!({ "waitlist_entry_id": entry.to_string(), "pool": pool_text(*pool), "quantity": quantity })
         }
         Event::Payment { payment, what: _, amount, code } => json!({
             "payment_id": payment.to_string(),

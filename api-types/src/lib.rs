@@ -45,6 +45,7 @@ mod lenient;
 pub mod list;
 pub mod me;
 pub mod membership;
+pub mod message;
 pub mod money;
 pub mod op;
 pub mod operation;

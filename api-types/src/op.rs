@@ -6,10 +6,10 @@
 use crate::list::List;
 use crate::{
     access_code, address, api_key, audit, auth, certificate, cluster, diagnosis, draw, effect,
-    empty, event, extension, file, health, image, import, keyring, ledger, me, membership, money,
-    operations, order, order_archive, payment, payment_method, product, reconciliation, refund,
-    sale, sale_totals, second_factor, session, settings, setup, shop, stock, time, upgrade, user,
-    waitlist, webhook, wishlist,
+    empty, event, extension, file, health, image, import, keyring, ledger, me, membership, message,
+    money, operations, order, order_archive, payment, payment_method, product, reconciliation,
+    refund, sale, sale_totals, second_factor, session, settings, setup, shop, stock, time, upgrade,
+    user, waitlist, webhook, wishlist,
 };
 
 operations! {
@@ -32,7 +32,7 @@ operations! {
     list_orders(): Get "/v1/orders" => List<order::OrderBody>;
     get_order(id): Get "/v1/orders/{id}" => order::OrderBody;
     cancel_order(id): Post "/v1/orders/{id}/cancellations" => order::OrderBody;
-    return_order(id): Post "/v1/orders/{id}/returns" => order::OrderBody;
+    return_order(id): Post "/v1/orders/{id}/returns", order::NewReturn => order::OrderBody;
     withdraw_return(id): Post "/v1/orders/{id}/return-withdrawals" => order::OrderBody;
     confirm_order(id): Post "/v1/orders/{id}/receptions" => order::OrderBody;
     set_order_address(id): Put "/v1/orders/{id}/address", order::OrderAddress => order::OrderBody;
@@ -54,6 +54,8 @@ operations! {
     join_product_waitlist(id): Post "/v1/products/{id}/waitlist-entries", waitlist::NewWaitlistEntry
         => waitlist::WaitlistEntryBody;
     get_waitlist_entry(id): Get "/v1/waitlist-entries/{id}" => waitlist::WaitlistEntryBody;
+    update_waitlist_entry(id): Patch "/v1/waitlist-entries/{id}", waitlist::WaitlistEntryChange
+        => waitlist::WaitlistEntryBody;
     leave_waitlist(id): Delete "/v1/waitlist-entries/{id}";
     list_waitlist_entries(): Get "/v1/me/waitlist-entries" => List<waitlist::WaitlistEntryBody>;
     list_wishlist(): Get "/v1/me/wishlist" => List<wishlist::WishBody>;
@@ -106,6 +108,8 @@ operations! {
     // Staff.
     create_access_codes(id): Post "/v1/admin/sales/{id}/access-codes", access_code::NewAccessCodes
         => access_code::AccessCodesBody;
+    revoke_access_codes(id): Post "/v1/admin/sales/{id}/access-code-revocations",
+        access_code::NewRevocation => access_code::RevocationBody;
     create_api_key(): Post "/v1/admin/api-keys", api_key::ApiKeyRequest
         => api_key::NewApiKeyBody<'static>;
     list_api_keys(): Get "/v1/admin/api-keys" => List<api_key::ApiKeyBody>;
@@ -152,7 +156,10 @@ operations! {
     get_any_order(id): Get "/v1/admin/orders/{id}" => order::OrderBody;
     settle_order(id): Post "/v1/admin/orders/{id}/settlements", order::PaidOutside
         => order::OrderBody;
-    cancel_any_order(id): Post "/v1/admin/orders/{id}/cancellations" => order::OrderBody;
+    cancel_any_order(id): Post "/v1/admin/orders/{id}/cancellations", order::NewCancellation
+        => order::OrderBody;
+    exchange_units(id): Post "/v1/admin/orders/{id}/exchanges", order::NewExchange
+        => order::OrderBody;
     ship_order(id): Post "/v1/admin/orders/{id}/shipments", order::Shipment => order::OrderBody;
     deliver_order(id): Post "/v1/admin/orders/{id}/deliveries" => order::OrderBody;
     receive_return(id): Post "/v1/admin/orders/{id}/return-receipts", order::ReturnReceipt
@@ -184,6 +191,18 @@ operations! {
     pause_sale(id): Post "/v1/admin/sales/{id}/pauses" => sale::SaleBody;
     resume_sale(id): Post "/v1/admin/sales/{id}/resumptions" => sale::SaleBody;
     close_sale(id): Post "/v1/admin/sales/{id}/closures" => sale::SaleBody;
+    call_off_sale(id): Post "/v1/admin/sales/{id}/cancellations", sale::SaleCancellation
+        => sale::SaleBody;
+    add_sale_variant(id): Post "/v1/admin/sales/{id}/variants", sale::AddedSaleVariant
+        => sale::SaleBody;
+    send_sale_message(id): Post "/v1/admin/sales/{id}/messages", message::NewMessage
+        => message::MessageBody;
+    send_product_message(id): Post "/v1/admin/products/{id}/messages", message::NewMessage
+        => message::MessageBody;
+    get_message(id): Get "/v1/admin/messages/{id}" => message::MessageBody;
+    test_message(): Post "/v1/admin/message-tests", message::MessageTest => diagnosis::MailTestBody;
+    get_sale_audience(id): Get "/v1/admin/sales/{id}/audience" => message::AudienceBody;
+    get_product_audience(id): Get "/v1/admin/products/{id}/audience" => message::AudienceBody;
     allot_units(id): Post "/v1/admin/sales/{id}/allotments", sale::AllotmentChange
         => sale::SaleBody;
     allot_units_of_product(id): Post "/v1/admin/products/{id}/allotments", sale::ProductAllotment

@@ -9,9 +9,11 @@ use utoipa::ToSchema;
 
 use crate::address::DeliveryAddress;
 use crate::money::MoneyBody;
+use crate::patch::present;
 use crate::payment::PaymentBody;
 use crate::product::yes;
 use crate::rfc3339;
+use crate::shop::SellerBody;
 use crate::variant::{Options, full_name};
 use crate::words::{self, end_reason_word, source_word};
 
@@ -84,6 +86,10 @@ pub struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "The seal was broken.")]
     pub return_rejection: Option<String>,
+    /// The seller when it was paid, if the shop's profile names another one now. Shown only to its
+    /// customer, for a single order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<Box<SellerBody>>,
     /// The expired order whose place it takes.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
@@ -173,6 +179,24 @@ pub struct LineBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
+    /// Whether `ships_from` has changed since it was ordered.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub ships_from_changed: bool,
+    /// What `ships_from` was when it was ordered.
+    #[schema(format = Date, example = "2027-02-01")]
+    pub ordered_ships_from: Option<String>,
+    /// From then on, the buyer cannot cancel the paid order.
+    #[schema(format = DateTime, example = "2027-03-01T00:00:00.000Z")]
+    pub cancel_until: Option<String>,
+    /// Whether it was canceled or refunded because its sale was called off.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub called_off: bool,
+    /// While a return is requested: the units that go back.
+    #[serde(default)]
+    #[schema(required = true, example = 0)]
+    pub returning_quantity: u32,
 }
 
 impl LineBody {
@@ -182,6 +206,7 @@ impl LineBody {
     }
 
     fn of(order: &Order, line: &Line) -> Self {
+        let ordered_ships_from = line.extra.ordered_ships_from.unwrap_or(line.extra.ships_from);
         let sale_id = match line.pool {
             PoolId::Product(_) => None,
             PoolId::Sale(id) => Some(id.to_string()),
@@ -200,6 +225,15 @@ impl LineBody {
                 || (order.number().is_none() && !order.needs_shipping()),
             returnable: !line.extra.is_final_sale,
             ships_from: line.extra.ships_from.map(rfc3339::format_date),
+            ships_from_changed: ordered_ships_from != line.extra.ships_from,
+            ordered_ships_from: ordered_ships_from.map(rfc3339::format_date),
+            cancel_until: line.extra.cancel_until.map(rfc3339::format),
+            called_off: line.extra.is_called_off,
+            returning_quantity: if order.status == Status::ReturnRequested {
+                line.returning_units()
+            } else {
+                0
+            },
         }
     }
 }
@@ -237,6 +271,7 @@ impl OrderBody {
             address_required: order.status == Status::PaymentPending && order.lacks_address(),
             returnable_until: order.due_at.filter(|_| has_window).map(rfc3339::format),
             return_rejection: order.extra.return_rejection.clone(),
+            seller: None,
             reinstates: order.extra.reinstates.map(|id| id.to_string()),
             reinstated_as: order.extra.reinstated_as.map(|id| id.to_string()),
             payment: PaymentBody::of(order),
@@ -357,6 +392,41 @@ pub struct ReturnRejection {
 pub struct ReturnReceipt {
     /// Whether the units can be sold again; otherwise they are scrapped.
     pub restock: bool,
+}
+
+/// What becomes of the units of a canceled order.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewCancellation {
+    /// Whether they can be sold again, as they are by default; otherwise they are scrapped.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub restock: Option<bool>,
+}
+
+/// What goes back. Without `lines`: all units that are returnable.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({}))]
+pub struct NewReturn {
+    /// The units that go back. The order goes on with the rest.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 20, nullable = false)]
+    pub lines: Option<Vec<NewLine>>,
+}
+
+/// Units of an order, and the variant that takes their place at the same price.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewExchange {
+    /// The `sale_id` or `product_id` of a line.
+    #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub from: String,
+    /// That of another variant of the same product.
+    #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WB")]
+    pub to: String,
+    #[schema(minimum = 1, maximum = 100)]
+    pub quantity: u32,
 }
 
 /// The lines to order, and the delivery address.

@@ -70,6 +70,9 @@ pub struct ProductBody {
     /// Of a pre-order: the first day of shipping.
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
+    /// From then on, buyers cannot cancel a paid order.
+    #[schema(format = DateTime, example = "2027-03-01T00:00:00.000Z")]
+    pub cancel_until: Option<String>,
     /// Price of one unit.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub price: MoneyBody,
@@ -150,6 +153,7 @@ impl ProductBody {
             no_shipping: product.no_shipping,
             returnable: !product.extra.is_final_sale,
             ships_from: product.extra.ships_from.map(rfc3339::format_date),
+            cancel_until: extra.cancel_until.map(rfc3339::format),
             price: MoneyBody::of(product.price.amount, product.price.currency),
             status: status_of(product, pool, variants),
             waitlist: product.waitlist,
@@ -201,6 +205,10 @@ pub struct NewProduct {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
+    /// From then on, buyers cannot cancel a paid order. By default they can until it is shipped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime, example = "2027-03-01T00:00:00Z")]
+    pub cancel_until: Option<String>,
     /// With tax. A variant without one has the price of its parent.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -256,10 +264,13 @@ patch! {
         pub no_shipping: bool,
         /// Orders that exist keep the terms that they were placed with.
         pub returnable: bool,
-        /// `null` removes it.
+        /// Orders that are not shipped get the new date, and their buyers a mail. `null` removes it.
         #[schema(format = Date, example = "2027-03-01")]
         pub ships_from: Option<String>,
-        /// In the currency of the product.
+        /// Orders that exist keep theirs. `null` removes it.
+        #[schema(format = DateTime, example = "2027-03-01T00:00:00Z")]
+        pub cancel_until: Option<String>,
+        /// In the currency of the product. Sales with `follows_product` take it until they open.
         pub price: MoneyBody,
         pub waitlist: bool,
         /// `null` removes it.

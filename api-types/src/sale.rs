@@ -32,10 +32,16 @@ pub struct SaleBody {
     /// Price of one unit.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub price: MoneyBody,
+    /// Whether it takes a new price of its product until it opens: it was made without a `price`.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub follows_product: bool,
     /// When it opens, in log time.
     pub opens_at: String,
     /// When it closes, in log time; `null`: when staff close it.
     pub closes_at: Option<String>,
+    /// When staff called it off.
+    pub called_off_at: Option<String>,
     /// Maximum number of units one customer may hold or own.
     pub per_customer_limit: u32,
     /// How long an order may stay unpaid; `null`: the setting of the cluster.
@@ -160,6 +166,13 @@ impl SaleVariantBody {
 }
 
 impl SaleBody {
+    /// Whether a new price of its product would leave it as it is.
+    pub fn keeps_its_price(&self) -> bool {
+        let has_opened = matches!(self.state, words::SaleState::Open | words::SaleState::SoldOut);
+        // A paused sale may have opened too: it was last written after that.
+        !self.follows_product || has_opened || self.opens_at <= self.updated_at
+    }
+
     /// Shows a sale.
     pub fn of(context: &SaleContext<'_>) -> Self {
         let (sale, admission) = (context.sale, &context.sale.extra.admission);
@@ -171,6 +184,8 @@ impl SaleBody {
             price: MoneyBody::of(sale.price.amount, sale.price.currency),
             opens_at: rfc3339::format(sale.opens_at),
             closes_at: sale.closes_at.map(rfc3339::format),
+            follows_product: sale.extra.follows_product,
+            called_off_at: sale.extra.called_off_at.map(rfc3339::format),
             per_customer_limit: sale.per_customer_limit,
             pay_within_seconds: sale.pay_within_ms.map(|ms| ms / 1000),
             disclosure: disclosure_word(sale.disclosure),
@@ -270,6 +285,29 @@ pub struct NewSaleVariant {
     pub units: u64,
 }
 
+/// A variant to add to a sale.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AddedSaleVariant {
+    /// `prd_...`: a variant of the sale's product.
+    pub product_id: String,
+    /// Units to take from the variant's available stock.
+    #[schema(maximum = 1_000_000_000)]
+    pub units: u64,
+    /// Price of one unit; default: the sale's, or the variant's if the sale follows its product.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price: Option<MoneyBody>,
+}
+
+/// Why a sale is called off.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SaleCancellation {
+    /// Mailed to its people. It stays with their orders, so leave personal data out.
+    #[schema(min_length = 1, max_length = 200, example = "The factory cannot deliver.")]
+    pub reason: String,
+}
+
 /// How much of the stock the public sees.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -297,18 +335,18 @@ patch! {
     pub struct SaleChange {
         #[schema(min_length = 1, max_length = 100)]
         pub title: String,
-        /// Only before the sale opens.
+        /// Before the sale opens, or while it is paused. The only field of a variant's sale.
         pub price: MoneyBody,
-        /// Only before the sale opens, and before anybody has entered its draw.
+        /// Only before the sale opens. A draw that somebody has entered can only be put off.
         #[schema(format = DateTime)]
         pub opens_at: String,
         /// In the future; `null`: when staff close it.
         #[schema(format = DateTime)]
         pub closes_at: Option<String>,
-        /// Lowering it does not take units from customers who have more.
+        /// Lowering it takes no units or places away. An entry above it is served up to it.
         #[schema(minimum = 1, maximum = 100)]
         pub per_customer_limit: u32,
-        /// Only before the sale opens; `null`: the setting of the cluster.
+        /// Counts for later orders; `null`: the setting of the cluster.
         #[schema(minimum = 60, maximum = 1_209_600)]
         pub pay_within_seconds: Option<i64>,
         pub disclosure: DisclosureBody as words::Disclosure,

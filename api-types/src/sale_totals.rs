@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::message::MessageBody;
 use crate::money::MoneyBody;
 
 /// Sums over the orders of a sale. An order with other lines counts with this sale's share.
@@ -39,4 +40,23 @@ pub struct SaleTotalsBody {
     pub includes_test_orders: bool,
     /// Sold units whose orders are archived. Archived orders are not in the sums.
     pub archived_units: u64,
+    /// Of a sale that is called off: what is left to do, besides the money in `owed`.
+    pub call_off: Option<CallOffBody>,
+}
+
+/// How far calling a sale off is.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = CallOff)]
+pub struct CallOffBody {
+    /// Orders that are still to be canceled or refunded.
+    #[schema(example = 0)]
+    pub orders_left: u64,
+    /// Orders that were shipped or handed over. Staff refund these one by one, if at all.
+    #[schema(example = 0)]
+    pub orders_shipped: u64,
+    /// Places in line that are still to be ended.
+    #[schema(example = 0)]
+    pub entries_left: u32,
+    /// The mail to its people.
+    pub message: MessageBody,
 }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use firstcome_domain::settings::Settings;
+use firstcome_domain::settings::SettingsExtra;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -34,6 +35,10 @@ pub struct SettingsBody {
     #[serde(default = "crate::admission::account_only")]
     #[schema(required = true)]
     pub limit_by: Vec<words::Identity>,
+    /// Whether people in line get a mail when they have entered a draw, and when all units are paid for.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub line_mails: bool,
     /// An outage of the cluster must last longer to give unpaid orders more time.
     pub outage_grace_min_seconds: i64,
     /// Maximum time that one outage gives an unpaid order.
@@ -72,7 +77,7 @@ pub struct SettingsBody {
 
 impl SettingsBody {
     /// Shows the settings.
-    pub fn of(settings: &Settings) -> Self {
+    pub fn of(settings: &Settings, extra: &SettingsExtra) -> Self {
         Self {
             object: "settings".into(),
             pay_within_seconds: settings.pay_within_ms / 1000,
@@ -82,6 +87,7 @@ impl SettingsBody {
             max_pending_orders: settings.max_pending_orders,
             waitlist_cap: settings.waitlist_cap,
             limit_by: limit_by_words(settings.limit_by),
+            line_mails: extra.line_mails,
             outage_grace_min_seconds: settings.outage_grace_min_ms / 1000,
             outage_grace_max_seconds: settings.outage_grace_max_ms / 1000,
             ship_after_seconds: settings.ship_after_ms.map(|ms| ms / 1000),
@@ -116,6 +122,7 @@ patch! {
         pub waitlist_cap: u32,
         /// The account always counts.
         pub limit_by: Vec<Identity> as Vec<words::Identity>,
+        pub line_mails: bool,
         pub outage_grace_min_seconds: i64,
         pub outage_grace_max_seconds: i64,
         /// `null`: only staff move the order on.

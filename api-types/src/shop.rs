@@ -125,7 +125,7 @@ impl ShopBody {
     /// Shows the profile.
     pub fn of(shop: &Shop) -> Self {
         let profile = &shop.profile;
-        let Seller { legal_name, address, email, phone, registration } = profile.seller.clone();
+
         let Pages { terms, privacy, returns } = profile.pages.clone();
         Self {
             object: "shop".into(),
@@ -137,7 +137,7 @@ impl ShopBody {
             logo: profile.logo.map(|id| id.to_string()),
             accent_color: profile.accent_color.map(|rgb| format!("#{}", hex::encode(rgb))),
             logo_url: profile.logo.map(image::path),
-            seller: SellerBody { legal_name, address, email, phone, registration },
+            seller: SellerBody::of(&profile.seller),
             pages: PagesBody { terms, privacy, returns },
             terms_version: shop.terms_version(),
             shipping: profile.shipping.iter().map(ShippingRuleBody::of).collect(),
@@ -269,5 +269,13 @@ patch! {
         /// The returns policy.
         #[schema(max_length = 50_000, example = "# Returns")]
         pub returns: Option<String>,
+    }
+}
+
+impl SellerBody {
+    /// Shows a seller.
+    pub fn of(seller: &Seller) -> Self {
+        let Seller { legal_name, address, email, phone, registration } = seller.clone();
+        Self { legal_name, address, email, phone, registration }
     }
 }

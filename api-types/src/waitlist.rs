@@ -41,6 +41,13 @@ pub struct WaitlistEntryBody {
     /// `false` in a sale with a draw: `position` is an upper bound. In other lines: more than 1,000
     /// are ahead, so show "1000+".
     pub position_exact: bool,
+    /// `false` while staff have withdrawn what it waits for. It keeps its place.
+    #[serde(default = "crate::product::yes")]
+    #[schema(required = true)]
+    pub on_offer: bool,
+    /// When the price, the limit, the times or other terms last changed while it waited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub terms_changed_at: Option<String>,
     /// Of an entry that was made before the opening of a sale with a draw.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub draw: Option<EntryDrawBody>,
@@ -78,6 +85,8 @@ impl WaitlistEntryBody {
             quantity: entry.quantity,
             position: position.map(|position| position.min(POSITION_MAX)),
             position_exact: position.is_none_or(|position| position <= POSITION_MAX),
+            on_offer: true,
+            terms_changed_at: None,
             draw: None,
             order_id: entry.order.map(|id| id.to_string()),
             reason: entry.reason.map(EntryEnd::as_str).map(Into::into),
@@ -109,6 +118,14 @@ impl WaitlistEntryBody {
         self.address = address;
         self
     }
+}
+
+/// Fewer units for an entry, which keeps its place.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct WaitlistEntryChange {
+    #[schema(minimum = 1, maximum = 100)]
+    pub quantity: u32,
 }
 
 /// How many units, and where they go.

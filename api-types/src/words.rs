@@ -149,6 +149,8 @@ words! {
     }
     /// What became of a place in line.
     WaitlistEntryStatus { Waiting "waiting", Promoted "promoted", Left "left", Closed "closed" }
+    /// `sent`: every mail of a message is in the outbox, or has left it.
+    MessageStatus { Sending "sending", Sent "sent" }
     /// Why a place in line ended without an order.
     WaitlistEntryEnd {
         ByCustomer "by_customer", Bought "bought", SaleClosed "sale_closed",
@@ -185,7 +187,8 @@ words! {
         Code "code", AlreadyRegistered "already_registered", PasswordChanged "password_changed",
         SessionReuse "session_reuse", Promoted "promoted", Order "order", Create "create",
         Confirm "confirm", Lookup "lookup", Void "void", Refund "refund",
-        SecondFactorChanged "second_factor_changed", SecondFactorGuessed "second_factor_guessed"
+        SecondFactorChanged "second_factor_changed", SecondFactorGuessed "second_factor_guessed",
+        Mailing "mailing", PlaceEnded "place_ended"
     }
     /// Whether there will be another attempt.
     EffectState { Waiting "waiting", Failed "failed" }

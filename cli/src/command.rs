@@ -32,6 +32,7 @@ mod logout;
 mod mail;
 mod man;
 mod member;
+mod message;
 mod node;
 mod order;
 mod payment;
@@ -151,6 +152,8 @@ enum Command {
     Webhook(webhook::Args),
     /// List mail that is not sent, resend failed mail, and send a test mail.
     Mail(mail::Args),
+    /// Write to the buyers of a sale or a product, or to those in its line.
+    Message(message::Args),
     /// Create products, or mark orders as shipped, from a CSV file.
     Import(import::Args),
     /// Write orders, products or stock movements to a CSV file.
@@ -235,6 +238,7 @@ impl Cli {
             Command::Address(args) => wait(address::run(args, format)),
             Command::Event(args) => wait(event::run(args, format)),
             Command::Webhook(args) => wait(webhook::run(args, format)),
+            Command::Message(args) => wait(message::run(args, format)),
             Command::Mail(args) => wait(mail::run(args, format)),
             Command::Import(args) => wait(import::run(args, format)),
             Command::Export(args) => wait(export::run(args, format)),

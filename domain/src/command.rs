@@ -5,7 +5,7 @@
 //! [`Rule`]. Ids, sealed values and hashes are made by the node that took the request, before
 //! proposing.
 
-pub use crate::access_code::command::AccessCodesAdd;
+pub use crate::access_code::command::{AccessCodesAdd, AccessCodesRevoke};
 pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate, CountriesFill};
 pub use crate::api_key::command::{ApiKeyCreate, ApiKeyRevoke};
 pub use crate::audit::command::{
@@ -26,12 +26,14 @@ pub use crate::keyring::command::{
     ClusterKeyAdd, ClusterKeysStep, KeyringCreate, MasterCheck, MasterVersionActivate,
     MasterVersionAdd, MasterVersionRetire, RekeyedUser, UsersRekey,
 };
+pub use crate::mailing::command::{MailingStep, MessageSend};
 #[cfg(feature = "next")]
 pub use crate::next::command::OrderAnnotate;
 pub use crate::order::command::{
-    OrderAddressSet, OrderCancel, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver,
-    OrderRefund, OrderReinstate, OrderReturn, OrderShip, RequestedLine, ReturnReceive,
-    ReturnReject, ReturnWithdraw, ShipTo,
+    OrderAddressSet, OrderCancel, OrderCancelWithRestock, OrderConfirm, OrderCreate,
+    OrderCreateFor, OrderDeliver, OrderExchange, OrderRefund, OrderReinstate, OrderReturn,
+    OrderReturnLines, OrderShip, RequestedLine, ReturnReceive, ReturnReject, ReturnWithdraw,
+    ShipTo,
 };
 pub use crate::order_archive::command::ArchiveCommit;
 use crate::outcome::{Done, Refusal};
@@ -48,7 +50,8 @@ pub use crate::reconciliation::command::{ReconciliationReport, ReconciliationReq
 pub use crate::restore::command::{EffectsHold, EffectsRelease, RestoreSource};
 use crate::rule::{Rule, Touch};
 pub use crate::sale::command::{
-    Allotment, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
+    Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
+    SaleVariantAdd,
 };
 pub use crate::second_factor::command::{
     SecondFactorBegin, SecondFactorConfirm, SecondFactorRemove, SecondFactorRenew,
@@ -58,7 +61,7 @@ pub use crate::second_factor::row::CheckedCode;
 pub use crate::session::command::{
     SessionClose, SessionIssue, SessionOpen, SessionOpenWithCode, SessionRotate,
 };
-pub use crate::settings::command::SettingsUpdate;
+pub use crate::settings::command::{SettingsExtraUpdate, SettingsUpdate};
 pub use crate::shop::command::ShopUpdate;
 pub use crate::stock::command::{Adjustment, StockAdjust};
 pub use crate::sweep::Tick;
@@ -69,7 +72,7 @@ pub use crate::user::command::{
     PasswordReset, UserErase, UserManage, UserSignUp, UserUpdate,
 };
 use crate::view::View;
-pub use crate::waitlist::command::{WaitlistJoin, WaitlistLeave};
+pub use crate::waitlist::command::{WaitlistJoin, WaitlistLeave, WaitlistLower};
 pub use crate::webhook::command::{
     RoundEnd, WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate,
     WebhookTest, WebhookUpdate,
@@ -306,6 +309,16 @@ macro_rules! list_commands {
     200 DrawThrow,
     201 MailboxesFill,
     202 AccessCodesAdd,
+    203 AccessCodesRevoke,
+    210 MessageSend,
+    211 MailingStep,
+    212 SaleCallOff,
+    213 SaleVariantAdd,
+    214 WaitlistLower,
+    215 OrderCancelWithRestock,
+    216 OrderReturnLines,
+    217 OrderExchange,
+    218 SettingsExtraUpdate,
     $($more)*
     } };
 }

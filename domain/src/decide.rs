@@ -19,6 +19,7 @@ use crate::kernel::row::Row as _;
 use crate::kernel::value::{LINE_QUANTITY_MAX, Millis, Revision, Stamp};
 use crate::kernel::version::Level;
 use crate::keyring::rules as keyring;
+use crate::mailing::notices;
 use crate::order::{create, unpaid};
 use crate::outcome::{Done, Outcome, Refusal};
 use crate::payment::calls;
@@ -290,6 +291,8 @@ pub fn adds_rows(view: &impl View, command: &Command) -> bool {
             | Action::VariantCreate(_)
             | Action::SaleCreate(_)
             | Action::AccessCodesAdd(_)
+            | Action::SaleVariantAdd(_)
+            | Action::MessageSend(_)
             | Action::ImageChunkPut(_)
     );
     adds && receipt_key(command).is_none_or(|key| find_receipt(view, key.scope).is_none())
@@ -342,6 +345,7 @@ fn end<V: View>(
     answer: Answer,
     receipt: Option<(ReceiptKey, Millis)>,
 ) -> Decision {
+    notices::follow(&mut draft);
     calls::follow(&mut draft);
     checks::ledger_explains_accounts(&draft);
     checks::orders_move_forward(&draft);

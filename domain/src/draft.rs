@@ -13,6 +13,7 @@ use crate::change::Change;
 use crate::journal::event::Event;
 use crate::journal::row::{Journal, LedgerEntry};
 use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::derived;
 use crate::kernel::key::Key;
 use crate::kernel::row::{Due, TableId};
@@ -46,6 +47,8 @@ pub(crate) struct Draft<'a, V: View> {
     derived_ids: u16,
     base_next_due: OnceCell<Option<Millis>>,
     level: OnceCell<Level>,
+    /// See [`Draft::quietly`].
+    is_quiet: bool,
 }
 
 impl<'a, V: View> Draft<'a, V> {
@@ -64,6 +67,7 @@ impl<'a, V: View> Draft<'a, V> {
             derived_ids: 0,
             base_next_due: OnceCell::new(),
             level: OnceCell::new(),
+            is_quiet: false,
         }
     }
 
@@ -136,6 +140,22 @@ impl<'a, V: View> Draft<'a, V> {
     /// The feature level before this decision.
     pub(crate) fn level(&self) -> Level {
         *self.level.get_or_init(|| self.base.level())
+    }
+
+    /// Whether that level enables a feature.
+    pub(crate) fn has(&self, feature: Feature) -> bool {
+        self.level().has(feature)
+    }
+
+    /// Changes orders without a mail for each: a mailing tells their customers.
+    pub(crate) fn quietly(&mut self, change: impl FnOnce(&mut Self)) {
+        self.is_quiet = true;
+        change(self);
+        self.is_quiet = false;
+    }
+
+    pub(crate) const fn is_quiet(&self) -> bool {
+        self.is_quiet
     }
 
     /// Rows with `due_at <= now` that this draft has not written. Rules that handle a due row

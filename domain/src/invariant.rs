@@ -12,7 +12,7 @@
 //! | S4 | sold = units in lines of paid orders that were not refunded |
 //! | S5 | a customer's usage counts exactly their units of S3 and S4, and names their hold |
 //! | S6 | held + sold never exceed stocked |
-//! | S8 | nobody who could be served waits beside available units, unless promotion is due or paced, a draw is to come, or the shop is on hold after a restore |
+//! | S8 | nobody who could be served waits beside available units, unless promotion is due or paced, a draw is to come or has the units wait, or the shop is on hold after a restore |
 //! | S9 | an order's units moved as its status says: held once, released at most once |
 //! | S10 | an order's units are sold exactly when its payment is paid, unless all of the money is going back, or the order ended with a partial refund |
 //! | S11 | the captures that are kept, partial refunds aside, equal the totals of the orders that are paid |
@@ -20,7 +20,7 @@
 //! | S13 | the refunds of a capture that have not failed add up to no more than the capture, and to all of it if it is given back |
 //! | S14 | a product or sale with variants has no units of its own |
 //! | S15 | an order's total is the price of its lines and its shipping fee |
-//! | W1 | a pool counts its waiting entries; a customer has one in each line, and at most 20 |
+//! | W1 | a pool counts its waiting entries; a customer has one in each line, and at most 20; one is passed over only while its customer has an unpaid order of the sale |
 //! | W2 | a draw has a leaf for each index, and counts the entries that wait for its cursor |
 //! | E1 | a payment has an effect exactly when its provider has to be asked something, and for that |
 //! | A1 | a customer with saved addresses has exactly one default |
@@ -54,6 +54,7 @@ use crate::session::row::{Session, SessionKind};
 use crate::stock::row::{Bucket, Pool, PoolId, Usage};
 use crate::user::row::User;
 use crate::waitlist::row::WaitlistEntry;
+use crate::waitlist::wait::UnitsWait;
 
 /// The rows of one state, one kind after the other. Storage reads its tables, in key order.
 pub trait Rows {
@@ -127,6 +128,9 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
     rows.each::<WaitlistEntry>(&mut |entry| check.waiting(entry))?;
     rows.each::<DrawLeaf>(&mut |leaf| check.leaf(leaf))?;
     rows.each::<Draw>(&mut |draw| check.draw(draw))?;
+    rows.each::<UnitsWait>(&mut |wait| {
+        check.undrawn.extend((check.now < wait.until).then_some(wait.sale))
+    })?;
     rows.each::<Product>(&mut |product| check.product(product))?;
     rows.each::<Order>(&mut |order| check.order(order))?;
     rows.each::<ArchivedOrder>(&mut |order| check.archived_order(order))?;
@@ -192,7 +196,12 @@ struct Check {
     is_on_hold: bool,
     lines: BTreeMap<PoolId, Waiters>,
     leaves: BTreeMap<SaleId, u32>,
+    /// Lines whose free units wait for a draw, or for one of its entries.
     undrawn: BTreeSet<SaleId>,
+    passed_over: Vec<(PoolId, UserId)>,
+    /// Who has an unpaid order of a whole sale.
+    holds: BTreeSet<(SaleId, UserId)>,
+    wholes: BTreeMap<PoolId, SaleId>,
     not_offered: BTreeSet<ProductId>,
     places: BTreeMap<UserId, usize>,
     pools: BTreeMap<PoolId, Pool>,
@@ -282,13 +291,22 @@ impl Check {
         let (id, status) = (order.id, order.status);
         let unpaid = status == Status::PaymentPending;
         let lacks_movements = Some(order.ticket.revision) <= self.archived_until;
+        let exchanged = |pool| i128::from(order.extra.exchanged.get(&pool).copied().unwrap_or(0));
+        let is_gone = |pool: &&PoolId| order.lines.iter().all(|line| line.pool != **pool);
+        for pool in order.extra.exchanged.keys().filter(is_gone) {
+            let moved = self.units.remove(&(id, *pool)).unwrap_or_default();
+            let want = OrderUnits { ever_held: exchanged(*pool), ..OrderUnits::default() };
+            self.require(moved == want || lacks_movements, Rule::S9, || {
+                format!("{id} has exchanged its units of {pool:?}, but not in the ledger")
+            });
+        }
         for line in &order.lines {
             let quantity = i128::from(line.quantity);
             let none = 0i128;
             let want = OrderUnits {
                 held: if unpaid { quantity } else { none },
                 sold: if status.is_sold() { line.units_left().into() } else { none },
-                ever_held: quantity,
+                ever_held: quantity.saturating_add(exchanged(line.pool)),
             };
             let moved = self.units.remove(&(id, line.pool)).unwrap_or_default();
             self.require(moved == want || lacks_movements, Rule::S9, || {
@@ -374,6 +392,7 @@ impl Check {
 
     fn usage(&mut self, usage: &Usage) {
         let want = self.uses.remove(&(usage.sale, usage.customer)).unwrap_or_default();
+        self.holds.extend(usage.holding.map(|_| (usage.sale, usage.customer)));
         let equal =
             i128::from(usage.used) == want.used && usage.holding == want.holding && want.holds <= 1;
         self.require(equal, Rule::S5, || {
@@ -392,9 +411,13 @@ impl Check {
         *places = places.saturating_add(1);
         let line = self.lines.entry(entry.pool).or_default();
         line.entries = line.entries.saturating_add(1);
-        line.smallest =
-            Some(line.smallest.map_or(entry.quantity, |least| least.min(entry.quantity)));
-        if entry.is_unreached() {
+        if entry.is_ready() {
+            line.smallest =
+                Some(line.smallest.map_or(entry.quantity, |least| least.min(entry.quantity)));
+        } else {
+            self.passed_over.push((entry.pool, entry.customer));
+        }
+        if entry.is_unreached() && entry.is_ready() {
             let count = line.unreached.entry(entry.quantity).or_default();
             *count = count.saturating_add(1);
         }
@@ -454,6 +477,7 @@ impl Check {
 
     fn sale(&mut self, sale: &Sale) {
         let pool = PoolId::Sale(sale.id);
+        self.wholes.insert(pool, sale.whole());
         self.no_units_if(sale.is_parent(), pool);
         let available = self.pools.get(&pool).map(|pool| pool.balances.available);
         self.require(!sale.closed || available == Some(0), Rule::S12, || {
@@ -516,6 +540,13 @@ impl Check {
         for (customer, places) in std::mem::take(&mut self.places) {
             self.require(places <= WAITLIST_ENTRIES_MAX, Rule::W1, || {
                 format!("{customer} waits in {places} lines")
+            });
+        }
+        for (pool, customer) in std::mem::take(&mut self.passed_over) {
+            let holds =
+                self.wholes.get(&pool).is_some_and(|it| self.holds.contains(&(*it, customer)));
+            self.require(holds, Rule::W1, || {
+                format!("{customer} is passed over in {pool:?} for nothing")
             });
         }
         let pools = std::mem::take(&mut self.pools);

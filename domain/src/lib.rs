@@ -22,6 +22,7 @@
 //! | e-mail code, proof | what was mailed to an address; what the right one is exchanged for |
 //! | audit log | what staff did, each entry with the hash of the one before |
 //! | effect | an entry of the outbox: a mail or a call to a payment provider |
+//! | mailing; message, notice | a walk over the people of a sale or product; one with a text by staff, one about a change |
 //! | product; sale | a thing with a price and general stock; a limited offer on one product |
 //! | variant, parent | a product that is one size or colour of another; that other product, or the sale over several variants |
 //! | unit, pool | one countable piece; the place units are counted (a product's or a sale's) |
@@ -81,6 +82,7 @@ pub mod extension;
 pub mod image;
 pub mod journal;
 pub mod keyring;
+pub mod mailing;
 pub mod order;
 pub mod order_archive;
 pub mod payment;
@@ -128,9 +130,10 @@ pub use decide::{
     Answer, Decision, Recorded, adds_rows, decide, early_refusal, find_receipt, unavailable,
 };
 pub use journal::{event, receipt};
+pub use kernel::feature::Feature;
 pub use kernel::id::{
-    AddressId, ApiKeyId, EffectId, ImageId, OrderId, PaymentId, ProductId, SaleId, SessionId,
-    UserId, WaitlistEntryId, WebhookId,
+    AddressId, ApiKeyId, EffectId, ImageId, MessageId, OrderId, PaymentId, ProductId, SaleId,
+    SessionId, UserId, WaitlistEntryId, WebhookId,
 };
 pub use kernel::value::{Millis, Revision, Stamp};
 pub use kernel::{id, value};

@@ -12,6 +12,7 @@ use crate::image::Image;
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::value::{CountryCode, Millis, Money};
 use crate::keyring::row::Keyring;
+use crate::mailing::row::Mailing;
 use crate::order::row::{Order, Status};
 use crate::payment::facts::Review;
 use crate::payment::row::PaymentStatus;
@@ -21,6 +22,7 @@ use crate::reconciliation::row::Reconciliation;
 use crate::sale::row::Sale;
 use crate::session::row::Session;
 use crate::settings::row::Settings;
+use crate::settings::row::SettingsExtra;
 use crate::shop::row::Shop;
 use crate::stock::row::{Pool, PoolId};
 use crate::waitlist::row::WaitlistEntry;
@@ -111,6 +113,10 @@ pub enum Done {
         /// What they are derived from.
         batch: [u8; 16],
     },
+    /// A message of staff, as it began.
+    Message(Arc<Mailing>),
+    /// Like `Settings`, with those of level 3.
+    SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
 }
 
 impl Done {
@@ -128,7 +134,8 @@ impl Done {
             Self::Noted(target) => target.clone(),
             Self::Session(session) => session.user.to_string(),
             Self::ApiKey(key) => key.id.to_string(),
-            Self::Settings(_) => "settings".to_owned(),
+            Self::Settings(_) | Self::SettingsWithExtra(..) => "settings".to_owned(),
+            Self::Message(mailing) => mailing.id.to_string(),
             Self::Image(image) => image.id.to_string(),
             Self::Shop(_) => "shop".to_owned(),
             Self::Keyring(_) => "keyring".to_owned(),
@@ -453,6 +460,8 @@ pub enum Refusal {
     DrawEntered,
     /// The sale needs an access code, and this is none of its codes with a use left.
     AccessCodeInvalid,
+    /// The entry is no longer in line.
+    NotWaiting,
 }
 
 impl Refusal {
@@ -546,6 +555,7 @@ impl Refusal {
             Self::OrdersOpen | Self::MoneyOwed { .. } => "orders_open",
             Self::DataKeyDiffers | Self::ImageIncomplete => "not_ready",
             Self::ImageInUse { .. } => "image_in_use",
+            Self::NotWaiting => "not_waiting",
             Self::WaitlistOff => "waitlist_off",
             Self::AlreadyWaiting { .. } => "already_waiting",
             Self::NotSoldOut => "not_sold_out",

@@ -8,6 +8,7 @@
 use std::sync::Arc;
 
 use crate::access_code::row::AccessCode;
+use crate::access_code::row::KeptUse;
 use crate::address::row::{Address, AddressesByCustomer, AddressesWithoutCountry};
 use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
@@ -23,12 +24,13 @@ use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Due, IndexDef, IndexRow, IndexRows, LiveRows, Row, TableId};
 use crate::kernel::value::{Millis, RowStamp};
 use crate::keyring::row::Keyring;
+use crate::mailing::row::{Mailing, MailingQuota, MailingsUnderWay, Recipient};
 #[cfg(feature = "next")]
 use crate::next::row::OrderNote;
 use crate::order::row::{
-    EndedOrders, EndedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool, OngoingOrders, Order,
-    OrdersByCharge, OrdersByCustomer, OrdersByPool, OrdersByTicket, OrdersOwed, OrdersToReview,
-    OwedByCustomer, PaidOrders, UnpaidOrders,
+    EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
+    OngoingOrders, Order, OrdersByCharge, OrdersByCustomer, OrdersByPool, OrdersByTicket,
+    OrdersOwed, OrdersToReview, OwedByCustomer, PaidOrders, UnpaidOrders,
 };
 use crate::order_archive::row::{
     ArchiveFile, ArchivedByCustomer, ArchivedByTicket, ArchivedOrder, CarryForward,
@@ -42,6 +44,8 @@ use crate::restore::row::Restored;
 use crate::sale::row::{Sale, SalesByClosed, SalesByProduct, SalesByTicket};
 use crate::session::row::{IssuedByUser, LoginsByUser, Session, SessionsByEnd};
 use crate::settings::row::Settings;
+use crate::settings::row::SettingsExtra;
+use crate::shop::FormerSeller;
 use crate::shop::row::Shop;
 use crate::shop::terms::Terms;
 use crate::stock::row::{Pool, Usage};
@@ -53,9 +57,10 @@ use crate::user::row::{
 };
 use crate::waitlist::pace::Pace;
 use crate::waitlist::row::{
-    WaitingBySize, WaitingByTicket, WaitingWithoutCountry, WaitlistByCustomer, WaitlistEnded,
-    WaitlistEntry,
+    EntriesByPool, WaitingBySize, WaitingByTicket, WaitingWithoutCountry, WaitlistByCustomer,
+    WaitlistEnded, WaitlistEntry,
 };
+use crate::waitlist::wait::UnitsWait;
 use crate::webhook::row::{Webhook, WebhookProgress};
 use crate::wishlist::row::{WishlistByCustomer, WishlistItem};
 
@@ -119,6 +124,9 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<ProductsByImage>(),
     IndexDef::of::<DrawsAwaited>(),
     IndexDef::of::<UsersWithoutMailbox>(),
+    IndexDef::of::<MailingsUnderWay>(),
+    IndexDef::of::<EntriesByPool>(),
+    IndexDef::of::<ExchangedOrdersByPool>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]
@@ -253,7 +261,8 @@ rows! {
     EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
-    Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace
+    Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
+    MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse
 }
 #[cfg(feature = "next")]
 rows! {
@@ -261,7 +270,8 @@ rows! {
     EmailCode, Effect, ApiKey, LoginFailures, WishlistItem, Address, Keyring, AuditEntry,
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
-    Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, OrderNote
+    Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
+    MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, OrderNote
 }
 
 /// Lists the kinds of rows that have due times.

@@ -158,6 +158,8 @@ named! {
         RefundedUnitsStaySold = "refunded_units_stay_sold",
         /// A customer's limit counts for each variant of a sale, not for the whole sale.
         LimitPerVariant = "limit_per_variant",
+        /// People in line get no notice of a new limit.
+        LimitChangedInSilence = "limit_changed_in_silence",
         /// The freeze leaves the last entry out of the list of a draw.
         DrawDropsEntry = "draw_drops_entry",
         /// An entry that comes after the freeze is added to the list.

@@ -25,6 +25,7 @@ pub mod key_rotation;
 pub mod load_shedding;
 pub mod mail;
 pub mod mailboxes;
+mod mailings;
 pub mod order_archive;
 pub mod outbound;
 pub mod payment;

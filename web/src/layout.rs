@@ -118,7 +118,7 @@ fn console_navigation(v: &Visit) -> Markup {
             @for name in CONSOLE_SECTIONS {
                 a href={ "/console/" (name) } aria-current=[(name == current).then_some("page")] { (word(v, name)) }
             }
-            @if v.shop.has_level_2 {
+            @if v.shop.has_level_2() {
                 a href="/console/second-factor" aria-current=[(current == "second-factor").then_some("page")] { (word(v, "second-factor")) }
             }
         }

@@ -24,8 +24,8 @@ pub(crate) struct Profile {
     pub(crate) country: Country,
     pub(crate) accent: Option<Color>,
     pub(crate) details: ShopBody,
-    /// Whether the cluster has feature level 2, and with it variants, pictures and this profile.
-    pub(crate) has_level_2: bool,
+    /// The cluster's feature level.
+    pub(crate) level: Level,
     /// The time to pay, unless a sale has its own.
     pub(crate) pay_within_seconds: i64,
     /// For the console; `None` if no provider has a rate limit.
@@ -33,6 +33,11 @@ pub(crate) struct Profile {
 }
 
 impl Profile {
+    /// Whether the cluster has variants, pictures and this profile.
+    pub(crate) fn has_level_2(&self) -> bool {
+        self.level >= Level::SECOND
+    }
+
     /// Whether parcels go to a country.
     pub(crate) fn serves(&self, country: &str) -> bool {
         self.details.shipping.is_empty() || self.details.shipping_rule(country).is_some()
@@ -65,7 +70,7 @@ pub(crate) struct ProfileSource {
 impl ProfileSource {
     pub(crate) fn new(host: Arc<dyn Host>) -> Self {
         let defaults = host.defaults();
-        let empty = with_defaults(ShopBody::default(), (false, 0), &defaults);
+        let empty = with_defaults(ShopBody::default(), (Level::FIRST, 0), &defaults);
         Self { host, defaults, latest: RwLock::new(empty) }
     }
 
@@ -75,8 +80,8 @@ impl ProfileSource {
         let Some(ShopState { shop, level, pay_within_seconds }) = self.host.shop() else {
             return latest;
         };
-        let settings = (level >= Level::SECOND, pay_within_seconds);
-        let known = (latest.has_level_2, latest.pay_within_seconds);
+        let settings = (level, pay_within_seconds);
+        let known = (latest.level, latest.pay_within_seconds);
         if shop.row.version == latest.details.version && settings == known {
             return latest;
         }
@@ -88,7 +93,7 @@ impl ProfileSource {
 
 fn with_defaults(
     details: ShopBody,
-    (has_level_2, pay_within_seconds): (bool, i64),
+    (level, pay_within_seconds): (Level, i64),
     defaults: &ShopDefaults,
 ) -> Arc<Profile> {
     let country = details.country.as_ref().and_then(|code| code.parse().ok());
@@ -98,7 +103,7 @@ fn with_defaults(
         country: country.unwrap_or(defaults.country),
         accent: details.accent_color.as_deref().and_then(Color::parse),
         details,
-        has_level_2,
+        level,
         pay_within_seconds,
         provider_limit: ProviderLimit::tightest(&defaults.provider_rates),
     })

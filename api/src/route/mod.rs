@@ -36,6 +36,7 @@ fn routes() -> Routes {
     let routes = admin::sale_totals::register(routes);
     let routes = shop::draw::register(routes);
     let routes = admin::access_code::register(routes);
+    let routes = admin::message::register(routes);
     let routes = admin::order::register(admin::stock::register(routes));
     let routes = shop::payment_method::register(shop::payment::register(routes));
     let routes = admin::payment::register(shop::payment_callback::register(routes));

@@ -10,10 +10,12 @@ use firstcome_api_types::audit::RevealRequest;
 use firstcome_api_types::extension::NewExtension;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{
-    OrderAddress, PaidOutside, ReturnReceipt, ReturnRejection, Shipment,
+    NewCancellation, NewExchange, NewReturn, OrderAddress, PaidOutside, ReturnReceipt,
+    ReturnRejection, Shipment,
 };
 use firstcome_api_types::payment::{Confirmation, NewPayment};
 use firstcome_domain::Role;
+use firstcome_domain::stock::PoolId;
 use serde_json::Value;
 
 pub(super) use self::name::OrderName;
@@ -59,7 +61,27 @@ enum Verb {
     /// Show an order.
     Show(Target),
     /// Cancel an order that is not shipped; what was paid goes back.
-    Cancel(Target),
+    Cancel {
+        #[command(flatten)]
+        order: Target,
+        /// With --staff: the units cannot be sold again.
+        #[arg(long, requires = "staff")]
+        scrap: bool,
+    },
+    /// Staff: exchange units of an order that is not shipped for another variant at the same price.
+    Exchange {
+        #[arg(help = ORDER)]
+        id: OrderName,
+        /// The sale or product of a line.
+        #[arg(long, value_parser = parse::id)]
+        from: String,
+        /// The sale or product of the other variant.
+        #[arg(long, value_parser = parse::id)]
+        to: String,
+        /// Number of units.
+        #[arg(long, default_value_t = 1, value_parser = parse::count::<u32>)]
+        quantity: u32,
+    },
     /// Give an order its address, or another one, until it is shipped.
     #[command(group(ArgGroup::new("to").required(true)))]
     Address {
@@ -93,6 +115,9 @@ enum Verb {
     Return {
         #[arg(help = ORDER)]
         id: OrderName,
+        /// Return only these units of a sale or product, such as sal_...=1; repeat it for more.
+        #[arg(long = "line", value_name = "ID=QUANTITY", value_parser = refund::parse_line)]
+        lines: Vec<(PoolId, u32)>,
     },
     /// Withdraw a return, and keep the order.
     WithdrawReturn {
@@ -189,11 +214,11 @@ impl Verb {
     const fn own_order(&self) -> Option<&OrderName> {
         match self {
             Self::Show(Target { staff: false, id })
-            | Self::Cancel(Target { staff: false, id })
+            | Self::Cancel { order: Target { staff: false, id }, .. }
             | Self::Address { order: Target { staff: false, id }, .. }
             | Self::Pay { id, .. }
             | Self::Confirm { id }
-            | Self::Return { id }
+            | Self::Return { id, .. }
             | Self::WithdrawReturn { id } => Some(id),
             _ => None,
         }
@@ -257,10 +282,22 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Reinstate { id } => {
             return show(&client, op::reinstate_order(id.as_str()), format, place::placed).await;
         }
-        Verb::Cancel(order) if is_own => op::cancel_order(&id_of(&order.id).await?).call,
-        Verb::Cancel(order) => op::cancel_any_order(order.id.as_str()).call,
+        Verb::Cancel { order, .. } if is_own => op::cancel_order(&id_of(&order.id).await?).call,
+        Verb::Cancel { order, scrap } => {
+            op::cancel_any_order(
+                order.id.as_str(),
+                &NewCancellation { restock: scrap.then_some(false) },
+            )
+            .call
+        }
+        Verb::Exchange { id, from, to, quantity } => {
+            op::exchange_units(id.as_str(), &NewExchange { from, to, quantity }).call
+        }
         Verb::Confirm { id } => op::confirm_order(&id_of(&id).await?).call,
-        Verb::Return { id } => op::return_order(&id_of(&id).await?).call,
+        Verb::Return { id, lines } => {
+            let lines = (!lines.is_empty()).then(|| lines.into_iter().map(refund::line).collect());
+            op::return_order(&id_of(&id).await?, &NewReturn { lines }).call
+        }
         Verb::WithdrawReturn { id } => op::withdraw_return(&id_of(&id).await?).call,
         Verb::Settle { id, reference } => {
             op::settle_order(id.as_str(), &PaidOutside { reference }).call

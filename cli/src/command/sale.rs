@@ -7,11 +7,13 @@ mod update;
 use std::time::Duration;
 
 use clap::Subcommand;
-use firstcome_api_types::access_code::{AccessCodesBody, NewAccessCodes};
+use firstcome_api_types::access_code::{AccessCodesBody, NewAccessCodes, NewRevocation};
 use firstcome_api_types::draw::LineStateBody;
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
-use firstcome_api_types::sale::{AllotFrom, AllotmentChange, SaleBody, SaleVariantBody};
+use firstcome_api_types::sale::{
+    AddedSaleVariant, AllotFrom, AllotmentChange, SaleBody, SaleCancellation, SaleVariantBody,
+};
 use firstcome_api_types::stock::StockChange;
 use firstcome_api_types::variant::options_text;
 use firstcome_domain::Role;
@@ -19,6 +21,7 @@ use serde_json::Value;
 
 use super::order::extension;
 use crate::client::{Paging, Remote, page_table, show};
+use crate::command::price::Price;
 use crate::exit::Exit;
 use crate::output::{Format, cells, object, object_with_table};
 use crate::parse;
@@ -105,6 +108,39 @@ enum Verb {
         #[arg(long)]
         key: Option<String>,
     },
+    /// Withdraw access codes; orders and places that were made with them stay.
+    RevokeCodes {
+        /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+        /// The codes.
+        #[arg(required = true)]
+        codes: Vec<String>,
+    },
+    /// Add a variant to a sale that has not opened, or that has no draw.
+    AddVariant {
+        /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+        /// The variant (prd_...).
+        #[arg(long, value_parser = parse::id)]
+        product: String,
+        /// Units to take from its available stock.
+        #[arg(long, value_parser = parse::count::<u64>)]
+        units: u64,
+        /// Price of one unit [default: as the other variants got theirs].
+        #[arg(long)]
+        price: Option<Price>,
+    },
+    /// Close a sale, refund what is not shipped, and mail everybody; `totals` shows what is left to do.
+    CallOff {
+        /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+        /// Why, 1 to 200 characters; buyers and people in line see it.
+        #[arg(long)]
+        reason: String,
+    },
     /// Pause a sale.
     Pause {
         /// Sale id (sal_...).
@@ -189,6 +225,19 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let request = op::create_access_codes(&id, &NewAccessCodes { count, uses });
             let codes = |batch: &AccessCodesBody| batch.codes.join("\n") + "\n";
             show(&client, request.key_if_any(key), format, codes).await
+        }
+        Verb::RevokeCodes { id, codes } => {
+            show(&client, op::revoke_access_codes(&id, &NewRevocation { codes }), format, object)
+                .await
+        }
+        Verb::AddVariant { id, product, units, price } => {
+            let currency = client.get(op::get_sale(&id)).await?.price.currency;
+            let price = price.map(|price| price.or_in(Some(&currency))).transpose()?;
+            let body = AddedSaleVariant { product_id: product, units, price };
+            show(&client, op::add_sale_variant(&id, &body), format, shown).await
+        }
+        Verb::CallOff { id, reason } => {
+            show(&client, op::call_off_sale(&id, &SaleCancellation { reason }), format, shown).await
         }
         Verb::Pause { id } => show(&client, op::pause_sale(&id), format, shown).await,
         Verb::Resume { id } => show(&client, op::resume_sale(&id), format, shown).await,

@@ -4,7 +4,9 @@ use clap::Subcommand;
 use firstcome_api_types::draw::EntryDrawBody;
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
-use firstcome_api_types::waitlist::{NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody};
+use firstcome_api_types::waitlist::{
+    NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody, WaitlistEntryChange,
+};
 use firstcome_api_types::words::WaitlistEntryStatus;
 use firstcome_domain::Role;
 use serde_json::Value;
@@ -69,6 +71,15 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
+    /// Ask for fewer units, and keep the place.
+    Update {
+        /// Place (wle_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+        /// Number of units.
+        #[arg(long, value_parser = parse::count::<u32>)]
+        quantity: u32,
+    },
     /// Give up a place.
     Leave {
         /// Place (wle_...).
@@ -104,6 +115,15 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, entries.page(paging.limit, paging.cursor), format, list).await
         }
         Verb::Show { id } => show(&client, op::get_waitlist_entry(&id), format, object).await,
+        Verb::Update { id, quantity } => {
+            show(
+                &client,
+                op::update_waitlist_entry(&id, &WaitlistEntryChange { quantity }),
+                format,
+                object,
+            )
+            .await
+        }
         Verb::Leave { id } => {
             let done = |_: &Value| format!("{id} is no longer in line\n");
             show(&client, op::leave_waitlist(&id), format, done).await

@@ -1,4 +1,4 @@
-//! The command that adds access codes.
+//! The commands that add and withdraw access codes.
 
 use serde::{Deserialize, Serialize};
 
@@ -24,4 +24,14 @@ pub struct AccessCodesAdd {
     pub uses: u32,
 }
 
+/// `POST /v1/admin/sales/{id}/access-code-revocations`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct AccessCodesRevoke {
+    /// The whole sale.
+    pub sale: SaleId,
+    /// The hash of each code.
+    pub hashes: Vec<Digest>,
+}
+
+impl Versioned for AccessCodesRevoke {}
 impl Versioned for AccessCodesAdd {}

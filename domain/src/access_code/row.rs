@@ -14,7 +14,7 @@ pub struct AccessCode {
     pub hash: Digest,
     /// The whole sale that it opens.
     pub sale: SaleId,
-    /// How many orders and entries it is good for.
+    /// How many orders and entries it is good for; 0 once it is withdrawn.
     pub uses: u32,
     /// How many have it now.
     pub used: u32,
@@ -29,5 +29,28 @@ impl Row for AccessCode {
 
     fn key(&self) -> Digest {
         self.hash
+    }
+}
+
+/// Uses of a code whose entries have left a draw. They count until the freeze.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct KeptUse {
+    /// The whole sale. The row goes when that closes.
+    pub sale: SaleId,
+    /// The code's hash for all accounts; for one account, that hash XOR its id.
+    pub holder: Digest,
+    /// How many.
+    pub uses: u32,
+}
+
+impl Versioned for KeptUse {}
+
+impl Row for KeptUse {
+    const TABLE: TableId = TableId(116);
+    const NAME: &'static str = "kept_uses";
+    type Key = (SaleId, Digest);
+
+    fn key(&self) -> (SaleId, Digest) {
+        (self.sale, self.holder)
     }
 }

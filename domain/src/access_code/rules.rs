@@ -1,10 +1,11 @@
-//! Adding access codes.
+//! Adding and withdrawing access codes.
 
-use super::command::{AccessCodesAdd, CODES_MAX, USES_MAX};
+use super::command::{AccessCodesAdd, AccessCodesRevoke, CODES_MAX, USES_MAX};
 use super::row::AccessCode;
 use crate::draft::Draft;
 use crate::field::{self, Errors};
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
@@ -41,5 +42,28 @@ impl Rule for AccessCodesAdd {
             draft.put(AccessCode { hash: *hash, sale, uses, used: 0 });
         }
         Ok(Done::AccessCodes { sale, batch })
+    }
+}
+
+/// Orders and entries that have a use of a withdrawn code stay.
+impl Rule for AccessCodesRevoke {
+    const SINCE: Level = Feature::KeptCodeUses.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::SalesWrite)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        field::check().range("/codes", self.hashes.len(), 1..=CODES_MAX).refuse()?;
+        let sale = draft.get::<Sale>(self.sale).ok_or(Refusal::NotFound(Kind::Sale))?;
+        require_whole(&sale)?;
+        let codes = self.hashes.iter().enumerate().map(|(at, hash)| {
+            let code = draft.get::<AccessCode>(*hash).filter(|code| code.sale == sale.id);
+            code.ok_or_else(|| field::invalid(format!("/codes/{at}"), "not_of_this_sale"))
+        });
+        for code in codes.collect::<Result<Vec<_>, _>>()? {
+            draft.put(AccessCode { uses: 0, ..*code });
+        }
+        Ok(Done::Noted(sale.id.to_string()))
     }
 }

@@ -1,7 +1,9 @@
 //! The uses of an access code.
 
-use super::row::AccessCode;
+use super::row::{AccessCode, KeptUse};
 use crate::draft::Draft;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::UserId;
 use crate::kernel::identity::Digest;
 use crate::outcome::Refusal;
 use crate::sale::row::Sale;
@@ -12,13 +14,18 @@ use crate::view::View;
 pub(crate) fn require<V: View>(
     draft: &mut Draft<'_, V>,
     sale: &Sale,
+    customer: UserId,
     shown: Option<Digest>,
 ) -> Result<Option<Digest>, Refusal> {
     if !sale.extra.admission.needs_code {
         return Ok(None);
     }
     let code = shown.and_then(|hash| draft.get::<AccessCode>(hash));
-    let is_valid = code.is_some_and(|code| code.sale == sale.whole() && code.used < code.uses);
+    let is_valid = code.is_some_and(|code| {
+        let [of_all, own] = holders(code.hash, customer).map(|holder| kept(draft, sale, holder));
+        code.sale == sale.whole()
+            && code.used.saturating_add(of_all).saturating_sub(own) < code.uses
+    });
     if is_valid { Ok(shown) } else { Err(Refusal::AccessCodeInvalid) }
 }
 
@@ -40,4 +47,36 @@ pub(crate) fn count<V: View>(draft: &mut Draft<'_, V>, hash: Option<Digest>, cha
     if let Some(code) = hash.and_then(|hash| draft.get::<AccessCode>(hash)) {
         draft.put(AccessCode { used: code.used.saturating_add_signed(change), ..*code });
     }
+}
+
+/// Until the freeze, an account that leaves a draw keeps its use (1), and enters again with it (-1).
+pub(crate) fn keep<V: View>(
+    draft: &mut Draft<'_, V>,
+    sale: &Sale,
+    customer: UserId,
+    hash: Option<Digest>,
+    change: i32,
+) {
+    let Some(hash) = hash.filter(|_| keeps_uses(draft, sale)) else { return };
+    let holders = holders(hash, customer);
+    if change > 0 || kept(draft, sale, holders[1]) > 0 {
+        for holder in holders {
+            let uses = kept(draft, sale, holder).saturating_add_signed(change);
+            draft.put(KeptUse { sale: sale.whole(), holder, uses });
+        }
+    }
+}
+
+fn keeps_uses<V: View>(draft: &Draft<'_, V>, sale: &Sale) -> bool {
+    draft.now() < sale.opens_at && !sale.closed && draft.has(Feature::KeptCodeUses)
+}
+
+fn kept<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, holder: Digest) -> u32 {
+    let row = keeps_uses(draft, sale).then(|| draft.get::<KeptUse>((sale.whole(), holder)));
+    row.flatten().map_or(0, |row| row.uses)
+}
+
+/// See [`KeptUse::holder`].
+const fn holders(hash: Digest, customer: UserId) -> [Digest; 2] {
+    [hash, (u128::from_be_bytes(hash) ^ customer.get()).to_be_bytes()]
 }

@@ -10,12 +10,14 @@ use crate::audit::row::AuditEntry;
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::settings::row::Settings;
+use crate::settings::row::SettingsExtra;
 use crate::view::View;
 
 /// Names of releases are short.
@@ -33,9 +35,15 @@ impl Rule for FeatureLevelRaise {
         let (level, release) = (self.to, self.release.clone());
         draft.put(FeatureLevel { level, release, row: RowStamp::default() });
         // Only a new cluster raises its own level. A release that lacks this step stops here anyway.
-        let is_new = actor.user() == Some(AuditEntry::CLUSTER) && Level(level) == Level::SECOND;
-        if is_new && draft.get::<Settings>(()).is_none() {
+        let is_new = actor.user() == Some(AuditEntry::CLUSTER);
+        if is_new && Level(level) == Level::SECOND && draft.get::<Settings>(()).is_none() {
             draft.put_defaults(Settings::for_new_cluster());
+        }
+        if is_new && Level(level) == Feature::NewClusterDefaults.level() {
+            let mut settings = draft.settings();
+            settings.limit_by.mailbox = true;
+            draft.put_unstamped(settings);
+            draft.put(SettingsExtra { line_mails: true });
         }
         Ok(Done::FeatureLevel(self.to))
     }

@@ -9,6 +9,7 @@ use super::shuffle::{self, Shuffle};
 use super::tree::{self, Hash, Tree};
 use crate::kernel::id::{SaleId, UserId, WaitlistEntryId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::value::Revision;
 use crate::kernel::version::Versioned;
 
 /// Where a draw is in its life.
@@ -84,6 +85,11 @@ impl Draw {
     /// How many entries wait for the cursor.
     pub fn unreached_total(&self) -> u32 {
         self.unreached.values().copied().fold(0, u32::saturating_add)
+    }
+
+    /// Whether a [rank](crate::waitlist::WaitlistEntry::rank) is a place that the cursor went past.
+    pub(crate) fn has_passed(&self, rank: Revision) -> bool {
+        rank.get() < self.cursor.into()
     }
 
     /// Whether an entry that waits for the cursor wants at most this many units.

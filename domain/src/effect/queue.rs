@@ -18,19 +18,22 @@ const SERVER_CODES: [&str; 5] =
 pub enum Priority {
     /// Somebody waits for it, and it expires: codes, reset links, and "it is your turn".
     Urgent,
-    /// All other notices.
+    /// Other mails to one person.
     Normal,
+    /// Mails of mailings.
+    Bulk,
 }
 
 impl Priority {
     /// The most urgent first.
-    pub const ALL: [Self; 2] = [Self::Urgent, Self::Normal];
+    pub const ALL: [Self; 3] = [Self::Urgent, Self::Normal, Self::Bulk];
 
     /// Its number in indexes.
     pub const fn number(self) -> u8 {
         match self {
             Self::Urgent => 0,
             Self::Normal => 1,
+            Self::Bulk => 2,
         }
     }
 }

@@ -3,9 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::queue::{MailBlocker, MailByPriority, Priority};
-use crate::kernel::id::{EffectId, OrderId, PaymentId, RefundId, UserId};
+use crate::kernel::id::{EffectId, OrderId, PaymentId, RefundId, UserId, WaitlistEntryId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
+use crate::mailing::row::MailingMail;
 use crate::order::row::Status;
 use crate::payment::row::{Call, CallKind, Provider};
 
@@ -110,6 +111,10 @@ pub enum Notice {
     SecondFactorChanged,
     /// Their password was entered with six wrong codes in a row. From level 2 on.
     SecondFactorGuessed,
+    /// What a mailing says. From level 3 on.
+    Mailing(MailingMail),
+    /// Their place in line ended at its turn, without an order. From level 3 on.
+    PlaceEnded(WaitlistEntryId),
 }
 
 /// What a customer is told of an order, other than its next status.
@@ -129,6 +134,8 @@ pub enum OrderNotice {
     ReturnRequested(Millis),
     /// Staff refused its return.
     ReturnRejected,
+    /// Staff exchanged some of its units. From level 3 on.
+    Exchanged,
 }
 
 /// One effect row.
@@ -178,6 +185,7 @@ impl Effect {
             Work::Mail(
                 Mail::Letter { .. } | Mail::Notice { notice: Notice::Promoted { .. }, .. },
             ) => Some(Priority::Urgent),
+            Work::Mail(Mail::Notice { notice: Notice::Mailing(_), .. }) => Some(Priority::Bulk),
             Work::Mail(Mail::Notice { .. }) => Some(Priority::Normal),
             Work::Payment(_) => None,
         }

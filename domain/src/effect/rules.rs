@@ -6,6 +6,7 @@ use super::row::{Effect, Mail, Notice, OrderNotice, PaymentCall, Work};
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{EffectId, PaymentId, UserId};
 use crate::kernel::value::{Millis, RowStamp, Sealed};
 use crate::kernel::version::Level;
@@ -75,11 +76,17 @@ pub(crate) fn notify_of_change<V: View>(
     }
 }
 
-fn notify_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: Notice) {
-    let user = draft.get::<User>(customer);
-    if user.is_some_and(|user| user.account.is_some() && user.is_active()) {
+/// Notifies a customer who has an account to write to.
+pub(crate) fn notify_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId, notice: Notice) {
+    if !draft.is_quiet() && has_account(draft, customer) {
         notify(draft, customer, notice);
     }
+}
+
+/// Whether a customer gets mail. One who is blocked is still told what becomes of their orders.
+pub(crate) fn has_account<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> bool {
+    let user = draft.get::<User>(customer).filter(|user| user.account.is_some());
+    user.is_some_and(|user| user.is_active() || draft.has(Feature::Mailings))
 }
 
 /// Has a mail sent.

@@ -46,6 +46,8 @@ pub const EVENT_NAMES: &[&str] = &[
     "order.return_withdrawn",
     "order.units_refunded",
     "order.reinstated",
+    "order.exchanged",
+    "order.ships_from_changed",
     "payment.confirming",
     "payment.declined",
     "payment.paid",
@@ -68,6 +70,7 @@ pub const EVENT_NAMES: &[&str] = &[
     "sale.sold_out",
     "sale.available_again",
     "sale.drawn",
+    "sale.called_off",
     "product.created",
     "product.updated",
     "product.status_changed",
@@ -87,6 +90,7 @@ pub const EVENT_NAMES: &[&str] = &[
     "waitlist.promoted",
     "waitlist.left",
     "waitlist.closed",
+    "waitlist.lowered",
 ];
 
 /// A line as events show it.
@@ -228,6 +232,15 @@ pub enum Event {
     },
     /// `shop.changed`
     ShopChanged,
+    /// `waitlist.lowered`
+    WaitlistLowered {
+        /// The entry.
+        entry: WaitlistEntryId,
+        /// What it waits for.
+        pool: PoolId,
+        /// The units that it wants now.
+        quantity: u32,
+    },
 }
 
 /// What happened to an order, other than its next status.
@@ -250,6 +263,10 @@ pub enum OrderEvent {
     UnitsRefunded(Vec<EventLine>),
     /// This new order takes its place.
     Reinstated(OrderId),
+    /// It gave the first units back, and got the second.
+    Exchanged(EventLine, EventLine),
+    /// A product of it ships from another day.
+    ShipsFromChanged,
 }
 
 /// What happened to a user.
@@ -332,6 +349,8 @@ pub enum SaleEvent {
     AvailableAgain,
     /// Its draw has its order.
     Drawn,
+    /// Staff called it off.
+    CalledOff,
 }
 
 /// What happened to a product.
@@ -370,6 +389,8 @@ impl Event {
                 OrderEvent::ReturnWithdrawn => "order.return_withdrawn",
                 OrderEvent::UnitsRefunded(_) => "order.units_refunded",
                 OrderEvent::Reinstated(_) => "order.reinstated",
+                OrderEvent::Exchanged(..) => "order.exchanged",
+                OrderEvent::ShipsFromChanged => "order.ships_from_changed",
             },
             Self::Payment { what, .. } => match what {
                 PaymentEvent::Confirming => "payment.confirming",
@@ -396,6 +417,7 @@ impl Event {
                 SaleEvent::SoldOut => "sale.sold_out",
                 SaleEvent::AvailableAgain => "sale.available_again",
                 SaleEvent::Drawn => "sale.drawn",
+                SaleEvent::CalledOff => "sale.called_off",
             },
             Self::Product { what, .. } => match what {
                 ProductEvent::Created => "product.created",
@@ -404,6 +426,7 @@ impl Event {
             },
             Self::SettingsChanged => "settings.changed",
             Self::ShopChanged => "shop.changed",
+            Self::WaitlistLowered { .. } => "waitlist.lowered",
             Self::User { what, .. } => match what {
                 UserEvent::SignedUp => "user.signed_up",
                 UserEvent::Updated => "user.updated",
@@ -419,7 +442,7 @@ impl Event {
                 SessionEvent::ReuseDetected => "session.reuse_detected",
             },
             Self::Waitlist { status, .. } => match status {
-                EntryStatus::Waiting => "waitlist.joined",
+                EntryStatus::Waiting | EntryStatus::PassedOver => "waitlist.joined",
                 EntryStatus::Promoted => "waitlist.promoted",
                 EntryStatus::Left => "waitlist.left",
                 EntryStatus::Closed => "waitlist.closed",

@@ -138,6 +138,8 @@ ids! {
     WaitlistEntryId = "wle_";
     /// An endpoint that is told of events.
     WebhookId = "whk_";
+    /// A mailing: a message of staff, or a notice.
+    MessageId = "msg_";
     /// An event; derived from its stamp and offset.
     EventId = "evt_";
 }

@@ -7,8 +7,8 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 
 use super::id::{
-    AddressId, ApiKeyId, EffectId, ImageId, OrderId, ProductId, SaleId, SessionId, UserId,
-    WaitlistEntryId, WebhookId,
+    AddressId, ApiKeyId, EffectId, ImageId, MessageId, OrderId, ProductId, SaleId, SessionId,
+    UserId, WaitlistEntryId, WebhookId,
 };
 use super::value::{Millis, Revision};
 
@@ -218,6 +218,7 @@ ids!(
     EffectId,
     OrderId,
     ImageId,
+    MessageId,
     ProductId,
     SaleId,
     SessionId,

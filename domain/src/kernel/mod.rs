@@ -9,6 +9,7 @@ mod country;
 pub mod currency;
 pub mod date;
 pub(crate) mod extra;
+pub mod feature;
 pub mod id;
 pub mod identity;
 pub mod key;

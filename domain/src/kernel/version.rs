@@ -22,8 +22,10 @@ impl Level {
     pub const FIRST: Self = Self(1);
     /// The level after release 0.1.0. `level1/` has the shapes of the one before.
     pub const SECOND: Self = Self(2);
+    /// The level after release 0.2.0. [`Feature`](super::feature::Feature) lists what it enables.
+    pub const THIRD: Self = Self(3);
     /// The highest level this release knows.
-    pub const KNOWN: Self = if cfg!(feature = "next") { Self(3) } else { Self::SECOND };
+    pub const KNOWN: Self = if cfg!(feature = "next") { Self(4) } else { Self::THIRD };
 
     /// The level of a command of release 0.1.0 that may use something that came with level 2.
     pub(crate) const fn second_if(uses_level_2: bool) -> Self {

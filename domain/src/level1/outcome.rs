@@ -12,6 +12,7 @@ use crate::image::Image;
 use crate::kernel::id::{SaleId, UserId};
 use crate::kernel::value::Millis;
 use crate::keyring::row::Keyring;
+use crate::mailing::row::Mailing;
 use crate::order::row::Order;
 use crate::outcome::{Done, Outcome, Refusal};
 use crate::product::row::Product;
@@ -20,6 +21,7 @@ use crate::reconciliation::row::Reconciliation;
 use crate::sale::row::Sale;
 use crate::session::row::Session;
 use crate::settings::row::Settings;
+use crate::settings::row::SettingsExtra;
 use crate::shop::row::Shop;
 use crate::stock::row::Pool;
 use crate::waitlist::row::WaitlistEntry;
@@ -81,6 +83,10 @@ enum DoneV1 {
         sale: SaleId,
         batch: [u8; 16],
     },
+    #[serde(skip)]
+    Message(Arc<Mailing>),
+    #[serde(skip)]
+    SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
 }
 
 shapes! { Outcome as OutcomeV1, Done as DoneV1 }

@@ -187,6 +187,40 @@ pub struct ReturnReceive {
     pub restock: bool,
 }
 
+/// An [`OrderCancel`] by staff who say what becomes of the units.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrderCancelWithRestock {
+    /// Which order.
+    pub id: OrderId,
+    /// Back to available, or scrapped.
+    pub restock: bool,
+}
+
+/// An [`OrderReturn`] of some units.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrderReturnLines {
+    /// Which order.
+    pub id: OrderId,
+    /// The units that go back.
+    pub lines: Vec<RequestedLine>,
+}
+
+/// `POST /v1/admin/orders/{id}/exchanges`
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrderExchange {
+    /// Which order.
+    pub id: OrderId,
+    /// The sale or the product of one of its lines.
+    pub from: PoolId,
+    /// That of another variant.
+    pub to: PoolId,
+    /// Units, 1..=100.
+    pub quantity: u32,
+}
+
+impl Versioned for OrderCancelWithRestock {}
+impl Versioned for OrderReturnLines {}
+impl Versioned for OrderExchange {}
 impl Versioned for OrderCancel {}
 impl Versioned for OrderAddressSet {}
 impl Versioned for OrderReinstate {}

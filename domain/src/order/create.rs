@@ -11,6 +11,7 @@ use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{SaleId, UserId};
 use crate::kernel::value::{LINE_QUANTITY_MAX, LINES_MAX, Money, Sealed};
 use crate::kernel::version::Level;
@@ -153,7 +154,6 @@ pub(super) fn terms_of<V: View>(
 ) -> LineExtra {
     let of_shop = || draft.get::<Shop>(())?.profile.tax_basis_points;
     LineExtra {
-        refunded_quantity: 0,
         no_shipping: product.no_shipping,
         is_final_sale: product.extra.is_final_sale,
         ships_from: product.extra.ships_from,
@@ -162,6 +162,8 @@ pub(super) fn terms_of<V: View>(
         options: product.extra.options.clone(),
         parent_product: product.extra.parent,
         parent_sale: sale.and_then(|sale| sale.extra.parent),
+        cancel_until: product.extra.cancel_until,
+        ..LineExtra::default()
     }
 }
 
@@ -269,7 +271,8 @@ fn check<V: View>(
     }
     let sales = wanted.iter().filter_map(|line| Some((line.sale.as_deref()?, line.quantity)));
     let buyer = Buyer { id: customer, claim: command.pass.claim };
-    check_customer(draft, buyer, settings.max_pending_orders, &sales)?;
+    let is_exempt = source == Source::Waitlist && draft.has(Feature::KeptPlaces);
+    check_customer(draft, buyer, (!is_exempt).then_some(settings.max_pending_orders), &sales)?;
     if source == Source::Waitlist {
         // Its entry was let in.
         terms.access_code = command.pass.access_code;
@@ -281,7 +284,7 @@ fn check<V: View>(
                 entry.pool == PoolId::Sale(sale.id) && entry.access_code == shown
             };
             let is_own = shown.is_some() && waitlist::own(draft, customer).iter().any(is_held);
-            let code = if is_own { shown } else { uses::require(draft, sale, shown)? };
+            let code = if is_own { shown } else { uses::require(draft, sale, customer, shown)? };
             terms.access_code = terms.access_code.or(code);
         }
     }
@@ -368,14 +371,13 @@ fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> 
 pub(super) fn check_customer<'a, V: View>(
     draft: &mut Draft<'_, V>,
     buyer: Buyer,
-    limit: u32,
+    pending_max: Option<u32>,
     sales: &(impl Iterator<Item = (&'a Sale, u32)> + Clone),
 ) -> Result<(), Refusal> {
     for (sale, _) in sales.clone() {
         require_no_hold(draft, buyer.id, sale)?;
     }
-    let most = usize::try_from(limit).unwrap_or(usize::MAX);
-    if unpaid::count(draft, buyer.id, most) >= most {
+    if let Some(limit) = pending_max.filter(|limit| unpaid::has_at_least(draft, buyer.id, *limit)) {
         return Err(Refusal::TooManyPendingOrders { limit });
     }
     sales.clone().try_for_each(|(sale, _)| {
@@ -405,11 +407,20 @@ pub(crate) fn require_within_limit<V: View>(
     sale: &Sale,
     quantity: u32,
 ) -> Result<(), Refusal> {
-    let limit = sale.per_customer_limit;
-    let used = draft.get::<Usage>((sale.whole(), buyer.id)).map_or(0, |usage| usage.used);
-    let most = person::usages(draft, sale, buyer).iter().map(|it| it.used).fold(used, u64::max);
-    if most.saturating_add(u64::from(quantity)) > u64::from(limit) {
-        return Err(Refusal::LimitReached { limit, used });
+    if quantity > allowance(draft, buyer, sale) {
+        let limit = sale.per_customer_limit;
+        return Err(Refusal::LimitReached { limit, used: used(draft, buyer.id, sale) });
     }
     Ok(())
+}
+
+/// How many more units of a sale the limit allows a buyer.
+pub(crate) fn allowance<V: View>(draft: &mut Draft<'_, V>, buyer: Buyer, sale: &Sale) -> u32 {
+    let own = used(draft, buyer.id, sale);
+    let most = person::usages(draft, sale, buyer).iter().map(|it| it.used).fold(own, u64::max);
+    sale.per_customer_limit.saturating_sub(most.try_into().unwrap_or(u32::MAX))
+}
+
+fn used<V: View>(draft: &mut Draft<'_, V>, customer: UserId, sale: &Sale) -> u64 {
+    draft.get::<Usage>((sale.whole(), customer)).map_or(0, |usage| usage.used)
 }

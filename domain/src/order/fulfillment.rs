@@ -1,6 +1,6 @@
 //! Fulfillment: cancelling, shipping, delivering and confirming an order.
 
-use super::command::{OrderCancel, OrderConfirm, OrderDeliver, OrderShip};
+use super::command::{OrderCancel, OrderCancelWithRestock, OrderConfirm, OrderDeliver, OrderShip};
 use super::lifecycle::{
     amend, done, load, load_own, reachable, release_units, require_status, stay_ms, transition,
 };
@@ -12,6 +12,8 @@ use crate::effect::rules::notify_of_change;
 use crate::field::{self, Errors};
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::id::OrderId;
 use crate::kernel::value::{CARRIER_CHARS_MAX, TRACKING_CHARS_MAX};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
@@ -19,8 +21,9 @@ use crate::payment::facts::RefundReason;
 use crate::payment::refunds::refundable;
 use crate::payment::row::PaymentStatus;
 use crate::payment::state;
-use crate::permission::{Needs, user};
+use crate::permission::{Needs, may, user};
 use crate::rule::{Rule, Touch};
+use crate::stock::movements::{Cause, free_units_of, shift};
 use crate::stock::row::Reason;
 use crate::view::View;
 
@@ -35,27 +38,64 @@ impl Rule for OrderCancel {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        let (mut order, is_own) = reachable(draft, actor, self.id)?;
-        let status = order.status;
-        if status != Status::PaymentPending && status != Status::Paid {
-            return Err(Refusal::NotCancelable { status });
-        }
-        if status == Status::PaymentPending && order.payment.status == PaymentStatus::Confirming {
-            return Err(Refusal::PaymentInProgress);
-        }
-        if !is_own {
-            require_within_limit(draft, actor, &order, refundable(&order))?;
-        }
-        order.reason = Some(if is_own { EndReason::ByCustomer } else { EndReason::ByStaff });
-        if status == Status::Paid {
-            release_units(draft, &mut order, Reason::Cancel);
-            state::refund(draft, &mut order, RefundReason::Canceled, None);
-        } else {
-            release_units(draft, &mut order, Reason::Release);
-            state::cancel(draft, &mut order);
-        }
-        Ok(done(transition(draft, order, Status::Canceled)))
+        cancel(draft, actor, self.id, true)
     }
+}
+
+impl Rule for OrderCancelWithRestock {
+    const SINCE: Level = Feature::ExactRefunds.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.id)]
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        cancel(draft, actor, self.id, self.restock)
+    }
+}
+
+fn cancel<V: View>(
+    draft: &mut Draft<'_, V>,
+    actor: Actor,
+    id: OrderId,
+    restock: bool,
+) -> Result<Done, Refusal> {
+    let (mut order, is_own) = reachable(draft, actor, id)?;
+    let status = order.status;
+    let is_bound = status == Status::Paid
+        && !may(actor, Permission::OrdersAct)
+        && !order.has_right_to_cancel(draft.now())
+        && draft.has(Feature::CancellationTerms);
+    if is_bound || !order.is_unshipped() {
+        return Err(Refusal::NotCancelable { status });
+    }
+    if status == Status::PaymentPending && order.payment.status == PaymentStatus::Confirming {
+        return Err(Refusal::PaymentInProgress);
+    }
+    if !is_own {
+        require_within_limit(draft, actor, &order, refundable(&order))?;
+    }
+    order.reason = Some(if is_own { EndReason::ByCustomer } else { EndReason::ByStaff });
+    if status == Status::Paid {
+        release_units(
+            draft,
+            &mut order,
+            if restock { Reason::Cancel } else { Reason::ReturnScrap },
+        );
+        state::refund(draft, &mut order, RefundReason::Canceled, None);
+    } else {
+        release_units(draft, &mut order, Reason::Release);
+        state::cancel(draft, &mut order);
+        for line in order.lines.iter().filter(|_| !restock) {
+            let pool = free_units_of(draft, line.pool);
+            shift(draft, pool, Reason::Scrap, line.quantity.into(), Cause::default());
+        }
+    }
+    Ok(done(transition(draft, order, Status::Canceled)))
 }
 
 /// Records that the parcel left, or corrects what was recorded. Level 1 can only add a tracking number

@@ -8,6 +8,7 @@ use crate::draft::Draft;
 use crate::effect::rules::notify_of_order;
 use crate::journal::event::{Event, OrderEvent, PaymentEvent};
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::version::Level;
 use crate::order_archive::row::ArchivedOrder;
@@ -20,14 +21,21 @@ use crate::seeded::orders as seeded;
 use crate::stock::movements::{Cause, shift};
 use crate::stock::row::{Reason, Usage};
 use crate::view::View;
+use crate::waitlist::queue as waitlist;
 
-/// How long the order stays in its status, if time ends it. Without a parcel, no timer ships or
-/// delivers.
+/// How long the order stays in its status, if time ends it. Without a parcel, no timer ships
+/// it; one that staff have shipped still reaches a final status.
 pub(super) fn stay_ms<V: View>(draft: &mut Draft<'_, V>, order: &Order) -> Option<i64> {
-    let is_parcel_step = matches!(order.status, Status::Paid | Status::Shipping);
+    let is_parcel_step = order.status == Status::Paid
+        || (order.status == Status::Shipping && !draft.has(Feature::TrueRecords));
     // Orders of level 1 have no such mark, and keep their timers.
     let has_no_parcel = order.lines_left().all(|line| line.extra.no_shipping);
-    draft.settings().stay_ms(order.status).filter(|_| !(is_parcel_step && has_no_parcel))
+    let promised = order.extra.return_window_ms.filter(|_| order.status == Status::Delivered);
+    draft
+        .settings()
+        .stay_ms(order.status)
+        .max(promised)
+        .filter(|_| !(is_parcel_step && has_no_parcel))
 }
 
 pub(crate) fn expire<V: View>(draft: &mut Draft<'_, V>, mut order: Order) -> Arc<Order> {
@@ -92,7 +100,12 @@ pub(super) fn release<V: View>(
 }
 
 /// Ends the customer's open hold on the line's sale, and takes units off their usage.
-fn change_usage<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &Line, given_back: u64) {
+pub(super) fn change_usage<V: View>(
+    draft: &mut Draft<'_, V>,
+    order: &Order,
+    line: &Line,
+    given_back: u64,
+) {
     let Some(sale) = line.whole_sale() else { return };
     let usage = draft.get::<Usage>((sale, order.customer));
     let mut usage = *usage.expect("S5: an order on a sale wrote its customer's usage");
@@ -102,6 +115,7 @@ fn change_usage<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &Line, g
     }
     if usage.holding == Some(order.id) {
         usage.holding = None;
+        waitlist::follow_hold(draft, order.customer, line, false);
     }
     draft.put(usage);
 }
@@ -128,8 +142,12 @@ pub(super) fn enter<V: View>(
         order.extra.before_return.take_if(|_| to != Status::ReturnRequested);
     }
     let from = order.status;
-    if from == Status::PaymentPending && to.is_terminal() {
+    let is_undone = to == Status::Canceled && draft.has(Feature::KeptCodeUses);
+    if is_undone || (from == Status::PaymentPending && to.is_terminal()) {
         uses::count(draft, order.extra.access_code, -1);
+    }
+    if to != Status::ReturnRequested {
+        order.forget_return_request();
     }
     order.status = to;
     order.entered_at = draft.now();

@@ -7,6 +7,7 @@ use super::row::{Line, Order, OrderExtra, ShippingFee, Source, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::journal::event::{Event, EventLine};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::identity::Digest;
 use crate::kernel::value::{Currency, RowStamp, Sealed};
@@ -62,6 +63,8 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
     draft.publish(Event::OrderCreated { order: id, lines: shown, total, currency, pay_by, source });
     let placed = draft.written::<Order>().filter(|(before, _)| before.is_none()).count();
     let position = u16::try_from(placed).ok().filter(|_| draft.level() >= Level::SECOND);
+    let return_window_ms =
+        draft.has(Feature::TrueRecords).then(|| draft.settings().return_window_ms);
     let order = draft.put(Order {
         id,
         customer,
@@ -81,7 +84,14 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
         reason: None,
         ticket: draft.stamp(),
         row: RowStamp::default(), // The draft sets it.
-        extra: OrderExtra { position, reinstates, shipping, access_code, ..OrderExtra::default() },
+        extra: OrderExtra {
+            position,
+            reinstates,
+            shipping,
+            access_code,
+            return_window_ms,
+            ..OrderExtra::default()
+        },
     });
     pay_if_free(draft, order)
 }
@@ -98,6 +108,7 @@ fn hold<V: View>(draft: &mut Draft<'_, V>, order: OrderId, customer: UserId, lin
         usage.used = usage.used.checked_add(quantity).expect("S5: at most the limit, 100");
         usage.holding = Some(order);
         draft.put(usage);
+        waitlist::follow_hold(draft, customer, line, true);
     }
     if let PoolId::Sale(id) = line.pool
         && let Some(sale) = draft.get::<Sale>(id)

@@ -12,6 +12,7 @@ use crate::effect::rules::notify_of_change;
 use crate::field;
 use crate::journal::event::{Event, EventLine, OrderEvent};
 use crate::kernel::actor::{Actor, Permission, Role};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::{LINES_MAX, Money, NOTE_CHARS_MAX};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
@@ -57,11 +58,15 @@ const fn is_partial(command: &OrderRefund) -> bool {
 
 fn require_fields(command: &OrderRefund) -> Result<(), Refusal> {
     field::check().amount(command.amount).refuse()?;
-    field::require(command.lines.len() <= LINES_MAX, "/lines", "too_long")?;
-    for (at, line) in command.lines.iter().enumerate() {
-        field::check().quantity(format_args!("/lines/{at}/quantity"), line.quantity).refuse()?;
-    }
+    require_lines(&command.lines)?;
     field::text_if_any("/reason", command.reason.as_ref(), NOTE_CHARS_MAX)
+}
+
+pub(super) fn require_lines(lines: &[RequestedLine]) -> Result<(), Refusal> {
+    field::require(lines.len() <= LINES_MAX, "/lines", "too_long")?;
+    lines.iter().enumerate().try_for_each(|(at, line)| {
+        field::check().quantity(format_args!("/lines/{at}/quantity"), line.quantity).refuse()
+    })
 }
 
 fn refund<V: View>(
@@ -76,7 +81,8 @@ fn refund<V: View>(
     if !status.is_sold() && left == 0 && !asks_too_much {
         return Err(Refusal::WrongStatus { status });
     }
-    let (units, amount) = requested(&order, command)?;
+    let is_exact_refund = draft.has(Feature::ExactRefunds);
+    let (units, amount) = requested(&order, command, is_exact_refund)?;
     let moves_units = units.iter().any(|quantity| *quantity > 0);
     // Otherwise staff would believe that units are on sale again.
     field::require(moves_units || command.restock != Some(true), "/restock", "no_units")?;
@@ -93,8 +99,17 @@ fn refund<V: View>(
     }
 
     // A parcel that is lost, or goods that the buyer has kept, do not come back.
-    let restock =
-        command.restock.unwrap_or(!matches!(status, Status::Shipping | Status::Confirmed));
+    let is_back = match status {
+        Status::Shipping | Status::Confirmed => false,
+        Status::Delivered | Status::ReturnRequested => order.has_arrived() || !is_exact_refund,
+        Status::PaymentPending
+        | Status::Paid
+        | Status::PaymentFailed
+        | Status::Expired
+        | Status::Canceled
+        | Status::Returned => true,
+    };
+    let restock = command.restock.unwrap_or(is_back);
     let movement = match (restock, status) {
         (false, _) => Reason::ReturnScrap,
         (true, Status::Paid) => Reason::Cancel,
@@ -111,22 +126,29 @@ fn refund<V: View>(
 }
 
 /// The units of each line and the money that the command gives back.
-fn requested(order: &Order, command: &OrderRefund) -> Result<(Vec<u32>, i64), Refusal> {
+fn requested(
+    order: &Order,
+    command: &OrderRefund,
+    is_exact: bool,
+) -> Result<(Vec<u32>, i64), Refusal> {
     let (all, left) = (units_left(order), refundable(order));
     let units = if is_partial(command) { named_units(order, &command.lines)? } else { all.clone() };
     let is_last = units == all;
-    let amount =
-        command.amount.unwrap_or_else(|| if is_last { left } else { price_of(order, &units) });
     let has_units = units.iter().any(|quantity| *quantity > 0);
     // What a failed refund left behind is promised already, and pays for no further units.
     let promised = if has_units && !is_last { order.payment.shortfall(0) } else { 0 };
     let free = left.saturating_sub(promised);
+    let amount = command.amount.unwrap_or_else(|| {
+        let price = price_of(order, &units);
+        let fee = if is_exact { needless_fee(order, &units) } else { 0 };
+        if is_last { left } else { price.saturating_add(fee).min(free).max(price) }
+    });
     let is_nothing = amount == 0 && !has_units;
     if is_nothing || amount > free || units.iter().zip(&all).any(|(asked, left)| asked > left) {
         let left = Money { amount: free, currency: order.currency };
         return Err(Refusal::RefundExceedsPayment { left });
     }
-    if order.status == Status::Paid && amount > 0 && amount == free {
+    if order.status == Status::Paid && amount > 0 && amount == free && !(is_exact && has_units) {
         if promised > 0 {
             // Ending the order would give back more than staff named.
             return Err(Refusal::PaymentUnderReview { review: Review::RefundFailed });
@@ -137,27 +159,39 @@ fn requested(order: &Order, command: &OrderRefund) -> Result<(Vec<u32>, i64), Re
     Ok((units, amount))
 }
 
+/// The shipping fee, if these units are the last that a paid order has to ship.
+pub(super) fn needless_fee(order: &Order, units: &[u32]) -> i64 {
+    let mut parcel = order.lines.iter().zip(units).filter(|(line, _)| !line.extra.no_shipping);
+    let is_emptied =
+        order.needs_shipping() && parcel.all(|(line, units)| line.units_left() <= *units);
+    if is_emptied && order.status == Status::Paid { order.extra.shipping.amount } else { 0 }
+}
+
 /// The units of each line that are still sold.
-fn units_left(order: &Order) -> Vec<u32> {
+pub(super) fn units_left(order: &Order) -> Vec<u32> {
     let left = |line: &Line| if order.status.is_sold() { line.units_left() } else { 0 };
     order.lines.iter().map(left).collect()
 }
 
 /// Sums what is asked for each line. A product also names the only line that has it from a sale.
-fn named_units(order: &Order, asked: &[RequestedLine]) -> Result<Vec<u32>, Refusal> {
+pub(super) fn named_units(order: &Order, asked: &[RequestedLine]) -> Result<Vec<u32>, Refusal> {
     let mut units = vec![0_u32; order.lines.len()];
     for (at, RequestedLine { target, quantity }) in asked.iter().enumerate() {
-        let of_product = || {
-            let lines = order.lines.iter().enumerate();
-            let mut lines = lines.filter(|(_, line)| PoolId::Product(line.product) == *target);
-            lines.next().filter(|_| lines.next().is_none()).map(|(position, _)| position)
-        };
-        let position = order.lines.iter().position(|line| line.pool == *target).or_else(of_product);
-        let sum = position.and_then(|position| units.get_mut(position));
+        let sum = position_of(order, *target).and_then(|position| units.get_mut(position));
         let sum = sum.ok_or_else(|| field::invalid(format!("/lines/{at}"), "not_in_order"))?;
         *sum = sum.saturating_add(*quantity);
     }
     Ok(units)
+}
+
+/// The line that a sale or a product names.
+pub(super) fn position_of(order: &Order, target: PoolId) -> Option<usize> {
+    let of_product = || {
+        let lines = order.lines.iter().enumerate();
+        let mut lines = lines.filter(|(_, line)| PoolId::Product(line.product) == target);
+        lines.next().filter(|_| lines.next().is_none()).map(|(position, _)| position)
+    };
+    order.lines.iter().position(|line| line.pool == target).or_else(of_product)
 }
 
 /// The price of this many units of each line.
@@ -167,7 +201,7 @@ pub(super) fn price_of(order: &Order, units: &[u32]) -> i64 {
 }
 
 /// Cancels an order that has not arrived, or takes back one that has, and gives `amount` back.
-fn end<V: View>(
+pub(super) fn end<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
     amount: i64,

@@ -18,6 +18,7 @@ use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
@@ -63,6 +64,11 @@ impl Rule for OrderReinstate {
             if expired.number().is_none() {
                 // Level 1 kept no terms.
                 line.extra = terms_of(draft, &offer.0, offer.1.as_deref());
+            } else if draft.has(Feature::Mailings) {
+                // It may have slipped while the order was expired.
+                (line.extra.ships_from, line.extra.ordered_ships_from) =
+                    (offer.0.extra.ships_from, None);
+                line.extra.is_from_exchange = false;
             }
         }
         let default_ms = draft.settings().pay_within_ms;
@@ -121,13 +127,14 @@ fn check<V: View>(
     offers: &[Offer],
 ) -> Result<(), Refusal> {
     require_active(draft, expired.customer)?;
+    offers.iter().filter_map(|it| it.1.as_deref()).try_for_each(Sale::require_not_called_off)?;
     let open =
         offers.iter().map(|(product, sale)| (&**product, sale.as_deref().filter(|it| !it.closed)));
     create::require_open(draft, &open)?;
     let lines = || expired.lines.iter().zip(offers);
     let sales = lines().filter_map(|(line, (_, sale))| Some((sale.as_deref()?, line.quantity)));
     let limit = draft.settings().max_pending_orders;
-    check_customer(draft, Buyer { id: expired.customer, claim: None }, limit, &sales)?;
+    check_customer(draft, Buyer { id: expired.customer, claim: None }, Some(limit), &sales)?;
     uses::require_left(draft, expired.extra.access_code)?;
     let mut needs: BTreeMap<PoolId, u64> = BTreeMap::new();
     for (line, offer) in lines() {

@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
-use super::command::{OrderReturn, ReturnReceive, ReturnReject, ReturnWithdraw};
+use super::command::{
+    OrderReturn, OrderReturnLines, RequestedLine, ReturnReceive, ReturnReject, ReturnWithdraw,
+};
 use super::lifecycle::{amend, done, load, load_own, release_units, require_status, transition};
-use super::refund::{PartialRefund, price_of, require_within_limit};
+use super::refund::{PartialRefund, named_units, price_of, require_lines, require_within_limit};
 use super::row::{BeforeReturn, Line, Order, Status};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
@@ -12,6 +14,8 @@ use crate::effect::rules::notify_of_change;
 use crate::field::{self, Errors};
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::id::OrderId;
 use crate::kernel::value::NOTE_CHARS_MAX;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
@@ -35,24 +39,59 @@ impl Rule for OrderReturn {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        let mut order = load_own(draft, user(actor)?, self.id)?;
-        let Order { status, entered_at, due_at, .. } = order;
-        let is_level_1 = draft.level() < Level::SECOND;
-        let is_returnable =
-            if is_level_1 { status == Status::Delivered } else { order.is_returnable() };
-        let is_late = status == Status::Delivered && due_at.is_some_and(|end| end <= draft.now());
-        if !is_returnable || is_late {
-            return Err(Refusal::NotReturnable { status });
-        }
-        if !is_level_1 {
-            let is_assumed = order.extra.is_assumed;
-            order.extra.before_return =
-                Some(BeforeReturn { status, entered_at, due_at, is_assumed });
-            order.extra.return_rejection = None;
-        }
-        notify_of_change(draft, &order, OrderNotice::ReturnRequested(draft.now()));
-        Ok(done(transition(draft, order, Status::ReturnRequested)))
+        request(draft, actor, self.id, &[])
     }
+}
+
+impl Rule for OrderReturnLines {
+    const SINCE: Level = Feature::ReturnsAndExchanges.level();
+
+    fn needs(&self) -> Needs {
+        Needs::AnyUser
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.id)]
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        field::require(!self.lines.is_empty(), "/lines", "required")?;
+        require_lines(&self.lines)?;
+        request(draft, actor, self.id, &self.lines)
+    }
+}
+
+/// Requests the return of these units, or without any, of all that are returnable.
+fn request<V: View>(
+    draft: &mut Draft<'_, V>,
+    actor: Actor,
+    id: OrderId,
+    lines: &[RequestedLine],
+) -> Result<Done, Refusal> {
+    let mut order = load_own(draft, user(actor)?, id)?;
+    let Order { status, entered_at, due_at, .. } = order;
+    let is_level_1 = draft.level() < Level::SECOND;
+    let is_returnable =
+        if is_level_1 { status == Status::Delivered } else { order.is_returnable() };
+    let is_late = status == Status::Delivered && due_at.is_some_and(|end| end <= draft.now());
+    if !is_returnable || is_late {
+        return Err(Refusal::NotReturnable { status });
+    }
+    if !lines.is_empty() {
+        let units = named_units(&order, lines)?;
+        for (line, units) in order.lines.iter_mut().zip(units) {
+            let kept = line.returnable_units().checked_sub(units);
+            line.extra.kept_quantity =
+                kept.ok_or_else(|| field::invalid("/lines", "not_returnable"))?;
+        }
+    }
+    if !is_level_1 {
+        let is_assumed = order.extra.is_assumed;
+        order.extra.before_return = Some(BeforeReturn { status, entered_at, due_at, is_assumed });
+        order.extra.return_rejection = None;
+    }
+    notify_of_change(draft, &order, OrderNotice::ReturnRequested(draft.now()));
+    Ok(done(transition(draft, order, Status::ReturnRequested)))
 }
 
 /// Records that the parcel came back: units are restocked or scrapped, the money goes back.
@@ -121,8 +160,8 @@ impl Rule for ReturnWithdraw {
     }
 }
 
-/// Takes an order back. If a part of it is not returnable, the rest is refunded and the order is
-/// confirmed.
+/// Takes an order back. If the buyer keeps a part, the rest is refunded. The order is then confirmed,
+/// unless more of it can still be returned.
 pub(super) fn accept<V: View>(
     draft: &mut Draft<'_, V>,
     mut order: Order,
@@ -130,8 +169,15 @@ pub(super) fn accept<V: View>(
 ) -> Arc<Order> {
     let reason = RefundReason::Returned;
     if let Some((units, amount)) = returned_part(&order) {
+        let goes_on =
+            order.lines.iter().any(|line| line.returning_units() < line.returnable_units())
+                && undo_request(draft, &mut order).is_ok();
         PartialRefund { units, amount, movement, reason, note: None }.apply(draft, &mut order);
-        return transition(draft, order, Status::Confirmed);
+        return if goes_on {
+            draft.put(order)
+        } else {
+            transition(draft, order, Status::Confirmed)
+        };
     }
     release_units(draft, &mut order, movement);
     state::refund(draft, &mut order, reason, None);
@@ -140,8 +186,8 @@ pub(super) fn accept<V: View>(
 
 /// The units of each line that a return gives back, and their money; `None` if that is everything.
 fn returned_part(order: &Order) -> Option<(Vec<u32>, i64)> {
-    order.lines.iter().any(|line| line.returnable_units() < line.units_left()).then(|| {
-        let units: Vec<u32> = order.lines.iter().map(Line::returnable_units).collect();
+    order.lines.iter().any(|line| line.returning_units() < line.units_left()).then(|| {
+        let units: Vec<u32> = order.lines.iter().map(Line::returning_units).collect();
         let amount = price_of(order, &units).min(refundable(order));
         (units, amount)
     })
@@ -160,5 +206,6 @@ fn undo_request<V: View>(draft: &mut Draft<'_, V>, order: &mut Order) -> Result<
     (order.status, order.entered_at, order.due_at) =
         (before.status, before.entered_at, before.due_at);
     order.extra.is_assumed = before.is_assumed;
+    order.forget_return_request();
     Ok(())
 }

@@ -1,5 +1,7 @@
 //! An order: units set aside for one customer until paid for or run out of time.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::number::OrderNumber;
@@ -130,7 +132,7 @@ optional_fields! {
         pub no_shipping: bool,
         /// The buyer cannot return it.
         pub is_final_sale: bool,
-        /// The first day of shipping that the buyer was told.
+        /// The first day of shipping that the buyer was last told.
         pub ships_from: Option<Date>,
         /// The product's stock keeping unit.
         pub sku: Option<String>,
@@ -142,6 +144,16 @@ optional_fields! {
         pub parent_product: Option<ProductId>,
         /// Of a variant in a sale over variants: that sale.
         pub parent_sale: Option<SaleId>,
+        /// From then on, the buyer cannot cancel the paid order. From level 3 on, as are the next.
+        pub cancel_until: Option<Millis>,
+        /// What `ships_from` was when it was ordered, once that has changed.
+        pub ordered_ships_from: Option<Option<Date>>,
+        /// It was canceled or refunded because its sale was called off.
+        pub is_called_off: bool,
+        /// While a return is requested: returnable units that the buyer keeps.
+        pub kept_quantity: u32,
+        /// An exchange added it to the order.
+        pub is_from_exchange: bool,
     }
 }
 
@@ -172,7 +184,12 @@ impl Line {
         self.unit_price.amount.saturating_mul(quantity.into())
     }
 
-    /// The units that a return gives back.
+    /// The units that the requested return gives back.
+    pub const fn returning_units(&self) -> u32 {
+        self.returnable_units().saturating_sub(self.extra.kept_quantity)
+    }
+
+    /// The units that the buyer may return.
     pub const fn returnable_units(&self) -> u32 {
         if self.extra.is_final_sale { 0 } else { self.units_left() }
     }
@@ -285,6 +302,10 @@ optional_fields! {
         pub shipping: ShippingFee,
         /// The access code of which it has a use, or had one while it was unpaid.
         pub access_code: Option<Digest>,
+        /// The return window that its buyer was told. From level 3 on, as is the next.
+        pub return_window_ms: Option<i64>,
+        /// The units of each pool that exchanges took back.
+        pub exchanged: BTreeMap<PoolId, u32>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
@@ -323,6 +344,32 @@ impl Order {
             Some(_) => self.lines_left().any(|line| !line.extra.no_shipping),
             None => self.address.is_some(),
         }
+    }
+
+    /// Whether it goes on, and was neither shipped nor handed over.
+    pub const fn is_unshipped(&self) -> bool {
+        matches!(self.status, Status::PaymentPending | Status::Paid)
+    }
+
+    /// Whether its terms let the buyer cancel it once it is paid, from level 3 on.
+    pub fn has_right_to_cancel(&self, now: Millis) -> bool {
+        let is_final = |it: &LineExtra| {
+            (it.no_shipping && it.is_final_sale) || it.cancel_until.is_some_and(|end| end <= now)
+        };
+        !self.lines_left().any(|line| is_final(&line.extra))
+    }
+
+    /// Whether somebody reported that it arrived, or it has no parcel that could be lost. Level 1 did
+    /// not record who said so.
+    pub(crate) fn has_arrived(&self) -> bool {
+        let before = self.extra.before_return.map(|it| (it.status, it.is_assumed));
+        let (status, is_assumed) = before.unwrap_or((self.status, self.extra.is_assumed));
+        let is_reported = status == Status::Delivered && !is_assumed && self.number().is_some();
+        is_reported || !self.needs_shipping()
+    }
+
+    pub(crate) fn forget_return_request(&mut self) {
+        self.lines.iter_mut().for_each(|line| line.extra.kept_quantity = 0);
     }
 
     /// Whether it cannot be paid yet, because its address is to follow.
@@ -381,6 +428,9 @@ indexes! {
         (UserId, Revision, OrderId);
     /// Orders with a line on a pool, by ticket.
     OrdersByPool(1032, "orders_by_pool", IndexKind::Appended { term_bytes: 17 }):
+        (PoolId, Revision, OrderId);
+    /// The same for lines that an exchange added: their keys cannot be appended.
+    ExchangedOrdersByPool(1122, "exchanged_orders_by_pool", IndexKind::Stored):
         (PoolId, Revision, OrderId);
     /// Orders that go on, by status and ticket.
     LiveOrders(1033, "live_orders", IndexKind::Live): (Status, Revision, OrderId);
@@ -446,7 +496,11 @@ impl Row for Order {
             rows.add::<PaidOrders>((self.customer, ticket, id));
         }
         for line in &self.lines {
-            rows.add::<OrdersByPool>((line.pool, ticket, id));
+            if line.extra.is_from_exchange {
+                rows.add::<ExchangedOrdersByPool>((line.pool, ticket, id));
+            } else {
+                rows.add::<OrdersByPool>((line.pool, ticket, id));
+            }
             if status.is_terminal() {
                 rows.add::<EndedOrdersByPool>((line.pool, status, ticket, id));
             } else {

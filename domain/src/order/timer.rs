@@ -6,6 +6,7 @@ use super::row::{Order, Status};
 use crate::draft::Draft;
 use crate::extension::lazy::catch_up;
 use crate::kernel::date::Date;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
@@ -41,7 +42,14 @@ pub(crate) fn when_due<V: View>(draft: &mut Draft<'_, V>, id: OrderId) {
         },
         Status::Shipping => drop(enter(draft, order, Status::Delivered, true)),
         Status::Delivered => drop(transition(draft, order, Status::Confirmed)),
-        Status::ReturnRequested => drop(returns::accept(draft, order, Reason::Restock)),
+        Status::ReturnRequested => {
+            let is_back = order.has_arrived() || !draft.has(Feature::ExactRefunds);
+            returns::accept(
+                draft,
+                order,
+                if is_back { Reason::Restock } else { Reason::ReturnScrap },
+            );
+        }
         Status::PaymentFailed
         | Status::Expired
         | Status::Confirmed

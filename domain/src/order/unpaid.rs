@@ -1,9 +1,10 @@
 //! Open orders: those of a pool that are overdue, and those that a customer has.
 
 use super::row::{
-    HoldsDue, LiveOrdersByPool, Order, OwedByCustomer, PaidOrders, Status, UnpaidOrders,
+    HoldsDue, LiveOrdersByPool, Order, OwedByCustomer, PaidOrders, Source, Status, UnpaidOrders,
 };
 use crate::draft::Draft;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
 use crate::kernel::row::REVISIONS;
 use crate::kernel::value::Millis;
@@ -55,8 +56,28 @@ pub(crate) fn is_owed<V: View>(draft: &Draft<'_, V>, customer: UserId) -> bool {
         || written.any(|order| order.customer == customer && order.may_owe_money())
 }
 
+/// Whether a customer has this many unpaid orders. From level 3 on, those from a line do not count.
+pub(crate) fn has_at_least<V: View>(
+    draft: &mut Draft<'_, V>,
+    customer: UserId,
+    limit: u32,
+) -> bool {
+    let limit = usize::try_from(limit).unwrap_or(usize::MAX);
+    let has_so_many = count(draft, customer, limit) >= limit;
+    if !has_so_many || !draft.has(Feature::KeptPlaces) {
+        return has_so_many;
+    }
+    let first = (customer, REVISIONS.0, OrderId::new(0));
+    let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
+    // What this decision has placed so far came from a line.
+    let keys = draft.base().scan::<UnpaidOrders>(first, last, OPEN_MAX);
+    let orders = keys.into_iter().filter_map(|(.., id)| draft.get::<Order>(id));
+    let counts = |it: &Order| it.status == Status::PaymentPending && it.source != Source::Waitlist;
+    orders.filter(|order| counts(order)).count() >= limit
+}
+
 /// How many unpaid orders a customer has, counted up to `limit`.
-pub(crate) fn count<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> usize {
+fn count<V: View>(draft: &Draft<'_, V>, customer: UserId, limit: usize) -> usize {
     let mine = |order: &Order| order.customer == customer && order.status == Status::PaymentPending;
     let (mut ended, mut begun) = (0usize, 0usize);
     for (before, now) in draft.written::<Order>() {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::row::{PersonCharge, PersonUsage};
+use crate::access_code::row::KeptUse;
 use crate::draft::Draft;
 use crate::draw::row::Entrant;
 use crate::kernel::id::{OrderId, SaleId, UserId};
@@ -93,8 +94,9 @@ pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, has_room: 
         drop_rows::<V, PersonUsage, _>(draft, (sale, [0; 16]), has_room),
         drop_rows::<V, PersonCharge, _>(draft, (sale, OrderId::new(0)), has_room),
         drop_rows::<V, Entrant, _>(draft, (sale, UserId::new(0)), has_room),
+        drop_rows::<V, KeptUse, _>(draft, (sale, [0; 16]), has_room),
     ];
-    is_gone == [true; 3]
+    is_gone == [true; 4]
 }
 
 fn drop_rows<V: View, R: Declared<Key = (SaleId, K)>, K: Copy>(

@@ -7,7 +7,7 @@ use crate::field::set;
 use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
 use crate::kernel::id::ProductId;
-use crate::kernel::value::Money;
+use crate::kernel::value::{Millis, Money};
 use crate::kernel::version::Versioned;
 
 /// `POST /v1/admin/products`
@@ -75,6 +75,8 @@ optional_fields! {
         pub tax_basis_points: Option<Option<u16>>,
         /// Of a variant: all its options.
         pub options: Option<Options>,
+        /// New end of cancellations by buyers; `Some(None)` removes it. From level 3 on.
+        pub cancel_until: Option<Option<Millis>>,
     }
 }
 
@@ -111,6 +113,7 @@ impl ProductUpdate {
         set(&mut extra.images, &changes.images);
         set(&mut extra.tax_basis_points, &changes.tax_basis_points);
         set(&mut extra.options, &changes.options);
+        set(&mut extra.cancel_until, &changes.cancel_until);
         extra.has_own_price |= extra.parent.is_some() && self.price.is_some();
     }
 
@@ -124,6 +127,7 @@ impl ProductUpdate {
             ("/waitlist", self.waitlist.is_some()),
             ("/returnable", self.extra.is_final_sale.is_some()),
             ("/ships_from", self.extra.ships_from.is_some()),
+            ("/cancel_until", self.extra.cancel_until.is_some()),
             ("/draft", self.extra.is_draft.is_some()),
             ("/sale_only", self.extra.is_sale_only.is_some()),
             ("/images", self.extra.images.is_some()),

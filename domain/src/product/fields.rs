@@ -21,6 +21,7 @@ impl ProductCreate {
         let errors = texts(Some(&self.name), self.description.as_ref(), self.image_url.as_ref())
             .price("/price", Some(self.price))
             .instant("/ships_from", extra.ships_from.map(Date::start))
+            .instant("/cancel_until", extra.cancel_until)
             .tax_rate(extra.tax_basis_points);
         pictures(errors, &extra.images)
             .line("/sku", extra.sku.as_deref(), SKU_CHARS_MAX)
@@ -39,6 +40,7 @@ impl ProductUpdate {
         )
         .price("/price", self.price)
         .instant("/ships_from", extra.ships_from.flatten().map(Date::start))
+        .instant("/cancel_until", extra.cancel_until.flatten())
         .tax_rate(extra.tax_basis_points.flatten());
         let sku = extra.sku.as_ref().and_then(Option::as_deref);
         pictures(errors, extra.images.as_deref().unwrap_or_default()).line(

@@ -11,6 +11,7 @@ use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{ImageId, ProductId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Money, Revision, RowStamp};
+use crate::stock::row::PoolId;
 
 /// One product row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -66,6 +67,8 @@ optional_fields! {
         pub has_own_price: bool,
         /// Of a variant: it stays discontinued when the parent is offered again.
         pub is_discontinued_alone: bool,
+        /// From then on, buyers cannot cancel a paid order. From level 3 on.
+        pub cancel_until: Option<Millis>,
     }
 }
 
@@ -85,6 +88,11 @@ impl Product {
     /// Whether it has variants. A parent has no units of its own.
     pub const fn is_parent(&self) -> bool {
         !self.extra.variants.is_empty()
+    }
+
+    /// Whether buyers can order it from this pool.
+    pub const fn is_offered_in(&self, pool: PoolId) -> bool {
+        self.is_offered() && (matches!(pool, PoolId::Sale(_)) || !self.extra.is_sale_only)
     }
 
     /// Whether buyers can order it at all.

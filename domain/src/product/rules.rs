@@ -8,16 +8,19 @@ use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::ProductEvent;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
+use crate::sale::corrections;
 use crate::view::View;
 
 impl Rule for ProductCreate {
     fn since(&self) -> Level {
         Level::second_if(self.extra != ProductExtra::default() || self.price.amount == 0)
+            .max(Feature::CancellationTerms.level_if(self.extra.cancel_until.is_some()))
     }
 
     fn needs(&self) -> Needs {
@@ -35,6 +38,7 @@ impl Rule for ProductUpdate {
             self.extra != ProductChanges::default()
                 || self.price.is_some_and(|price| price.amount == 0),
         )
+        .max(Feature::CancellationTerms.level_if(self.extra.cancel_until.is_some()))
     }
 
     fn needs(&self) -> Needs {
@@ -108,6 +112,7 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<
     let product = draft.put(product);
     publish(draft, &product, ProductEvent::Updated);
     variant_rules::follow(draft, &product, ProductEvent::Updated);
+    corrections::follow_prices(draft);
     Ok(done(draft, &product))
 }
 

@@ -30,7 +30,7 @@ pub struct SaleCreate {
     pub closes_at: Option<Millis>,
     /// 1..=100.
     pub per_customer_limit: u32,
-    /// 1 min..=24 h.
+    /// 1 min..=14 days.
     pub pay_within_ms: Option<i64>,
     /// What the public sees of the stock.
     pub disclosure: Disclosure,
@@ -53,7 +53,7 @@ pub struct SaleUpdate {
     pub if_version: u64,
     /// New title.
     pub title: Option<String>,
-    /// New price; only before opening.
+    /// New price: before the opening, or while it is paused.
     pub price: Option<Money>,
     /// New opening; only before opening.
     pub opens_at: Option<Millis>,
@@ -61,7 +61,7 @@ pub struct SaleUpdate {
     pub closes_at: Option<Option<Millis>>,
     /// New limit. Lowering it takes no units away.
     pub per_customer_limit: Option<u32>,
-    /// New hold time; only before opening. `Some(None)`: the setting.
+    /// New hold time. `Some(None)`: the setting.
     pub pay_within_ms: Option<Option<i64>>,
     /// What the public sees of the stock.
     pub disclosure: Option<Disclosure>,
@@ -122,6 +122,30 @@ pub struct SaleClose {
     pub if_version: Option<u64>,
 }
 
+/// `POST /v1/admin/sales/{id}/variants`
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SaleVariantAdd {
+    /// The whole sale.
+    pub id: SaleId,
+    /// A variant of its product.
+    pub product: ProductId,
+    /// Units to allot, 0..=10^9.
+    pub units: u64,
+    /// Price of one unit; `None`: as the other variants got theirs.
+    pub price: Option<Money>,
+}
+
+/// `POST /v1/admin/sales/{id}/cancellations`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SaleCallOff {
+    /// The whole sale.
+    pub id: SaleId,
+    /// What its people are told, 1..=200 characters.
+    pub reason: String,
+}
+
+impl Versioned for SaleVariantAdd {}
+impl Versioned for SaleCallOff {}
 impl Versioned for SaleAllot {}
 impl Versioned for SalePause {}
 impl Versioned for SaleResume {}

@@ -2,6 +2,7 @@
 
 pub mod admission;
 pub mod command;
+pub(crate) mod corrections;
 pub(crate) mod lookup;
 pub mod row;
 pub(crate) mod rules;

@@ -85,6 +85,12 @@ optional_fields! {
         pub parent: Option<SaleId>,
         /// How it admits buyers.
         pub admission: Admission,
+        /// Until it opens, it takes a new price of its product. From level 3 on.
+        pub follows_product: bool,
+        /// The openings that were put off after somebody had entered its draw, oldest first.
+        pub earlier_openings: Vec<Millis>,
+        /// When staff called it off.
+        pub called_off_at: Option<Millis>,
     }
 }
 
@@ -107,6 +113,11 @@ impl Sale {
     /// Whether the window is over at `now`, by staff or by time.
     pub fn is_over(&self, now: Millis) -> bool {
         self.closed || self.closes_at.is_some_and(|end| end <= now)
+    }
+
+    /// Whether a new price of its product would be its price too.
+    pub fn takes_new_price(&self, now: Millis) -> bool {
+        self.extra.follows_product && !self.closed && now < self.opens_at
     }
 
     /// The earliest thing the row waits for: to be opened, then to be closed.

@@ -16,6 +16,7 @@ use crate::draw::plan::{BEACON_BYTES_MAX, DrawPlan, Randomness};
 use crate::field::{self, Errors};
 use crate::journal::event::{Event, SaleEvent};
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::SaleId;
 use crate::kernel::value::{
     LINE_QUANTITY_MAX, Millis, Money, NOTE_CHARS_MAX, RowStamp, TITLE_CHARS_MAX, VARIANTS_MAX,
@@ -38,6 +39,9 @@ use crate::waitlist::queue;
 const OPENED_AGO_MAX_MS: i64 = DAY;
 /// How far ahead it may open.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * DAY;
+
+/// How often a draw with entries can be put off.
+const POSTPONEMENTS_MAX: usize = 100;
 
 /// Changes of one log entry from which on a closed sale leaves its rows of people to the next.
 const FORGET_CHANGES_MAX: usize = 1_000;
@@ -100,6 +104,15 @@ impl SaleUpdate {
         let errors =
             check_admission(errors, self.admission.per_second.flatten(), draw, self.opens_at);
         errors.require(has_line, "/waitlist", "needed_by_draw")
+    }
+
+    /// Whether it names a price and nothing else: all that a variant has of its own.
+    fn has_only_price(&self) -> bool {
+        self.price.is_some()
+            && (&self.title, self.opens_at, self.closes_at) == (&None, None, None)
+            && (self.per_customer_limit, self.pay_within_ms) == (None, None)
+            && (self.disclosure, self.waitlist) == (None, None)
+            && self.admission == AdmissionChanges::default()
     }
 }
 
@@ -236,7 +249,12 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Don
         opened: false,
         due_at: None,
         row: RowStamp::default(), // The draft sets it.
-        extra: SaleExtra { variants: ids, parent: None, admission: command.admission.clone() },
+        extra: SaleExtra {
+            variants: ids,
+            admission: command.admission.clone(),
+            follows_product: command.price.is_none() && draft.has(Feature::SaleCorrections),
+            ..SaleExtra::default()
+        },
     };
     for (id, (product, units)) in sale.extra.variants.iter().zip(variants) {
         let own = variant::new(*id, &sale, &product, command.price);
@@ -249,7 +267,7 @@ fn create<V: View>(draft: &mut Draft<'_, V>, command: &SaleCreate) -> Result<Don
 }
 
 /// Opens the pool of a new sale with units of its product.
-fn stock<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, units: u64) {
+pub(super) fn stock<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, units: u64) {
     let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
     open_pool(draft, allotted);
     if units > 0 {
@@ -257,15 +275,20 @@ fn stock<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, units: u64) {
     }
 }
 
-/// Changes a sale. Once it is open, what buyers rely on stays as it is.
+/// Changes a sale. Once it is open, its opening is fixed, and so is its price unless it is paused.
 fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Done, Refusal> {
     // Admission is checked below, together with what the sale has already.
     command.check().refuse_except(&["/admit", "/opening", "/waitlist"])?;
-    let mut sale = load_whole(draft, command.id)?;
+    let mut sale = load(draft, command.id)?;
+    let corrects = draft.has(Feature::SaleCorrections);
+    if !(corrects && command.has_only_price()) {
+        variant::require_whole(&sale)?;
+    }
     field::version(sale.row, Some(command.if_version))?;
     require_not_over(&sale, draft.now())?;
-    let fixed =
-        command.price.is_some() || command.opens_at.is_some() || command.pay_within_ms.is_some();
+    let fixed = command.opens_at.is_some()
+        || (command.price.is_some() && !(corrects && sale.paused))
+        || (command.pay_within_ms.is_some() && !corrects);
     let admission = sale.extra.admission.clone().with(command.admission.clone());
     let is_new_draw = admission.draw != sale.extra.admission.draw;
     if (fixed || is_new_draw) && sale.opens_at <= draft.now() {
@@ -276,7 +299,12 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
     let opens_at = command.opens_at.unwrap_or(sale.opens_at);
     let closes_at = command.closes_at.unwrap_or(sale.closes_at);
     if (is_new_draw || opens_at != sale.opens_at) && draw::is_entered(draft, &sale) {
-        return Err(Refusal::DrawEntered);
+        if is_new_draw || opens_at < sale.opens_at || !corrects {
+            return Err(Refusal::DrawEntered);
+        }
+        let earlier = &mut sale.extra.earlier_openings;
+        field::require(earlier.len() < POSTPONEMENTS_MAX, "/opens_at", "postponed_too_often")?;
+        earlier.push(sale.opens_at);
     }
     let plan = admission.draw.as_deref();
     check_admission(field::check(), admission.per_second, plan, Some(opens_at)).refuse()?;
@@ -286,6 +314,7 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &SaleUpdate) -> Result<Don
     field::require(closes_later, "/closes_at", "out_of_range")?;
     field::set(&mut sale.title, &command.title);
     sale.price = price;
+    sale.extra.follows_product &= command.price.is_none();
     sale.opens_at = opens_at;
     sale.closes_at = closes_at;
     sale.per_customer_limit = command.per_customer_limit.unwrap_or(sale.per_customer_limit);
@@ -344,11 +373,16 @@ fn close<V: View>(draft: &mut Draft<'_, V>, command: &SaleClose) -> Result<Done,
     field::version(sale.row, command.if_version)?;
     require_not_over(&sale, draft.now())?;
     sale.closes_at = Some(draft.now());
+    let sale = end_whole(draft, sale);
+    Ok(done(draft, &sale))
+}
+
+/// Closes a sale and its variants.
+pub(super) fn end_whole<V: View>(draft: &mut Draft<'_, V>, sale: Sale) -> Sale {
     for own in variant::rows(draft, &sale) {
         end(draft, variant::inheriting(&own, &sale, None));
     }
-    let sale = end(draft, sale);
-    Ok(done(draft, &sale))
+    end(draft, sale)
 }
 
 /// Does what the sale's timer asks for: publishes its opening, ends it at its closing.
@@ -414,7 +448,7 @@ fn store_whole<V: View>(
 
 /// Writes a sale that staff made or changed. An opening that is already past is published in
 /// the same entry, so that no timer changes the version right behind the editor's back.
-fn store_and_publish<V: View>(
+pub(super) fn store_and_publish<V: View>(
     draft: &mut Draft<'_, V>,
     mut sale: Sale,
     what: SaleEvent,
@@ -431,7 +465,7 @@ fn store_and_publish<V: View>(
     sale
 }
 
-fn load_whole<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Sale, Refusal> {
+pub(super) fn load_whole<V: View>(draft: &mut Draft<'_, V>, id: SaleId) -> Result<Sale, Refusal> {
     let sale = load(draft, id)?;
     variant::require_whole(&sale)?;
     Ok(sale)
@@ -448,7 +482,7 @@ pub(crate) fn publish<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, what: Sale
     draft.publish(Event::Sale { sale: sale.id, what, phase });
 }
 
-fn done<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Done {
+pub(super) fn done<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Done {
     let pool = *pool_of(draft, PoolId::Sale(sale.id));
     let discontinued = product_of(draft, sale).discontinued;
     if sale.is_parent() {
@@ -466,7 +500,7 @@ pub(crate) fn require_not_over(sale: &Sale, now: Millis) -> Result<(), Refusal> 
     Ok(())
 }
 
-fn require_currency(price: Money, kept: Money) -> Result<(), Refusal> {
+pub(super) fn require_currency(price: Money, kept: Money) -> Result<(), Refusal> {
     field::require(price.currency == kept.currency, "/price/currency", "invalid")
 }
 

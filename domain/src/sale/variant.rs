@@ -107,7 +107,12 @@ pub(super) fn inheriting(own: &Sale, parent: &Sale, price: Option<Money>) -> Sal
         price: price.unwrap_or(own.price),
         opened: own.opened,
         row: own.row,
-        extra: SaleExtra { admission: parent.extra.admission.clone(), ..own.extra.clone() },
+        extra: SaleExtra {
+            variants: Vec::new(),
+            parent: own.extra.parent,
+            follows_product: own.extra.follows_product && price.is_none(),
+            ..parent.extra.clone()
+        },
         ..parent.clone()
     }
 }

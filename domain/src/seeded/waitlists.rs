@@ -11,3 +11,8 @@ pub(crate) fn next<T>(mut fitting: impl DoubleEndedIterator<Item = T>) -> Option
 pub(crate) fn trusts_the_line() -> bool {
     armed(Bug::PromotionUnchecked)
 }
+
+/// [`Bug::LimitChangedInSilence`]: the limit, as far as notices look at it.
+pub(crate) fn told_limit(limit: u32) -> u32 {
+    if armed(Bug::LimitChangedInSilence) { 0 } else { limit }
+}

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::row::Settings;
+use super::row::{Settings, SettingsExtra};
+use crate::kernel::version::Versioned;
 
 /// `PATCH /v1/admin/settings`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -12,3 +13,14 @@ pub struct SettingsUpdate {
     /// All values; the row stamp and `second_factor_since` are ignored.
     pub settings: Settings,
 }
+
+/// A [`SettingsUpdate`] that names a setting of level 3.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SettingsExtraUpdate {
+    /// The older settings.
+    pub update: SettingsUpdate,
+    /// All newer ones.
+    pub extra: SettingsExtra,
+}
+
+impl Versioned for SettingsExtraUpdate {}

@@ -5,9 +5,11 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 use crate::field::{self, Errors};
+use crate::kernel::extra::optional_fields;
 use crate::kernel::identity::LimitBy;
 use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Revision, RowStamp};
+use crate::kernel::version::Versioned;
 use crate::order::row::Status;
 
 const SECOND: i64 = 1_000;
@@ -178,6 +180,26 @@ impl Row for Settings {
     fn key(&self) {}
 
     stamped!(row);
+}
+
+optional_fields! {
+    /// The settings that came with level 3, in a row of their own. They share the version of
+    /// [`Settings`].
+    pub struct SettingsExtra {
+        /// Whether people in line get a mail when they have entered a draw, and when all is sold.
+        pub line_mails: bool,
+    }
+}
+
+impl Versioned for SettingsExtra {}
+
+impl Row for SettingsExtra {
+    const TABLE: TableId = TableId(113);
+    const NAME: &'static str = "settings_extra";
+    const HOT: bool = true;
+    type Key = ();
+
+    fn key(&self) {}
 }
 
 #[cfg(test)]

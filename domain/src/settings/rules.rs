@@ -1,11 +1,12 @@
 //! Changing the settings.
 
-use super::command::SettingsUpdate;
-use super::row::{LEVEL_1_HOLD_MS, LEVEL_1_WAITLIST_CAP, Settings};
+use super::command::{SettingsExtraUpdate, SettingsUpdate};
+use super::row::{LEVEL_1_HOLD_MS, LEVEL_1_WAITLIST_CAP, Settings, SettingsExtra};
 use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::Event;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::identity::LimitBy;
 use crate::kernel::value::Revision;
 use crate::kernel::version::Level;
@@ -31,7 +32,19 @@ impl Rule for SettingsUpdate {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
-        update(draft, self, actor)
+        update(draft, self, None, actor)
+    }
+}
+
+impl Rule for SettingsExtraUpdate {
+    const SINCE: Level = Feature::Mailings.level();
+
+    fn needs(&self) -> Needs {
+        self.update.needs()
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        update(draft, &self.update, Some(self.extra.clone()), actor)
     }
 }
 
@@ -39,6 +52,7 @@ impl Rule for SettingsUpdate {
 fn update<V: View>(
     draft: &mut Draft<'_, V>,
     command: &SettingsUpdate,
+    extra: Option<SettingsExtra>,
     actor: Actor,
 ) -> Result<Done, Refusal> {
     command.settings.check().refuse()?;
@@ -46,7 +60,12 @@ fn update<V: View>(
     let second_factor_since = second_factor_since(draft, &command.settings, actor)?;
     let settings = draft.put(Settings { second_factor_since, ..command.settings });
     draft.publish(Event::SettingsChanged);
-    Ok(Done::Settings(Box::new(*settings)))
+    let extra = extra.map(|extra| draft.put(extra)).or_else(|| draft.get::<SettingsExtra>(()));
+    let settings = Box::new(*settings);
+    Ok(match extra {
+        Some(extra) => Done::SettingsWithExtra(settings, extra),
+        None => Done::Settings(settings),
+    })
 }
 
 /// Since when a second factor is mandatory. An API key never decides who may do what.

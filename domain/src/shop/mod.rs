@@ -1,9 +1,11 @@
 //! The shop's public profile, with its shipping rules, its tax rate and the versions of its terms.
 
 pub mod command;
+mod former;
 pub mod row;
 pub(crate) mod rules;
 pub mod terms;
 
+pub use former::FormerSeller;
 pub use row::{Pages, Profile, Seller, ShippingRule, Shop};
 pub use terms::Terms;

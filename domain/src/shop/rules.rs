@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::command::ShopUpdate;
+use super::former::FormerSeller;
 use super::row::{
     NAME_CHARS_MAX, PAGE_CHARS_MAX, Profile, RULE_COUNTRIES_MAX, SELLER_CHARS_MAX,
     SHIPPING_RULES_MAX, Shop, URL_CHARS_MAX,
@@ -46,6 +47,7 @@ impl Rule for ShopUpdate {
             last_terms = last_terms.saturating_add(1);
             draft.put(Terms { version: last_terms, text, stamp: draft.stamp() });
         }
+        FormerSeller::keep(draft, profile, &self.profile);
         let shop = draft.put(Shop { profile: self.profile.clone(), last_terms, row });
         draft.publish(Event::ShopChanged);
         Ok(Done::Shop(shop))

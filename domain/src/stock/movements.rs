@@ -88,6 +88,12 @@ pub(crate) fn pool_of<V: View>(draft: &mut Draft<'_, V>, id: PoolId) -> Arc<Pool
     draft.get::<Pool>(id).expect("a pool is created with its product or sale, and stays")
 }
 
+/// Where the free units of a pool are: those of a closed sale went to its product.
+pub(crate) fn free_units_of<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> PoolId {
+    let PoolId::Sale(id) = pool else { return pool };
+    draft.get::<Sale>(id).filter(|sale| sale.closed).map_or(pool, |it| PoolId::Product(it.product))
+}
+
 /// Creates the empty pool of a new product or sale.
 pub(crate) fn open_pool<V: View>(draft: &mut Draft<'_, V>, id: PoolId) {
     let row = RowStamp::default(); // The draft sets it.

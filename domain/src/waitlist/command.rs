@@ -32,4 +32,14 @@ pub struct WaitlistLeave {
     pub id: WaitlistEntryId,
 }
 
+/// `PATCH /v1/waitlist-entries/{id}`
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct WaitlistLower {
+    /// Which entry.
+    pub id: WaitlistEntryId,
+    /// Units, no more than it wants now.
+    pub quantity: u32,
+}
+
+impl Versioned for WaitlistLower {}
 impl Versioned for WaitlistLeave {}

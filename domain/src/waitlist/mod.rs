@@ -6,11 +6,13 @@
 //! fits is waiting, nobody else gets the units.
 
 pub mod command;
+mod heads;
 pub mod pace;
 pub mod position;
 pub(crate) mod promotion;
 pub(crate) mod queue;
 pub mod row;
 pub(crate) mod rules;
+pub mod wait;
 
 pub use row::{EntryEnd, EntryStatus, WaitlistEntry};

@@ -3,18 +3,20 @@
 //! It runs over the pools that a decision changed, whatever changed them: a cancelled, expired or
 //! returned order, added stock, an allotment, a sale that goes on. So no rule can forget it.
 
-use std::iter::{once, successors};
+use std::iter::once;
 use std::sync::Arc;
 
+use super::heads::{self, Head};
 use super::pace::Pace;
-use super::queue::{self, Head};
-use super::row::{EntryEnd, WaitlistEntry};
+use super::row::{EntryEnd, EntryStatus, WaitlistEntry};
+use super::{queue, wait};
 use crate::draft::Draft;
 use crate::draw::list as draw;
 use crate::draw::row::{Draw, DrawLeaf, Lot};
 use crate::draw::shuffle::Shuffle;
 use crate::effect::row::Notice;
 use crate::effect::rules as effect;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, SaleId};
 use crate::kernel::identity::Pass;
 use crate::kernel::row::REVISIONS;
@@ -24,6 +26,7 @@ use crate::order::command::{OrderCreate, RequestedLine, ShipTo};
 use crate::order::create;
 use crate::order::row::{Order, Source, Status};
 use crate::outcome::{Done, Refusal};
+use crate::person::limit::Buyer;
 use crate::product::row::Product;
 use crate::sale::row::{Sale, SalesByProduct};
 use crate::sale::rules::set_timer;
@@ -75,6 +78,11 @@ fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
     let mut pools: Vec<_> = pools.filter(|pool| has_line(pool)).map(|pool| pool.id).collect();
     pools.extend(draft.written::<Sale>().map(|(_, sale)| PoolId::Sale(sale.id)));
     pools.extend(draft.written::<Draw>().map(|(_, draw)| PoolId::Sale(draw.sale)));
+    if draft.has(Feature::KeptPlaces) {
+        // It may want less now, or be passed over no more.
+        let rewritten = draft.written::<WaitlistEntry>().filter(|(before, _)| before.is_some());
+        pools.extend(rewritten.filter(|(_, it)| it.is_waiting()).map(|(_, entry)| entry.pool));
+    }
     let mut offered_again = Vec::new();
     for (before, now) in draft.written::<Product>() {
         pools.push(PoolId::Product(now.id));
@@ -126,7 +134,12 @@ fn serve<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) {
             Turn::Listed(head) => draft.get::<WaitlistEntry>(head.id),
             Turn::Drawn(draw) => {
                 shuffle = shuffle.or_else(|| draw.shuffle());
-                advance(draft, &draw, shuffle.as_ref().expect("only a drawn line has turns"))
+                advance(
+                    draft,
+                    sale.as_deref(),
+                    &draw,
+                    shuffle.as_ref().expect("only a drawn line has turns"),
+                )
             }
         };
         if entry.is_some_and(|entry| promote(draft, &entry))
@@ -143,20 +156,32 @@ fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale
     if draw.as_ref().is_some_and(|draw| draw.randomness.is_none()) {
         return None;
     }
-    let fits = queue::size_max(&pool_of(draft, pool));
-    let from = |size| queue::head(draft, pool, size, fits);
-    let mut heads: Vec<_> = successors(from(0), |head| from(head.size.saturating_add(1))).collect();
+    let row = pool_of(draft, pool);
+    let fits = queue::size_max(draft, &row, sale);
+    let mut heads: Vec<_> = heads::each(draft, pool, fits).collect();
     heads.sort_unstable_by_key(|head| head.rank);
     let head = seeded::next(heads.into_iter());
-    let was_passed = |draw: &Draw| head.is_some_and(|head| head.rank.get() < draw.cursor.into());
-    let drawn = draw.filter(|draw| draw.has_fitting(fits) && !was_passed(draw));
-    drawn.map(Turn::Drawn).or_else(|| head.map(Turn::Listed))
+    let Some((sale, draw)) = sale.zip(draw) else { return head.map(Turn::Listed) };
+    if head.is_some_and(|head| draw.has_passed(head.rank)) {
+        return head.map(Turn::Listed);
+    }
+    if draw.has_fitting(fits) {
+        return Some(Turn::Drawn(draw));
+    }
+    if let Some(until) = (fits > 0).then(|| wait::begin(draft, sale, &draw)).flatten() {
+        if draft.get::<Sale>(sale.id).is_some_and(|it| it.due_at.is_none_or(|at| until < at)) {
+            keep_due(draft, pool, until);
+        }
+        return None;
+    }
+    head.map(Turn::Listed)
 }
 
 /// Moves the cursor by one place, and answers its entry if that waits and fits. One that wants more
 /// than is free keeps its place.
 fn advance<V: View>(
     draft: &mut Draft<'_, V>,
+    sale: Option<&Sale>,
     draw: &Draw,
     shuffle: &Shuffle,
 ) -> Option<Arc<WaitlistEntry>> {
@@ -165,13 +190,32 @@ fn advance<V: View>(
     draft.put(Draw { cursor: place.saturating_add(1), ..draw.clone() });
     let leaf = draft.base().get::<DrawLeaf>((draw.sale, shuffle.index_at(place)))?;
     let entry = draft.get::<WaitlistEntry>(leaf.entry).filter(|entry| entry.is_unreached())?;
-    if entry.size() <= queue::size_max(&pool_of(draft, entry.pool)) {
+    let pool = pool_of(draft, entry.pool);
+    if entry.size() <= queue::size_max(draft, &pool, sale)
+        && entry.is_ready()
+        && !must_wait(draft, &entry)
+    {
         return Some(entry);
     }
-    draw::count(draft, entry.pool, entry.quantity, -1);
     let lot = entry.lot.map(|lot| Lot { passed_at: Some(place), ..lot });
-    draft.put_unstamped(WaitlistEntry { lot, ..Arc::unwrap_or_clone(entry) });
+    queue::rewrite(draft, &entry, WaitlistEntry { lot, ..(*entry).clone() });
     None
+}
+
+/// Whether the customer of an entry has an unpaid order of its sale. That will pass.
+fn must_wait<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
+    let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
+    sale.is_some_and(|sale| create::require_no_hold(draft, entry.customer, &sale).is_err())
+}
+
+/// What an entry gets: what it wants, as far as the limit allows that now.
+fn quantity<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> u32 {
+    let sale = queue::sale_of(draft, entry).filter(|_| draft.has(Feature::KeptPlaces));
+    let buyer = Buyer { id: entry.customer, claim: None };
+    // If it allows nothing, the order is refused for that.
+    sale.map_or(entry.quantity, |sale| {
+        create::allowance(draft, buyer, &sale).clamp(1, entry.quantity)
+    })
 }
 
 fn has_walked_enough<V: View>(draft: &Draft<'_, V>) -> bool {
@@ -197,17 +241,22 @@ fn pace_of<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) -> Option<(Pace, u32)
     ))
 }
 
-/// Makes an entry an order, by the rules of any other order as they are now. If one says no, the
-/// entry ends. Answers whether there is an order.
+/// Makes an entry an order, by the rules of any other order as they are now. If one says no for
+/// good, the entry ends. Answers whether there is an order.
 fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
     let user = draft.get::<User>(entry.customer);
     if user.as_ref().is_some_and(|user| !user.is_active()) && !seeded::trusts_the_line() {
         queue::end(draft, entry, EntryEnd::UserBlocked);
         return false;
     }
+    if must_wait(draft, entry) {
+        let status = EntryStatus::PassedOver;
+        queue::rewrite(draft, entry, WaitlistEntry { status, ..entry.clone() });
+        return false;
+    }
     let mut command = OrderCreate {
         id: OrderId::new(draft.new_id()),
-        lines: vec![RequestedLine { target: entry.pool, quantity: entry.quantity }],
+        lines: vec![RequestedLine { target: entry.pool, quantity: quantity(draft, entry) }],
         address: ship_to(draft, entry),
         expected_total: None,
         pass: Pass { access_code: entry.access_code, claim: None },

@@ -2,21 +2,25 @@
 //!
 //! `Pool::waiting` counts the entries, so that nobody looks for a line that is not there.
 
+use super::heads::head;
+use super::wait;
 use crate::access_code::uses;
 use crate::address::row::Address;
 use crate::draw::list as draw;
+use crate::draw::row::Draw;
+use crate::effect::row::Notice;
+use crate::effect::rules::notify_customer;
+use crate::kernel::feature::Feature;
 use crate::sale::row::Sale;
 use std::sync::Arc;
 
-use super::row::{
-    EntryEnd, EntryStatus, WaitingBySize, WaitingByTicket, WaitlistByCustomer, WaitlistEntry,
-};
+use super::row::{EntryEnd, EntryStatus, WaitingByTicket, WaitlistByCustomer, WaitlistEntry};
 use crate::draft::Draft;
 use crate::journal::event::Event;
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
-use crate::kernel::value::{LINE_QUANTITY_MAX, Revision, WAITLIST_ENTRIES_MAX};
-use crate::order::row::Order;
+use crate::kernel::value::{LINE_QUANTITY_MAX, WAITLIST_ENTRIES_MAX};
+use crate::order::row::{Line, Order};
 use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::View;
@@ -27,23 +31,18 @@ pub(crate) const CLOSED_MAX: usize = 256;
 /// dropped when its time is over.
 const FORGOTTEN_MAX: usize = 1_000;
 
-/// The first entry of its quantity.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Head {
-    pub(crate) size: u8,
-    pub(crate) rank: Revision,
-    pub(crate) id: WaitlistEntryId,
-}
-
 /// Whether the available units wait for a draw, or could serve somebody in line.
 pub(crate) fn is_spoken_for<V: View>(
     draft: &mut Draft<'_, V>,
     pool: &Pool,
     sale: Option<&Sale>,
 ) -> bool {
-    let draw = sale.and_then(|sale| draw::of(draft, sale));
-    draw.is_some_and(|draw| draw.randomness.is_none() || draw.has_fitting(size_max(pool)))
-        || (pool.waiting > 0 && head(draft, pool.id, 0, size_max(pool)).is_some())
+    let (draw, fits) = (sale.and_then(|sale| draw::of(draft, sale)), size_max(draft, pool, sale));
+    let is_for_the_draw = |draw: Arc<Draw>| {
+        draw.randomness.is_none() || draw.has_fitting(fits) || wait::until(draft, &draw).is_some()
+    };
+    draw.is_some_and(is_for_the_draw)
+        || (pool.waiting > 0 && head(draft, pool.id, 0, fits).is_some())
 }
 
 /// The pools that have a line.
@@ -55,35 +54,13 @@ pub(crate) fn pools<V: View>(draft: &Draft<'_, V>) -> Vec<PoolId> {
     std::iter::successors(first, |pool| next(end_of(*pool))).collect()
 }
 
-/// The largest quantity that the available units cover.
-pub(crate) fn size_max(pool: &Pool) -> u8 {
-    let most = pool.balances.available.min(u64::from(LINE_QUANTITY_MAX));
+/// The largest quantity that the available units serve. Nobody gets more than the limit.
+pub(crate) fn size_max<V: View>(draft: &Draft<'_, V>, pool: &Pool, sale: Option<&Sale>) -> u8 {
+    let available = pool.balances.available;
+    let serves_any = sale.is_some_and(|sale| available >= sale.per_customer_limit.into())
+        && draft.has(Feature::KeptPlaces);
+    let most = if serves_any { u64::MAX } else { available }.min(u64::from(LINE_QUANTITY_MAX));
     u8::try_from(most).unwrap_or(u8::MAX)
-}
-
-/// The first waiting entry of the smallest quantity from `small` to `large` that anybody waits for.
-pub(crate) fn head<V: View>(
-    draft: &Draft<'_, V>,
-    pool: PoolId,
-    small: u8,
-    large: u8,
-) -> Option<Head> {
-    if large < small {
-        return None;
-    }
-    let first = (pool, small, REVISIONS.0, WaitlistEntryId::new(0));
-    let last = (pool, large, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
-    // Entries that this decision wrote have ended, have joined because they do not fit, or were passed
-    // by a draw.
-    let written = || draft.written::<WaitlistEntry>().map(|(_, entry)| entry);
-    let keys = draft.base().scan::<WaitingBySize>(first, last, written().count().saturating_add(1));
-    let mut heads = keys.into_iter().map(|(_, size, rank, id)| Head { size, rank, id });
-    let stored = heads.find(|head| !draft.has_written::<WaitlistEntry>(head.id));
-    let passed = written()
-        .filter(|it| it.pool == pool && it.is_waiting() && it.lot.is_some() && !it.is_unreached())
-        .map(|entry| Head { size: entry.size(), rank: entry.rank(), id: entry.id })
-        .filter(|head| (small..=large).contains(&head.size));
-    passed.chain(stored).min_by_key(|head| (head.size, head.rank))
 }
 
 /// A customer's waiting entries, in the order of the log.
@@ -97,7 +74,7 @@ pub(crate) fn own<V: View>(draft: &mut Draft<'_, V>, customer: UserId) -> Vec<Ar
 
 /// Leaves the entries that name a saved address its last version, because it is being removed.
 ///
-/// [`head`] then passes over them in this decision. That serves nobody out of turn: a removal frees no
+/// Below level 3, [`head`] then passes over them in this decision. That serves nobody out of turn: a removal frees no
 /// units, and promotion has run before it.
 pub(crate) fn keep_copy<V: View>(draft: &mut Draft<'_, V>, saved: &Address) {
     for entry in own(draft, saved.customer) {
@@ -123,6 +100,11 @@ pub(crate) fn end<V: View>(
         | EntryEnd::LimitReached
         | EntryEnd::NotOrderable => EntryStatus::Closed,
     };
+    // The notice of a closed sale goes to its whole line at once.
+    let is_news = status == EntryStatus::Closed && reason != EntryEnd::SaleClosed;
+    if is_news && draft.has(Feature::Mailings) {
+        notify_customer(draft, entry.customer, Notice::PlaceEnded(entry.id));
+    }
     finish(draft, entry, status, Err(reason))
 }
 
@@ -140,11 +122,14 @@ fn finish<V: View>(
     let mut pool = *pool_of(draft, entry.pool);
     pool.waiting = pool.waiting.checked_sub(1).expect("W1: a pool counts its waiting entries");
     draft.put(pool);
-    if entry.is_unreached() {
+    if entry.is_unreached() && entry.is_ready() {
         draw::count(draft, entry.pool, entry.quantity, -1);
     }
     // Its order has taken a use of its own.
     uses::count(draft, entry.access_code, -1);
+    if let Some(sale) = entry.access_code.and_then(|_| sale_of(draft, entry)) {
+        uses::keep(draft, &sale, entry.customer, entry.access_code, 1);
+    }
     let (order, reason) = (end.ok(), end.err());
     let entry = draft.put(WaitlistEntry {
         address: None,
@@ -168,6 +153,57 @@ pub(crate) fn publish<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) 
         order: entry.order,
         reason: entry.reason,
     });
+}
+
+/// The sale that an entry waits for, if it is one.
+pub(super) fn sale_of<V: View>(
+    draft: &mut Draft<'_, V>,
+    entry: &WaitlistEntry,
+) -> Option<Arc<Sale>> {
+    if let PoolId::Sale(id) = entry.pool { draft.get::<Sale>(id) } else { None }
+}
+
+/// Writes an entry that stays in line, and keeps the count of its draw.
+pub(super) fn rewrite<V: View>(
+    draft: &mut Draft<'_, V>,
+    before: &WaitlistEntry,
+    now: WaitlistEntry,
+) {
+    for (entry, change) in [(before, -1), (&now, 1)] {
+        if entry.is_unreached() && entry.is_ready() {
+            draw::count(draft, entry.pool, entry.quantity, change);
+        }
+    }
+    // Only a new quantity shows.
+    if before.quantity == now.quantity {
+        draft.put_unstamped(now);
+    } else {
+        draft.put(now);
+    }
+}
+
+/// A customer has got an unpaid order of a line, or no longer has it. Their entries for the other
+/// variants of that sale are passed over meanwhile.
+pub(crate) fn follow_hold<V: View>(
+    draft: &mut Draft<'_, V>,
+    customer: UserId,
+    line: &Line,
+    is_holding: bool,
+) {
+    let Some(whole) = line.extra.parent_sale.filter(|_| draft.has(Feature::KeptPlaces)) else {
+        return;
+    };
+    // Other lines find out at the entry's turn. A draw must know before, or units would wait for it.
+    if is_holding && draft.get::<Sale>(whole).is_some_and(|it| it.extra.admission.draw.is_none()) {
+        return;
+    }
+    let status = if is_holding { EntryStatus::PassedOver } else { EntryStatus::Waiting };
+    for entry in own(draft, customer) {
+        let is_sibling = sale_of(draft, &entry).is_some_and(|sale| sale.whole() == whole);
+        if is_sibling && entry.status != status && !(is_holding && entry.pool == line.pool) {
+            rewrite(draft, &entry, WaitlistEntry { status, ..(*entry).clone() });
+        }
+    }
 }
 
 /// A customer who buys from a pool no longer waits for it.

@@ -21,13 +21,16 @@ pub enum EntryStatus {
     Left,
     /// The shop ended it: [`EntryEnd`] says why.
     Closed,
+    /// In line, but not served while its customer has another unpaid order of the sale. From level 3
+    /// on.
+    PassedOver,
 }
 
 impl EntryStatus {
     /// The word on the wire.
     pub const fn as_str(self) -> &'static str {
         match self {
-            Self::Waiting => "waiting",
+            Self::Waiting | Self::PassedOver => "waiting",
             Self::Promoted => "promoted",
             Self::Left => "left",
             Self::Closed => "closed",
@@ -107,6 +110,11 @@ pub struct WaitlistEntry {
 impl WaitlistEntry {
     /// Whether it is in line.
     pub fn is_waiting(&self) -> bool {
+        matches!(self.status, EntryStatus::Waiting | EntryStatus::PassedOver)
+    }
+
+    /// Whether it is served when its turn comes.
+    pub fn is_ready(&self) -> bool {
         self.status == EntryStatus::Waiting
     }
 
@@ -134,7 +142,7 @@ indexes! {
     WaitingByTicket(1080, "waiting_by_ticket", IndexKind::Stored):
         (PoolId, Revision, WaitlistEntryId);
     /// Waiting entries of a pool, by quantity and rank: the first of each quantity is found at
-    /// once. Without those that wait for the cursor of a draw.
+    /// once. Without those that wait for the cursor of a draw, or are passed over.
     WaitingBySize(1081, "waiting_by_size", IndexKind::Stored):
         (PoolId, u8, Revision, WaitlistEntryId);
     /// A customer's entries: those that wait, then those that have ended.
@@ -144,6 +152,9 @@ indexes! {
     WaitlistEnded(1083, "waitlist_ended", IndexKind::Stored): (Millis, WaitlistEntryId);
     /// Waiting entries whose country is known only to those who can open their address.
     WaitingWithoutCountry(1112, "waiting_without_country", IndexKind::Stored): WaitlistEntryId;
+    /// All entries of a pool, by ticket. No key moves, so a mailing meets each once.
+    EntriesByPool(1121, "entries_by_pool", IndexKind::Appended { term_bytes: 17 }):
+        (PoolId, Revision, WaitlistEntryId);
 }
 
 impl Row for WaitlistEntry {
@@ -160,9 +171,10 @@ impl Row for WaitlistEntry {
     fn index(&self, rows: &mut IndexRows) {
         let (id, ticket, waits) = (self.id, self.row.created.revision, self.is_waiting());
         rows.add::<WaitlistByCustomer>((self.customer, !waits, ticket, id));
+        rows.add::<EntriesByPool>((self.pool, ticket, id));
         if waits {
             rows.add::<WaitingByTicket>((self.pool, self.rank(), id));
-            if !self.is_unreached() {
+            if self.is_ready() && !self.is_unreached() {
                 rows.add::<WaitingBySize>((self.pool, self.size(), self.rank(), id));
             }
             if self.address.is_some() && self.country.is_none() {

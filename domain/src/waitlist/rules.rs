@@ -1,9 +1,9 @@
-//! Joining and leaving a waitlist.
+//! Joining a waitlist, asking for less, and leaving it.
 
 use std::iter::once;
 use std::sync::Arc;
 
-use super::command::{WaitlistJoin, WaitlistLeave};
+use super::command::{WaitlistJoin, WaitlistLeave, WaitlistLower};
 use super::queue;
 use super::row::{EntryEnd, EntryStatus, WaitlistEntry};
 use crate::access_code::uses;
@@ -11,7 +11,9 @@ use crate::draft::Draft;
 use crate::draw::list as draw;
 use crate::draw::row::{DrawState, Entrant};
 use crate::field;
+use crate::journal::event::Event;
 use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::kernel::value::{RowStamp, Sealed, WAITLIST_ENTRIES_MAX};
 use crate::kernel::version::Level;
@@ -28,7 +30,6 @@ use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
 use crate::seeded::draws as seeded;
 use crate::stock::movements::pool_of;
-use crate::stock::row::PoolId;
 use crate::view::View;
 
 impl Rule for WaitlistJoin {
@@ -63,6 +64,30 @@ impl Rule for WaitlistLeave {
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
         leave(draft, user(actor)?, *self)
+    }
+}
+
+impl Rule for WaitlistLower {
+    const SINCE: Level = Feature::KeptPlaces.level();
+
+    fn needs(&self) -> Needs {
+        Needs::AnyUser
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        let (Self { id, quantity }, customer) = (*self, user(actor)?);
+        field::check().quantity("/quantity", quantity).refuse()?;
+        let entry = draft.get::<WaitlistEntry>(id).filter(|entry| entry.customer == customer);
+        let entry = entry.ok_or(Refusal::NotFound(Kind::WaitlistEntry))?;
+        if !entry.is_waiting() {
+            return Err(Refusal::NotWaiting);
+        }
+        field::require(quantity <= entry.quantity, "/quantity", "only_lower")?;
+        if quantity < entry.quantity {
+            queue::rewrite(draft, &entry, WaitlistEntry { quantity, ..(*entry).clone() });
+            draft.publish(Event::WaitlistLowered { entry: id, pool: entry.pool, quantity });
+        }
+        Ok(Done::Noted(id.to_string()))
     }
 }
 
@@ -111,7 +136,7 @@ fn join<V: View>(
     }
     if let Some(sale) = &sale {
         create::require_within_limit(draft, buyer, sale, quantity)?;
-        access_code = uses::require(draft, sale, pass.access_code)?;
+        access_code = uses::require(draft, sale, customer, pass.access_code)?;
     }
     let mut pool = *pool_of(draft, target);
     let has_units = u64::from(quantity) <= pool.balances.available;
@@ -153,6 +178,9 @@ fn join<V: View>(
     }
     person::keep_claim(draft, buyer);
     uses::count(draft, access_code, 1);
+    if let Some(sale) = drawn_sale {
+        uses::keep(draft, sale, customer, access_code, -1);
+    }
     let position = pool.waiting;
     pool.waiting = pool.waiting.saturating_add(1);
     draft.put(pool);
@@ -195,8 +223,7 @@ fn require_open<V: View>(
 
 /// Whether an entry waits for any variant of the same sale.
 fn is_part_of<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, sale: &Sale) -> bool {
-    let PoolId::Sale(id) = entry.pool else { return false };
-    draft.get::<Sale>(id).is_some_and(|own| own.whole() == sale.whole())
+    queue::sale_of(draft, entry).is_some_and(|own| own.whole() == sale.whole())
 }
 
 /// `limit_reached` if another account of the same person has entered the draw, or after the opening

@@ -118,6 +118,10 @@ mail-order-expired-free = Order { $order } did not get a delivery address in tim
 mail-order-canceled-subject = Your order { $order } at { $shop } was canceled
 mail-order-canceled = We have canceled order { $order }.
 mail-order-canceled-by-customer = Order { $order } was canceled, as you requested.
+mail-order-exchanged = We have exchanged items in order { $order }. The price stays the same.
+mail-order-exchanged-subject = An exchange in your order { $order } at { $shop }
+mail-order-item-cancel-until = Can be canceled until { $time }
+mail-order-item-not-cancelable = Cannot be canceled once paid
 
 ## Money
 

@@ -315,6 +315,8 @@ problem-node_draining-detail = This node is shutting down. Use another node.
 
 problem-not_ready-title = Not ready
 problem-not_ready-detail = This node cannot do this yet. Retry after the time in Retry-After.
+problem-not_waiting-detail = This place has ended, or has become an order.
+problem-not_waiting-title = No longer in line
 
 problem-outcome_unknown-title = Outcome unknown
 problem-outcome_unknown-detail = The request may have taken effect. Retry with the same Idempotency-Key to find out.

@@ -94,6 +94,10 @@ mail-order-expired-free = 기한 안에 배송지가 입력되지 않아 주문(
 mail-order-canceled-subject = { $shop } 주문이 취소되었습니다 (주문 { $order })
 mail-order-canceled = 판매자가 주문({ $order })을 취소했습니다.
 mail-order-canceled-by-customer = 요청하신 대로 주문({ $order })이 취소되었습니다.
+mail-order-exchanged = 주문 { $order }의 상품을 교환했습니다. 금액은 그대로입니다.
+mail-order-exchanged-subject = [{ $shop }] 주문 { $order }의 상품이 교환되었습니다
+mail-order-item-cancel-until = { $time }까지 취소 가능
+mail-order-item-not-cancelable = 결제 후 취소 불가
 
 mail-order-was-free = 무료 주문이므로 결제된 금액이 없습니다.
 mail-order-not-charged = 청구된 금액은 없습니다.

@@ -312,6 +312,8 @@ problem-node_draining-detail = 이 노드는 종료하는 중입니다. 다른 �
 
 problem-not_ready-title = 준비 안 됨
 problem-not_ready-detail = 이 노드는 아직 이 요청을 처리할 수 없습니다. Retry-After만큼 기다리세요.
+problem-not_waiting-detail = 이미 종료되었거나 주문으로 전환된 대기입니다.
+problem-not_waiting-title = 대기 중이 아닙니다
 
 problem-outcome_unknown-title = 결과 알 수 없음
 problem-outcome_unknown-detail = 요청이 실행되었을 수 있습니다. 같은 Idempotency-Key로 다시 보내 확인하세요.

@@ -4,6 +4,7 @@
 //! asked, since all nodes need the same.
 
 use firstcome_api_types::diagnosis::{ChecklistFinding, ChecklistItem};
+use firstcome_domain::kernel::identity::LimitBy;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::settings::Settings;
@@ -48,6 +49,7 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
         ("legal_pages", legal_pages(&shop.profile, run)),
         ("timers", timers(&rows.settings(), run)),
         ("second_factor", second_factor(rows, run)),
+        ("one_per_person", one_per_person(&rows.settings(), run)),
     ];
     let item = |(name, missing): (&'static str, Vec<ChecklistFinding>)| ChecklistItem {
         name: name.into(),
@@ -55,6 +57,14 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
         missing,
     };
     items.into_iter().map(item).collect()
+}
+
+fn one_per_person(settings: &Settings, run: &str) -> Vec<ChecklistFinding> {
+    let advice = format!(
+        "Limits count accounts alone, so ann@ and ann+1@ both get a share. {run} \
+         `firstcome settings set limit_by=account,mailbox`."
+    );
+    Vec::from_iter((settings.limit_by == LimitBy::default()).then(|| finding("limit_by", advice)))
 }
 
 fn finding(code: &'static str, advice: impl Into<String>) -> ChecklistFinding {

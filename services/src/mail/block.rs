@@ -9,6 +9,8 @@ use super::accent::Accent;
 pub(super) enum Block {
     /// Paragraphs, separated by empty lines.
     Text(String),
+    /// A text whose line breaks matter.
+    Lines(String),
     /// A code or token for the reader to copy. It has a line of the plain part to itself.
     Code(String),
     /// A URL, shown in full.
@@ -32,7 +34,9 @@ pub(super) struct PriceRow {
 impl Block {
     pub(super) fn plain(&self) -> String {
         match self {
-            Self::Text(text) | Self::Code(text) | Self::Link(text) => text.clone(),
+            Self::Text(text) | Self::Lines(text) | Self::Code(text) | Self::Link(text) => {
+                text.clone()
+            }
             Self::Button { label, url } => format!("{label}:\n\n{url}"),
             Self::List { heading, lines } => format!("{heading}\n{}", lines.join("\n")),
             Self::Prices { items, sums, total } => {
@@ -45,6 +49,10 @@ impl Block {
     pub(super) fn html(&self, accent: Accent) -> String {
         match self {
             Self::Text(text) => format!("<p>{}</p>", escape(text).replace("\n\n", "</p>\n<p>")),
+            Self::Lines(text) => format!(
+                "<p style=\"overflow-wrap:anywhere\">{}</p>",
+                escape(text).replace('\n', "<br>\n")
+            ),
             Self::Code(code) => {
                 let code = escape(code);
                 format!("<p style=\"font-size:24px;word-break:break-all\"><b>{code}</b></p>")

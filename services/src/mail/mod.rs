@@ -5,7 +5,7 @@
 //! breaker pauses sending while the server fails. No error or log line holds an address or a value.
 //!
 //! - `worker`: the outbox; `options`: the settings
-//! - `letter`, `render`: mails about accounts; `order`: mails about orders
+//! - `letter`, `render`: mails about accounts; `order`: mails about orders; `mailing`: notices and messages
 //! - `storefront`, `accent`: the shop's look and links; `email`, `block`: the text and the HTML of a mail
 //! - `test_mail`: the one mail that bypasses the outbox
 //! - `file`, `smtp`: the transports; `error`: why a mail was not sent
@@ -21,6 +21,7 @@ mod email;
 mod error;
 mod file;
 mod letter;
+mod mailing;
 mod options;
 mod order;
 mod poison;

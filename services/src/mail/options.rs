@@ -33,6 +33,8 @@ pub struct MailOptions {
     pub smtp: SmtpOptions,
     /// The most mails that are sent at once.
     pub connections: u64,
+    /// The most notices and messages to many people that are queued in 24 hours; 0: any number.
+    pub notices_per_day: u64,
 }
 
 impl Default for MailOptions {
@@ -44,6 +46,7 @@ impl Default for MailOptions {
             reset_url: ResetUrl::default(),
             smtp: SmtpOptions::default(),
             connections: 16,
+            notices_per_day: 0,
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The shop as mails show it, and the pages of `web/` that they link to.
 
 use firstcome_api_types::image;
+use firstcome_domain::WaitlistEntryId;
 use firstcome_domain::shop::{Profile, Seller};
 use firstcome_domain::{ImageId, OrderId};
 use firstcome_i18n::{Locale, Zone, text};
@@ -38,6 +39,10 @@ pub(super) enum Page {
     Login,
     ForgotPassword,
     Order(OrderId),
+    /// The waiting room of an entry in a draw.
+    Place(WaitlistEntryId),
+    /// The list of a buyer's places.
+    Places,
 }
 
 impl Storefront {
@@ -70,6 +75,8 @@ impl Storefront {
             Page::Login => format!("{url}/login"),
             Page::ForgotPassword => format!("{url}/password"),
             Page::Order(id) => format!("{url}/orders/{id}"),
+            Page::Place(id) => format!("{url}/places/{id}"),
+            Page::Places => format!("{url}/account#places"),
         };
         Some(Block::Button { label, url })
     }

@@ -27,8 +27,25 @@ impl Mailer {
         let mut body = vec![Block::Text(text!(locale, "mail-test-body", shop = name))];
         body.extend(shop.button(text!(locale, "mail-link-home", shop = name), Page::Home));
         let subject = text!(locale, "mail-test-subject", shop = name);
-        let email = Email::new(to.to_owned(), locale, &shop, subject, body);
-        let (code, reply) = match self.send_at_once(&email).await {
+        self.report_on(&Email::new(to.to_owned(), locale, &shop, subject, body)).await
+    }
+
+    /// The same with the subject and the text of a message.
+    pub async fn test_message(
+        &self,
+        to: &str,
+        locale: Locale,
+        profile: &Profile,
+        (subject, text): (String, String),
+    ) -> TestReport {
+        let shop = Storefront::new(&self.options, profile);
+        let subject = text!(locale, "mailing-test-subject", subject = subject);
+        self.report_on(&Email::new(to.to_owned(), locale, &shop, subject, vec![Block::Lines(text)]))
+            .await
+    }
+
+    async fn report_on(&self, email: &Email) -> TestReport {
+        let (code, reply) = match self.send_at_once(email).await {
             Ok(reply) => (None, reply),
             Err(error) => (Some(error.code), error.explanation()),
         };

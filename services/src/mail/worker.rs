@@ -26,6 +26,7 @@ use tokio::time::{Instant, sleep};
 use self::compose::ComposeError;
 use crate::after_restore::runs_effects;
 use crate::mail::{Capacity, MailError, Mailer};
+use crate::mailings::walk_mailings;
 use crate::outbound::breaker::wait_ms;
 
 /// How often the leader looks for new mail, unless an attempt ends sooner.
@@ -74,8 +75,14 @@ impl MailWorker {
         Self { node, keys: keyring.keys(), keyring, mailer }
     }
 
-    /// Sends mail for as long as the node runs. Never returns.
+    /// Sends mail, and has mailings queue more, for as long as the node runs. Never returns.
     pub async fn run(&self) {
+        let per_day =
+            u32::try_from(self.mailer.options.notices_per_day).ok().filter(|most| *most > 0);
+        tokio::join!(self.send(), walk_mailings(self.node.clone(), per_day));
+    }
+
+    async fn send(&self) {
         // A mail is taken from the start of its attempt until the rows show the result.
         let mut taken = BTreeSet::new();
         let (mut sending, mut settling) = (FuturesUnordered::new(), FuturesUnordered::new());
@@ -102,7 +109,7 @@ impl MailWorker {
 
     /// The mails to begin now, beside the `in_flight` that are being sent.
     fn due(&self, taken: &BTreeSet<EffectId>, in_flight: usize) -> Vec<Arc<Effect>> {
-        use Priority::{Normal, Urgent};
+        use Priority::{Bulk, Normal, Urgent};
         // Queues in their order: priority, whether held, and how many may be in flight with theirs.
         let queues = match self.mailer.capacity() {
             Capacity::Held => return Vec::new(),
@@ -112,8 +119,10 @@ impl MailWorker {
                 [
                     (Urgent, false, one),
                     (Normal, false, one),
+                    (Bulk, false, one),
                     (Urgent, true, one),
                     (Normal, true, one),
+                    (Bulk, true, one),
                 ]
             }
             Capacity::Connections(all) => {
@@ -124,6 +133,8 @@ impl MailWorker {
                     (Urgent, false, all),
                     (Normal, true, most),
                     (Normal, false, most),
+                    (Bulk, true, most),
+                    (Bulk, false, most),
                 ]
             }
         };
@@ -147,7 +158,7 @@ impl MailWorker {
         let email = match self.compose(effect) {
             Ok(email) => email,
             Err(ComposeError::Obsolete) => {
-                tracing::debug!(effect = %effect.id, "a mail is dropped: its order has moved on");
+                tracing::debug!(effect = %effect.id, "a mail is dropped: it is out of date");
                 return Next::Report(Attempt::Done);
             }
             Err(ComposeError::Failed(code)) => return failed(code),

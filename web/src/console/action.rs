@@ -51,6 +51,17 @@ pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Markup, values: 
     if action.unfolds() { unfolding(&action.label, &form) } else { form }
 }
 
+/// The form alone, for a page that is about nothing else.
+pub(super) fn unfolded(v: &Visit, path: &str, next: &str) -> Markup {
+    action(v.locale, path).expect("pages offer listed actions").form(
+        v,
+        path,
+        next,
+        &html! {},
+        &Value::Null,
+    )
+}
+
 impl Action {
     const fn unfolds(&self) -> bool {
         self.note.is_some() || !self.required.is_empty() || !self.optional.is_empty()
@@ -86,7 +97,7 @@ pub(super) fn redisplay(v: &Visit, path: &str, error: PageError) -> Result<Page,
         PageError::Refused(problem) if has_inputs && problem.is_about_input() => problem,
         error => return Err(error),
     };
-    let given = html! { @for name in ["parent_id", "currency", "variant", "outcome"] {
+    let given = html! { @for name in ["parent_id", "product_id", "from", "to", "currency", "variant", "outcome"] {
         @if let Some(value) = v.form().get(name) { (form::hidden(name, value)) }
     } };
     let form = || action.form(v, path, &v.next(), &given, &json!(v.form()));

@@ -121,6 +121,10 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
             text!(v, "checklist-second-factor"),
             link("/console/second-factor", text!(v, "checklist-add-second-factor")),
         ),
+        "one_per_person" => (
+            text!(v, "plans-one-per-person"),
+            link("/console/settings", text!(v, "checklist-edit-settings")),
+        ),
         other => (word(v, other), html! {}),
     }
 }
@@ -150,12 +154,13 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
         "return_window_seconds" => text!(v, "checklist-short-returns"),
         "return_after_seconds" => text!(v, "checklist-refunds-by-timer"),
         "second_factor" => text!(v, "checklist-password-only"),
+        "limit_by" => text!(v, "plans-accounts-alone"),
         _ => finding.advice.clone(),
     }
 }
 
 /// What became of a test mail, with the relay's own words.
-fn report(v: &Visit, test: &MailTestBody) -> Markup {
+pub(super) fn report(v: &Visit, test: &MailTestBody) -> Markup {
     let (class, verdict) = match (test.transport.as_str(), test.accepted) {
         ("smtp", true) => ("won", text!(v, "checklist-test-accepted")),
         ("file", true) => ("waiting", text!(v, "checklist-test-file", node = test.node.as_str())),

@@ -8,6 +8,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::product_flag::PRODUCT_FLAGS;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::{Options, options_text};
+use firstcome_domain::Feature;
 use firstcome_domain::Permission;
 use firstcome_domain::kernel::version::Level;
 use firstcome_i18n::text;
@@ -68,7 +69,12 @@ pub(super) const TAX_RATE: Field = Field("tax_basis_points", Kind::Percent);
 /// What a product has besides its name, price, stock and status.
 pub(super) static PRODUCT_DETAILS: LazyLock<Vec<Field>> = LazyLock::new(|| {
     let flags = PRODUCT_FLAGS.iter().rev().map(|flag| Field(flag.name, Kind::Flag));
-    let numbers = [Field("ships_from", Kind::Date), Field("sku", Kind::Text), TAX_RATE];
+    let numbers = [
+        Field("ships_from", Kind::Date),
+        Field("cancel_until", Kind::Time),
+        Field("sku", Kind::Text),
+        TAX_RATE,
+    ];
     let shown = [Field("image_url", Kind::Text), Field("description", Kind::Paragraphs), IMAGES];
     flags.chain(numbers).chain(shown).collect()
 });
@@ -102,6 +108,14 @@ impl Field {
 
     /// Whether the cluster's feature level has it.
     pub(super) fn is_available(self, v: &Visit) -> bool {
+        let feature = match self.0 {
+            "cancel_until" => Some(Feature::CancellationTerms),
+            "line_mails" => Some(Feature::Mailings),
+            _ => None,
+        };
+        if let Some(feature) = feature {
+            return v.shop.level.has(feature);
+        }
         let is_new =
             matches!(self.0, "sku" | "images" | "tax_basis_points" | "require_second_factor")
                 || PRODUCT_FLAGS

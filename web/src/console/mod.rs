@@ -7,6 +7,7 @@ mod access_codes;
 mod action;
 mod admission;
 mod audit;
+mod call_off;
 mod catalogue;
 mod checklist;
 mod choices;
@@ -24,6 +25,7 @@ mod ledger;
 mod line;
 mod local_time;
 mod member;
+mod message;
 mod new_drop;
 mod new_sale;
 mod order;
@@ -72,6 +74,11 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["sales", id]) => sale::show(v, id).await,
         (false, ["sales", id, "totals"]) => totals::show(v, id).await,
         (true, ["sales", id, "access-codes"]) => access_codes::submit(v, id).await,
+        (_, [kind @ ("sales" | "products"), id, "messages"]) => {
+            message::page(v, kind, id, is_form).await
+        }
+        (false, ["messages", id]) => message::progress(v, id).await,
+        (false, ["sales", id, "cancellations"]) => call_off::ask(v, id).await,
         (false, ["products"]) => catalogue::products(v).await,
         (false, ["products", id]) => product::show(v, id).await,
         (_, ["pictures", rest @ ..]) => pictures::page(v, rest, is_form).await,
@@ -138,7 +145,7 @@ async fn require_staff(v: &Visit) -> Result<(), PageError> {
 
 /// Whether the cluster has variants, drafts, pictures and the shop's profile.
 fn has_level_2(v: &Visit) -> bool {
-    v.shop.has_level_2
+    v.shop.has_level_2()
 }
 
 /// Reads a part of a page that not every role may see.

@@ -40,6 +40,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             (action::button_with(v, &restock, v.path(), &variant))
             (add_variant(v, &product))
             (new_sale)
+            (super::message::button(v))
         }
         @if !product.images.is_empty() { (IMAGES.shown(v, &json!(product.images))) }
         section data-live {

@@ -9,6 +9,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{SaleAccess, SaleState};
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -58,6 +59,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         sample["leader"] = json!(cluster.leader);
         sample["nodes"] = json!(traffic::of(v, cluster).await);
     }
+    let has_plans = v.shop.level.has(Feature::Mailings);
     let totals = totals::section(v, &sale).await;
     let lines = line::section(v, &sale).await;
     let button = |step: &str| action::button(v, &format!("sales/{id}/{step}"));
@@ -86,9 +88,13 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             @if !is_over {
                 (button(if sale.paused { "resumptions" } else { "pauses" }))
                 (edit::button(v))
-                @if sale.access == SaleAccess::Code { (access_codes::button(v, id)) }
+                @if sale.access == SaleAccess::Code { (access_codes::button(v, id)) @if has_plans { (button("access-code-revocations")) } }
                 @for step in ["allotments", "stock-adjustments"] { (action::button_with(v, &format!("sales/{id}/{step}"), v.path(), &variant)) }
                 @for step in ["extensions", "closures"] { (button(step)) }
+            }
+            (super::message::button(v))
+            @if has_plans && sale.called_off_at.is_none() {
+                a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "plans-call-off")) "…" }
             }
         }
         section data-live data-sample=(sample.to_string()) {

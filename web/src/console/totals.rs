@@ -44,6 +44,7 @@ fn figures(v: &Visit, totals: &SaleTotalsBody) -> Markup {
     ];
     let tests = totals.test_orders;
     html! {
+        @if let Some(it) = &totals.call_off { (super::call_off::progress(v, it)) }
         dl.figures { @for (name, sum) in sums.into_iter().flatten() {
             div { dt { (word(v, name)) } dd { (money(v, sum)) } }
         } }

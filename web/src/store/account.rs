@@ -114,6 +114,7 @@ fn waitlist_row(
     let has_draw = sale.is_some_and(|sale| sale.opening.is_draw());
     html! {
         a href=(page) { span { (name) " × " (place.quantity) } }
+        (super::terms::of_entry(v, place))
         @match (place.position, &place.order_id) {
             (Some(0), _) => span { (text!(v, "account-you-are-next")) },
             (Some(ahead), _) => span {

@@ -35,7 +35,7 @@ pub(crate) fn page(v: &Visit, name: &str) -> Result<Page, PageError> {
     let body = html! {
         article.column {
             h1 { (title) }
-            @if let Some(text) = text { (markdown::render(text)) } @else { (seller(v)) }
+            @if let Some(text) = text { (markdown::render(text)) } @else { (seller(v, &v.shop.details.seller)) }
             @if let Some(version) = v.shop.details.terms_version.filter(|_| name == "terms") {
                 p.hint { (text!(v, "legal-version", version = version)) }
             }
@@ -63,10 +63,10 @@ pub(crate) fn footer(v: &Visit) -> Markup {
 }
 
 /// Who sells, and how to reach them.
-pub(super) fn seller(v: &Visit) -> Markup {
-    let SellerBody { email, phone, registration, .. } = &v.shop.details.seller;
+pub(super) fn seller(v: &Visit, seller: &SellerBody) -> Markup {
+    let SellerBody { email, phone, registration, .. } = seller;
     html! {
-        address { (postal_lines(v)) }
+        address { (postal_lines(v, seller)) }
         p {
             @if let Some(email) = email { (text!(v, "auth-e-mail")) ": " a href={ "mailto:" (email) } { (email) } br; }
             @if let Some(phone) = phone { (text!(v, "common-phone")) ": " (phone) br; }
@@ -82,14 +82,13 @@ pub(super) fn return_address(v: &Visit) -> Markup {
     html! {
         @if v.shop.details.seller.address.is_some() {
             p { (text!(v, "legal-send-returns-to")) }
-            address { (postal_lines(v)) }
+            address { (postal_lines(v, &v.shop.details.seller)) }
         }
         @if let Some(link) = link(v, "returns") { p { (link) } }
     }
 }
 
-fn postal_lines(v: &Visit) -> Markup {
-    let SellerBody { legal_name, address, .. } = &v.shop.details.seller;
+fn postal_lines(v: &Visit, SellerBody { legal_name, address, .. }: &SellerBody) -> Markup {
     html! {
         strong { (legal_name.as_ref().unwrap_or(&v.shop.name)) }
         @for line in address.iter().flat_map(|text| text.lines()) { br; (line) }

@@ -43,6 +43,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             div #room.offer {
                 p.subject { a href=(entry.sale_page()) { (entry.name()) } " × " (entry.body.quantity) }
                 (notice(v))
+                (super::terms::of_entry(v, &entry.body))
                 (content)
                 @if entry.body.draw.is_some() {
                     p.links {

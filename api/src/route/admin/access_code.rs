@@ -1,8 +1,13 @@
 //! Staff: access codes for a presale.
 
-use firstcome_api_types::access_code::{AccessCodesBody, NewAccessCodes};
+use std::collections::BTreeSet;
+
+use firstcome_api_types::access_code::{
+    AccessCodesBody, NewAccessCodes, NewRevocation, RevocationBody,
+};
 use firstcome_api_types::op;
-use firstcome_domain::access_code::command::AccessCodesAdd;
+use firstcome_domain::access_code::command::{AccessCodesAdd, AccessCodesRevoke, CODES_MAX};
+use firstcome_domain::field;
 use firstcome_domain::{Action, Done, Outcome, Permission};
 use firstcome_secrets::access_code::{codes, hash};
 
@@ -24,9 +29,16 @@ const CREATE: Spec = Spec {
     ..Spec::POST
 };
 
+const REVOKE: Spec = Spec {
+    operation: op::revoke_access_codes::OPERATION,
+    summary: "Withdraws access codes. Orders and places that were made with them stay.",
+    codes: &[Code::PartOfSale, Code::FeatureUnavailable],
+    ..CREATE
+};
+
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&CREATE, create)
+    routes.with(&CREATE, create).with(&REVOKE, revoke)
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
@@ -45,4 +57,17 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     };
     let (sale_id, codes) = (sale.to_string(), codes(keys, batch, count).collect());
     call.wrote(&AccessCodesBody { object: "access_codes".into(), sale_id, uses, codes }, &reply)
+}
+
+async fn revoke(call: Call) -> Result<ApiResponse, Problem> {
+    let (sale, NewRevocation { codes }) = (call.id()?, call.json()?);
+    fields::require(field::check().range("/codes", codes.len(), 1..=CODES_MAX))?;
+    let ring = call.ring()?;
+    // An empty text is no code of the sale either.
+    let hashes: Vec<_> =
+        codes.iter().map(|code| hash(&ring.own.fairness, code).unwrap_or_default()).collect();
+    let revoked = hashes.iter().collect::<BTreeSet<_>>().len() as u64;
+    let reply = call.propose(Action::AccessCodesRevoke(AccessCodesRevoke { sale, hashes })).await?;
+    let object = "access_code_revocation".into();
+    call.wrote(&RevocationBody { object, sale_id: sale.to_string(), revoked }, &reply)
 }

@@ -64,6 +64,8 @@ fn effect_body(effect: &Effect, resendable: bool) -> EffectBody {
                     ("order", Some(*order))
                 }
                 Notice::Promoted { order } => ("promoted", Some(*order)),
+                Notice::Mailing(_) => ("mailing", None),
+                Notice::PlaceEnded(_) => ("place_ended", None),
             };
             ("mail", subject, Some(user.to_string()), order)
         }

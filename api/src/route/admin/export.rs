@@ -87,7 +87,7 @@ const LEDGER: Spec = Spec {
     ..EXPORT
 };
 
-const PRODUCT_COLUMNS: [&str; 21] = [
+const PRODUCT_COLUMNS: [&str; 22] = [
     "product_id",
     "name",
     "price",
@@ -109,6 +109,7 @@ const PRODUCT_COLUMNS: [&str; 21] = [
     "draft",
     "sale_only",
     "tax_basis_points",
+    "cancel_until",
 ];
 const LEDGER_COLUMNS: [&str; 12] = [
     "revision",
@@ -280,6 +281,7 @@ async fn products(call: Call) -> Result<ApiResponse, Problem> {
                 text(&product.extra.is_draft),
                 text(&product.extra.is_sale_only),
                 optional(product.extra.tax_basis_points),
+                optional(product.extra.cancel_until.map(rfc3339::format)),
             ])?;
         }
         Ok(next.filter(|next| next.ticket <= until))

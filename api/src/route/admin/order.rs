@@ -3,14 +3,17 @@
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{
-    NewOrder, NewOrderFor, OrderBody, PaidOutside, ReturnReceipt, ReturnRejection, Shipment,
+    NewCancellation, NewExchange, NewOrder, NewOrderFor, OrderBody, PaidOutside, ReturnReceipt,
+    ReturnRejection, Shipment,
 };
 use firstcome_domain::command::{
-    OrderCancel, OrderCreateFor, OrderDeliver, OrderReinstate, OrderShip, PaymentSettle,
-    ReturnReceive, ReturnReject, Settlement,
+    OrderCancel, OrderCancelWithRestock, OrderCreateFor, OrderDeliver, OrderExchange,
+    OrderReinstate, OrderShip, PaymentSettle, ReturnReceive, ReturnReject, Settlement,
 };
+use firstcome_domain::field;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::order::Order;
+use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::User;
 use firstcome_domain::value::NOTE_CHARS_MAX;
 use firstcome_domain::{Action, Permission, View as _};
@@ -72,7 +75,21 @@ const CANCEL: Spec = Spec {
     operation: op::cancel_any_order::OPERATION,
     summary: "Cancels an unpaid or paid order.",
     key: KeyRule::Required,
-    codes: &[Code::NotCancelable, Code::RefundLimitExceeded],
+    codes: &[Code::NotCancelable, Code::RefundLimitExceeded, Code::FeatureUnavailable],
+    ..STEP
+};
+const EXCHANGE: Spec = Spec {
+    operation: op::exchange_units::OPERATION,
+    summary: "Exchanges units of an order that is not shipped for another variant at the same price, if that has free units and nobody waits for them.",
+    body_optional: false,
+    codes: &[
+        Code::WrongStatus,
+        Code::SoldOut,
+        Code::SaleClosed,
+        Code::ShopClosed,
+        Code::ProductDiscontinued,
+        Code::FeatureUnavailable,
+    ],
     ..STEP
 };
 const SHIP: Spec = Spec {
@@ -131,7 +148,8 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&CREATE, create)
         .with(&GET, get)
         .with(&SETTLE, settle)
-        .with(&CANCEL, |call: Call| step(call, |id| Action::OrderCancel(OrderCancel { id })))
+        .with(&CANCEL, cancel)
+        .with(&EXCHANGE, exchange)
         .with(&SHIP, ship)
         .with(&DELIVER, |call: Call| step(call, |id| Action::OrderDeliver(OrderDeliver { id })))
         .with(&RECEIVE, receive)
@@ -209,6 +227,32 @@ async fn step(call: Call, action: fn(OrderId) -> Action) -> Result<ApiResponse, 
     let id = call.order_id().await?;
     let EmptyBody {} = call.json()?;
     act(&call, action(id)).await
+}
+
+async fn cancel(call: Call) -> Result<ApiResponse, Problem> {
+    let id = call.order_id().await?;
+    let action = match call.json()? {
+        NewCancellation { restock: Some(restock) } => {
+            Action::OrderCancelWithRestock(OrderCancelWithRestock { id, restock })
+        }
+        NewCancellation { restock: None } => Action::OrderCancel(OrderCancel { id }),
+    };
+    act(&call, action).await
+}
+
+async fn exchange(call: Call) -> Result<ApiResponse, Problem> {
+    let id = call.order_id().await?;
+    let NewExchange { from, to, quantity } = call.json()?;
+    let mut fields = Fields::default();
+    let [from, to] = [("/from", from), ("/to", to)].map(|(pointer, id)| {
+        let pool = id.parse().map(PoolId::Sale).or_else(|_| id.parse().map(PoolId::Product)).ok();
+        fields.check(pool.is_some(), pointer, "invalid", "must be the ID of a sale or a product");
+        pool
+    });
+    fields.add(field::check().quantity("/quantity", quantity));
+    fields.finish()?;
+    let (from, to) = from.zip(to).ok_or_else(|| Problem::new(Code::Internal))?;
+    act(&call, Action::OrderExchange(OrderExchange { id, from, to, quantity })).await
 }
 
 async fn settle(call: Call) -> Result<ApiResponse, Problem> {

@@ -70,6 +70,7 @@ fn product_command(body: NewProduct) -> Result<ProductCreate, Problem> {
     let extra = ProductExtra {
         is_final_sale: body.returnable == Some(false),
         ships_from: body.ships_from.and_then(|text| fields.date("/ships_from", &text)),
+        cancel_until: body.cancel_until.map(|at| fields.instant("/cancel_until", &at)),
         sku: fields.tidy_if_any("/sku", body.sku, false),
         is_draft: body.draft,
         is_sale_only: body.sale_only,
@@ -102,6 +103,7 @@ fn variant_command(body: NewProduct, parent: &str) -> Result<VariantCreate, Prob
         ("/no_shipping", body.no_shipping),
         ("/returnable", body.returnable.is_some()),
         ("/ships_from", body.ships_from.is_some()),
+        ("/cancel_until", body.cancel_until.is_some()),
         ("/waitlist", body.waitlist),
         ("/draft", body.draft),
         ("/sale_only", body.sale_only),
@@ -177,6 +179,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let extra = ProductChanges {
         is_final_sale: body.returnable.map(|it| !it),
         ships_from: body.ships_from.map(|text| fields.date("/ships_from", &text?)),
+        cancel_until: body.cancel_until.map(|at| at.map(|at| fields.instant("/cancel_until", &at))),
         sku: body.sku.map(|sku| fields.tidy_if_any("/sku", sku, false)),
         is_draft: body.draft,
         is_sale_only: body.sale_only,

@@ -1,10 +1,9 @@
 //! Staff: refunds, whole or in part.
 
 use firstcome_api_types::op;
-use firstcome_api_types::order::NewLine;
 use firstcome_api_types::refund::NewRefund;
-use firstcome_domain::command::{OrderRefund, RequestedLine};
-use firstcome_domain::value::{LINES_MAX, NOTE_CHARS_MAX};
+use firstcome_domain::command::OrderRefund;
+use firstcome_domain::value::NOTE_CHARS_MAX;
 use firstcome_domain::{Action, Permission, field};
 
 use crate::limit::budget::Budget;
@@ -14,7 +13,7 @@ use crate::problem::{Code, Problem};
 use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
-use crate::route::shop::order::{answer, requested_line};
+use crate::route::shop::order::{answer, lines_of_order};
 
 const REFUND: Spec = Spec {
     operation: op::refund_order::OPERATION,
@@ -45,23 +44,9 @@ async fn refund(call: Call) -> Result<ApiResponse, Problem> {
     let NewRefund { amount, lines, restock, reason } = call.json()?;
     let mut fields = Fields::default();
     fields.add(field::check().amount(amount));
-    let lines = lines.map(|lines| refunded_lines(&lines, &mut fields)).unwrap_or_default();
+    let lines = lines.map(|lines| lines_of_order(&lines, &mut fields)).unwrap_or_default();
     let reason = fields.optional_text("/reason", reason, NOTE_CHARS_MAX, false);
     fields.finish()?;
     let refund = OrderRefund { id, restock, amount, lines, reason };
     answer(&call, &call.propose(Action::OrderRefund(refund)).await?, "/v1/admin/orders")
-}
-
-/// A list that is empty or names nothing is refused: without lines, everything would go back.
-fn refunded_lines(lines: &[NewLine], fields: &mut Fields) -> Vec<RequestedLine> {
-    fields.range("/lines", lines.len(), 1..=LINES_MAX);
-    let lines = lines.iter().enumerate().filter_map(|(at, line)| {
-        let errors = fields.count();
-        let line = requested_line(line, at, fields);
-        if line.is_none() && fields.count() == errors {
-            fields.wrong(format!("/lines/{at}"), "not_in_order", "must name a line of this order");
-        }
-        line
-    });
-    lines.collect()
 }

@@ -3,11 +3,12 @@
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::sale::{
-    AllotFrom, AllotmentChange, NewSale, NewSaleVariant, ProductAllotment, SaleBody, SaleChange,
-    SaleContext,
+    AddedSaleVariant, AllotFrom, AllotmentChange, NewSale, NewSaleVariant, ProductAllotment,
+    SaleBody, SaleCancellation, SaleChange, SaleContext,
 };
 use firstcome_domain::command::{
-    Allotment, SaleAllot, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
+    Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SalePause, SaleResume, SaleUpdate,
+    SaleVariantAdd,
 };
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::sale::admission::Admission;
@@ -45,7 +46,7 @@ const CREATE: Spec = Spec {
 const UPDATE: Spec = Spec {
     operation: op::update_sale::OPERATION,
     tag: "staff: sales",
-    summary: "Changes a sale. Once it is open, its price, opening and time to pay are fixed.",
+    summary: "Changes a sale. Once it is open, its opening is fixed, and its price unless it is paused. People in line get a notice of new terms.",
     permission: Permission::SalesWrite,
     budget: Budget::Admin,
     codes: &[Code::SaleOpen, Code::SaleClosed, Code::PartOfSale],
@@ -69,6 +70,28 @@ const RESUME: Spec =
 const CLOSE: Spec = Spec {
     operation: op::close_sale::OPERATION,
     summary: "Closes a sale now. Unsold units return to the product.",
+    ..STEP
+};
+const CALL_OFF: Spec = Spec {
+    operation: op::call_off_sale::OPERATION,
+    summary: "Calls a sale off: closes it, ends its line, cancels its unpaid orders, refunds its units in orders that are not shipped, and mails everybody the reason.",
+    permission: Permission::PaymentsResolve,
+    body_optional: false,
+    codes: &[Code::SaleClosed, Code::PartOfSale, Code::FeatureUnavailable],
+    ..STEP
+};
+const ADD_VARIANT: Spec = Spec {
+    operation: op::add_sale_variant::OPERATION,
+    summary: "Adds a variant to a sale that has not opened, or that has no draw.",
+    body_optional: false,
+    codes: &[
+        Code::SaleOpen,
+        Code::SaleClosed,
+        Code::PartOfSale,
+        Code::ProductDiscontinued,
+        Code::NotEnoughUnits,
+        Code::FeatureUnavailable,
+    ],
     ..STEP
 };
 const ALLOT: Spec = Spec {
@@ -101,6 +124,8 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&CLOSE, |call: Call| {
             step(call, |id, if_version| Action::SaleClose(SaleClose { id, if_version }))
         })
+        .with(&CALL_OFF, call_off)
+        .with(&ADD_VARIANT, add_variant)
         .with(&ALLOT, allot)
         .with(&ALLOT_OF_PRODUCT, allot_of_product)
 }
@@ -222,6 +247,25 @@ async fn step(
     let sent = call.headers.contains_key(IF_MATCH);
     let if_version = sent.then(|| call.if_match()).transpose()?;
     answer(&call, &call.propose(action(id, if_version)).await?)
+}
+
+async fn call_off(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, SaleCancellation { reason }) = (call.id()?, call.json()?);
+    let mut fields = Fields::default();
+    let command = SaleCallOff { id, reason: fields.tidy("/reason", &reason, false) };
+    fields.finish_with(command.check(), ORDER)?;
+    answer(&call, &call.propose(Action::SaleCallOff(command)).await?)
+}
+
+async fn add_variant(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, AddedSaleVariant { product_id, units, price }) = (call.id()?, call.json()?);
+    let mut fields = Fields::default();
+    // Text that is not an id names no variant either: none has this one.
+    let product = product_id.parse().unwrap_or(ProductId::new(0));
+    let price = price.map(|price| fields.money("/price", &price));
+    let command = SaleVariantAdd { id, product, units, price };
+    fields.finish_with(command.check(), ORDER)?;
+    answer(&call, &call.propose(Action::SaleVariantAdd(command)).await?)
 }
 
 async fn allot(call: Call) -> Result<ApiResponse, Problem> {

@@ -4,18 +4,21 @@
 //! Payments belong to whole orders, so an order's money is split over its lines, and so is its
 //! shipping fee.
 
+use firstcome_api_types::message::MessageBody;
 use firstcome_api_types::op;
+use firstcome_domain::mailing::{Content, Mailing};
+use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::sale_totals::SaleTotalsBody;
+use firstcome_api_types::sale_totals::{CallOffBody, SaleTotalsBody};
 use firstcome_domain::id::SaleId;
 use firstcome_domain::order::{Line, Order};
 use firstcome_domain::order_archive::CarryForward;
 use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::payment::refunds;
 use firstcome_domain::sale::Sale;
-use firstcome_domain::stock::PoolId;
+use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::{Permission, View as _};
 use firstcome_storage::query::{Direction, OrderFilter};
 
@@ -52,6 +55,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let includes_test_orders = !call.app.options.production;
     let filter = OrderFilter { pool: Some(pool), ..OrderFilter::default() };
     let (mut sums, mut orders, mut test_orders) = ([0_i64; 4], 0, 0);
+    let (mut orders_left, mut orders_shipped) = (0, 0);
     let mut after = None;
     loop {
         let page =
@@ -65,6 +69,13 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
                 }
             }
         }
+        let has_units = |order: &&Arc<Order>| {
+            order.lines.iter().any(|it| it.is_from(pool) && it.units_left() > 0)
+        };
+        for order in page.value.items.iter().filter(has_units) {
+            orders_left += u64::from(order.is_unshipped());
+            orders_shipped += u64::from(order.status.is_sold() && !order.is_unshipped());
+        }
         after = page.value.next.filter(|next| next.ticket <= revision);
         if after.is_none() {
             break;
@@ -74,6 +85,13 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let archived = call.read_applied(|rows| {
         let pools = sale.extra.variants.iter().map(|id| PoolId::Sale(*id)).chain([pool]);
         pools.filter_map(|pool| rows.get::<CarryForward>(pool)).map(|it| it.sold).sum()
+    })?;
+    let call_off = call.read_applied(|rows| {
+        let notice = Content::CalledOff(String::new()).notice_id(PoolId::Sale(sale.whole()));
+        let message = MessageBody::of(&*rows.get::<Mailing>(notice)?);
+        let lines = sale.lines().filter_map(|id| rows.get::<Pool>(PoolId::Sale(id)));
+        let entries_left = lines.map(|pool| pool.waiting).sum();
+        Some(CallOffBody { orders_left, orders_shipped, entries_left, message })
     })?;
     let [paid, refunded, owed, charged_back] = sums;
     let money = |amount| MoneyBody::of(amount, sale.price.currency);
@@ -89,6 +107,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         test_orders,
         includes_test_orders,
         archived_units: archived.value,
+        call_off: call_off.value,
     };
     call.shown(&body, revision)
 }

@@ -1,8 +1,11 @@
 //! Admins: the replicated settings.
 
+use std::sync::Arc;
+
 use firstcome_api_types::op;
 use firstcome_api_types::settings::{SettingsBody, SettingsChange};
-use firstcome_domain::command::SettingsUpdate;
+use firstcome_domain::command::{SettingsExtraUpdate, SettingsUpdate};
+use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::{Action, Done, Outcome, Permission, View};
 
 use crate::limit::budget::Budget;
@@ -36,9 +39,13 @@ pub(crate) fn register(routes: Routes) -> Routes {
 }
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
-    let read = call.read(View::settings).await?;
-    let shown = call.shown(&SettingsBody::of(&read.value), read.revision)?;
-    Ok(shown.tagged(read.value.row.version))
+    let read = call
+        .read(|rows| (rows.settings(), rows.get::<SettingsExtra>(()).unwrap_or_default()))
+        .await?;
+    let (settings, extra) = read.value;
+    Ok(call
+        .shown(&SettingsBody::of(&settings, &extra), read.revision)?
+        .tagged(settings.row.version))
 }
 
 async fn update(call: Call) -> Result<ApiResponse, Problem> {
@@ -48,15 +55,25 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     // read them, the decision refuses the command by its version.
     call.app.node.linearize().await?;
     let mut settings = call.app.node.read(View::settings)?;
+    let line_mails = change.line_mails;
     change.apply(&mut settings);
     if let Some(first) = settings.check().0.into_iter().next() {
         return Err(Problem::invalid(first));
     }
-    let action = Action::SettingsUpdate(SettingsUpdate { if_version, settings });
-    let reply = call.propose(action).await?;
-    let Outcome::Done(Done::Settings(settings)) = &reply.outcome else {
-        return Err(unexpected(&reply));
+    let update = SettingsUpdate { if_version, settings };
+    let action = match line_mails {
+        Some(line_mails) => Action::SettingsExtraUpdate(SettingsExtraUpdate {
+            update,
+            extra: SettingsExtra { line_mails },
+        }),
+        None => Action::SettingsUpdate(update),
     };
-    let answer = call.wrote(&SettingsBody::of(settings), &reply)?;
+    let reply = call.propose(action).await?;
+    let (settings, extra) = match &reply.outcome {
+        Outcome::Done(Done::Settings(settings)) => (settings, Arc::default()),
+        Outcome::Done(Done::SettingsWithExtra(settings, extra)) => (settings, Arc::clone(extra)),
+        _ => return Err(unexpected(&reply)),
+    };
+    let answer = call.wrote(&SettingsBody::of(settings, &extra), &reply)?;
     Ok(answer.tagged(settings.row.version))
 }

@@ -1,6 +1,7 @@
 //! The checklist for going live, and its test mail.
 
 use firstcome_api_types::op;
+use firstcome_services::mail::Mailer;
 use std::time::Duration;
 
 use firstcome_api_types::diagnosis::{ChecklistBody, ChecklistItem, MailTestBody, MailTestRequest};
@@ -79,10 +80,22 @@ async fn test_mail(call: Call) -> Result<ApiResponse, Problem> {
     let to = fields.accept("/to", EmailAddress::parse(&to));
     fields.finish()?;
     let to = to.ok_or_else(|| Problem::new(Code::Internal))?;
-    call.limit_mail()?;
-    let mailer = call.app.options.mailer.as_ref().ok_or_else(|| Problem::new(Code::NotReady))?;
     let shop = call.read_applied(View::shop)?.value;
-    let sending = mailer.send_test(to.as_str(), language::negotiate(&call.headers), &shop.profile);
+    let locale = language::negotiate(&call.headers);
+    tested(&call, mailer(&call)?.send_test(to.as_str(), locale, &shop.profile)).await
+}
+
+/// The node's mailer, for one test mail within the caller's limit.
+pub(crate) fn mailer(call: &Call) -> Result<&Mailer, Problem> {
+    call.limit_mail()?;
+    call.app.options.mailer.as_deref().ok_or_else(|| Problem::new(Code::NotReady))
+}
+
+/// Waits for a test mail, and answers with what became of it.
+pub(crate) async fn tested(
+    call: &Call,
+    sending: impl Future<Output = TestReport>,
+) -> Result<ApiResponse, Problem> {
     let timed_out = TestReport { code: Some("smtp_timeout"), reply: None };
     let report = tokio::time::timeout(RELAY_TIMEOUT, Box::pin(sending)).await.unwrap_or(timed_out);
     tracing::info!(by = %call.caller()?.id, code = report.code, "test mail");

@@ -2,7 +2,7 @@
 //! secrets are shown.
 
 mod certs;
-mod checklist;
+pub(crate) mod checklist;
 mod diagnosis;
 mod member;
 mod restored;

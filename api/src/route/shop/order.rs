@@ -2,11 +2,14 @@
 
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
+use firstcome_api_types::shop::SellerBody;
+use firstcome_domain::shop::FormerSeller;
 use std::sync::Arc;
 
-use firstcome_api_types::order::{NewLine, NewOrder, OrderBody};
+use firstcome_api_types::order::{NewLine, NewOrder, NewReturn, OrderBody};
 use firstcome_domain::command::{
-    OrderCancel, OrderConfirm, OrderCreate, OrderReturn, RequestedLine, ReturnWithdraw,
+    OrderCancel, OrderConfirm, OrderCreate, OrderReturn, OrderReturnLines, RequestedLine,
+    ReturnWithdraw,
 };
 use firstcome_domain::extension::lazy;
 use firstcome_domain::id::OrderId;
@@ -98,7 +101,7 @@ const RETURN: Spec = Spec {
     operation: op::return_order::OPERATION,
     summary: "Requests the return of an order that is on its way or delivered.",
     key: KeyRule::Required,
-    codes: &[Code::NotReturnable],
+    codes: &[Code::NotReturnable, Code::FeatureUnavailable],
     ..STEP
 };
 const WITHDRAW: Spec = Spec {
@@ -121,7 +124,7 @@ pub(crate) fn register(routes: Routes) -> Routes {
         .with(&LIST, list)
         .with(&GET, get)
         .with(&CANCEL, |call: Call| step(call, |id| Action::OrderCancel(OrderCancel { id })))
-        .with(&RETURN, |call: Call| step(call, |id| Action::OrderReturn(OrderReturn { id })))
+        .with(&RETURN, request_return)
         .with(&WITHDRAW, |call: Call| {
             step(call, |id| Action::ReturnWithdraw(ReturnWithdraw { id }))
         })
@@ -200,6 +203,17 @@ pub(crate) fn answer(call: &Call, reply: &Reply, list: &str) -> Result<ApiRespon
     Ok(answer.located([list, "/", &body.id].concat()).tagged(order.row.version))
 }
 
+async fn request_return(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, NewReturn { lines }) = (call.id()?, call.json()?);
+    let mut fields = Fields::default();
+    let action = match lines.map(|lines| lines_of_order(&lines, &mut fields)) {
+        Some(lines) => Action::OrderReturnLines(OrderReturnLines { id, lines }),
+        None => Action::OrderReturn(OrderReturn { id }),
+    };
+    fields.finish()?;
+    answer(&call, &call.propose(action).await?, "/v1/orders")
+}
+
 async fn step(call: Call, action: fn(OrderId) -> Action) -> Result<ApiResponse, Problem> {
     let id: OrderId = call.id()?;
     let EmptyBody {} = call.json()?;
@@ -267,6 +281,22 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         Some(sealed) => Some(open_address(call.data_key(owner)?.as_ref(), sealed, id)?),
         None => None,
     };
-    let shown = OrderBody::of(&order).with_address(address);
+    let seller = call.read_applied(|rows| FormerSeller::at(rows, order.paid_at()?))?.value;
+    let seller = seller.map(|seller| Box::new(SellerBody::of(&seller)));
+    let shown = OrderBody { seller, ..OrderBody::of(&order) }.with_address(address);
     Ok(call.shown(&shown, read.revision)?.tagged(order.row.version))
+}
+
+/// A list that is empty or names nothing is refused: without lines, everything would go back.
+pub(crate) fn lines_of_order(lines: &[NewLine], fields: &mut Fields) -> Vec<RequestedLine> {
+    fields.range("/lines", lines.len(), 1..=LINES_MAX);
+    let lines = lines.iter().enumerate().filter_map(|(at, line)| {
+        let errors = fields.count();
+        let line = requested_line(line, at, fields);
+        if line.is_none() && fields.count() == errors {
+            fields.wrong(format!("/lines/{at}"), "not_in_order", "must name a line of this order");
+        }
+        line
+    });
+    lines.collect()
 }

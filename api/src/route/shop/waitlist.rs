@@ -2,13 +2,17 @@
 
 use firstcome_api_types::draw::EntryDrawBody;
 use firstcome_api_types::op;
-use firstcome_api_types::waitlist::{NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody};
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::waitlist::{
+    NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody, WaitlistEntryChange,
+};
 use firstcome_domain::address::Address;
-use firstcome_domain::command::{WaitlistJoin, WaitlistLeave};
+use firstcome_domain::command::{WaitlistJoin, WaitlistLeave, WaitlistLower};
 use firstcome_domain::draw::tree::{self, Tree as _};
 use firstcome_domain::draw::{Draw, Lot, tree_of};
 use firstcome_domain::field;
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::mailing::people;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::Sealed;
@@ -26,7 +30,7 @@ use crate::openapi::spec::{Form, IfMatch, Spec, parameter};
 use crate::pipeline::call::{Call, Customer, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::address::open_address;
-use crate::request::fields::Fields;
+use crate::request::fields::{self, Fields};
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::routes::Routes;
@@ -85,6 +89,14 @@ const GET: Spec = Spec {
     summary: "Returns one of the caller's places with its position and address, and after a draw with its place and proof. Ended ones are kept for 30 days.",
     ..Spec::GET
 };
+const UPDATE: Spec = Spec {
+    operation: op::update_waitlist_entry::OPERATION,
+    tag: TAG,
+    summary: "Lowers the quantity of an entry, which keeps its place.",
+    if_match: IfMatch::Unused,
+    codes: &[Code::NotWaiting, Code::FeatureUnavailable],
+    ..Spec::PATCH
+};
 const LEAVE: Spec = Spec {
     operation: op::leave_waitlist::OPERATION,
     tag: TAG,
@@ -117,6 +129,7 @@ pub(crate) fn register(routes: Routes) -> Routes {
             join(call, target)
         })
         .with(&GET, get)
+        .with(&UPDATE, update)
         .with(&LEAVE, leave)
         .with(&LIST, list)
 }
@@ -186,18 +199,25 @@ fn receipt(
 ) -> Result<EntryDrawBody, Problem> {
     let (index, leaf) = (lot.index, tree::leaf(entry.id, &lot.salt));
     let signature = call.ring()?.own.fairness.sign(&Statement::Entry { sale, index, leaf });
-    Ok(EntryDrawBody {
-        index,
-        leaf: hex::encode(leaf),
-        salt: hex::encode(lot.salt),
-        signature: hex::encode(signature),
-        place: None,
-        path: None,
-    })
+    Ok(EntryDrawBody::of(lot, leaf, &signature))
 }
 
-/// An entry with its position as it is now.
+/// An entry as it is now, with what has become of its offer.
 pub(crate) fn show(
+    call: &Call,
+    view: &ReadView,
+    entry: &WaitlistEntry,
+) -> Result<WaitlistEntryBody, Problem> {
+    let mut body = positioned(call, view, entry)?;
+    if entry.is_waiting() {
+        body.on_offer =
+            people::offer(view, entry.pool).is_some_and(|(it, _)| it.is_offered_in(entry.pool));
+        body.terms_changed_at = people::terms_changed_at(view, entry).map(rfc3339::format);
+    }
+    Ok(body)
+}
+
+fn positioned(
     call: &Call,
     view: &ReadView,
     entry: &WaitlistEntry,
@@ -238,6 +258,16 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         None => None,
     };
     call.shown(&shown?.with_address(address), read.revision)
+}
+
+/// Answers with the entry as it is afterwards: it may have become an order.
+async fn update(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, WaitlistEntryChange { quantity }) = (call.id()?, call.json()?);
+    fields::require(field::check().quantity("/quantity", quantity))?;
+    let reply = call.propose(Action::WaitlistLower(WaitlistLower { id, quantity })).await?;
+    let read = call.read_current(|view| show(&call, view, &*view.get::<WaitlistEntry>(id)?).ok());
+    let shown = read.await.ok().and_then(|read| read.value);
+    call.wrote(&shown.ok_or_else(Problem::outcome_unknown)?, &reply)
 }
 
 async fn leave(call: Call) -> Result<ApiResponse, Problem> {

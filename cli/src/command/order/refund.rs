@@ -21,7 +21,8 @@ Examples:
   firstcome order refund K0F3QZ --amount 5.00EUR --reason \"The box was dented.\"
   firstcome order refund K0F3QZ --line sal_...=1 --scrap     one broken unit, at its price
 
-Without --restock or --scrap, units go on sale again, unless the order is shipping or confirmed.")]
+Without --restock or --scrap, units go on sale again, unless the order is confirmed, or nobody
+reported that its parcel arrived.")]
 pub(super) struct Args {
     #[arg(help = ORDER)]
     id: OrderName,
@@ -68,7 +69,7 @@ impl Args {
     }
 }
 
-fn line((target, quantity): (PoolId, u32)) -> NewLine {
+pub(super) fn line((target, quantity): (PoolId, u32)) -> NewLine {
     match target {
         PoolId::Sale(id) => NewLine { sale_id: Some(id.to_string()), product_id: None, quantity },
         PoolId::Product(id) => {
@@ -77,7 +78,7 @@ fn line((target, quantity): (PoolId, u32)) -> NewLine {
     }
 }
 
-fn parse_line(text: &str) -> Result<(PoolId, u32), &'static str> {
+pub(super) fn parse_line(text: &str) -> Result<(PoolId, u32), &'static str> {
     let line = text.split_once('=');
     let line =
         line.and_then(|(id, units)| pool_of(&parse::id(id).ok()?).zip(parse::count(units).ok()));

@@ -8,12 +8,13 @@ use super::{options, parse_option, shown};
 use crate::client::{Client, show};
 use crate::command::price::{Price, TaxRate};
 use crate::command::shop;
+use crate::command::time;
 use crate::exit::Exit;
 use crate::output::Format;
 use crate::parse;
 
 /// What a variant takes from its parent.
-const INHERITED: [&str; 12] = [
+const INHERITED: [&str; 13] = [
     "name",
     "description",
     "image_url",
@@ -23,6 +24,7 @@ const INHERITED: [&str; 12] = [
     "waitlist",
     "returnable",
     "ships_from",
+    "cancel_until",
     "draft",
     "sale_only",
     "tax",
@@ -72,6 +74,9 @@ pub(super) struct Args {
     /// For a pre-order: the first day of shipping, such as 2027-03-01.
     #[arg(long, value_name = "DATE")]
     ships_from: Option<String>,
+    /// From then on, buyers cannot cancel a paid order.
+    #[arg(long, value_name = "TIME")]
+    cancel_until: Option<String>,
     /// Make it a variant of this product, from which it takes all but stock, SKU and, if given, price.
     #[arg(long, value_name = "prd_...", requires = "options", conflicts_with_all = INHERITED)]
     #[arg(value_parser = parse::id)]
@@ -98,6 +103,8 @@ impl Args {
             no_shipping: self.no_shipping,
             returnable: self.returnable,
             ships_from: self.ships_from.map(parse::day),
+            cancel_until: time::resolve(client, "--cancel-until", self.cancel_until, format)
+                .await?,
             price,
             stock: self.stock,
             waitlist: self.waitlist,

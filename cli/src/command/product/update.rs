@@ -8,8 +8,10 @@ use super::{options, parse_option, shown};
 use crate::client::{Client, show};
 use crate::command::argument::or_null;
 use crate::command::price::{Price, TaxRate};
+use crate::command::time;
 use crate::exit::Exit;
 use crate::output::Format;
+use crate::output::{self, Cell as _};
 use crate::parse;
 
 #[derive(clap::Args)]
@@ -63,6 +65,9 @@ pub(super) struct Args {
     /// New first day of shipping, such as 2027-03-01; an empty value removes it.
     #[arg(long, value_name = "DATE")]
     ships_from: Option<String>,
+    /// From then on, buyers cannot cancel new orders once paid; an empty value removes it.
+    #[arg(long, value_name = "TIME")]
+    cancel_until: Option<String>,
     /// Of a variant: all its options, such as Size=42.
     #[arg(long = "option", value_name = "NAME=VALUE", value_parser = parse_option)]
     options: Vec<(String, String)>,
@@ -74,6 +79,11 @@ impl Args {
         let read = client.send_ok(op::get_product(&self.id)).await?;
         let product: ProductBody = read.parse()?;
         let price = self.price.map(|it| it.or_in(Some(&product.price.currency))).transpose()?;
+        let cancel_until = match self.cancel_until.map(or_null) {
+            Some(at) => Some(time::resolve(client, "--cancel-until", at, format).await?),
+            None => None,
+        };
+        let is_repriced = price.as_ref().is_some_and(|price| *price != product.price);
         let images = self.pictures.upload(client, &product.images).await?;
         let body = ProductChange {
             name: self.name,
@@ -82,6 +92,7 @@ impl Args {
             no_shipping: self.no_shipping,
             returnable: self.returnable,
             ships_from: self.ships_from.map(parse::day).map(or_null),
+            cancel_until,
             price,
             waitlist: self.waitlist,
             sku: self.sku.map(or_null),
@@ -93,7 +104,17 @@ impl Args {
             status: None,
         };
 
-        show(client, op::update_product(&self.id, &body).if_match(read.etag()?), format, shown)
-            .await
+        let change = op::update_product(&self.id, &body).if_match(read.etag()?);
+        let exit = show(client, change, format, shown).await?;
+        for sale in
+            product.sales.iter().flatten().filter(|sale| is_repriced && sale.keeps_its_price())
+        {
+            let (id, title, price) = (&sale.id, &sale.title, sale.price.cell());
+            output::remark(
+                format,
+                &format!("the sale {id} ({title}) keeps its own price, {price}"),
+            );
+        }
+        Ok(exit)
     }
 }

@@ -15,8 +15,9 @@ use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
---opening, --randomness, --entries-open-at and --opens-at are fixed once the sale has opened, or
-somebody has entered its draw.")]
+--opening, --randomness and --entries-open-at are fixed once the sale has opened, or somebody has
+entered its draw; until the opening, --opens-at can still put that draw off.
+People in line get a mail about a new price, limit or time.")]
 pub(super) struct Args {
     /// Sale id (sal_...).
     #[arg(value_parser = parse::id)]
@@ -30,13 +31,13 @@ pub(super) struct Args {
     /// New closing time; must be in the future.
     #[arg(long, value_name = "TIME")]
     closes_at: Option<String>,
-    /// New price; only before the sale has opened.
+    /// New price; before the sale has opened, or while it is paused. A variant's sale takes only this.
     #[arg(long)]
     price: Option<Price>,
     /// New limit; customers keep the units they already have.
     #[arg(long, value_parser = parse::count::<u32>)]
     limit_per_customer: Option<u32>,
-    /// New payment time; only before the sale has opened.
+    /// New payment time, for later orders.
     #[arg(long, value_name = parse::DURATION, value_parser = parse::seconds)]
     pay_within: Option<u64>,
     /// How the public sees the stock: exact, bucketed or hidden.

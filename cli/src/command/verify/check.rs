@@ -168,10 +168,20 @@ fn unchanged(earlier: &Document, now: &Document) -> Finding {
         (false, false) => false,
     };
     let count = format!("the number of entries (from {} to {})", earlier.entries, now.entries);
+    // A draw that is put off says so, and gets the later round of the same chain.
+    let is_put_off = earlier.root.is_none()
+        && earlier.opens_at < now.opens_at
+        && now.earlier_openings.contains(&earlier.opens_at);
+    let is_same_source = match (&earlier.announced, &now.announced) {
+        (Announced::Beacon { chain, .. }, Announced::Beacon { chain: now, .. }) if is_put_off => {
+            chain == now
+        }
+        (earlier, now) => earlier == now,
+    };
     let compared = [
         (earlier.public_key != now.public_key, "the shop's key"),
-        (is_binding && earlier.opens_at != now.opens_at, "the time of the opening"),
-        (is_binding && earlier.announced != now.announced, "the source of randomness"),
+        (is_binding && earlier.opens_at != now.opens_at && !is_put_off, "the time of the opening"),
+        (is_binding && !is_same_source, "the source of randomness"),
         (is_recounted, count.as_str()),
         (differ(root(earlier), root(now)), "the list"),
         (differ(earlier.randomness, now.randomness), "the randomness (a second throw)"),
@@ -230,12 +240,19 @@ fn honoured(
 }
 
 fn warnings(draw: &Document, evidence: &Evidence) -> Vec<String> {
-    let Announced::Beacon { chain, round } = &draw.announced else {
-        return vec![
-            "Local randomness trusts the shop, which knew it before the list was fixed.".into(),
-        ];
+    let put_off = |at: &_| {
+        format!(
+            "The shop put the opening of {} off after people had entered.",
+            rfc3339::format(*at)
+        )
     };
-    let mut warnings = Vec::new();
+    let mut warnings: Vec<_> = draw.earlier_openings.iter().map(put_off).collect();
+    let Announced::Beacon { chain, round } = &draw.announced else {
+        warnings.push(
+            "Local randomness trusts the shop, which knew it before the list was fixed.".into(),
+        );
+        return warnings;
+    };
     if chain.public_key != beacon::quicknet().public_key {
         warnings.push(format!(
             "This chain is NOT quicknet. Check with its operators that it began at {} and has a \

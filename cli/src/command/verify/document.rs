@@ -16,6 +16,8 @@ pub(super) struct Document {
     pub(super) sale: SaleId,
     pub(super) state: DrawState,
     pub(super) opens_at: Millis,
+    /// The openings that were put off.
+    pub(super) earlier_openings: Vec<Millis>,
     pub(super) entries: u32,
     pub(super) public_key: [u8; 32],
     pub(super) announced: Announced,
@@ -74,6 +76,12 @@ impl Document {
             sale: body.sale_id.parse().map_err(|why| format!("sale_id is {why}"))?,
             state,
             opens_at: rfc3339::parse(&body.opens_at).ok_or("opens_at is not a time")?,
+            earlier_openings: body
+                .earlier_openings
+                .iter()
+                .map(|at| rfc3339::parse(at))
+                .collect::<Option<_>>()
+                .ok_or("earlier_openings has something that is not a time")?,
             entries: body.entries,
             public_key: bytes("public_key", &body.public_key)?,
             announced,

@@ -37,6 +37,7 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             "mail-order-refund-subject"
         }
         Topic::Changed(OrderNotice::ReturnRequested(at)) => return_requested(w, order, at),
+        Topic::Changed(OrderNotice::Exchanged) => exchanged(w, order)?,
         Topic::Changed(OrderNotice::ReturnRejected) => return_rejected(w, order)?,
     };
     w.link("mail-order-link");
@@ -191,6 +192,15 @@ fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     Some("mail-order-address-changed-subject")
 }
 
+fn exchanged(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
+    if order.status.is_terminal() {
+        return None;
+    }
+    w.say("mail-order-exchanged");
+    w.items("mail-order-items", Line::units_left);
+    Some("mail-order-exchanged-subject")
+}
+
 fn tracking_changed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     if order.status.is_terminal() {
         return None;
@@ -206,7 +216,7 @@ fn return_requested(w: &mut Writer<'_>, order: &Order, at: Millis) -> Subject {
     w.say_time("mail-order-return-requested", at);
     let returnable = |line: &Line| if line.extra.is_final_sale { 0 } else { line.quantity };
     if order.lines.iter().any(|line| line.returnable_units() > 0) {
-        w.items(HEADING, Line::returnable_units);
+        w.items(HEADING, Line::returning_units);
     } else if order.payment.extra.refunds.iter().all(|it| it.reason != RefundReason::Granted) {
         // The return is done already, and it was of every unit.
         w.items(HEADING, returnable);

@@ -58,7 +58,10 @@ impl OrderFacts {
         Some(Self {
             address: None,
             replaces: order.extra.reinstates.map(name),
-            return_window_ms: rows.settings().return_window_ms,
+            return_window_ms: order
+                .extra
+                .return_window_ms
+                .unwrap_or_else(|| rows.settings().return_window_ms),
             order: extended.unwrap_or_else(|| (*order).clone()),
         })
     }
@@ -78,7 +81,7 @@ impl OrderFacts {
 }
 
 /// Its number, or the id of an order of level 1.
-fn name_of(order: &Order) -> String {
+pub(super) fn name_of(order: &Order) -> String {
     order.number().map_or_else(|| order.id.to_string(), |number| number.to_string())
 }
 

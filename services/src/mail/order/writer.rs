@@ -164,6 +164,15 @@ impl<'a> Writer<'a> {
         if line.extra.is_final_sale {
             notes.push(text!(self.locale, "mail-order-item-not-returnable"));
         }
+        if line.extra.is_final_sale
+            && line.extra.no_shipping
+            && self.order.extra.return_window_ms.is_some()
+        {
+            notes.push(text!(self.locale, "mail-order-item-not-cancelable"));
+        } else if let Some(at) = line.extra.cancel_until {
+            let time = self.locale.date_time(at.get(), &self.shop.zone);
+            notes.push(text!(self.locale, "mail-order-item-cancel-until", time = time));
+        }
         let amount = self.money(line.price_of(line.quantity));
         PriceRow { label: self.item(line, line.quantity), notes, amount }
     }

@@ -9,6 +9,7 @@ use firstcome_secrets::seal::open_letter;
 use firstcome_storage::query::ReadView;
 
 use super::MailWorker;
+use crate::mail::mailing;
 use crate::mail::order::{OrderFacts, Topic};
 use crate::mail::{Email, Letter, Storefront, Template, locale_of};
 
@@ -52,7 +53,17 @@ impl MailWorker {
         let opened = opened.ok_or(ComposeError::Failed("no_account"))?;
         let recipient = opened.email().map_err(|_| ComposeError::KeyMissing)?.as_str().to_owned();
         let of_order = |id, topic| self.order_mail(id, topic, &opened, &recipient, shop);
+        let of_mailing = |topic| {
+            let ring = self.keys.ring().ok_or(ComposeError::KeyMissing)?;
+            let (locale, keys) = (locale_of(opened.account.language), &ring.own.fairness);
+            let written = self
+                .read(|rows| mailing::Writer { rows, keys, locale, shop, user: id }.write(topic))?;
+            let (subject, body) = written.ok_or(ComposeError::Obsolete)?;
+            Ok(Email::new(recipient.clone(), locale, shop, subject, body))
+        };
         let template = match notice {
+            Notice::Mailing(mail) => return of_mailing(mailing::Topic::Mailing(mail)),
+            Notice::PlaceEnded(entry) => return of_mailing(mailing::Topic::PlaceEnded(entry)),
             Notice::AlreadyRegistered => Template::AlreadyRegistered,
             Notice::PasswordChanged => Template::PasswordChanged,
             Notice::SessionReuse => Template::SessionReuse,

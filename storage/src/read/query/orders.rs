@@ -7,8 +7,8 @@ use firstcome_domain::View;
 use firstcome_domain::id::{OrderId, ProductId, UserId};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::order::row::{
-    EndedOrders, EndedOrdersByPool, LiveOrders, LiveOrdersByPool, OrdersByCustomer, OrdersByPool,
-    OrdersByTicket,
+    EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, LiveOrders, LiveOrdersByPool,
+    OrdersByCustomer, OrdersByPool, OrdersByTicket,
 };
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::product::Product;
@@ -119,20 +119,23 @@ impl ReadView {
     /// The beginnings of index keys that hold every order the filter can match.
     fn order_sources(&self, filter: &OrderFilter) -> Vec<IndexPrefix> {
         let of_pool = |pool: PoolId| match filter.status {
-            None => IndexPrefix::of::<OrdersByPool, _>(&pool),
+            None => vec![
+                IndexPrefix::of::<OrdersByPool, _>(&pool),
+                IndexPrefix::of::<ExchangedOrdersByPool, _>(&pool),
+            ],
             Some(status) if status.is_terminal() => {
-                IndexPrefix::of::<EndedOrdersByPool, _>(&(pool, status))
+                vec![IndexPrefix::of::<EndedOrdersByPool, _>(&(pool, status))]
             }
-            Some(status) => IndexPrefix::of::<LiveOrdersByPool, _>(&(pool, status)),
+            Some(status) => vec![IndexPrefix::of::<LiveOrdersByPool, _>(&(pool, status))],
         };
         if let Some(customer) = filter.customer {
             vec![IndexPrefix::of::<OrdersByCustomer, _>(&customer)]
         } else if let Some(pool) = filter.pool {
             let sale = if let PoolId::Sale(id) = pool { self.get::<Sale>(id) } else { None };
             let variants = sale.iter().flat_map(|sale| &sale.extra.variants);
-            variants.map(|id| PoolId::Sale(*id)).chain([pool]).map(of_pool).collect()
+            variants.map(|id| PoolId::Sale(*id)).chain([pool]).flat_map(of_pool).collect()
         } else if let Some(pools) = filter.product.and_then(|product| self.pools_of(product)) {
-            pools.into_iter().map(of_pool).collect()
+            pools.into_iter().flat_map(of_pool).collect()
         } else {
             vec![match filter.status {
                 None => IndexPrefix::of::<OrdersByTicket, _>(&()),

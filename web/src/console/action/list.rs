@@ -59,6 +59,26 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
             required: &[Field("count", Number), Field("uses", Number)],
             ..labelled(op::create_access_codes::OPERATION, text!(locale, "console-codes-create"))
         },
+        ["sales", _, "access-code-revocations"] => Action {
+            note: Some(text!(locale, "plans-revoke-note")),
+            required: &[Field("codes", Words)],
+            ..labelled(op::revoke_access_codes::OPERATION, text!(locale, "plans-revoke"))
+        },
+        ["sales", _, "variants"] => Action {
+            required: &[Field("product_id", Given), Field("units", Number)],
+            optional: &[Field("price", Price)],
+            ..labelled(op::add_sale_variant::OPERATION, text!(locale, "console-action-add-variant"))
+        },
+        ["sales", _, "cancellations"] => Action {
+            note: irreversible(),
+            required: &[Field("reason", Text)],
+            ..labelled(op::call_off_sale::OPERATION, text!(locale, "plans-call-off"))
+        },
+        ["orders", _, "exchanges"] => Action {
+            note: Some(text!(locale, "plans-exchange-note")),
+            required: &[Field("from", Given), Field("to", Given), Field("quantity", Number)],
+            ..labelled(op::exchange_units::OPERATION, text!(locale, "plans-exchange"))
+        },
         ["sales", _, "allotments"] => Action {
             note: Some(text!(locale, "console-action-allot-note")),
             required: &[Field("delta", Number)],

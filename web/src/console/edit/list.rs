@@ -24,7 +24,7 @@ pub(super) const SALE: &[Field] = &[
     Field("waitlist", Flag),
     DISCLOSURE,
 ];
-const BEFORE_OPENING: &[Field] =
+pub(super) const BEFORE_OPENING: &[Field] =
     &[Field("opens_at", Time), Field("price", Price), Field("pay_within_seconds", Number)];
 const SETTINGS: &[Field] = &[
     Field("pay_within_seconds", Number),
@@ -33,6 +33,7 @@ const SETTINGS: &[Field] = &[
     Field("max_pending_orders", Number),
     Field("waitlist_cap", Number),
     admission::SETTING,
+    Field("line_mails", Flag),
     Field("refund_limit", NumberOr("unlimited")),
     Field("ship_after_seconds", NumberOr("off")),
     Field("deliver_after_seconds", NumberOr("off")),

@@ -24,7 +24,11 @@ pub(super) fn exists(order: &OrderBody) -> bool {
 
 /// The receipt; for an order without one, the order's page.
 pub(in crate::store) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let order = load(v, id).await?;
+    let mut order = load(v, id).await?;
+    // It shows what held when it was issued.
+    for line in &mut order.lines {
+        (line.ships_from, line.ships_from_changed) = (line.ordered_ships_from.take(), false);
+    }
     if !exists(&order) {
         return Ok(Page::Redirect(url::order(id)));
     }
@@ -38,7 +42,7 @@ pub(in crate::store) async fn show(v: &Visit, id: &str) -> Result<Page, PageErro
                 @if let Some(at) = &order.paid_at { div { dt { (text!(v, "receipt-paid")) } dd { (time(v, at)) } } }
             }
             div.pair {
-                section { h2 { (text!(v, "receipt-seller")) } (legal::seller(v)) }
+                section { h2 { (text!(v, "receipt-seller")) } (legal::seller(v, order.seller.as_deref().unwrap_or(&v.shop.details.seller))) }
                 @if let Some(address) = order.address.as_ref().filter(|_| has_parcel(&order)) {
                     section { h2 { (text!(v, "order-delivery-address")) } (address_lines(v, address)) }
                 }

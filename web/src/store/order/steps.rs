@@ -2,6 +2,7 @@
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
+use firstcome_api_types::order::NewReturn;
 use firstcome_api_types::order::{LineBody, OrderBody};
 use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
@@ -127,7 +128,7 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
     let request = match step {
         Step::Cancel => op::cancel_order(id),
         Step::Receive => op::confirm_order(id),
-        Step::Return => op::return_order(id),
+        Step::Return => op::return_order(id, &NewReturn::default()),
         Step::WithdrawReturn => op::withdraw_return(id),
     };
     let is_done = match v.submit(request).await {

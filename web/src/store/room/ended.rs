@@ -43,6 +43,9 @@ fn without_order(v: &Visit, entry: &Entry) -> (String, Markup) {
             (text!(v, "room-left"), is_early.then(|| text!(v, "room-left-early")))
         }
         Some(WaitlistEntryEnd::Bought) => (text!(v, "room-bought"), None),
+        Some(WaitlistEntryEnd::SaleClosed) | None if entry.sale.called_off_at.is_some() => {
+            (text!(v, "plans-called-off"), None)
+        }
         Some(WaitlistEntryEnd::SaleClosed) | None => {
             (text!(v, "catalogue-this-sale-is-over"), Some(text!(v, "room-closed")))
         }

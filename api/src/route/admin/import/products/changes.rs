@@ -72,6 +72,8 @@ pub(super) fn of(entry: &Entry, product: &Product) -> Changes {
     }
     let changes = &mut update.extra;
     changes.ships_from = diff.value("ships_from", entry.ships_from.map(Some), &extra.ships_from);
+    changes.cancel_until =
+        diff.value("cancel_until", entry.cancel_until.map(Some), &extra.cancel_until);
     changes.sku = diff.text("sku", new_sku(entry, product), extra.sku.as_deref()).map(Some);
     changes.tax_basis_points = diff.value("tax_basis_points", tax, &extra.tax_basis_points);
     changes.options = diff.value("options", options, &&extra.options).cloned();
@@ -92,6 +94,7 @@ pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
         _ if extra.parent.is_some() => false,
         "description" => product.description.is_some(),
         "image_url" => product.image_url.is_some(),
+        "cancel_until" => extra.cancel_until.is_some(),
         "ships_from" => extra.ships_from.is_some(),
         _ => extra.tax_basis_points.is_some(),
     })
@@ -117,6 +120,7 @@ pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
 
         extra: ProductExtra {
             ships_from: entry.ships_from.or(old.extra.ships_from),
+            cancel_until: entry.cancel_until.or(old.extra.cancel_until),
             sku: sku.or(old.extra.sku),
 
             tax_basis_points: entry.tax_basis_points.or(old.extra.tax_basis_points),

@@ -57,6 +57,7 @@ macro_rules! layout {
                 Column::new("waitlist", &["waiting list", "대기", "대기열", "대기 목록", "대기 명단"]),
                 Column::new("returnable", &["반품 가능", "반품 가능 여부"]),
                 Column::new("ships_from", &["발송 시작일", "배송 시작일", "발송 예정일"]),
+                Column::new("cancel_until", &["취소 기한"]),
                 Column::new("draft", &["초안", "임시 저장", "비공개"]),
                 Column::new("sale_only", &["판매 전용"]),
                 Column::new("status", &["판매 상태"]),

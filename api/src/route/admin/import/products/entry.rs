@@ -7,7 +7,7 @@ use firstcome_api_types::rfc3339;
 use firstcome_domain::id::ProductId;
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::product::Options;
-use firstcome_domain::value::Money;
+use firstcome_domain::value::{Millis, Money};
 use uuid::Builder;
 
 use super::super::step::key_of;
@@ -31,6 +31,7 @@ pub(super) struct Entry {
     /// By the names of [`PRODUCT_FLAGS`].
     pub(super) flags: BTreeMap<&'static str, bool>,
     pub(super) ships_from: Option<Date>,
+    pub(super) cancel_until: Option<Millis>,
 
     pub(super) tax_basis_points: Option<u16>,
     pub(super) discontinued: Option<bool>,
@@ -60,6 +61,7 @@ impl Entry {
             image_url: self.image_url.take(),
             flags: std::mem::take(&mut self.flags),
             ships_from: self.ships_from.take(),
+            cancel_until: self.cancel_until.take(),
 
             tax_basis_points: self.tax_basis_points.take(),
             ..Self::default()
@@ -91,6 +93,7 @@ impl Entry {
         parts.extend((self.discontinued == Some(true)).then(|| "discontinued".to_owned()));
         parts.extend(self.sku.as_ref().map(|sku| format!("sku {sku}")));
         parts.extend(self.tax_basis_points.map(|rate| format!("tax {rate}")));
+        parts.extend(self.cancel_until.map(rfc3339::format));
         parts.extend(self.option_texts());
         parts
     }

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use firstcome_api_types::product_flag::PRODUCT_FLAGS;
+use firstcome_api_types::rfc3339;
 use firstcome_domain::id::ProductId;
 use firstcome_domain::product::Options;
 use firstcome_domain::value::{DESCRIPTION_CHARS_MAX, NAME_CHARS_MAX, TAX_BASIS_POINTS_MAX};
@@ -18,7 +19,8 @@ use super::entry::{Entry, Family};
 use crate::request::sheet::{Line, Table};
 
 /// The columns whose value a product can be without.
-const REMOVABLE: [&str; 5] = ["description", "image_url", "ships_from", "sku", "tax_basis_points"];
+const REMOVABLE: [&str; 6] =
+    ["cancel_until", "description", "image_url", "ships_from", "sku", "tax_basis_points"];
 
 /// How a variant names its parent.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -98,6 +100,10 @@ fn entry(line: &Line, reader: &mut Reader<'_>) -> Entry {
             .collect(),
         ships_from: reader.value(line, "ships_from", "invalid", date::read),
 
+        cancel_until: reader.value(line, "cancel_until", "invalid", |cell| {
+            rfc3339::parse(cell)
+                .ok_or("must be a time with its zone, such as 2027-03-01T10:00:00+01:00")
+        }),
         tax_basis_points: tax(line, reader),
         options: options_of(line, reader),
         empty: REMOVABLE.into_iter().filter(is_empty).collect(),

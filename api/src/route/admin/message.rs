@@ -1,0 +1,173 @@
+//! Staff: messages to the people of a sale or a product.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use firstcome_api_types::message::{AudienceBody, MessageBody, MessageTest, NewMessage};
+use firstcome_api_types::op;
+use firstcome_domain::command::MessageSend;
+use firstcome_domain::mailing::{Mailing, people};
+use firstcome_domain::stock::{Pool, PoolId};
+use firstcome_domain::user::User;
+use firstcome_domain::{Action, Done, Feature, MessageId, Outcome, Permission, View};
+use firstcome_secrets::account::UnlockedAccount;
+use firstcome_storage::query::{Direction, OrderFilter, ReadView};
+use uuid::Uuid;
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{KeyRule, Spec};
+use crate::pipeline::call::{Call, unexpected};
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::request::language;
+use crate::response::success::ApiResponse;
+use crate::route::cluster::checklist::{mailer, tested};
+use crate::route::routes::Routes;
+
+/// Orders that are read at a time.
+const PAGE_ROWS: usize = 200;
+
+const SEND: Spec = Spec {
+    operation: op::send_sale_message::OPERATION,
+    tag: "staff: messages",
+    summary: "Mails a text to the buyers of a sale, to those in its line, or to both. Each person gets it once.",
+    permission: Permission::SalesWrite,
+    budget: Budget::Admin,
+    codes: &[Code::IdInUse, Code::FeatureUnavailable],
+    ..Spec::POST
+};
+const SEND_OF_PRODUCT: Spec = Spec {
+    operation: op::send_product_message::OPERATION,
+    summary: "Mails a text to the people of a product, its variants and all its sales.",
+    ..SEND
+};
+const TEST: Spec = Spec {
+    operation: op::test_message::OPERATION,
+    summary: "Sends a message to the caller's own address at once, and returns what the mail server said.",
+    key: KeyRule::Unused,
+    status: 200,
+    codes: &[],
+    ..SEND
+};
+const GET: Spec = Spec {
+    operation: op::get_message::OPERATION,
+    tag: "staff: messages",
+    summary: "Returns how far a message is.",
+    permission: Permission::SalesWrite,
+    budget: Budget::Admin,
+    codes: &[Code::FeatureUnavailable],
+    ..Spec::GET
+};
+const AUDIENCE: Spec = Spec {
+    operation: op::get_sale_audience::OPERATION,
+    summary: "Counts the people of a sale. Reads all of its orders.",
+    time_max: Duration::from_mins(1),
+    ..GET
+};
+const AUDIENCE_OF_PRODUCT: Spec = Spec {
+    operation: op::get_product_audience::OPERATION,
+    summary: "Counts the people of a product, its variants and all its sales. Reads all of their orders.",
+    ..AUDIENCE
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    let of_sale = |call: &Call| call.id().map(PoolId::Sale);
+    let of_product = |call: &Call| call.id().map(PoolId::Product);
+    routes
+        .with(&SEND, move |call: Call| send(call, of_sale))
+        .with(&SEND_OF_PRODUCT, move |call: Call| send(call, of_product))
+        .with(&GET, get)
+        .with(&TEST, test)
+        .with(&AUDIENCE, move |call: Call| audience(call, of_sale))
+        .with(&AUDIENCE_OF_PRODUCT, move |call: Call| audience(call, of_product))
+}
+
+/// Reads the sale or the product of a path.
+type Target = fn(&Call) -> Result<PoolId, Problem>;
+
+/// The subject and the text as they are stored.
+fn checked(subject: &str, text: &str) -> Result<(String, String), Problem> {
+    let mut fields = Fields::default();
+    let subject = fields.tidy("/subject", subject, false);
+    let text = fields.tidy("/text", &text.replace("\r\n", "\n"), true);
+    fields
+        .finish_with(MessageSend::check(&subject, &text), "subject text")
+        .map(|()| (subject, text))
+}
+
+async fn send(call: Call, target: Target) -> Result<ApiResponse, Problem> {
+    let (target, NewMessage { to, subject, text }) = (target(&call)?, call.json()?);
+    let (subject, text) = checked(&subject, &text)?;
+    let id = MessageId::new(Uuid::now_v7().as_u128());
+    let message = MessageSend { id, target, to: to.into(), subject, text };
+    let reply = call.propose(Action::MessageSend(message)).await?;
+    let Outcome::Done(Done::Message(mailing)) = &reply.outcome else {
+        return Err(unexpected(&reply));
+    };
+    let answer = call.wrote(&MessageBody::of(mailing), &reply)?;
+    Ok(answer.located(format!("/v1/admin/messages/{}", mailing.id)))
+}
+
+/// What a read has found, if the cluster has messages.
+fn found<T>(view: &ReadView, row: Option<T>) -> Result<T, Problem> {
+    if !view.level().has(Feature::Mailings) {
+        return Err(
+            Problem::new(Code::FeatureUnavailable).member("level", Feature::Mailings.level().0)
+        );
+    }
+    row.ok_or_else(|| Problem::new(Code::NotFound))
+}
+
+async fn get(call: Call) -> Result<ApiResponse, Problem> {
+    let id = call.path_id.parse::<MessageId>().ok();
+    let read = call.read(|view| found(view, id.and_then(|id| view.get::<Mailing>(id)))).await?;
+    call.shown(&MessageBody::of(&*read.value?), read.revision)
+}
+
+async fn test(call: Call) -> Result<ApiResponse, Problem> {
+    let MessageTest { subject, text } = call.json()?;
+    let (message, caller) = (checked(&subject, &text)?, call.caller()?.id);
+    let (user, shop) = call.read_applied(|view| (view.get::<User>(caller), view.shop()))?.value;
+    let account = user.as_ref().and_then(|user| UnlockedAccount::of(&call.app.keys, user).ok()?);
+    let to = account.and_then(|account| account.email().ok()).ok_or_else(|| {
+        Problem::field(
+            "",
+            "account_required",
+            "a test goes to the address of the caller's account, and this token has none",
+        )
+    })?;
+    let locale = language::negotiate(&call.headers);
+    tested(&call, mailer(&call)?.test_message(to.as_str(), locale, &shop.profile, message)).await
+}
+
+async fn audience(call: Call, target: Target) -> Result<ApiResponse, Problem> {
+    let target = target(&call)?;
+    let read = call.read(|view| {
+        let pools = found(view, people::pools_of(view, target))?.into_iter();
+        Ok::<u64, Problem>(
+            pools.filter_map(|id| view.get::<Pool>(id)).map(|it| u64::from(it.waiting)).sum(),
+        )
+    });
+    let read = read.await?;
+    let mut body =
+        AudienceBody { object: "audience".into(), line: read.value?, ..AudienceBody::default() };
+    let filter = match target {
+        PoolId::Sale(_) => OrderFilter { pool: Some(target), ..OrderFilter::default() },
+        PoolId::Product(id) => OrderFilter { product: Some(id), ..OrderFilter::default() },
+    };
+    let (mut buyers, mut after) = (BTreeSet::new(), None);
+    loop {
+        let page =
+            call.read_applied(|view| view.orders(filter, Direction::Ascending, after, PAGE_ROWS))?;
+        for order in page.value.items.iter().filter(|order| people::is_buyer(order)) {
+            body.buyers += u64::from(buyers.insert(order.customer));
+            body.unshipped_orders += u64::from(order.is_unshipped());
+        }
+        after = page.value.next.filter(|next| next.ticket <= read.revision);
+        if after.is_none() {
+            return call.shown(&body, read.revision);
+        }
+        tokio::task::yield_now().await;
+    }
+}

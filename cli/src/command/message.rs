@@ -1,0 +1,88 @@
+//! `firstcome message ...`: a mail to the people of a sale or a product.
+
+use clap::Subcommand;
+use firstcome_api_types::message::{MessageAudience, MessageTest, NewMessage};
+use firstcome_api_types::op;
+use firstcome_domain::{Role, SaleId};
+
+use crate::client::{Remote, show};
+use crate::exit::Exit;
+use crate::output::{Format, object};
+use crate::parse;
+
+#[derive(clap::Args)]
+#[command(after_help = "\
+Examples:
+  firstcome message audience prd_...
+  firstcome message send prd_... --to buyers --title \"A new date\" --text \"$(cat letter.txt)\"
+  firstcome message show msg_...")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    remote: Remote,
+    #[command(subcommand)]
+    verb: Verb,
+}
+
+#[derive(clap::Args)]
+struct Letter {
+    /// The subject of the mail, 1 to 150 characters.
+    #[arg(long)]
+    title: String,
+    /// Plain text, 1 to 10,000 characters.
+    #[arg(long)]
+    text: String,
+}
+
+#[derive(Subcommand)]
+enum Verb {
+    /// Mail a text to each buyer, to each person in line, or to both.
+    Send {
+        /// Sale (sal_...), or product (prd_...) with its variants and sales.
+        #[arg(value_parser = parse::id)]
+        id: String,
+        /// Who gets it: buyers, line or all.
+        #[arg(long, value_parser = audience)]
+        to: MessageAudience,
+        #[command(flatten)]
+        letter: Letter,
+        /// Idempotency key; a retry with the same key mails nobody twice.
+        #[arg(long)]
+        key: Option<String>,
+    },
+    /// Mail a text to your own account only.
+    Test(Letter),
+    /// Count the people of a sale or a product.
+    Audience {
+        /// Sale (sal_...) or product (prd_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+    },
+    /// Show how far a message is.
+    Show {
+        /// Message (msg_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+    },
+}
+
+fn audience(text: &str) -> Result<MessageAudience, &'static str> {
+    serde_json::from_value(text.into()).map_err(|_| "use buyers, line or all")
+}
+
+pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
+    let client = args.remote.client(Role::Admin)?;
+    let is_sale = |id: &str| id.starts_with(SaleId::PREFIX);
+    let call = match args.verb {
+        Verb::Send { id, to, letter: Letter { title, text }, key } => {
+            let send = if is_sale(&id) { op::send_sale_message } else { op::send_product_message };
+            send(&id, &NewMessage { to, subject: title, text }).key_if_any(key).call
+        }
+        Verb::Test(Letter { title, text }) => {
+            op::test_message(&MessageTest { subject: title, text }).call
+        }
+        Verb::Audience { id } if is_sale(&id) => op::get_sale_audience(&id).call,
+        Verb::Audience { id } => op::get_product_audience(&id).call,
+        Verb::Show { id } => op::get_message(&id).call,
+    };
+    show(&client, call, format, object).await
+}

@@ -1,0 +1,67 @@
+//! What each feature level enables, from level 3 on.
+//!
+//! Code asks for a feature by its name, and never compares with these levels: `draft.has(...)` in a
+//! rule, `view.level().has(...)` elsewhere. Below its level, the rules of the level before decide.
+
+use super::version::Level;
+
+macro_rules! features {
+    ($($level:ident: $($(#[$doc:meta])* $name:ident,)*;)*) => {
+        /// A rule or a format that came with a feature level.
+        #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+        pub enum Feature {$($($(#[$doc])* $name,)*)*}
+
+        impl Feature {
+            /// The level that enables it.
+            pub const fn level(self) -> Level {
+                match self {
+                    $($(Self::$name)|* => Level::$level,)*
+                }
+            }
+        }
+    };
+}
+
+features! {
+    THIRD:
+    /// A sale follows its product's price until it opens. Staff can correct the price of a paused sale
+    /// or of one variant, change the time to pay, add a variant, and postpone a draw.
+    SaleCorrections,
+    /// Notices, messages, and calling a sale off.
+    Mailings,
+    /// A reason that will pass ends no place in line, and an entry above the limit is served up to it.
+    /// Buyers can lower its quantity.
+    KeptPlaces,
+    /// In a draw, free units wait once for an entry that wants more.
+    WaitingUnits,
+    /// In a draw, the use of an access code stays with its account. A canceled order gives its use
+    /// back, and staff can withdraw codes.
+    KeptCodeUses,
+    /// Refunds scrap what nobody reported back, keep free units, and include the shipping fee when
+    /// nothing is left to ship. Staff choose `restock` when they cancel.
+    ExactRefunds,
+    /// Buyers cannot cancel tickets that are not returnable, nor anything after `cancel_until`.
+    CancellationTerms,
+    /// Buyers return some units, and staff exchange variants.
+    ReturnsAndExchanges,
+    /// An order keeps its return window, and its receipt the seller. A shipment without a parcel
+    /// reaches a final status.
+    TrueRecords,
+    /// A new cluster counts mailboxes, and sends the mails of `line_mails`.
+    NewClusterDefaults,
+    ;
+}
+
+impl Feature {
+    /// The level of a command that needs this feature if it `is_used`.
+    pub(crate) const fn level_if(self, is_used: bool) -> Level {
+        if is_used { self.level() } else { Level::FIRST }
+    }
+}
+
+impl Level {
+    /// Whether it enables a feature.
+    pub const fn has(self, feature: Feature) -> bool {
+        self.0 >= feature.level().0
+    }
+}

@@ -1,0 +1,40 @@
+//! Commands about mailings.
+
+use serde::{Deserialize, Serialize};
+
+use super::row::Audience;
+use crate::kernel::id::MessageId;
+use crate::kernel::version::Versioned;
+use crate::stock::row::PoolId;
+
+/// Characters of a message's subject.
+pub const SUBJECT_CHARS_MAX: usize = 150;
+/// Characters of its text.
+pub const TEXT_CHARS_MAX: usize = 10_000;
+
+/// `POST /v1/admin/sales/{id}/messages`, `POST /v1/admin/products/{id}/messages`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MessageSend {
+    /// Fresh id.
+    pub id: MessageId,
+    /// The sale or the product.
+    pub target: PoolId,
+    /// Who gets it.
+    pub to: Audience,
+    /// One line.
+    pub subject: String,
+    /// Plain text.
+    pub text: String,
+}
+
+/// The leader moves the cursor of a mailing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MailingStep {
+    /// Which mailing.
+    pub id: MessageId,
+    /// The most mails that all mailings may queue in 24 hours: a setting of the leader.
+    pub per_day: Option<u32>,
+}
+
+impl Versioned for MessageSend {}
+impl Versioned for MailingStep {}

@@ -1,0 +1,17 @@
+//! Mailings: one walk over the people of a sale or a product, for messages, notices and calling a sale
+//! off.
+//!
+//! A mailing is a row with a cursor. The leader moves it in bounded steps (`walk`): first it changes
+//! the orders, if the mailing does that, and then it queues one mail for each person, no faster than
+//! the outbox drains. Staff start messages (`rules`). Notices follow from the rows that a decision has
+//! written (`notices`), so no rule can forget one.
+
+pub mod command;
+pub(crate) mod notices;
+pub mod people;
+pub mod row;
+pub(crate) mod rules;
+pub mod walk;
+
+pub use row::{About, Audience, Content, Mailing, MailingMail, Stage};
+pub use rules::is_too_late;

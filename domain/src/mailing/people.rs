@@ -1,0 +1,132 @@
+//! Who the people of a sale or a product are, and which of them a mailing concerns.
+
+use std::sync::Arc;
+
+use super::row::{Content, Mailing, Position};
+use crate::kernel::id::{OrderId, SaleId, WaitlistEntryId};
+use crate::kernel::row::REVISIONS;
+use crate::kernel::value::{Millis, Money, Revision};
+use crate::order::row::{ExchangedOrdersByPool, Line, Order, OrdersByPool, ShippingFee, Status};
+use crate::product::row::Product;
+use crate::sale::row::{Sale, SalesByProduct};
+use crate::shop::row::Profile;
+use crate::stock::row::PoolId;
+use crate::view::View;
+use crate::waitlist::row::{EntriesByPool, EntryEnd, EntryStatus, WaitlistEntry};
+
+/// The pools that have the orders and lines of a sale, or of a product with all its variants and
+/// sales. `None` if there is no such sale or product.
+pub fn pools_of(view: &impl View, target: PoolId) -> Option<Vec<PoolId>> {
+    let product = match target {
+        PoolId::Sale(id) => return Some(view.get::<Sale>(id)?.lines().map(PoolId::Sale).collect()),
+        PoolId::Product(id) => view.get::<Product>(id)?,
+    };
+    let own = (!product.is_parent()).then_some(product.id);
+    let pools = product.extra.variants.iter().copied().chain(own).flat_map(|id| {
+        let first = (id, false, REVISIONS.0, SaleId::new(0));
+        let last = (id, true, REVISIONS.1, SaleId::new(u128::MAX));
+        let sales = view.scan::<SalesByProduct>(first, last, usize::MAX);
+        sales.into_iter().map(|(.., sale)| PoolId::Sale(sale)).chain([PoolId::Product(id)])
+    });
+    Some(pools.collect())
+}
+
+/// The orders of a pool from a position on, up to a ticket.
+pub fn orders(
+    view: &impl View,
+    pool: PoolId,
+    (ticket, id): Position,
+    until: Revision,
+    limit: usize,
+) -> Vec<Position> {
+    let (first, last) = ((pool, ticket, OrderId::new(id)), (pool, until, OrderId::new(u128::MAX)));
+    let mut keys = view.scan::<OrdersByPool>(first, last, limit);
+    keys.extend(view.scan::<ExchangedOrdersByPool>(first, last, limit));
+    keys.sort_unstable();
+    keys.into_iter().take(limit).map(|(_, ticket, id)| (ticket, id.get())).collect()
+}
+
+/// The same for its entries, whether they wait or have ended.
+pub fn entries(
+    view: &impl View,
+    pool: PoolId,
+    (ticket, id): Position,
+    until: Revision,
+    limit: usize,
+) -> Vec<Position> {
+    let first = (pool, ticket, WaitlistEntryId::new(id));
+    let last = (pool, until, WaitlistEntryId::new(u128::MAX));
+    let keys = view.scan::<EntriesByPool>(first, last, limit);
+    keys.into_iter().map(|(_, ticket, id)| (ticket, id.get())).collect()
+}
+
+/// Whether the customer of an order counts as a buyer.
+pub const fn is_buyer(order: &Order) -> bool {
+    matches!(order.status, Status::PaymentPending) || order.status.is_sold()
+}
+
+impl Mailing {
+    /// Whether it tells the customer of an order that has a line from this pool.
+    pub(super) fn concerns_order(&self, order: &Order, pool: PoolId) -> bool {
+        let has =
+            |is_it: fn(&Line) -> bool| order.lines.iter().any(|it| it.pool == pool && is_it(it));
+        if matches!(self.content, Content::CalledOff(_)) {
+            has(|line| line.extra.is_called_off)
+        } else if self.content == Content::ShipsFrom {
+            order.is_unshipped()
+                && has(|line| line.extra.ordered_ships_from.is_some() && line.units_left() > 0)
+        } else {
+            is_buyer(order)
+        }
+    }
+
+    /// Whether it tells the customer of an entry. That may have ended since the mailing began.
+    pub(super) fn concerns_entry(&self, view: &impl View, entry: &WaitlistEntry) -> bool {
+        let has_waited = self.since.revision <= entry.row.updated.revision;
+        let goes_on = entry.is_waiting() || (has_waited && entry.status == EntryStatus::Promoted);
+        let is_closed = has_waited && entry.reason == Some(EntryEnd::SaleClosed);
+        match &self.content {
+            Content::Message { .. } => goes_on || is_closed,
+            Content::CalledOff(_) | Content::Closed => entry.is_waiting() || is_closed,
+            Content::Terms | Content::ShipsFrom => goes_on,
+            Content::Offer | Content::SoldOut => entry.is_waiting(),
+            Content::Entered => entry.is_waiting() && entry.lot.is_some(),
+            Content::Shipping(rules) => {
+                let before = Profile { shipping: rules.clone(), ..Profile::default() };
+                goes_on && fee(view, &before, entry) != fee(view, &view.shop().profile, entry)
+            }
+        }
+    }
+}
+
+/// The product of a pool, and its sale if it is one's.
+pub fn offer(view: &impl View, pool: PoolId) -> Option<(Arc<Product>, Option<Arc<Sale>>)> {
+    match pool {
+        PoolId::Product(id) => Some((view.get(id)?, None)),
+        PoolId::Sale(id) => {
+            let sale = view.get::<Sale>(id)?;
+            Some((view.get(sale.product)?, Some(sale)))
+        }
+    }
+}
+
+/// When the terms of an entry last changed, if they did since it joined.
+pub fn terms_changed_at(view: &impl View, entry: &WaitlistEntry) -> Option<Millis> {
+    let target = match offer(view, entry.pool)? {
+        (_, Some(sale)) => PoolId::Sale(sale.whole()),
+        (product, None) => PoolId::Product(product.extra.parent.unwrap_or(product.id)),
+    };
+    let notice = view.get::<Mailing>(Content::Terms.notice_id(target))?;
+    let is_later = entry.row.created.revision < notice.since.revision;
+    (is_later && notice.pools.contains(&entry.pool)).then_some(notice.since.now)
+}
+
+/// What the parcel of an entry would cost; `None` if it has none, or if that cannot be sent.
+pub fn fee(view: &impl View, profile: &Profile, entry: &WaitlistEntry) -> Option<Money> {
+    let (product, sale) = offer(view, entry.pool)?;
+    let price = sale.map_or(product.price, |sale| sale.price);
+    let country = entry.country.filter(|_| !product.no_shipping)?;
+    let subtotal = Money { amount: price.amount.saturating_mul(entry.quantity.into()), ..price };
+    let fee = ShippingFee::of(profile, Some(country), subtotal).ok()?;
+    Some(Money { amount: fee.amount, ..price })
+}

@@ -1,0 +1,262 @@
+//! The rows of mailings: each one's cursor, who has its mail, and how many mails all of them queued.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use crate::kernel::id::{MessageId, OrderId, UserId, WaitlistEntryId};
+use crate::kernel::key::Key;
+use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
+use crate::kernel::value::{Millis, Revision, Stamp};
+use crate::kernel::version::Versioned;
+use crate::shop::row::ShippingRule;
+use crate::stock::row::PoolId;
+
+const HOUR_MS: i64 = 60 * 60 * 1_000;
+
+/// Who gets a message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Audience {
+    /// Those whose order has not expired, failed, been canceled or returned.
+    Buyers,
+    /// Those who wait.
+    Line,
+    /// Both.
+    All,
+}
+
+/// What a mailing says. A notice is written from the rows as they are when its mail is sent.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Content {
+    /// A text by staff.
+    Message {
+        /// Who gets it.
+        to: Audience,
+        /// One line.
+        subject: String,
+        /// Plain text.
+        text: String,
+    },
+    /// The sale is called off, for this reason.
+    CalledOff(String),
+    /// The terms for which people wait have changed.
+    Terms,
+    /// The shipping rules are no longer these.
+    Shipping(Vec<ShippingRule>),
+    /// The first day of shipping has changed.
+    ShipsFrom,
+    /// What people wait for was withdrawn, or is on offer again.
+    Offer,
+    /// They have entered a draw.
+    Entered,
+    /// All units are paid for, and they still wait.
+    SoldOut,
+    /// Their places ended with the sale.
+    Closed,
+}
+
+impl Content {
+    /// The word on the wire. It goes into the ids of notices.
+    pub const fn as_str(&self) -> &'static str {
+        match self {
+            Self::Message { .. } => "message",
+            Self::CalledOff(_) => "called_off",
+            Self::Terms => "terms",
+            Self::Shipping(_) => "shipping",
+            Self::ShipsFrom => "ships_from",
+            Self::Offer => "offer",
+            Self::Entered => "entered",
+            Self::SoldOut => "sold_out",
+            Self::Closed => "closed",
+        }
+    }
+
+    /// The id of this notice about a sale or a product: a newer one takes the row of the last.
+    pub fn notice_id(&self, target: PoolId) -> MessageId {
+        let hash = Sha256::new().chain_update(Key::of(&target).as_slice());
+        let hash: [u8; 32] = hash.chain_update(self.as_str()).finalize().into();
+        MessageId::new(u128::from_be_bytes(hash.first_chunk().copied().unwrap_or_default()))
+    }
+
+    /// Whether a mailing with it goes through a stage.
+    fn has(&self, stage: Stage) -> bool {
+        let changes_orders = matches!(self, Self::CalledOff(_) | Self::ShipsFrom);
+        let to = if let Self::Message { to, .. } = self { Some(*to) } else { None };
+        match stage {
+            Stage::Orders => changes_orders,
+            Stage::Buyers => changes_orders || to.is_some_and(|to| to != Audience::Line),
+            Stage::Line => to != Some(Audience::Buyers),
+            Stage::Forget | Stage::Done => true,
+        }
+    }
+
+    /// The first of its stages behind another one.
+    pub(super) fn stage_after(&self, last: Option<Stage>) -> Stage {
+        let all = [Stage::Orders, Stage::Buyers, Stage::Line, Stage::Forget];
+        all.into_iter().find(|it| Some(*it) > last && self.has(*it)).unwrap_or(Stage::Done)
+    }
+}
+
+/// What a mailing does next.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum Stage {
+    /// It changes orders. That waits for no mail server.
+    Orders,
+    /// It queues the mails of buyers.
+    Buyers,
+    /// It queues those of people in line.
+    Line,
+    /// It drops its [`Recipient`] rows.
+    Forget,
+    /// Nothing.
+    Done,
+}
+
+/// The ticket and the id of an order or an entry.
+pub type Position = (Revision, u128);
+
+/// One mailing.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Mailing {
+    /// `msg_...`
+    pub id: MessageId,
+    /// The sale or the product that it is about.
+    pub target: PoolId,
+    /// What it says.
+    pub content: Content,
+    /// The pools whose people it walks.
+    pub pools: Vec<PoolId>,
+    /// The log entry that asked for it. It concerns nobody who came later.
+    pub since: Stamp,
+    /// The cursor: the stage, ...
+    pub stage: Stage,
+    /// ... the position of a pool in `pools`, ...
+    pub pool: u32,
+    /// ... and the first order or entry of that pool that it has not looked at.
+    pub next: Position,
+    /// Mails that it has put into the outbox.
+    pub queued: u64,
+}
+
+impl Mailing {
+    pub(super) const START: Position = (Revision::new(0), 0);
+
+    pub(super) fn new(target: PoolId, content: Content, pools: Vec<PoolId>, since: Stamp) -> Self {
+        let (id, stage) = (content.notice_id(target), content.stage_after(None));
+        Self { id, target, content, pools, since, stage, pool: 0, next: Self::START, queued: 0 }
+    }
+
+    /// Whether it has mails left to queue.
+    pub fn is_sending(&self) -> bool {
+        self.stage < Stage::Forget
+    }
+
+    /// Whether a newer notice has taken the place of one of its mails.
+    pub fn has_replaced(&self, mail: &MailingMail) -> bool {
+        // The other notices go to other people each time.
+        matches!(self.content, Content::Terms | Content::ShipsFrom | Content::Offer)
+            && self.since.revision != mail.since
+            && self.pools.contains(&mail.pool)
+    }
+}
+
+/// One mail of a mailing, in the outbox.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MailingMail {
+    /// Its mailing.
+    pub mailing: MessageId,
+    /// The log entry that had asked for that.
+    pub since: Revision,
+    /// Where it found the person.
+    pub pool: PoolId,
+    /// What they have there.
+    pub about: About,
+}
+
+/// What a person has in a pool.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum About {
+    /// An order.
+    Order(OrderId),
+    /// A place in line.
+    Entry(WaitlistEntryId),
+}
+
+/// Somebody whose mail a mailing has queued, so that it queues no second one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Recipient {
+    /// The mailing.
+    pub mailing: MessageId,
+    /// The person.
+    pub user: UserId,
+    /// The log entry that had asked for the mailing.
+    pub since: Revision,
+}
+
+/// The one row that counts the mails of all mailings, for `mail.notices_per_day`.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct MailingQuota {
+    /// By the hour since 1970 in which they were queued.
+    pub queued: BTreeMap<i64, u32>,
+}
+
+impl MailingQuota {
+    /// The mails of this hour and of the 24 before it.
+    pub fn used(&self, now: Millis) -> u32 {
+        self.queued.range(first_hour(now)..).map(|(_, count)| *count).fold(0, u32::saturating_add)
+    }
+
+    pub(super) fn add(&mut self, now: Millis, mails: u32) {
+        self.queued = self.queued.split_off(&first_hour(now));
+        let count = self.queued.entry(now.get().div_euclid(HOUR_MS)).or_default();
+        *count = count.saturating_add(mails);
+    }
+}
+
+const fn first_hour(now: Millis) -> i64 {
+    now.get().div_euclid(HOUR_MS).saturating_sub(24)
+}
+
+indexes! {
+    /// Mailings that are not done.
+    MailingsUnderWay(1120, "mailings_under_way", IndexKind::Stored): MessageId;
+}
+
+impl Versioned for Mailing {}
+impl Versioned for Recipient {}
+impl Versioned for MailingQuota {}
+
+impl Row for Mailing {
+    const TABLE: TableId = TableId(110);
+    const NAME: &'static str = "mailings";
+    type Key = MessageId;
+
+    fn key(&self) -> MessageId {
+        self.id
+    }
+
+    fn index(&self, rows: &mut IndexRows) {
+        if self.stage != Stage::Done {
+            rows.add::<MailingsUnderWay>(self.id);
+        }
+    }
+}
+
+impl Row for Recipient {
+    const TABLE: TableId = TableId(111);
+    const NAME: &'static str = "recipients";
+    type Key = (MessageId, UserId);
+
+    fn key(&self) -> (MessageId, UserId) {
+        (self.mailing, self.user)
+    }
+}
+
+impl Row for MailingQuota {
+    const TABLE: TableId = TableId(112);
+    const NAME: &'static str = "mailing_quota";
+    type Key = ();
+
+    fn key(&self) {}
+}

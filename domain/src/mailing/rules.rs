@@ -1,0 +1,83 @@
+//! Starting a message, and taking a step.
+
+use std::sync::Arc;
+
+use super::command::{MailingStep, MessageSend, SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
+use super::row::{Content, Mailing, Stage};
+use super::{people, walk};
+use crate::draft::Draft;
+use crate::field::{self, Errors};
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Kind, Refusal};
+use crate::permission::Needs;
+use crate::rule::Rule;
+use crate::sale::row::Sale;
+use crate::stock::row::PoolId;
+use crate::view::View;
+
+impl MessageSend {
+    /// The invalid fields of a message.
+    pub fn check(subject: &str, text: &str) -> Errors {
+        let errors = field::check().line("/subject", Some(subject), SUBJECT_CHARS_MAX);
+        errors.text("/text", Some(text), TEXT_CHARS_MAX, true)
+    }
+}
+
+impl Rule for MessageSend {
+    const SINCE: Level = Feature::Mailings.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::SalesWrite)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let Self { id, target, to, subject, text } = self.clone();
+        Self::check(&subject, &text).refuse()?;
+        let kind = if matches!(target, PoolId::Sale(_)) { Kind::Sale } else { Kind::Product };
+        let pools = people::pools_of(draft.base(), target).ok_or(Refusal::NotFound(kind))?;
+        if draft.get::<Mailing>(id).is_some() {
+            return Err(Refusal::IdInUse);
+        }
+        let mailing =
+            Mailing::new(target, Content::Message { to, subject, text }, pools, draft.stamp());
+        Ok(Done::Message(walk::start(draft, Mailing { id, ..mailing })))
+    }
+}
+
+impl Rule for MailingStep {
+    const SINCE: Level = Feature::Mailings.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Node
+    }
+
+    /// A repeated step takes the next one.
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        if let Some(mailing) = draft.get::<Mailing>(self.id).filter(|it| it.stage != Stage::Done) {
+            let mut mailing = Arc::unwrap_or_clone(mailing);
+            if is_too_late(draft.base(), &mailing) {
+                mailing.stage = Stage::Done;
+            }
+            let room = walk::room(draft.base(), draft.now(), self.per_day);
+            walk::step(draft, mailing, room);
+        }
+        Ok(Done::Accepted)
+    }
+}
+
+/// Mails about entering a draw end with its freeze.
+pub fn is_too_late(view: &impl View, mailing: &Mailing) -> bool {
+    let (Content::Entered, PoolId::Sale(id)) = (&mailing.content, mailing.target) else {
+        return false;
+    };
+    view.get::<Sale>(id).is_none_or(|sale| sale.opened || sale.closed)
+}
+
+/// Has the orders of a sale undone, and its people told why.
+pub(crate) fn call_off<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, reason: &str) {
+    let (content, pools) = (Content::CalledOff(reason.into()), sale.lines().map(PoolId::Sale));
+    let mailing = Mailing::new(PoolId::Sale(sale.id), content, pools.collect(), draft.stamp());
+    walk::start(draft, mailing);
+}

@@ -1,0 +1,169 @@
+//! One step of a mailing.
+
+use std::sync::Arc;
+
+use super::people;
+use super::row::{About, Content, Mailing, MailingMail, MailingQuota, Position, Recipient, Stage};
+use crate::draft::Draft;
+use crate::effect::queue::{MailByPriority, Priority};
+use crate::effect::row::Notice;
+use crate::effect::rules::{has_account, notify};
+use crate::kernel::id::{EffectId, OrderId, UserId, WaitlistEntryId};
+use crate::kernel::row::Row as _;
+use crate::kernel::value::Millis;
+use crate::order::plans;
+use crate::order::row::Order;
+use crate::stock::row::PoolId;
+use crate::sweep;
+use crate::view::View;
+use crate::waitlist::row::WaitlistEntry;
+
+/// Mails of mailings in the outbox. While it has that many, no further one is queued.
+pub const OUTBOX_MAX: u32 = 1_000;
+/// Mails that one step queues, and orders that it changes.
+pub const STEP_MAX: u32 = 64;
+/// Rows that one step looks at.
+const LOOKED_AT_MAX: usize = 256;
+
+/// How many mails a step may queue now.
+pub fn room(view: &impl View, now: Millis, per_day: Option<u32>) -> u32 {
+    let priority = Priority::Bulk.number();
+    let first = (priority, false, Millis::new(i64::MIN), EffectId::new(0));
+    let last = (priority, true, Millis::new(i64::MAX), EffectId::new(u128::MAX));
+    let waiting = view.scan::<MailByPriority>(first, last, OUTBOX_MAX.try_into().unwrap_or(0));
+    let in_outbox = OUTBOX_MAX.saturating_sub(waiting.len().try_into().unwrap_or(u32::MAX));
+    let used = || view.get::<MailingQuota>(()).map_or(0, |quota| quota.used(now));
+    per_day.map_or(STEP_MAX, |most| most.saturating_sub(used())).min(in_outbox).min(STEP_MAX)
+}
+
+/// Moves the cursor as far as one log entry may, and queues at most `room` mails.
+pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u32) {
+    let mut walk = Walk { mailing, looks: LOOKED_AT_MAX, orders: STEP_MAX, mails: room };
+    while walk.stage(draft) {
+        let mailing = &mut walk.mailing;
+        (mailing.stage, mailing.pool) = (mailing.content.stage_after(Some(mailing.stage)), 0);
+    }
+    if walk.mails < room {
+        let mut quota = Arc::unwrap_or_clone(draft.get::<MailingQuota>(()).unwrap_or_default());
+        quota.add(draft.now(), room.saturating_sub(walk.mails));
+        draft.put(quota);
+    }
+    draft.put(walk.mailing);
+}
+
+/// Stores a new mailing, and changes its first orders at once. The cursor stays at the start, because
+/// no index lists the orders that this decision has made.
+pub(super) fn start<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing) -> Arc<Mailing> {
+    if mailing.stage == Stage::Orders {
+        let mailing = mailing.clone();
+        Walk { mailing, looks: LOOKED_AT_MAX, orders: STEP_MAX, mails: 0 }.stage(draft);
+    }
+    draft.put(mailing)
+}
+
+/// A mailing, and what is left of one step.
+struct Walk {
+    mailing: Mailing,
+    looks: usize,
+    orders: u32,
+    mails: u32,
+}
+
+impl Walk {
+    /// Goes on with the stage. Answers whether that is over, and another follows.
+    fn stage<V: View>(&mut self, draft: &mut Draft<'_, V>) -> bool {
+        let keys_of = match self.mailing.stage {
+            Stage::Orders | Stage::Buyers => people::orders,
+            Stage::Line => people::entries,
+            Stage::Forget => return self.forget(draft),
+            Stage::Done => return false,
+        };
+        let pool_at = |it: &Mailing| it.pools.get(usize::try_from(it.pool).ok()?).copied();
+        while let Some(pool) = pool_at(&self.mailing) {
+            let Mailing { next, since, .. } = self.mailing;
+            let until =
+                if self.mailing.content == Content::Entered { draft.stamp() } else { since };
+            // One more tells where to go on.
+            let most = self.looks.saturating_add(1);
+            for position in keys_of(draft.base(), pool, next, until.revision, most) {
+                self.mailing.next = position;
+                if self.looks == 0 || !sweep::has_room(draft) || !self.visit(draft, pool, position)
+                {
+                    return false;
+                }
+                self.looks = self.looks.saturating_sub(1);
+            }
+            (self.mailing.pool, self.mailing.next) =
+                (self.mailing.pool.saturating_add(1), Mailing::START);
+        }
+        true
+    }
+
+    /// Does what the stage does for one order or entry. Answers whether the step had room for that.
+    fn visit<V: View>(
+        &mut self,
+        draft: &mut Draft<'_, V>,
+        pool: PoolId,
+        (_, id): Position,
+    ) -> bool {
+        let mailing = &self.mailing;
+        if mailing.stage == Stage::Line {
+            let entry = draft.get::<WaitlistEntry>(WaitlistEntryId::new(id));
+            let entry = entry.filter(|entry| mailing.concerns_entry(draft.base(), entry));
+            return entry.is_none_or(|it| self.tell(draft, it.customer, pool, About::Entry(it.id)));
+        }
+        let Some(order) = draft.get::<Order>(OrderId::new(id)) else { return true };
+        if mailing.stage == Stage::Buyers {
+            return !mailing.concerns_order(&order, pool)
+                || self.tell(draft, order.customer, pool, About::Order(order.id));
+        }
+        if self.orders == 0 {
+            return false;
+        }
+        let is_changed = if let Content::CalledOff(reason) = &mailing.content {
+            plans::call_off(draft, &order, mailing.target, reason)
+        } else {
+            plans::follow_ships_from(draft, &order, pool)
+        };
+        self.orders = self.orders.saturating_sub(is_changed.into());
+        true
+    }
+
+    /// Queues a person's mail, unless they have it, or no address. Answers whether there was room.
+    fn tell<V: View>(
+        &mut self,
+        draft: &mut Draft<'_, V>,
+        user: UserId,
+        pool: PoolId,
+        about: About,
+    ) -> bool {
+        let (mailing, since) = (self.mailing.id, self.mailing.since.revision);
+        // These walk one line, in which nobody waits twice.
+        let may_repeat = !matches!(self.mailing.content, Content::Entered | Content::SoldOut);
+        let has_it = may_repeat
+            && draft.get::<Recipient>((mailing, user)).is_some_and(|told| told.since == since);
+        if has_it || !has_account(draft, user) {
+            return true;
+        }
+        let Some(mails) = self.mails.checked_sub(1) else { return false };
+        if may_repeat {
+            draft.put(Recipient { mailing, user, since });
+        }
+        notify(draft, user, Notice::Mailing(MailingMail { mailing, since, pool, about }));
+        (self.mails, self.mailing.queued) = (mails, self.mailing.queued.saturating_add(1));
+        true
+    }
+
+    /// Drops some recipients. Answers whether none is left.
+    fn forget<V: View>(&self, draft: &mut Draft<'_, V>) -> bool {
+        let id = self.mailing.id;
+        let stored = draft.rows_before::<Recipient>((id, UserId::new(0)), LOOKED_AT_MAX);
+        let written = draft.written::<Recipient>().map(|(_, row)| row.key());
+        let keys = stored.iter().map(|row| row.key()).chain(written);
+        let keys: Vec<_> = keys.filter(|key| key.0 == id).collect();
+        for key in &keys {
+            draft.delete::<Recipient>(*key);
+        }
+        keys.len() < LOOKED_AT_MAX
+    }
+}

@@ -1,0 +1,161 @@
+//! Exchanging units of an order for another variant at the same price, before it is shipped.
+
+use std::sync::Arc;
+
+use super::command::OrderExchange;
+use super::lifecycle::{amend, change_usage, done, load};
+use super::refund::position_of;
+use super::row::{Line, LineExtra, Order, Status};
+use crate::draft::Draft;
+use crate::effect::row::OrderNotice;
+use crate::effect::rules::notify_of_change;
+use crate::field;
+use crate::journal::event::{EventLine, OrderEvent};
+use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
+use crate::kernel::value::{LINE_QUANTITY_MAX, LINES_MAX, Money};
+use crate::kernel::version::Level;
+use crate::outcome::{Done, Refusal};
+use crate::permission::Needs;
+use crate::product::row::Product;
+use crate::restore::hold as restore;
+use crate::rule::{Rule, Touch};
+use crate::sale::row::Sale;
+use crate::stock::movements::{Cause, free_units_of, pool_of, shift, transfer};
+use crate::stock::row::{PoolId, Reason};
+use crate::view::View;
+
+impl Rule for OrderExchange {
+    const SINCE: Level = Feature::ReturnsAndExchanges.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn touches(&self) -> Vec<Touch> {
+        vec![Touch::Order(self.id), Touch::Units(self.to, self.quantity.into())]
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        let quantity = self.quantity;
+        field::check().quantity("/quantity", quantity).refuse()?;
+        let mut order = load(draft, self.id)?;
+        if !order.is_unshipped() {
+            return Err(Refusal::WrongStatus { status: order.status });
+        }
+        let old = position_of(&order, self.from).and_then(|at| order.lines.get(at)).cloned();
+        let old = old.ok_or_else(|| field::invalid("/from", "not_in_order"))?;
+        field::require(quantity <= old.units_left(), "/quantity", "more_than_ordered")?;
+        let new = Line { quantity, ..other_variant(draft, &old, self.to)? };
+        // The hold of an unpaid order belongs to its sale.
+        let stays = new.whole_sale() == old.whole_sale();
+        field::require(stays || order.status == Status::Paid, "/to", "not_in_sale")?;
+        replace(&mut order, &old, &new)?;
+        let source = require_free(draft, new.pool, quantity)?;
+
+        let (units, cause) = (u64::from(quantity), Cause::order(order.id));
+        if source != new.pool {
+            transfer(draft, (source, new.pool), Reason::Allot, units, cause.clone());
+        }
+        shift(draft, new.pool, Reason::Hold, units, cause.clone());
+        if order.status == Status::Paid {
+            shift(draft, new.pool, Reason::Pay, units, cause.clone());
+        }
+        let back = if order.status == Status::Paid { Reason::Cancel } else { Reason::Release };
+        shift(draft, old.pool, back, units, cause);
+        if !stays {
+            change_usage(draft, &order, &old, units);
+        }
+        notify_of_change(draft, &order, OrderNotice::Exchanged);
+        let lines = (EventLine::of(&old, quantity), EventLine::of(&new, quantity));
+        Ok(done(amend(draft, order, OrderEvent::Exchanged(lines.0, lines.1))))
+    }
+}
+
+/// A line like `old`, of the variant that `to` names: in the same sale if that has it.
+fn other_variant<V: View>(
+    draft: &mut Draft<'_, V>,
+    old: &Line,
+    to: PoolId,
+) -> Result<Line, Refusal> {
+    let whole = old.extra.parent_sale.and_then(|id| draft.get::<Sale>(id));
+    let siblings = whole.iter().flat_map(|whole| &whole.extra.variants);
+    let siblings: Vec<Arc<Sale>> = siblings.filter_map(|id| draft.get::<Sale>(*id)).collect();
+    let is_named =
+        |it: &&Arc<Sale>| [PoolId::Sale(it.id), PoolId::Product(it.product)].contains(&to);
+    let sale = siblings.iter().find(is_named);
+    let product = match (sale, to) {
+        (Some(sale), _) => draft.get::<Product>(sale.product),
+        (None, PoolId::Product(id)) => draft.get::<Product>(id),
+        (None, PoolId::Sale(_)) => None,
+    };
+    let parent = old.extra.parent_product;
+    let product =
+        product.filter(|it| parent.is_some() && it.extra.parent == parent && it.id != old.product);
+    let product = product.ok_or_else(|| field::invalid("/to", "not_another_variant"))?;
+    if product.discontinued {
+        return Err(Refusal::ProductDiscontinued { product: product.id });
+    }
+    whole.as_deref().map_or(Ok(()), Sale::require_not_called_off)?;
+    // Both prices may have been corrected since the order.
+    let price = sale.map_or(product.price, |sale| sale.price);
+    let is_same = price == old.unit_price || Some(price) == price_now(draft, old.pool);
+    field::require(is_same, "/to", "other_price")?;
+    let extra = LineExtra {
+        refunded_quantity: 0,
+        sku: product.extra.sku.clone(),
+        options: product.extra.options.clone(),
+        parent_sale: sale.and_then(|sale| sale.extra.parent),
+        is_from_exchange: true,
+        ..old.extra.clone()
+    };
+    let pool = sale.map_or(to, |sale| PoolId::Sale(sale.id));
+    Ok(Line { pool, product: product.id, extra, ..old.clone() })
+}
+
+fn price_now<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> Option<Money> {
+    match pool {
+        PoolId::Sale(id) => draft.get::<Sale>(id).map(|sale| sale.price),
+        PoolId::Product(id) => draft.get::<Product>(id).map(|product| product.price),
+    }
+}
+
+/// Takes the units of `new` out of the line `old`. An order has one line for each pool.
+fn replace(order: &mut Order, old: &Line, new: &Line) -> Result<(), Refusal> {
+    if let Some(line) = order.lines.iter_mut().find(|line| line.pool == new.pool) {
+        field::require(line.unit_price == new.unit_price, "/to", "other_price")?;
+        line.quantity = line.quantity.saturating_add(new.quantity);
+        field::require(line.quantity <= LINE_QUANTITY_MAX, "/quantity", "out_of_range")?;
+    } else {
+        order.lines.push(new.clone());
+    }
+    for line in order.lines.iter_mut().filter(|line| line.pool == old.pool) {
+        line.quantity = line.quantity.saturating_sub(new.quantity);
+    }
+    order.lines.retain(|line| line.quantity > 0);
+    let taken_back = order.extra.exchanged.entry(old.pool).or_default();
+    *taken_back = taken_back.saturating_add(new.quantity);
+    field::require(order.lines.len() <= LINES_MAX, "/to", "too_many_lines")
+}
+
+/// The pool that has these units free for a line. Units are spoken for while anybody waits.
+fn require_free<V: View>(
+    draft: &mut Draft<'_, V>,
+    pool: PoolId,
+    quantity: u32,
+) -> Result<PoolId, Refusal> {
+    if restore::is_closed(draft) {
+        return Err(Refusal::ShopClosed);
+    }
+    let pool = free_units_of(draft, pool);
+    let row = pool_of(draft, pool);
+    let available = if row.waiting > 0 { 0 } else { row.balances.available };
+    if available < quantity.into() {
+        return Err(Refusal::SoldOut {
+            pool,
+            available: Some(available),
+            waitlist: row.waiting > 0,
+        });
+    }
+    Ok(pool)
+}

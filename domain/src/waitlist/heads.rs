@@ -1,0 +1,55 @@
+//! The first entry of each quantity in a line.
+
+use std::iter::successors;
+
+use super::row::{WaitingBySize, WaitlistEntry};
+use crate::draft::Draft;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::WaitlistEntryId;
+use crate::kernel::row::REVISIONS;
+use crate::kernel::value::Revision;
+use crate::stock::row::PoolId;
+use crate::view::View;
+
+/// The first entry of its quantity.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Head {
+    pub(crate) size: u8,
+    pub(crate) rank: Revision,
+    pub(crate) id: WaitlistEntryId,
+}
+
+/// The first waiting entry of the smallest quantity from `small` to `large` that anybody waits for.
+pub(crate) fn head<V: View>(
+    draft: &Draft<'_, V>,
+    pool: PoolId,
+    small: u8,
+    large: u8,
+) -> Option<Head> {
+    if large < small {
+        return None;
+    }
+    let first = (pool, small, REVISIONS.0, WaitlistEntryId::new(0));
+    let last = (pool, large, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
+    // The index does not know what this decision wrote. Level 2 looks only at those that a draw passed.
+    let written = || draft.written::<WaitlistEntry>().map(|(_, entry)| entry);
+    let keys = draft.base().scan::<WaitingBySize>(first, last, written().count().saturating_add(1));
+    let mut heads = keys.into_iter().map(|(_, size, rank, id)| Head { size, rank, id });
+    let stored = heads.find(|head| !draft.has_written::<WaitlistEntry>(head.id));
+    let passed = written()
+        .filter(|it| it.pool == pool && it.is_ready() && !it.is_unreached())
+        .filter(|it| it.lot.is_some() || draft.has(Feature::KeptPlaces))
+        .map(|entry| Head { size: entry.size(), rank: entry.rank(), id: entry.id })
+        .filter(|head| (small..=large).contains(&head.size));
+    passed.chain(stored).min_by_key(|head| (head.size, head.rank))
+}
+
+/// The first entry of each quantity up to `large`, the smallest first.
+pub(super) fn each<V: View>(
+    draft: &Draft<'_, V>,
+    pool: PoolId,
+    large: u8,
+) -> impl Iterator<Item = Head> {
+    let from = move |size| head(draft, pool, size, large);
+    successors(from(0), move |head| from(head.size.saturating_add(1)))
+}

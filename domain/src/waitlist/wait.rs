@@ -1,0 +1,77 @@
+//! Free units that wait for an entry of the draw that wants more than there is.
+//!
+//! They wait once, for the sale's time to pay, ahead of later entries and direct orders.
+
+use serde::{Deserialize, Serialize};
+
+use super::heads;
+use crate::draft::Draft;
+use crate::draw::row::Draw;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::SaleId;
+use crate::kernel::row::{Row, TableId};
+use crate::kernel::value::Millis;
+use crate::kernel::version::Versioned;
+use crate::order::row::Order;
+use crate::sale::row::Sale;
+use crate::stock::row::{Bucket, Pool, PoolId};
+use crate::view::View;
+
+/// The last wait of one line.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct UnitsWait {
+    /// The sale of the line.
+    pub sale: SaleId,
+    /// When it is over.
+    pub until: Millis,
+}
+
+/// Until when the free units of a line wait, if they do.
+pub(crate) fn until<V: View>(draft: &mut Draft<'_, V>, draw: &Draw) -> Option<Millis> {
+    let wait = draft.has(Feature::WaitingUnits).then(|| draft.get::<UnitsWait>(draw.sale))??;
+    (draft.now() < wait.until && has_entries(draft, draw)).then_some(wait.until)
+}
+
+/// The same for free units that serve no entry of the draw. Starts the wait if they have just come
+/// free, and have not waited before.
+pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, draw: &Draw) -> Option<Millis> {
+    if !draft.has(Feature::WaitingUnits) || !has_entries(draft, draw) {
+        return None;
+    }
+    if draft.get::<UnitsWait>(sale.id).is_none_or(|last| are_new(draft, *last)) {
+        let span_ms = sale.pay_within_ms.unwrap_or_else(|| draft.settings().pay_within_ms);
+        draft.put(UnitsWait { sale: sale.id, until: draft.now().plus(span_ms) });
+    }
+    until(draft, draw)
+}
+
+/// Whether an entry of the draw still waits, and would be served.
+fn has_entries<V: View>(draft: &Draft<'_, V>, draw: &Draw) -> bool {
+    let mut heads = heads::each(draft, PoolId::Sale(draw.sale), u8::MAX);
+    !draw.unreached.is_empty() || heads.any(|head| draw.has_passed(head.rank))
+}
+
+/// Whether this decision freed the first units, and these are not the ones that have waited: those
+/// went to orders that were placed after the wait.
+fn are_new<V: View>(draft: &mut Draft<'_, V>, last: UnitsWait) -> bool {
+    let pool = PoolId::Sale(last.sale);
+    let freed = draft.movements().iter();
+    let freed = freed.filter(|it| it.pool == pool && it.movement.to == Bucket::Available);
+    let orders: Vec<_> = freed.map(|it| it.order).collect();
+    let mut orders = orders.into_iter().map(|id| id.and_then(|id| draft.get::<Order>(id)));
+    orders.any(|order| order.is_none_or(|order| order.ticket.now < last.until))
+        && draft.base().get::<Pool>(pool).is_some_and(|pool| pool.balances.available == 0)
+}
+
+impl Versioned for UnitsWait {}
+
+impl Row for UnitsWait {
+    const TABLE: TableId = TableId(115);
+    const NAME: &'static str = "units_waits";
+    const HOT: bool = true;
+    type Key = SaleId;
+
+    fn key(&self) -> SaleId {
+        self.sale
+    }
+}

@@ -1,0 +1,33 @@
+### When plans change: messages, calling a sale off, and corrections.
+
+plans-revoke = Withdraw codes
+plans-revoke-note = Orders and places that were made with these codes stay.
+plans-exchange = Exchange
+plans-exchange-note = For another variant at the same price, if it has free units. The buyer gets a mail.
+plans-call-off = Call the sale off
+plans-call-off-orders = Orders that will be canceled, and refunded if paid: { $count }. Shipped ones stay.
+plans-call-off-line = Places in line that will end: { $count }.
+plans-call-off-mail = Each of these people gets one mail with your reason.
+plans-call-off-units = The units go back to the product. Unless that is sold only in sales, they can be bought at once.
+plans-call-off-left = This sale is called off. Orders left to undo: { $orders }. Places left to end: { $entries }.
+plans-call-off-shipped = Orders that were shipped or handed over, and are not refunded: { $count }.
+plans-message = Write to buyers
+plans-to = To
+plans-to-buyers = Buyers ({ $count })
+plans-to-line = People in line ({ $count })
+plans-to-all = Both (at most { $count })
+plans-preview = Preview
+plans-send = Send to all of them
+plans-send-test = Send a test to me
+plans-edit = Edit
+plans-outbox = See what is still in the outbox
+plans-sent = All mails are queued: { $count }.
+plans-sending = Mails queued so far: { $count }.
+plans-one-per-person = One share per person
+plans-accounts-alone = Limits count accounts alone, so ann@ and ann+1@ both get a share.
+plans-not-cancelable = Cannot be canceled once paid
+plans-cancel-until = Can be canceled until { $time }
+plans-date-changed = The date has changed since you ordered
+plans-called-off = The shop has called this sale off
+plans-not-on-offer = This is not on offer at present. You keep your place.
+plans-terms-changed = The terms have changed since you got in line.

@@ -1,0 +1,33 @@
+### When plans change: messages, calling a sale off, and corrections.
+
+plans-revoke = 코드 회수
+plans-revoke-note = 이 코드로 한 주문과 대기는 유지됩니다.
+plans-exchange = 교환
+plans-exchange-note = 가격이 같고 재고가 있는 다른 옵션으로 교환합니다. 구매자에게 메일이 발송됩니다.
+plans-call-off = 판매 취소
+plans-call-off-orders = 취소 및 환불될 주문: { $count }건. 발송된 주문은 유지됩니다.
+plans-call-off-line = 종료될 대기: { $count }건.
+plans-call-off-mail = 해당 고객에게 사유가 담긴 메일이 한 통씩 발송됩니다.
+plans-call-off-units = 수량은 상품 재고로 돌아갑니다. 판매 전용 상품이 아니면 바로 구매할 수 있게 됩니다.
+plans-call-off-left = 취소된 판매입니다. 처리할 주문: { $orders }건, 종료할 대기: { $entries }건.
+plans-call-off-shipped = 이미 발송 또는 전달되어 환불되지 않은 주문: { $count }건.
+plans-message = 고객에게 메일 쓰기
+plans-to = 받는 사람
+plans-to-buyers = 구매자 ({ $count }명)
+plans-to-line = 대기자 ({ $count }명)
+plans-to-all = 모두 (최대 { $count }명)
+plans-preview = 미리 보기
+plans-send = 모두에게 보내기
+plans-send-test = 나에게 테스트 메일 보내기
+plans-edit = 수정
+plans-outbox = 발송 대기열 보기
+plans-sent = 모든 메일이 발송 대기열에 등록되었습니다: { $count }통.
+plans-sending = 지금까지 등록된 메일: { $count }통.
+plans-one-per-person = 1인 1회 제한
+plans-accounts-alone = 한도가 계정만 기준으로 적용되어 ann@과 ann+1@이 각각 구매할 수 있습니다.
+plans-not-cancelable = 결제 후 취소 불가
+plans-cancel-until = { $time }까지 취소 가능
+plans-date-changed = 주문 후 일정이 변경되었습니다
+plans-called-off = 판매가 취소되었습니다
+plans-not-on-offer = 현재 판매하지 않는 상품입니다. 대기 순번은 유지됩니다.
+plans-terms-changed = 대기 신청 후 판매 조건이 변경되었습니다.

@@ -1,0 +1,78 @@
+//! The leader moves the cursors of mailings, each in turn. The rules say how far a step goes.
+
+use std::time::Duration;
+
+use firstcome_domain::command::MailingStep;
+use firstcome_domain::mailing::row::MailingsUnderWay;
+use firstcome_domain::mailing::{Mailing, Stage, walk};
+use firstcome_domain::{Action, Actor, Command, MessageId, Millis, Outcome, View as _};
+use firstcome_raft::Node;
+use firstcome_storage::query::ReadView;
+use tokio::time::{Instant, sleep};
+
+use crate::after_restore::runs_effects;
+
+/// How often the leader looks for a step to take.
+const PERIOD: Duration = Duration::from_millis(100);
+/// The pause after a step that queued no mail, and after each mail. A mail costs more than a purchase,
+/// so a fast relay must not let a message take the node from buyers.
+const PAUSE: Duration = Duration::from_millis(10);
+const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
+/// How long a step may take from its proposal until this node has applied it.
+const STEP_TIME: Duration = Duration::from_secs(10);
+
+/// Takes steps while the node leads. `per_day` is `mail.notices_per_day`. Never returns.
+pub(crate) async fn walk_mailings(node: Node, per_day: Option<u32>) {
+    loop {
+        let ready = node.read(|rows| ready(rows, node.log_time(), per_day));
+        let ready = ready.ok().filter(|_| runs_effects(&node)).unwrap_or_default();
+        if ready.is_empty() {
+            node.pause(PERIOD, |rows| !under_way(rows, 1).is_empty()).await;
+        }
+        for id in ready {
+            let queued = || {
+                node.read(|rows| rows.get::<Mailing>(id)).ok().flatten().map_or(0, |it| it.queued)
+            };
+            let (before, began) = (queued(), Instant::now());
+            if !step(&node, MailingStep { id, per_day }).await {
+                sleep(PERIOD).await;
+                break;
+            }
+            let mails = u32::try_from(queued().saturating_sub(before)).unwrap_or(0);
+            sleep((PAUSE_PER_MAIL * mails).saturating_sub(began.elapsed()).max(PAUSE)).await;
+        }
+    }
+}
+
+fn under_way(rows: &ReadView, limit: usize) -> Vec<MessageId> {
+    rows.scan::<MailingsUnderWay>(MessageId::new(0), MessageId::new(u128::MAX), limit)
+}
+
+/// The mailings that a step would move.
+fn ready(rows: &ReadView, now: Millis, per_day: Option<u32>) -> Vec<MessageId> {
+    let mut ids = under_way(rows, usize::MAX);
+    // One step for each mail that leaves would double the entries in the log.
+    let is_full =
+        || walk::room(rows, now, None) < walk::STEP_MAX || walk::room(rows, now, per_day) == 0;
+    if !ids.is_empty() && is_full() {
+        let queues = |it: &Mailing| matches!(it.stage, Stage::Buyers | Stage::Line);
+        ids.retain(|id| rows.get::<Mailing>(*id).is_some_and(|it| !queues(&it)));
+    }
+    ids
+}
+
+/// Whether the step was taken, and this node's rows show it.
+async fn step(node: &Node, step: MailingStep) -> bool {
+    let action = Action::MailingStep(step);
+    let command = Command { actor: Actor::Node, receipt: None, newcomer: None, action };
+    match node.propose(command).await {
+        Ok(reply) if matches!(reply.outcome, Outcome::Done(_)) => {
+            node.wait_applied(reply.decided.revision, STEP_TIME).await.is_ok()
+        }
+        other => {
+            let outcome = other.map(|reply| reply.outcome);
+            tracing::warn!(mailing = %step.id, ?outcome, "a mailing did not move");
+            false
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! A message to the people of a sale or a product: the form, a preview with a test mail, and progress.
+
+use firstcome_api_types::message::{
+    AudienceBody, MessageAudience, MessageBody, MessageTest, NewMessage,
+};
+use firstcome_api_types::op;
+use firstcome_api_types::words::MessageStatus;
+use firstcome_domain::Feature;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use super::field::{Field, Kind};
+use super::{checklist, redisplay, titled};
+use crate::error::PageError;
+use crate::form;
+use crate::page::Page;
+use crate::visit::Visit;
+
+/// The link to the form, on the page of a sale or a product.
+pub(super) fn button(v: &Visit) -> Markup {
+    html! {
+        @if v.shop.level.has(Feature::Mailings) {
+            a.button.quiet href={ (v.path()) "/messages" } { (text!(v, "plans-message")) }
+        }
+    }
+}
+
+pub(super) async fn page(
+    v: &Visit,
+    kind: &str,
+    id: &str,
+    is_form: bool,
+) -> Result<Page, PageError> {
+    let count = if kind == "sales" { op::get_sale_audience } else { op::get_product_audience };
+    let (people, title) = (v.send(count(id)).await?, text!(v, "plans-message"));
+    if !is_form || v.form_value("step") == "edit" {
+        return Ok(titled(&title, &editor(v, &people)));
+    }
+    match submit(v, kind, id, &people).await {
+        Err(PageError::Refused(problem)) if problem.is_about_input() => {
+            Ok(redisplay(v, &title, &problem, || editor(v, &people)))
+        }
+        page => page,
+    }
+}
+
+fn audiences(v: &Visit, people: &AudienceBody) -> [(&'static str, MessageAudience, String); 3] {
+    let AudienceBody { buyers, line, .. } = *people;
+    [
+        ("buyers", MessageAudience::Buyers, text!(v, "plans-to-buyers", count = buyers)),
+        ("line", MessageAudience::Line, text!(v, "plans-to-line", count = line)),
+        ("all", MessageAudience::All, text!(v, "plans-to-all", count = buyers + line)),
+    ]
+}
+
+fn editor(v: &Visit, people: &AudienceBody) -> Markup {
+    let input = |field: Field| field.input(v, v.form_value(field.0), true);
+    html! {
+        form method="post" action=(v.path()) {
+            div.fields {
+                div.field { label { span { (text!(v, "plans-to")) }
+                    select name="to" { @for (name, _, label) in audiences(v, people) {
+                        option value=(name) selected[v.form_value("to") == name] { (label) }
+                    } }
+                } }
+                (input(Field("subject", Kind::Text)))
+                (input(Field("text", Kind::Paragraphs)))
+            }
+            button { (text!(v, "plans-preview")) }
+        }
+    }
+}
+
+async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Result<Page, PageError> {
+    let chosen = audiences(v, people).into_iter().find(|it| it.0 == v.form_value("to"));
+    let (_, to, label) = chosen.ok_or_else(|| form::invalid(v, "to", text!(v, "field-choice")))?;
+    let [subject, text] = ["subject", "text"].map(|name| v.form_value(name).to_owned());
+    let mut test = None;
+    match v.form_value("step") {
+        "send" => {
+            let send =
+                if kind == "sales" { op::send_sale_message } else { op::send_product_message };
+            let message = v.submit(send(id, &NewMessage { to, subject, text })).await?;
+            return Ok(Page::Redirect(format!("/console/messages/{}", message.id)));
+        }
+        "test" => test = Some(v.send(op::test_message(&MessageTest { subject, text })).await?),
+        _ => {}
+    }
+    let body = html! {
+        @if let Some(test) = &test { (checklist::report(v, test)) }
+        p { (text!(v, "plans-to")) ": " strong { (label) } }
+        div.waiting {
+            h2 { (v.form_value("subject")) }
+            p { @for line in v.form_value("text").lines() { (line) br; } }
+        }
+        form.steps method="post" action=(v.path()) {
+            (form::key())
+            @for name in ["to", "subject", "text"] { (form::hidden(name, v.form_value(name))) }
+            button name="step" value="send" { (text!(v, "plans-send")) }
+            button.quiet name="step" value="test" { (text!(v, "plans-send-test")) }
+            button.quiet name="step" value="edit" { (text!(v, "plans-edit")) }
+        }
+    };
+    Ok(titled(&text!(v, "plans-preview"), &body))
+}
+
+pub(super) async fn progress(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let message = v.send(op::get_message(id)).await?;
+    let body = html! {
+        section data-live { p role="status" { (state(v, &message)) } }
+        p { a href="/console/outbox" { (text!(v, "plans-outbox")) } }
+    };
+    Ok(titled(&message.subject.unwrap_or_else(|| text!(v, "plans-message")), &body))
+}
+
+pub(super) fn state(v: &Visit, message: &MessageBody) -> String {
+    if message.status == MessageStatus::Sent {
+        text!(v, "plans-sent", count = message.queued)
+    } else {
+        text!(v, "plans-sending", count = message.queued)
+    }
+}
