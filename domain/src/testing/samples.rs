@@ -1,12 +1,14 @@
 //! Commands of every kind, and the values in them, each field different from its neighbours.
 //!
 //! Storage's golden files record their bytes by position. [`actions`] is released and stays as it
-//! is; a new command goes at the end of a list of level 2.
+//! is, and so do the lists of level 2; a new command goes at the end of [`level_3_actions`].
 
 #![allow(missing_docs, reason = "a sample is named after its type")]
 #![allow(clippy::wildcard_imports, reason = "every command is used")]
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+use crate::mailing::Audience;
 
 use crate::api_key::Network;
 use crate::command::*;
@@ -14,8 +16,8 @@ use crate::email_code::CodePurpose;
 use crate::event::EventPosition;
 use crate::extension::ExtensionLength;
 use crate::id::{
-    AddressId, ApiKeyId, EffectId, EventId, ImageId, OrderId, ProductId, RefundId, SaleId,
-    SessionId, UserId, WaitlistEntryId, WebhookId,
+    AddressId, ApiKeyId, EffectId, EventId, ImageId, MessageId, OrderId, ProductId, RefundId,
+    SaleId, SessionId, UserId, WaitlistEntryId, WebhookId,
 };
 use crate::kernel::date::Date;
 use crate::kernel::identity::Pass;
@@ -29,7 +31,7 @@ use crate::product::{Options, ProductExtra, ProductImage};
 use crate::reconciliation::{Difference, Finding, Report};
 use crate::sale::{Admission, AdmissionChanges, Disclosure};
 use crate::second_factor::Credentials;
-use crate::settings::Settings;
+use crate::settings::{Settings, SettingsExtra};
 use crate::shop::{Pages, Profile, Seller, ShippingRule};
 use crate::stock::PoolId;
 use crate::testing::fixture;
@@ -468,6 +470,7 @@ pub fn product_extra() -> ProductExtra {
         options: options(),
         has_own_price: true,
         is_discontinued_alone: true,
+        cancel_until: None,
     }
 }
 
@@ -550,6 +553,7 @@ fn shop_actions() -> Vec<Action> {
                 images: Some(images()),
                 tax_basis_points: Some(None),
                 options: Some(options()),
+                cancel_until: None,
             },
         })
     };
@@ -706,5 +710,32 @@ pub fn opening_actions() -> Vec<Action> {
         Action::DrawThrow(fixture::throw(sale)),
         Action::MailboxesFill(MailboxesFill { users: vec![(USER, [7; 16])] }),
         Action::AccessCodesAdd(fixture::access_code(sale, 8)),
+    ]
+}
+
+pub const MESSAGE: MessageId = MessageId::new(110);
+
+pub fn level_3_actions() -> Vec<Action> {
+    let (id, target, cancel_until) = (MESSAGE, PoolId::Sale(SALE), Some(Millis::new(111)));
+    let (subject, text) = ("Late".into(), "two\nlines".into());
+    let (to, price) = (PoolId::Product(OTHER_PRODUCT), Some(money(112)));
+    let update = SettingsUpdate { if_version: 1, settings: Settings::for_new_cluster() };
+    let extra = ProductExtra { cancel_until, ..ProductExtra::default() };
+    let lines = vec![RequestedLine { target, quantity: 2 }];
+    vec![
+        Action::AccessCodesRevoke(AccessCodesRevoke { sale: SALE, hashes: vec![[8; 16]] }),
+        Action::MessageSend(MessageSend { id, target, to: Audience::All, subject, text }),
+        Action::MailingStep(MailingStep { id, per_day: Some(300) }),
+        Action::SaleCallOff(SaleCallOff { id: SALE, reason: "no stock".into() }),
+        Action::SaleVariantAdd(SaleVariantAdd { id: SALE, product: PRODUCT, units: 113, price }),
+        Action::WaitlistLower(WaitlistLower { id: ENTRY, quantity: 3 }),
+        Action::OrderCancelWithRestock(OrderCancelWithRestock { id: ORDER, restock: true }),
+        Action::OrderReturnLines(OrderReturnLines { id: ORDER, lines }),
+        Action::OrderExchange(OrderExchange { id: ORDER, from: target, to, quantity: 4 }),
+        Action::SettingsExtraUpdate(SettingsExtraUpdate {
+            update,
+            extra: SettingsExtra { line_mails: true },
+        }),
+        Action::ProductCreate(ProductCreate { extra, ..fixture::product(PRODUCT, 114) }),
     ]
 }

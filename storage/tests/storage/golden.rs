@@ -3,8 +3,8 @@
 //!
 //! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
 //! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
-//! history that continues from it. It is released, so nothing rewrites it. `golden/v2` has the same
-//! for level 2; `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` rewrites that.
+//! history that continues from it. `golden/v2` has the same for level 2. Both are released, so nothing
+//! rewrites them. `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` rewrites `golden/v3`.
 
 mod values;
 
@@ -23,9 +23,9 @@ use firstcome_storage::{DataDir, Log, State};
 use serde::Deserialize;
 use serde::de::value::StrDeserializer;
 
-use self::values::{Values, level2};
+use self::values::{Values, level2, level3};
 use crate::contents::contents;
-use crate::recorded::{Home, further, golden, hex_lines, raised, recorded, unhex, updating};
+use crate::recorded::{Home, further, golden, raised, recorded, unhex};
 use crate::shop::{LOG, STATE, entries, identity};
 
 fn hex(bytes: &[u8]) -> String {
@@ -55,13 +55,18 @@ fn values_at_level_1_are_byte_for_byte_what_they_were() {
 
 #[test]
 fn values_at_level_2_are_byte_for_byte_what_they_were() {
-    compare("v2/values.hex", &level2::all());
+    compare("v2/values.hex", &level2::all(Level::SECOND));
+}
+
+#[test]
+fn values_at_level_3_are_byte_for_byte_what_they_were() {
+    compare("v3/values.hex", &level3::all());
 }
 
 /// A kind of row or a command without bytes on record could change unnoticed.
 #[test]
 fn every_row_kind_and_every_command_is_on_record() {
-    let values = level2::all().encoded;
+    let values = level3::all().encoded;
     for table in TABLES {
         assert!(values.iter().any(|(name, _)| name == table.name), "{}", table.name);
     }
@@ -93,11 +98,12 @@ fn one_of_each<'de, T: Deserialize<'de> + Debug>(values: &[T]) {
 
 #[test]
 fn every_outcome_and_every_fact_is_on_record() {
-    one_of_each(&[values::done(), level2::done()].concat());
-    one_of_each(&[values::refusals(), level2::refusals()].concat());
-    one_of_each(&[values::events(), level2::events()].concat());
-    one_of_each(&level2::order_events());
-    one_of_each(&level2::order_notices());
+    one_of_each(&[values::done(), level2::done(), level3::done()].concat());
+    one_of_each(&[values::refusals(), level2::refusals(), level3::refusals()].concat());
+    one_of_each(&[values::events(), level2::events(), level3::events()].concat());
+    one_of_each(&[level2::order_events(), level3::order_events()].concat());
+    one_of_each(&[level2::order_notices(), level3::order_notices()].concat());
+    one_of_each(&level3::contents());
 }
 
 #[test]
@@ -161,9 +167,7 @@ fn a_history_that_is_raised_to_level_2_leads_to_the_recorded_hashes_and_snapshot
     let node = home.open().unwrap();
     node.goes_on_as_recorded(&raised(node.applied()), "v2/further.txt");
     assert_eq!(node.state.level(), Level::SECOND);
-    if updating() {
-        recorded("v2/snapshot.hex", &hex_lines(&node.snapshot()));
-    }
+
     let other_home = Home::empty();
     let other = other_home.create();
     other.install(&unhex("v2/snapshot.hex")).unwrap();

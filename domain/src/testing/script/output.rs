@@ -61,7 +61,10 @@ fn done_shown(done: &Done) -> String {
         Done::AccessCodes { sale, .. } => format!("access codes for {sale}"),
         Done::Image(image) => format!("image {}", image.id),
         Done::FeatureLevel(level) => format!("feature level {level}"),
-        Done::Settings(row) => format!("settings v{}", row.row.version),
+        Done::Settings(row) | Done::SettingsWithExtra(row, _) => {
+            format!("settings v{}", row.row.version)
+        }
+        Done::Message(mailing) => format!("message {}", mailing.id),
         Done::Ticked { more, next_due } => {
             let next = next_due.map_or("-".into(), |at| at.get().to_string());
             format!("ticked more={more} next_due_ms={next}")
@@ -114,6 +117,9 @@ fn event_shown(event: &Event) -> String {
             format!("{name} {product} discontinued={discontinued}")
         }
         Event::OrderChanged { order, status, .. } => format!("{name} {order} {}", status.as_str()),
+        Event::WaitlistLowered { entry, quantity, .. } => {
+            format!("{name} {entry} quantity={quantity}")
+        }
         Event::SettingsChanged | Event::ShopChanged => name.into(),
         Event::User { user, .. } => format!("{name} {user}"),
         Event::Session { session, user, .. } => format!("{name} {session} of {user}"),

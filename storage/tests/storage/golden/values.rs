@@ -1,8 +1,9 @@
-//! Values of feature level 1; new ones go into [`level2`].
+//! Values of feature level 1; new ones go into [`level3`].
 //!
 //! One value of every kind that is stored or proposed, each field different from its neighbours.
 
 pub(super) mod level2;
+pub(super) mod level3;
 
 use std::sync::Arc;
 

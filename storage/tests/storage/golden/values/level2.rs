@@ -1,4 +1,4 @@
-//! The values that feature level 2 added. Those of the parent module are released, and stay as they are.
+//! The values that feature level 2 added. They are released, and stay as they are.
 
 mod openings;
 
@@ -28,7 +28,7 @@ fn parent_sale() -> Sale {
         extra: SaleExtra {
             variants: vec![OTHER_SALE],
             parent: Some(OTHER_SALE),
-            admission: Admission::default(),
+            ..SaleExtra::default()
         },
         ..sale()
     }
@@ -144,6 +144,7 @@ pub(crate) fn full_order() -> Order {
         options: options(),
         parent_product: Some(OTHER_PRODUCT),
         parent_sale: Some(OTHER_SALE),
+        ..LineExtra::default()
     };
     order.extra.shipping = ShippingFee { amount: 98, tax_basis_points: 1900 };
     let refund = RefundEntry {
@@ -197,8 +198,8 @@ fn second_factors(all: &mut Values) {
 }
 
 /// Every value with its name, encoded.
-pub(crate) fn all() -> Values {
-    let mut values = super::all(Level::SECOND);
+pub(crate) fn all(level: Level) -> Values {
+    let mut values = super::all(level);
     let all = &mut values;
     add(all, "orders.extra", &full_order());
     add_row(all, &shop());

@@ -1,0 +1,136 @@
+//! The values that feature level 3 added.
+
+use firstcome_domain::access_code::row::KeptUse;
+use firstcome_domain::effect::row::OrderNotice;
+use firstcome_domain::event::OrderEvent;
+use firstcome_domain::mailing::row::{MailingQuota, Recipient};
+use firstcome_domain::mailing::{About, Audience, Content, Mailing, MailingMail, Stage};
+use firstcome_domain::settings::SettingsExtra;
+use firstcome_domain::shop::FormerSeller;
+use firstcome_domain::waitlist::wait::UnitsWait;
+
+use super::*;
+
+const POOL: PoolId = PoolId::Sale(SALE);
+
+pub(crate) fn contents() -> Vec<Content> {
+    vec![
+        Content::Message { to: Audience::Line, subject: "Late".into(), text: "Sorry".into() },
+        Content::CalledOff("no stock".into()),
+        Content::Terms,
+        Content::Shipping(profile().shipping),
+        Content::ShipsFrom,
+        Content::Offer,
+        Content::Entered,
+        Content::SoldOut,
+        Content::Closed,
+    ]
+}
+
+/// The way a notice gets its id is format, too.
+fn mailing(content: Content) -> Mailing {
+    Mailing {
+        id: content.notice_id(POOL),
+        target: POOL,
+        content,
+        pools: vec![PoolId::Product(PRODUCT)],
+        since: stamp(120),
+        stage: Stage::Forget,
+        pool: 121,
+        next: (Revision::new(122), 123),
+        queued: 124,
+    }
+}
+
+pub(crate) fn done() -> Vec<Done> {
+    let extra = Arc::new(SettingsExtra { line_mails: true });
+    vec![
+        Done::Message(Arc::new(mailing(Content::Terms))),
+        Done::SettingsWithExtra(Box::default(), extra),
+    ]
+}
+
+pub(crate) fn refusals() -> Vec<Refusal> {
+    vec![Refusal::NotWaiting]
+}
+
+pub(crate) fn order_events() -> Vec<OrderEvent> {
+    let line = |pool| EventLine { pool, quantity: 2, unit_price: 125 };
+    let exchanged = OrderEvent::Exchanged(line(POOL), line(PoolId::Product(PRODUCT)));
+    vec![exchanged, OrderEvent::ShipsFromChanged]
+}
+
+pub(crate) fn events() -> Vec<Event> {
+    vec![Event::WaitlistLowered { entry: ENTRY, pool: POOL, quantity: 3 }]
+}
+
+pub(crate) fn order_notices() -> Vec<OrderNotice> {
+    vec![OrderNotice::Exchanged]
+}
+
+fn add_optional_fields(all: &mut Values) {
+    let mut order = order();
+    order.extra.return_window_ms = Some(126);
+    order.extra.exchanged = [(POOL, 127)].into();
+    order.lines[0].extra = LineExtra {
+        cancel_until: Some(Millis::new(128)),
+        ordered_ships_from: Some(Some(date())),
+        is_called_off: true,
+        kept_quantity: 2,
+        is_from_exchange: true,
+        ..LineExtra::default()
+    };
+    add(all, "orders.plans", &order);
+    let mut sale = sale();
+    sale.extra.follows_product = true;
+    sale.extra.earlier_openings = vec![Millis::new(129)];
+    sale.extra.called_off_at = Some(Millis::new(130));
+    add(all, "sales.plans", &sale);
+    let entry = WaitlistEntry { status: EntryStatus::PassedOver, ..waitlist_entry() };
+    add(all, "waitlist_entries.passed_over", &entry);
+}
+
+fn add_mails(all: &mut Values) {
+    let of_mailing = |about| {
+        Notice::Mailing(MailingMail {
+            mailing: MESSAGE,
+            since: Revision::new(131),
+            pool: POOL,
+            about,
+        })
+    };
+    let notices = [
+        of_mailing(About::Order(ORDER)),
+        of_mailing(About::Entry(ENTRY)),
+        Notice::PlaceEnded(ENTRY),
+        Notice::OrderChanged { order: ORDER, change: OrderNotice::Exchanged },
+    ];
+    for (position, notice) in notices.into_iter().enumerate() {
+        let mail = effect(Work::Mail(Mail::Notice { user: USER, notice }));
+        add(all, format!("effects.plans.{position}"), &mail);
+    }
+}
+
+/// Every value with its name, encoded.
+pub(crate) fn all() -> Values {
+    let mut values = level2::all(Level::THIRD);
+    let all = &mut values;
+    for content in contents() {
+        add_row(all, &mailing(content));
+    }
+    add_row(all, &Recipient { mailing: MESSAGE, user: USER, since: Revision::new(132) });
+    add_row(all, &MailingQuota { queued: [(133, 134)].into() });
+    add_row(all, &SettingsExtra { line_mails: true });
+    add_row(all, &FormerSeller { until: Millis::new(135), seller: profile().seller });
+    add_row(all, &UnitsWait { sale: SALE, until: Millis::new(136) });
+    add_row(all, &KeptUse { sale: SALE, holder: [8; 16], uses: 137 });
+    add_optional_fields(all);
+    add_mails(all);
+    let changed = |what| Event::OrderChanged { order: ORDER, status: Status::Paid, what };
+    let called_off = Event::Sale { sale: SALE, what: SaleEvent::CalledOff, phase: Phase::Closed };
+    let facts = order_events().into_iter().map(changed).chain(events()).chain([called_off]);
+    add_facts(all, facts.collect());
+    add_actions(all, "level3.", level_3_actions());
+    add_outcomes(all, "level3.", done(), refusals());
+    values
+}
