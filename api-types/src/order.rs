@@ -397,6 +397,7 @@ pub struct ReturnReceipt {
 /// What becomes of the units of a canceled order.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(example = json!({ "restock": false }))]
 pub struct NewCancellation {
     /// Whether they can be sold again, as they are by default; otherwise they are scrapped.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
@@ -407,7 +408,7 @@ pub struct NewCancellation {
 /// What goes back. Without `lines`: all units that are returnable.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(example = json!({}))]
+#[schema(example = json!({ "lines": [{ "sale_id": "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA", "quantity": 1 }] }))]
 pub struct NewReturn {
     /// The units that go back. The order goes on with the rest.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]

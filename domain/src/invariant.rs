@@ -291,9 +291,11 @@ impl Check {
         let (id, status) = (order.id, order.status);
         let unpaid = status == Status::PaymentPending;
         let lacks_movements = Some(order.ticket.revision) <= self.archived_until;
-        let exchanged = |pool| i128::from(order.extra.exchanged.get(&pool).copied().unwrap_or(0));
+        let taken_back = order.extra.exchanged.iter();
+        let exchanged =
+            |pool| taken_back.clone().find(|it| it.0 == pool).map_or(0, |it| i128::from(it.1));
         let is_gone = |pool: &&PoolId| order.lines.iter().all(|line| line.pool != **pool);
-        for pool in order.extra.exchanged.keys().filter(is_gone) {
+        for pool in taken_back.clone().map(|it| &it.0).filter(is_gone) {
             let moved = self.units.remove(&(id, *pool)).unwrap_or_default();
             let want = OrderUnits { ever_held: exchanged(*pool), ..OrderUnits::default() };
             self.require(moved == want || lacks_movements, Rule::S9, || {

@@ -30,6 +30,7 @@ const TAGS: [(&str, &str); 24] = [
     ("staff: sales", "Create, change, pause and close sales."),
     ("staff: stock", "Add, remove and move units."),
     ("staff: orders", "Orders of all customers, and their shipment."),
+    ("staff: messages", "Write to the people of a sale or a product."),
     ("staff: payments", "Payments of all customers, and the books of providers."),
     ("staff: users", "Customers, staff, and tokens for a shop's own server."),
     ("staff: API keys", "Keys for programs."),

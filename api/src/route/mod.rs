@@ -128,6 +128,8 @@ mod tests {
             long,
             [
                 "get_sale_totals",
+                "get_sale_audience",
+                "get_product_audience",
                 "upload_image",
                 "import_products",
                 "import_shipments",
@@ -199,7 +201,7 @@ mod tests {
             let moves = ["orders", "cancellations", "returns", "return-receipts"]
                 .into_iter()
                 .chain(["stock-adjustments", "allotments", "settlements", "extensions"])
-                .chain(["payments", "confirmations", "refunds"])
+                .chain(["payments", "confirmations", "refunds", "exchanges"])
                 .any(|last| spec.operation.path.ends_with(last));
             let demanded = spec.key == KeyRule::Required;
             assert_eq!(

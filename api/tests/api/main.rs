@@ -35,6 +35,7 @@ mod order_mails;
 mod pages;
 mod pasted_input;
 mod payments;
+mod plans;
 mod protocol;
 mod quorum;
 mod reconciliation;

@@ -29,10 +29,11 @@ struct Shop {
 }
 
 /// The subject and the plain part of a mail.
-struct Mail(String);
+#[derive(Debug)]
+pub(crate) struct Mail(String);
 
 impl Mail {
-    fn parse(file: &str) -> Self {
+    pub(crate) fn parse(file: &str) -> Self {
         let unfolded = file.replace("\r\n ", " ");
         let subject = unfolded.lines().find(|line| line.starts_with("Subject: ")).unwrap();
         let (_, part) = file.split_once("Content-Type: text/plain").unwrap();
@@ -47,7 +48,7 @@ impl Mail {
     }
 
     #[track_caller]
-    fn says(self, said: &[&str]) -> Self {
+    pub(crate) fn says(self, said: &[&str]) -> Self {
         for words in said {
             assert!(self.0.contains(words), "no {words:?} in {}", self.0);
         }
@@ -55,7 +56,7 @@ impl Mail {
     }
 
     #[track_caller]
-    fn lacks(self, unsaid: &[&str]) {
+    pub(crate) fn lacks(self, unsaid: &[&str]) {
         for words in unsaid {
             assert!(!self.0.contains(words), "{words:?} in {}", self.0);
         }

@@ -136,6 +136,8 @@ pub enum OrderNotice {
     ReturnRejected,
     /// Staff exchanged some of its units. From level 3 on.
     Exchanged,
+    /// Staff took units out of it for which no money goes back. From level 3 on.
+    UnitsRemoved,
 }
 
 /// One effect row.

@@ -72,7 +72,7 @@ fn changes<V: View>(draft: &Draft<'_, V>) -> Vec<(Content, PoolId)> {
         let rules = before.map(|shop| shop.profile.shipping.clone()).unwrap_or_default();
         if rules != now.profile.shipping {
             let pools = queue::pools(draft).into_iter();
-            found.extend(pools.map(|pool| (Content::Shipping(rules.clone()), pool)));
+            found.extend(pools.map(|pool| (Content::Shipping(Some(rules.clone())), pool)));
         }
     }
     found
@@ -128,7 +128,9 @@ fn target_of<V: View>(draft: &mut Draft<'_, V>, content: &Content, pool: PoolId)
 fn replace<V: View>(draft: &mut Draft<'_, V>, mut mailing: Mailing) {
     if let Some(last) = draft.get::<Mailing>(mailing.id).filter(|last| last.is_sending()) {
         mailing.pools.extend(&last.pools);
-        mailing.content = last.content.clone();
+        if let Content::Shipping(rules) = &mut mailing.content {
+            *rules = None;
+        }
         if last.content == Content::Closed {
             // The lines of variants may close in several log entries.
             mailing.since = last.since;

@@ -91,7 +91,8 @@ impl Mailing {
             Content::Terms | Content::ShipsFrom => goes_on,
             Content::Offer | Content::SoldOut => entry.is_waiting(),
             Content::Entered => entry.is_waiting() && entry.lot.is_some(),
-            Content::Shipping(rules) => {
+            Content::Shipping(None) => goes_on && entry.country.is_some(),
+            Content::Shipping(Some(rules)) => {
                 let before = Profile { shipping: rules.clone(), ..Profile::default() };
                 goes_on && fee(view, &before, entry) != fee(view, &view.shop().profile, entry)
             }

@@ -42,8 +42,8 @@ pub enum Content {
     CalledOff(String),
     /// The terms for which people wait have changed.
     Terms,
-    /// The shipping rules are no longer these.
-    Shipping(Vec<ShippingRule>),
+    /// The shipping rules are no longer these. `None` after a second change, when people may know either.
+    Shipping(Option<Vec<ShippingRule>>),
     /// The first day of shipping has changed.
     ShipsFrom,
     /// What people wait for was withdrawn, or is on offer again.
@@ -155,8 +155,10 @@ impl Mailing {
     /// Whether a newer notice has taken the place of one of its mails.
     pub fn has_replaced(&self, mail: &MailingMail) -> bool {
         // The other notices go to other people each time.
-        matches!(self.content, Content::Terms | Content::ShipsFrom | Content::Offer)
-            && self.since.revision != mail.since
+        matches!(
+            self.content,
+            Content::Terms | Content::Shipping(None) | Content::ShipsFrom | Content::Offer
+        ) && self.since.revision != mail.since
             && self.pools.contains(&mail.pool)
     }
 }

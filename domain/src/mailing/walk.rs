@@ -48,7 +48,9 @@ pub(super) fn step<V: View>(draft: &mut Draft<'_, V>, mailing: Mailing, room: u3
         quota.add(draft.now(), room.saturating_sub(walk.mails));
         draft.put(quota);
     }
-    draft.put(walk.mailing);
+    if draft.get::<Mailing>(walk.mailing.id).as_deref() != Some(&walk.mailing) {
+        draft.put(walk.mailing);
+    }
 }
 
 /// Stores a new mailing, and changes its first orders at once. The cursor stays at the start, because

@@ -133,8 +133,11 @@ fn replace(order: &mut Order, old: &Line, new: &Line) -> Result<(), Refusal> {
         line.quantity = line.quantity.saturating_sub(new.quantity);
     }
     order.lines.retain(|line| line.quantity > 0);
-    let taken_back = order.extra.exchanged.entry(old.pool).or_default();
-    *taken_back = taken_back.saturating_add(new.quantity);
+    let exchanged = &mut order.extra.exchanged;
+    match exchanged.iter_mut().find(|(pool, _)| *pool == old.pool) {
+        Some((_, units)) => *units = units.saturating_add(new.quantity),
+        None => exchanged.push((old.pool, new.quantity)),
+    }
     field::require(order.lines.len() <= LINES_MAX, "/to", "too_many_lines")
 }
 

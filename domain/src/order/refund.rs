@@ -247,6 +247,9 @@ impl PartialRefund {
             NewRefund { capture: 0, amount, reason, note },
             !lines.is_empty(),
         );
+        if amount == 0 && !lines.is_empty() && draft.has(Feature::ExactRefunds) {
+            notify_of_change(draft, order, OrderNotice::UnitsRemoved);
+        }
         if !lines.is_empty() {
             let what = OrderEvent::UnitsRefunded(lines);
             draft.publish(Event::OrderChanged { order: order.id, status: order.status, what });

@@ -1,7 +1,5 @@
 //! An order: units set aside for one customer until paid for or run out of time.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 
 use super::number::OrderNumber;
@@ -304,8 +302,8 @@ optional_fields! {
         pub access_code: Option<Digest>,
         /// The return window that its buyer was told. From level 3 on, as is the next.
         pub return_window_ms: Option<i64>,
-        /// The units of each pool that exchanges took back.
-        pub exchanged: BTreeMap<PoolId, u32>,
+        /// The units of each pool that exchanges  took back.
+        pub exchanged: Vec<(PoolId, u32)>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,

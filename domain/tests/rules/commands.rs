@@ -60,7 +60,7 @@ fn is_of_level_2(action: &Action) -> bool {
     action.tag() >= 150 || action.name() == "MailResend"
 }
 
-/// At least one of each command, with no value of level 2 in a command of level 1.
+/// At least one of each command up to level 2, with no value of level 2 in a command of level 1.
 fn of_each_kind() -> Vec<Action> {
     let mut old = samples::actions();
     // These two clear a field with `Some(None)`, which JSON reads back as `None`.
@@ -226,8 +226,9 @@ fn tags_and_names_of_commands_are_unique() {
 
 #[test]
 fn every_command_survives_being_encoded() {
-    let actions = of_each_kind();
-    let known: BTreeSet<_> = actions.iter().map(|action| (action.tag(), action.name())).collect();
+    let (actions, of_level_3) = (of_each_kind(), samples::level_3_actions());
+    let known: BTreeSet<_> =
+        actions.iter().chain(&of_level_3).map(|action| (action.tag(), action.name())).collect();
     assert_eq!(known, Action::ALL.iter().copied().collect(), "a command has no sample");
     for action in actions {
         assert_eq!(encoded_and_decoded(&action, Level::FIRST), action);
@@ -235,6 +236,22 @@ fn every_command_survives_being_encoded() {
     }
     for action in with_values_of_level_2() {
         assert_eq!(encoded_and_decoded(&action, Level::SECOND), action);
+    }
+    for action in of_level_3 {
+        assert_eq!(encoded_and_decoded(&action, Level::THIRD), action);
+    }
+}
+
+/// Release 0.2.0 could not read them.
+#[test]
+fn level_2_refuses_the_commands_and_values_of_level_3() {
+    let refusal = Refusal::FeatureUnavailable { level: 3 };
+    let mut shop = Shop::at_level_2();
+    for action in samples::level_3_actions() {
+        assert_eq!(unavailable(&action, Level::SECOND).as_ref(), Some(&refusal), "{action:?}");
+        assert_eq!(unavailable(&action, Level::THIRD), None, "{action:?}");
+        let step = shop.ask(ADMIN, action);
+        assert_eq!((code(&step), step.changes), (refusal.code(), Vec::new()));
     }
 }
 

@@ -13,6 +13,7 @@ use proptest::prelude::*;
 
 use crate::corrections::{Correction, correction, terms};
 use crate::people::{Personal, acting, asked, personal};
+use crate::plans::{Plan, plan};
 use crate::shop::*;
 
 pub(crate) const SECOND_SALE: SaleId = SaleId::new(2);
@@ -114,6 +115,8 @@ pub(crate) enum Operation {
     },
     /// Something that came with level 2.
     Correction(Correction),
+    /// Something that came with level 3.
+    Plan(Plan),
 }
 
 #[derive(Clone, Debug)]
@@ -236,6 +239,47 @@ pub(crate) fn level_2_steps() -> impl Strategy<Value = Vec<Step>> {
             // Keys would mostly replay what is being tried.
             let without_key = |step| Step { key: None, ..step };
             before.into_iter().chain([raise]).chain(terms).chain(after).map(without_key).collect()
+        },
+    )
+}
+
+/// Lines and orders whose plans change, at level 3: from the start, or after some steps at level 2.
+/// All customers but the last have accounts.
+pub(crate) fn level_3_steps() -> impl Strategy<Value = Vec<Step>> {
+    let operation = || {
+        let lines = prop::collection::vec((0..POOLS.len(), 1..=2u32), 1..=2);
+        prop_oneof![
+            3 => lines.prop_map(|lines| Operation::Order { lines }),
+            4 => (1..3usize, 1..=2u32).prop_map(|(pool, quantity)| Operation::Join { pool, quantity }),
+            3 => shop_operation(),
+            5 => any::<bool>().prop_map(|restock| Operation::Onward { restock }),
+            4 => correction().prop_map(Operation::Correction),
+            8 => plan().prop_map(Operation::Plan),
+        ]
+    };
+    let some = |count| prop::collection::vec(step(operation()), count);
+    let terms = prop::collection::vec(step(terms().prop_map(Operation::Correction)), 0..3);
+    (terms, prop_oneof![some(0..1), some(1..20)], some(10..50)).prop_map(
+        |(terms, before, after)| {
+            let at_once =
+                |operation| Step { wait_ms: 0, customer: 1, order: 0, key: None, operation };
+            let accounts =
+                (1..=3).flat_map(|user| [Personal::next(user); Personal::STEPS_TO_SIGN_UP]);
+            let start = accounts
+                .map(Operation::Account)
+                .chain([Operation::Raise { is_new_cluster: false }]);
+            let steps = start.map(at_once).chain(terms).chain(before);
+            // The last customer takes the units of the first sale, and the others wait for them.
+            let crowd = (1..=4).rev().map(|customer| {
+                let (order, join) = (
+                    Operation::Order { lines: vec![(1, 2)] },
+                    Operation::Join { pool: 1, quantity: 2 },
+                );
+                Step { customer, ..at_once(if customer == 4 { order } else { join }) }
+            });
+            let steps =
+                steps.chain([at_once(Operation::Plan(Plan::Raise))]).chain(crowd).chain(after);
+            steps.map(|step| Step { key: None, ..step }).collect()
         },
     )
 }
@@ -401,9 +445,9 @@ impl Run {
                 asked(&self.memory, *operation, self.mails)
             }
             Operation::Raise { is_new_cluster } => {
-                let raise = FeatureLevelRaise { to: 2, release: "0.2.0".into() };
-                (if *is_new_cluster { CLUSTER } else { ADMIN }, Action::FeatureLevelRaise(raise))
+                (if *is_new_cluster { CLUSTER } else { ADMIN }, raise_to(2))
             }
+            Operation::Plan(plan) => self.plan(plan, step),
             Operation::Correction(correction) => self.correction(correction, step),
             Operation::Tick | Operation::Onward { .. } => (Actor::Node, Action::Tick(Tick)),
         };

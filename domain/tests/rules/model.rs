@@ -3,6 +3,7 @@
 //! of an order once it is placed.
 
 mod orders;
+mod plans;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -16,6 +17,7 @@ use firstcome_domain::{Millis, OrderId, SaleId, UserId, WaitlistEntryId};
 
 pub(crate) use self::orders::Summary;
 use self::orders::{Item, Sold};
+use self::plans::needs_level_3;
 use crate::history::{CLUSTER, POOLS, Q};
 use crate::shop::{DAY, P, PAY_WITHIN};
 
@@ -25,6 +27,7 @@ struct Goods {
     no_shipping: bool,
     is_final_sale: bool,
     ships_from: i64,
+    cancel_until: Option<i64>,
 }
 
 /// A place in a line, in the order of the log.
@@ -45,12 +48,14 @@ struct Offer {
     price: i64,
     paused: bool,
     closed: bool,
+    is_called_off: bool,
 }
 
 #[derive(Default)]
 pub(crate) struct Model {
     now: i64,
-    is_level_2: bool,
+    /// 0 until the level is raised.
+    level: u16,
     /// `None` while nobody has written any.
     settings: Option<Settings>,
     products: BTreeMap<PoolId, Goods>,
@@ -81,7 +86,8 @@ impl Model {
         self.fresh_ids = fresh_ids;
         self.let_time_pass();
         self.serve_lines();
-        if !self.is_level_2 && needs_level_2(&command.action) {
+        let action = &command.action;
+        if (self.level < 2 && needs_level_2(action)) || (self.level < 3 && needs_level_3(action)) {
             return "feature_unavailable";
         }
         if let Some(key) = command.receipt
@@ -164,19 +170,29 @@ impl Model {
                 self.next_in_line(pool).filter(|_| is_open && !self.discontinued)
             {
                 self.places[place].waits = false;
-                let Waiter { customer, quantity, has_address, .. } = self.places[place];
-                if self.may_have(customer, &[(pool, quantity)]).is_err() {
+                let Waiter { customer, mut quantity, has_address, .. } = self.places[place];
+                if let Some(offer) = self.sales.get(&pool).filter(|_| self.level >= 3) {
+                    let used =
+                        self.units(pool, |it| it.customer == customer && it.status.is_sold());
+                    quantity = quantity.min(offer.limit.saturating_sub(used)).max(1);
+                }
+                if self.may_have(customer, &[(pool, quantity)], self.level >= 3).is_err() {
                     continue;
                 }
                 let id = self.fresh_ids.pop_front().expect("the rules served fewer than the model");
                 self.hold(id, customer, vec![self.item((pool, quantity))], has_address);
+                self.orders.last_mut().unwrap().is_from_line = true;
             }
         }
     }
 
     fn next_in_line(&self, pool: PoolId) -> Option<usize> {
         let free = self.available(pool);
-        self.places.iter().position(|it| it.waits && it.pool == pool && it.quantity <= free)
+        let limit =
+            self.sales.get(&pool).filter(|_| self.level >= 3).map_or(u64::MAX, |it| it.limit);
+        self.places
+            .iter()
+            .position(|it| it.waits && it.pool == pool && it.quantity.min(limit) <= free)
     }
 
     fn join(&mut self, actor: Actor, ask: &WaitlistJoin) -> Result<(), &'static str> {
@@ -186,7 +202,7 @@ impl Model {
             return Err("invalid_field");
         }
         self.is_open(&[(pool, quantity)])?;
-        let verdict = self.may_have(customer, &[(pool, quantity)]);
+        let verdict = self.may_have(customer, &[(pool, quantity)], true);
         if verdict == Err("already_holding") {
             return verdict;
         }
@@ -274,13 +290,22 @@ impl Model {
                 self.change_product(ask);
                 Ok(())
             }
-            Action::SettingsUpdate(ask) => {
+            Action::SaleUpdate(ask) => self.change_sale(ask),
+            Action::SaleCallOff(ask) => self.call_off(ask),
+            Action::WaitlistLower(ask) => self.lower(actor, ask),
+            Action::SettingsUpdate(ask)
+            | Action::SettingsExtraUpdate(SettingsExtraUpdate { update: ask, .. }) => {
                 self.settings = Some(ask.settings);
                 Ok(())
             }
-            Action::FeatureLevelRaise(_) => self.raise(actor),
+            Action::FeatureLevelRaise(ask) => self.raise(actor, ask.to),
             Action::OrderReinstate(ask) => self.reinstate(ask),
-            Action::Tick(_) => Ok(()),
+            Action::Tick(_)
+            | Action::MessageSend(_)
+            | Action::MailingStep(_)
+            | Action::EmailCodeRequest(_)
+            | Action::EmailCodeConfirm(_)
+            | Action::UserSignUp(_) => Ok(()),
             other => self.act_on_order(actor, other),
         }
     }
@@ -302,6 +327,7 @@ impl Model {
             price: ask.price.map_or(self.products[&general].price, |price| price.amount),
             paused: false,
             closed: false,
+            is_called_off: false,
         };
         self.sales.insert(allotted, offer);
     }
@@ -319,7 +345,7 @@ impl Model {
             }
         }
         self.is_open(&lines)?;
-        self.may_have(customer, &lines)?;
+        self.may_have(customer, &lines, false)?;
         let is_short = |line: &(PoolId, u64)| {
             self.available(line.0) < line.1 || self.next_in_line(line.0).is_some()
         };
@@ -353,14 +379,20 @@ impl Model {
     }
 
     /// Whether the customer may have that much more.
-    fn may_have(&self, customer: UserId, lines: &[(PoolId, u64)]) -> Result<(), &'static str> {
+    fn may_have(
+        &self,
+        customer: UserId,
+        lines: &[(PoolId, u64)],
+        is_in_line: bool,
+    ) -> Result<(), &'static str> {
         let offers = || lines.iter().filter_map(|line| Some((self.sales.get(&line.0)?, *line)));
         let unpaid =
             |order: &Sold| order.customer == customer && order.status == Status::PaymentPending;
         if offers().any(|(_, line)| self.units(line.0, unpaid) > 0) {
             return Err("already_holding");
         }
-        if self.orders.iter().filter(|order| unpaid(order)).count() >= 10 {
+        let counts = |order: &&Sold| unpaid(order) && !(order.is_from_line && self.level >= 3);
+        if !is_in_line && self.orders.iter().filter(counts).count() >= 10 {
             return Err("too_many_pending_orders");
         }
         let mine =
@@ -378,17 +410,21 @@ impl Model {
 
     /// A line as it is sold now.
     fn item(&self, (pool, quantity): (PoolId, u64)) -> Item {
-        let Goods { price, no_shipping, is_final_sale, .. } = *self.product_of(pool);
+        let Goods { price, no_shipping, is_final_sale, cancel_until, .. } = *self.product_of(pool);
         let price = self.sales.get(&pool).map_or(price, |offer| offer.price);
-        Item { pool, left: quantity, price, no_shipping, is_final_sale }
+        Item { pool, left: quantity, price, no_shipping, is_final_sale, cancel_until, keeps: 0 }
     }
 
     fn hold(&mut self, id: OrderId, customer: UserId, lines: Vec<Item>, has_address: bool) {
-        let hold = |pool| self.sales.get(pool).map_or(PAY_WITHIN, |offer| offer.pay_within);
+        let settings = self.settings.unwrap_or_default();
+        let hold =
+            |pool| self.sales.get(pool).map_or(settings.pay_within_ms, |offer| offer.pay_within);
         let due = self.now + lines.iter().map(|line| hold(&line.pool)).min().unwrap();
         let wishes = self.wishes.entry(customer).or_default();
         wishes.retain(|wish| lines.iter().all(|line| line.pool != wish.target));
-        self.orders.push(Sold::new(id, customer, lines, has_address, due, self.is_level_2));
+        let mut order = Sold::new(id, customer, lines, has_address, due, self.level >= 2);
+        order.return_window = if self.level >= 3 { settings.return_window_ms } else { 0 };
+        self.orders.push(order);
         self.pay_if_free(self.orders.len() - 1);
     }
 
@@ -398,11 +434,13 @@ impl Model {
         ensure(old.status == Status::Expired, "wrong_status")?;
         ensure(!old.is_reinstated, "already_reinstated")?;
         let lines: Vec<_> = old.lines.iter().map(|line| (line.pool, line.left)).collect();
+        let is_off = |pool| self.sales.get(&pool).is_some_and(|offer| offer.is_called_off);
+        ensure(!lines.iter().any(|line| is_off(line.0)), "sale_closed")?;
         let is_closed = |pool| self.sales.get(&pool).is_some_and(|offer| offer.closed);
         let source = |pool| if is_closed(pool) { P } else { pool };
         let sources: Vec<_> = lines.iter().map(|line| (source(line.0), line.1)).collect();
         self.is_open(&sources)?;
-        self.may_have(old.customer, &lines)?;
+        self.may_have(old.customer, &lines, false)?;
         for (pool, _) in &sources {
             let need: u64 = sources.iter().filter(|it| it.0 == *pool).map(|it| it.1).sum();
             ensure(self.waiting(*pool) == 0 && need <= self.available(*pool), "sold_out")?;
@@ -430,14 +468,17 @@ impl Model {
         goods.price = ask.price.map_or(goods.price, |price| price.amount);
         goods.no_shipping = ask.no_shipping.unwrap_or(goods.no_shipping);
         goods.is_final_sale = ask.extra.is_final_sale.unwrap_or(goods.is_final_sale);
+        if let Some(until) = ask.extra.cancel_until {
+            goods.cancel_until = until.map(Millis::get);
+        }
         if let Some(date) = ask.extra.ships_from {
             goods.ships_from = date.map_or(0, |date| date.start().get());
         }
     }
 
-    fn raise(&mut self, actor: Actor) -> Result<(), &'static str> {
-        ensure(!self.is_level_2, "invalid_field")?;
-        self.is_level_2 = true;
+    fn raise(&mut self, actor: Actor, to: u16) -> Result<(), &'static str> {
+        ensure(self.level < to, "invalid_field")?;
+        self.level = to;
         if actor == CLUSTER && self.settings.is_none() {
             self.settings = Some(Settings {
                 ship_after_ms: None,

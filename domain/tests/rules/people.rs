@@ -44,6 +44,14 @@ pub(crate) struct Personal {
     pick: u8,
 }
 
+impl Personal {
+    pub(crate) const STEPS_TO_SIGN_UP: usize = 3;
+
+    pub(crate) const fn next(user: u8) -> Self {
+        Self { what: What::Next, user, pick: 0 }
+    }
+}
+
 pub(crate) fn personal() -> impl Strategy<Value = Personal> {
     let what = prop_oneof![
         2 => Just(What::Send),

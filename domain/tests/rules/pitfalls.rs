@@ -391,7 +391,8 @@ fn tick_reads_only_due_rows() {
         "image_uploads",
     ];
     let retention = ["settings", "retention", "journal", "journal"];
-    let wanted: Vec<_> = ["due"].into_iter().chain(over).chain(retention).collect();
+    let wanted: Vec<_> =
+        ["due", "feature_level"].into_iter().chain(over).chain(retention).collect();
     assert_eq!(tables, wanted, "{reads:?}");
 }
 

@@ -15,6 +15,7 @@ use firstcome_domain::order::{Line, Order, Source, Status};
 use firstcome_domain::payment::facts::RefundStatus;
 use firstcome_domain::payment::refunds;
 use firstcome_domain::registry::{INDEXES, TABLES, visit_kind};
+use firstcome_domain::stock::{PoolId, Usage};
 use firstcome_domain::testing::memory::{Lookups as _, Memory};
 use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::wishlist::WishlistItem;
@@ -29,6 +30,7 @@ use crate::history::*;
 use crate::model::{Model, Summary};
 use crate::registry::RowsOf;
 use crate::shop::*;
+use crate::told::Witness;
 
 pub(crate) type Verdict = Result<(), TestCaseError>;
 
@@ -40,11 +42,12 @@ pub(crate) fn config() -> Config {
     Config { failure_persistence: None, rng_seed, ..config }
 }
 
-/// Runs a property over random histories of both levels.
+/// Runs a property over random histories of all levels.
 fn try_histories(property: impl Fn(&[Step]) -> Verdict) {
     try_each(steps(), &property);
     let config = Config { cases: config().cases / 4, ..config() };
-    TestRunner::new(config).run(&level_2_steps(), |steps| property(&steps)).unwrap();
+    TestRunner::new(config.clone()).run(&level_2_steps(), |steps| property(&steps)).unwrap();
+    TestRunner::new(config).run(&level_3_steps(), |steps| property(&steps)).unwrap();
 }
 
 fn try_each(steps: impl Strategy<Value = Vec<Step>>, property: impl Fn(&[Step]) -> Verdict) {
@@ -110,10 +113,16 @@ fn a_repeated_command_gets_the_first_outcome() {
                 command.receipt = Some(key(u8::try_from(place + 100).unwrap(), 0));
             }
             let first = run.propose(command.clone()).clone();
+            // A return that ends in part gives its order an earlier timer back.
+            let is_due = run.memory.next_due().is_some_and(|at| at.get() <= run.now);
             let copy = run.propose(command).clone();
             // Every wrong code counts.
             let is_wrong = copy.outcome == Outcome::Refused(Refusal::CodeInvalid);
-            prop_assert!(copy.changes.is_empty() || is_wrong, "the copy of {:?} acted", step);
+            prop_assert!(
+                copy.changes.is_empty() || is_wrong || is_due,
+                "the copy of {:?} acted",
+                step
+            );
             // Whatever the state says by now: the key was decided, unless it was refused ahead of the
             // rules, the refusal is one that is forgotten, or the first one shut its asker out.
             let is_denied = first.outcome == Outcome::Refused(Refusal::PermissionDenied)
@@ -151,7 +160,7 @@ fn a_state_rebuilt_at_any_point_decides_alike() {
         prop_assert_eq!(restored, whole.memory);
         Ok(())
     };
-    runner.run(&(prop_oneof![steps(), level_2_steps()], cut), property).unwrap();
+    runner.run(&(prop_oneof![steps(), level_2_steps(), level_3_steps()], cut), property).unwrap();
 }
 
 /// Rules P4 and S7.
@@ -210,7 +219,12 @@ fn no_undersell(memory: &Memory, outcome: &Outcome, entry: &Entry) -> Verdict {
             prop_assert!(available < wanted || line.any(fits));
         }
         Outcome::Done(_) => {
-            for usage in memory.usages() {
+            // Others may have bought under a higher limit.
+            let is_new = |it: &&Usage| {
+                Some(it.customer) == entry.command.actor.user()
+                    && ask.lines.iter().any(|line| line.target == PoolId::Sale(it.sale))
+            };
+            for usage in memory.usages().filter(is_new) {
                 let limit = memory.sale(usage.sale).unwrap().per_customer_limit;
                 prop_assert!(usage.used <= u64::from(limit));
             }
@@ -359,6 +373,46 @@ fn money_and_units_agree_with_a_naive_model() {
     );
 }
 
+#[test]
+fn changes_of_plan_agree_with_a_naive_model() {
+    enough(
+        &compare_with_the_model(level_3_steps()),
+        &[
+            ("feature_unavailable", 100),
+            ("sale.updated", 200),
+            ("sale_open", 50),
+            ("sale.called_off", 20),
+            ("waitlist.lowered", 10),
+            ("not_waiting", 10),
+            ("not_cancelable", 50),
+            ("order.ships_from_changed", 10),
+            ("order.units_refunded", 20),
+            ("returned", 10),
+            ("promoted", 50),
+        ],
+    );
+}
+
+/// Rule N1.
+#[test]
+fn nothing_changes_for_a_buyer_in_silence() {
+    let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
+    try_each(level_3_steps(), |steps| {
+        let (mut run, mut witness) = (Run::new(), Witness::default());
+        for step in steps {
+            let before = run.memory.clone();
+            run.step(step);
+            witness.see(&before, &run.memory, run.entries.last().unwrap().command.actor)?;
+        }
+        for (what, times) in &witness.met {
+            *met.borrow_mut().entry(what).or_default() += times;
+        }
+        witness.close(&run.memory)
+    });
+    let wanted = [("terms", 100), ("turn", 50), ("place", 20), ("units", 200), ("date", 10)];
+    enough(&met.into_inner(), &wanted);
+}
+
 /// Rule P7.
 ///
 /// Encoding panics if a field of level 2 is set.
@@ -409,7 +463,7 @@ fn decide_agrees_with_a_naive_model() {
 }
 
 /// A run that never got there proves nothing.
-fn enough(met: &BTreeMap<&str, u32>, wanted: &[(&str, u32)]) {
+pub(crate) fn enough(met: &BTreeMap<&str, u32>, wanted: &[(&str, u32)]) {
     for (what, at_least) in wanted {
         let times = met.get(what).copied().unwrap_or(0);
         assert!(times >= *at_least, "{what} was met {times} times: {met:?}");

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use firstcome_domain::ImageId;
 use firstcome_domain::ProductId;
 use firstcome_domain::WaitlistEntryId;
+use firstcome_domain::access_code::row::KeptUse;
 use firstcome_domain::cluster::FeatureLevel;
 use firstcome_domain::command::ProductCreate;
 use firstcome_domain::command::ShipTo;
@@ -18,6 +19,8 @@ use firstcome_domain::kernel::identity::LimitBy;
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{IndexDef, IndexKind, LiveRows, TableId};
+use firstcome_domain::mailing::Audience;
+use firstcome_domain::mailing::row::{MailingQuota, Recipient};
 use firstcome_domain::order_archive::{ArchiveFile, ArchivedOrder, CarryForward, FileId};
 use firstcome_domain::payment::facts::DisputeStatus;
 use firstcome_domain::person::row::PersonCharge;
@@ -27,8 +30,8 @@ use firstcome_domain::registry::{
     AnyRow, Declared, INDEXES, KindVisitor, TABLES, TableDef, index_rows, visit_kind,
 };
 use firstcome_domain::sale::Admission;
-use firstcome_domain::settings::Settings;
-use firstcome_domain::shop::{Pages, Profile};
+use firstcome_domain::settings::{Settings, SettingsExtra};
+use firstcome_domain::shop::{FormerSeller, Pages, Profile};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::testing::fixture;
@@ -36,7 +39,10 @@ use firstcome_domain::testing::memory::Memory;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::{Revision, RowStamp, Sealed, Stamp};
 use firstcome_domain::waitlist::pace::Pace;
-use firstcome_domain::{ApiKeyId, EffectId, Millis, SaleId, SessionId, UserId, WebhookId};
+use firstcome_domain::waitlist::wait::UnitsWait;
+use firstcome_domain::{
+    ApiKeyId, EffectId, MessageId, Millis, SaleId, SessionId, UserId, WebhookId,
+};
 
 use crate::payment_facts::{disputed, report};
 use crate::shop::*;
@@ -157,6 +163,7 @@ fn one_of_each() -> Memory {
     let attempt = Attempt::Failed { code: "smtp_refused".into() };
     let report = EffectReport { id: EffectId::new(2), attempts: 0, attempt };
     shop.done(Actor::Node, Action::EffectReport(report));
+    add_rows_of_level_3(&mut shop);
     shop.memory.put(ArchiveFile {
         id: FileId::of(1, b"rows"),
         orders: 1,
@@ -174,6 +181,22 @@ fn one_of_each() -> Memory {
     });
     shop.memory.put(CarryForward { pool: P, opening: shop.stock(P), sold: 0 });
     shop.memory
+}
+
+fn add_rows_of_level_3(shop: &mut Shop) {
+    shop.done(ADMIN, raise_to(3));
+    shop.done(STAFF, message(1, S, Audience::All));
+    let mut order = shop.row(82);
+    order.lines[0].extra.is_from_exchange = true;
+    let (memory, until) = (&mut shop.memory, Millis::new(1));
+    memory.put(order);
+    let (mailing, user, since) = (MessageId::new(1), UserId::new(1), Revision::new(1));
+    memory.put(Recipient { mailing, user, since });
+    memory.put(MailingQuota::default());
+    memory.put(SettingsExtra::default());
+    memory.put(FormerSeller { until, seller: Profile::default().seller });
+    memory.put(UnitsWait { sale: SALE, until });
+    memory.put(KeptUse { sale: SALE, holder: [1; 16], uses: 1 });
 }
 
 /// Every row of one table.

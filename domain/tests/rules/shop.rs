@@ -10,6 +10,7 @@ use firstcome_domain::journal::Journal;
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::row::{Index, Row};
 use firstcome_domain::keyring::{ClusterKey, Purpose};
+use firstcome_domain::mailing::Audience;
 use firstcome_domain::order::Order;
 use firstcome_domain::outcome::Done;
 use firstcome_domain::payment::Provider;
@@ -25,9 +26,11 @@ use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
 use firstcome_domain::value::{Currency, EmailIndex, Language, Money, Sealed};
 use firstcome_domain::{
-    AddressId, Answer, Change, Decision, EffectId, Millis, OrderId, Outcome, ProductId, Refusal,
-    SaleId, SessionId, UserId, View, WaitlistEntryId, invariant,
+    AddressId, Answer, Change, Decision, EffectId, MessageId, Millis, OrderId, Outcome, ProductId,
+    Refusal, SaleId, SessionId, UserId, View, WaitlistEntryId, invariant,
 };
+
+use crate::people::{Personal, asked};
 
 pub(crate) const MINUTE: i64 = 60_000;
 pub(crate) const DAY: i64 = 24 * 60 * MINUTE;
@@ -294,6 +297,19 @@ pub(crate) const fn close(id: SaleId) -> Action {
     Action::SaleClose(SaleClose { id, if_version: None })
 }
 
+pub(crate) fn raise_to(to: u16) -> Action {
+    Action::FeatureLevelRaise(FeatureLevelRaise { to, release: format!("0.{to}.0") })
+}
+
+pub(crate) fn call_off(id: SaleId) -> Action {
+    Action::SaleCallOff(SaleCallOff { id, reason: "no stock".into() })
+}
+
+pub(crate) fn message(id: u128, target: PoolId, to: Audience) -> Action {
+    let (id, subject, text) = (MessageId::new(id), "Late".into(), "We are sorry.".into());
+    Action::MessageSend(MessageSend { id, target, to, subject, text })
+}
+
 pub(crate) struct Shop {
     pub(crate) memory: Memory,
     pub(crate) now: i64,
@@ -308,9 +324,23 @@ impl Shop {
     /// Nothing yet, at feature level 2.
     pub(crate) fn at_level_2() -> Self {
         let mut shop = Self::empty();
-        let raise = FeatureLevelRaise { to: 2, release: "0.2.0".into() };
-        shop.done(ADMIN, Action::FeatureLevelRaise(raise));
+        shop.done(ADMIN, raise_to(2));
         shop
+    }
+
+    /// Nothing yet, in a cluster that was upgraded to feature level 3.
+    pub(crate) fn at_level_3() -> Self {
+        let mut shop = Self::at_level_2();
+        shop.done(ADMIN, raise_to(3));
+        shop
+    }
+
+    /// Gives a customer an account.
+    pub(crate) fn sign_up(&mut self, number: u8) {
+        for _ in 0..Personal::STEPS_TO_SIGN_UP {
+            let (actor, action) = asked(&self.memory, Personal::next(number), number.into());
+            self.done(actor, action);
+        }
     }
 
     /// A product with 10 units.

@@ -139,3 +139,5 @@ mail-order-refund-none = There is nothing left to refund.
 mail-order-refunds-earlier = Earlier refunds for this order come to { $amount }.
 mail-order-refund-shipping = The shipping fee of { $amount } is part of the refund.
 mail-order-refunded-items = No longer part of the order:
+mail-order-units-removed = Some items are no longer part of order { $order }. No money goes back for them.
+mail-order-units-removed-subject = A change to your order { $order } at { $shop }

@@ -113,3 +113,5 @@ mail-order-refund-none = 추가로 환불해 드릴 금액은 없습니다.
 mail-order-refunds-earlier = 이 주문에서 앞서 접수된 환불은 모두 { $amount }입니다.
 mail-order-refund-shipping = 환불 금액에는 배송비({ $amount })가 포함되어 있습니다.
 mail-order-refunded-items = 주문에서 제외된 상품:
+mail-order-units-removed = 주문 { $order }에서 일부 상품이 제외되었습니다. 해당 상품에 대한 환불 금액은 없습니다.
+mail-order-units-removed-subject = [{ $shop }] 주문 { $order }의 상품이 변경되었습니다

@@ -43,6 +43,7 @@ pub(crate) fn recorded(name: &str, now: &str) -> String {
 }
 
 /// Bytes in lines of hexadecimal digits.
+#[allow(dead_code, reason = "only the `next` build still records snapshots")]
 pub(crate) fn hex_lines(bytes: &[u8]) -> String {
     bytes.chunks(50).fold(String::new(), |mut text, line| {
         for byte in line {

@@ -81,6 +81,7 @@ const CANCEL: Spec = Spec {
 const EXCHANGE: Spec = Spec {
     operation: op::exchange_units::OPERATION,
     summary: "Exchanges units of an order that is not shipped for another variant at the same price, if that has free units and nobody waits for them.",
+    key: KeyRule::Required,
     body_optional: false,
     codes: &[
         Code::WrongStatus,
@@ -122,6 +123,7 @@ const REJECT: Spec = Spec {
 const REINSTATE: Spec = Spec {
     operation: op::reinstate_order::OPERATION,
     summary: "Places a new, unpaid order with the lines, prices and address of an expired one, if the units are free and nobody waits for them.",
+    key: KeyRule::Required,
     permission: Permission::OrdersCreate,
     codes: &[
         Code::WrongStatus,

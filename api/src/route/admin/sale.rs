@@ -76,6 +76,7 @@ const CALL_OFF: Spec = Spec {
     operation: op::call_off_sale::OPERATION,
     summary: "Calls a sale off: closes it, ends its line, cancels its unpaid orders, refunds its units in orders that are not shipped, and mails everybody the reason.",
     permission: Permission::PaymentsResolve,
+    key: KeyRule::Required,
     body_optional: false,
     codes: &[Code::SaleClosed, Code::PartOfSale, Code::FeatureUnavailable],
     ..STEP

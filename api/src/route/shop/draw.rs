@@ -67,7 +67,8 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&DRAW, draw).with(&LEAVES, leaves).with(&LEAVES_FILE, file).with(&LINE, line)
 }
 
-/// Reads what belongs to the sale that the path names, if the caller may see that.
+/// Reads what belongs to the sale that the path names, if the caller may see that. A draw that somebody
+/// has entered stays public when its product becomes a draft.
 async fn read_sale<R>(
     call: &Call,
     read: impl FnOnce(&ReadView, Arc<Sale>) -> Result<R, Problem>,
@@ -77,7 +78,11 @@ async fn read_sale<R>(
         if view.level() < Level::SECOND {
             return Err(unavailable());
         }
-        let is_visible = |sale: &Arc<Sale>| visible(view, sale.product, is_staff(call)).is_some();
+        let is_entered = |id| view.get::<Draw>(id).is_some_and(|draw| draw.entries > 0);
+        let is_visible = |sale: &Arc<Sale>| {
+            visible(view, sale.product, is_staff(call)).is_some()
+                || view.get::<Sale>(sale.whole()).is_some_and(|whole| whole.lines().any(is_entered))
+        };
         read(view, view.get::<Sale>(id).filter(is_visible).ok_or_else(|| missing("sale"))?)
     });
     let Read { value, revision } = found.await?;

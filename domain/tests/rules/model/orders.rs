@@ -23,6 +23,9 @@ pub(super) struct Item {
     pub(super) price: i64,
     pub(super) no_shipping: bool,
     pub(super) is_final_sale: bool,
+    pub(super) cancel_until: Option<i64>,
+    /// Units that the requested return leaves out.
+    pub(super) keeps: u64,
 }
 
 #[derive(Clone)]
@@ -36,12 +39,15 @@ pub(super) struct Sold {
     /// It was placed at level 2.
     pub(super) has_terms: bool,
     pub(super) is_reinstated: bool,
+    pub(super) is_from_line: bool,
+    /// The return window that its buyer was promised.
+    pub(super) return_window: i64,
     total: i64,
     /// Money that paid for it and is not going back.
-    kept: i64,
+    pub(super) kept: i64,
     /// When time moves it on.
     due: i64,
-    /// A timer shipped it.
+    /// A timer shipped or delivered it.
     is_assumed: bool,
     /// Status, deadline and `is_assumed` when its return was requested. Level 1 forgets them.
     before_return: Option<(Status, i64, bool)>,
@@ -87,6 +93,8 @@ impl Sold {
             has_address,
             has_terms,
             is_reinstated: false,
+            is_from_line: false,
+            return_window: 0,
             total,
             kept: 0,
             due,
@@ -107,7 +115,7 @@ impl Sold {
         Summary { status: self.status, due, sold: self.sold(), kept: self.kept }
     }
 
-    fn sold(&self) -> Vec<u64> {
+    pub(super) fn sold(&self) -> Vec<u64> {
         self.lines.iter().map(|line| if self.status.is_sold() { line.left } else { 0 }).collect()
     }
 
@@ -115,13 +123,31 @@ impl Sold {
         self.lines.iter().map(|line| if line.is_final_sale { 0 } else { line.left }).collect()
     }
 
-    fn price_of(&self, units: &[u64]) -> i64 {
+    pub(super) fn price_of(&self, units: &[u64]) -> i64 {
         self.lines.iter().zip(units).map(|(line, n)| line.price * i64::try_from(*n).unwrap()).sum()
+    }
+
+    /// The units that the requested return gives back.
+    fn returning(&self) -> Vec<u64> {
+        self.returnable()
+            .iter()
+            .zip(&self.lines)
+            .map(|(units, it)| units.saturating_sub(it.keeps))
+            .collect()
+    }
+
+    /// Somebody said that the parcel got there, or there is none.
+    fn has_arrived(&self) -> bool {
+        let (status, _, is_assumed) = self
+            .before_return
+            .filter(|_| self.status == Status::ReturnRequested)
+            .unwrap_or((self.status, 0, self.is_assumed));
+        (status == Status::Delivered && !is_assumed) || !self.has_parcel()
     }
 
     /// What a return gives back.
     fn return_amount(&self) -> i64 {
-        let units = self.returnable();
+        let units = self.returning();
         if units == self.sold() { self.kept } else { self.price_of(&units).min(self.kept) }
     }
 
@@ -150,7 +176,10 @@ impl Sold {
 impl Model {
     pub(super) fn act_on_order(&mut self, actor: Actor, action: &Action) -> Verdict {
         match action {
-            Action::OrderCancel(ask) => self.cancel(actor, self.reach(actor, ask.id)?),
+            Action::OrderCancel(ask) => self.cancel(actor, self.reach(actor, ask.id)?, true),
+            Action::OrderCancelWithRestock(ask) => {
+                self.cancel(actor, self.find(ask.id)?, ask.restock)
+            }
             Action::OrderAddressSet(ask) => self.set_address(self.reach(actor, ask.id)?),
             Action::OrderShip(ask) => self.ship(self.find(ask.id)?, ask),
             Action::OrderDeliver(ask) => {
@@ -166,7 +195,10 @@ impl Model {
                 self.enter(at, Status::Confirmed);
                 Ok(())
             }
-            Action::OrderReturn(ask) => self.request_return(self.reach(actor, ask.id)?),
+            Action::OrderReturn(ask) => self.request_return(self.reach(actor, ask.id)?, &[]),
+            Action::OrderReturnLines(ask) => {
+                self.request_return(self.reach(actor, ask.id)?, &ask.lines)
+            }
             Action::ReturnReceive(ask) => {
                 let at = self.in_status(self.find(ask.id)?, Status::ReturnRequested)?;
                 self.within_limit(actor, at, self.orders[at].return_amount())?;
@@ -182,7 +214,7 @@ impl Model {
                 (order.status, order.due, order.is_assumed) = order.before_return.unwrap_or(guess);
                 Ok(())
             }
-            Action::OrderRefund(ask) if self.is_level_2 => self.refund(actor, ask),
+            Action::OrderRefund(ask) if self.level >= 2 => self.refund(actor, ask),
             Action::OrderRefund(ask) => self.refund_at_level_1(actor, ask),
             Action::PaymentSelect(ask) => {
                 let order = self.payable(actor, ask.order)?;
@@ -216,15 +248,15 @@ impl Model {
         let settings = self.settings.unwrap_or_default();
         let span = match order.status {
             Status::Paid if order.has_parcel() => settings.ship_after_ms,
-            Status::Shipping if order.has_parcel() => settings.deliver_after_ms,
-            Status::Delivered => Some(settings.return_window_ms),
+            Status::Shipping if order.has_parcel() || self.level >= 3 => settings.deliver_after_ms,
+            Status::Delivered => Some(settings.return_window_ms.max(order.return_window)),
             Status::ReturnRequested => settings.return_after_ms,
             _ => None,
         };
         span.map_or(NEVER, |span| self.now + span)
     }
 
-    fn enter(&mut self, at: usize, status: Status) {
+    pub(super) fn enter(&mut self, at: usize, status: Status) {
         (self.orders[at].status, self.orders[at].is_assumed) = (status, false);
         self.orders[at].due = self.next_due(&self.orders[at]);
     }
@@ -236,7 +268,7 @@ impl Model {
         }
         let lines = order.lines.iter().filter(|line| line.left > 0);
         let ships_from = lines.map(|line| self.product_of(line.pool).ships_from).max().unwrap_or(0);
-        let is_off = self.is_level_2 && self.next_due(order) == NEVER;
+        let is_off = self.level >= 2 && self.next_due(order) == NEVER;
         match order.status {
             Status::PaymentPending if order.confirming && now < order.answer_by => {
                 let order = &mut self.orders[at];
@@ -249,11 +281,14 @@ impl Model {
             Status::Paid if now < ships_from => self.orders[at].due = ships_from,
             Status::Paid => {
                 self.enter(at, Status::Shipping);
-                self.orders[at].is_assumed = self.is_level_2;
+                self.orders[at].is_assumed = self.level >= 2;
             }
-            Status::Shipping => self.enter(at, Status::Delivered),
+            Status::Shipping => {
+                self.enter(at, Status::Delivered);
+                self.orders[at].is_assumed = self.level >= 2;
+            }
             Status::Delivered => self.enter(at, Status::Confirmed),
-            Status::ReturnRequested => self.take_back(at, true),
+            Status::ReturnRequested => self.take_back(at, self.level < 3 || order.has_arrived()),
             over => panic!("{over:?} has a timer"),
         }
     }
@@ -275,13 +310,21 @@ impl Model {
         Ok(())
     }
 
-    fn cancel(&mut self, actor: Actor, at: usize) -> Verdict {
+    fn cancel(&mut self, actor: Actor, at: usize, restock: bool) -> Verdict {
         let order = &self.orders[at];
         let is_unpaid = order.status == Status::PaymentPending;
         ensure(is_unpaid || order.status == Status::Paid, "not_cancelable")?;
+        let is_final = |it: &Item| {
+            it.left > 0
+                && ((it.no_shipping && it.is_final_sale)
+                    || it.cancel_until.is_some_and(|end| end <= self.now))
+        };
+        let is_bound = self.level >= 3 && !is_unpaid && is_customer(actor);
+        ensure(!(is_bound && order.lines.iter().any(is_final)), "not_cancelable")?;
         ensure(!(is_unpaid && order.confirming), "payment_in_progress")?;
         self.within_limit(actor, at, order.kept)?;
-        self.orders[at].kept = 0;
+        let units: Vec<u64> = order.lines.iter().map(|line| line.left).collect();
+        self.give_back(at, &units, order.kept, restock);
         self.enter(at, Status::Canceled);
         Ok(())
     }
@@ -300,26 +343,39 @@ impl Model {
         Ok(())
     }
 
-    fn request_return(&mut self, at: usize) -> Verdict {
+    fn request_return(&mut self, at: usize, lines: &[RequestedLine]) -> Verdict {
         let order = &self.orders[at];
-        let is_on_its_way = order.status == Status::Shipping && self.is_level_2;
+        let is_on_its_way = order.status == Status::Shipping && self.level >= 2;
         let has_any = order.returnable().iter().any(|units| *units > 0);
         ensure(has_any && (is_on_its_way || order.status == Status::Delivered), "not_returnable")?;
-        let before = self.is_level_2.then_some((order.status, order.due, order.is_assumed));
+        let all = order.returnable();
+        let units = if lines.is_empty() { all.clone() } else { order.named(lines)? };
+        let kept = all.iter().zip(units).map(|(all, units)| all.checked_sub(units));
+        let kept: Vec<u64> = kept.collect::<Option<_>>().ok_or("invalid_field")?;
+        let before = (self.level >= 2).then_some((order.status, order.due, order.is_assumed));
         (self.orders[at].before_return, self.orders[at].return_requested_at) = (before, self.now);
+        for (line, keeps) in self.orders[at].lines.iter_mut().zip(kept) {
+            line.keeps = keeps;
+        }
         self.enter(at, Status::ReturnRequested);
         Ok(())
     }
 
     fn take_back(&mut self, at: usize, restock: bool) {
         let order = &self.orders[at];
-        let (units, amount) = (order.returnable(), order.return_amount());
+        let (units, amount) = (order.returning(), order.return_amount());
+        let goes_on = order.before_return.filter(|_| units != order.returnable());
         let status = if units == order.sold() { Status::Returned } else { Status::Confirmed };
         self.give_back(at, &units, amount, restock);
-        self.enter(at, status);
+        if let Some(before) = goes_on {
+            let order = &mut self.orders[at];
+            (order.status, order.due, order.is_assumed) = before;
+        } else {
+            self.enter(at, status);
+        }
     }
 
-    fn give_back(&mut self, at: usize, units: &[u64], amount: i64, restock: bool) {
+    pub(super) fn give_back(&mut self, at: usize, units: &[u64], amount: i64, restock: bool) {
         let order = &mut self.orders[at];
         order.kept -= amount;
         for (line, units) in order.lines.iter_mut().zip(units) {
@@ -336,7 +392,7 @@ impl Model {
     fn within_limit(&self, actor: Actor, at: usize, amount: i64) -> Verdict {
         let order = &self.orders[at];
         let fits = order.total - order.kept + amount <= self.limit_of(actor);
-        ensure(fits || amount == 0 || !self.is_level_2, "refund_limit_exceeded")
+        ensure(fits || amount == 0 || self.level < 2, "refund_limit_exceeded")
     }
 
     fn refund(&mut self, actor: Actor, ask: &OrderRefund) -> Verdict {
@@ -352,13 +408,15 @@ impl Model {
         let is_left = amount <= order.kept && units.iter().zip(&all).all(|(some, all)| some <= all);
         let is_something = amount > 0 || units.iter().any(|units| *units > 0);
         ensure(is_left && is_something, "refund_exceeds_payment")?;
-        if status == Status::Paid && amount == order.kept && order.kept > 0 {
+        let is_exact = self.level >= 3 && units.iter().any(|units| *units > 0);
+        if status == Status::Paid && amount == order.kept && order.kept > 0 && !is_exact {
             units.clone_from(&all);
         }
         let has_units = units.iter().any(|units| *units > 0);
         ensure(has_units || ask.restock != Some(true), "invalid_field")?;
         self.within_limit(actor, at, amount)?;
-        let comes_back = !matches!(status, Status::Shipping | Status::Confirmed);
+        let is_lost = self.level >= 3 && status != Status::Paid && !order.has_arrived();
+        let comes_back = !matches!(status, Status::Shipping | Status::Confirmed) && !is_lost;
         self.give_back(at, &units, amount, ask.restock.unwrap_or(comes_back));
         match status {
             Status::Paid | Status::Shipping if units == all => self.enter(at, Status::Canceled),
@@ -395,7 +453,7 @@ impl Model {
     }
 
     fn begin(&mut self, actor: Actor, ask: &PaymentBegin) -> Verdict {
-        let (now, is_level_2) = (self.now, self.is_level_2);
+        let (now, is_level_2) = (self.now, self.level >= 2);
         let order = self.payable(actor, ask.order)?;
         ensure(ask.amount == order.total, "amount_mismatch")?;
         ensure(!order.confirming, "payment_in_progress")?;

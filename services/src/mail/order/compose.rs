@@ -37,7 +37,14 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             "mail-order-refund-subject"
         }
         Topic::Changed(OrderNotice::ReturnRequested(at)) => return_requested(w, order, at),
-        Topic::Changed(OrderNotice::Exchanged) => exchanged(w, order)?,
+        Topic::Changed(OrderNotice::Exchanged) => {
+            new_items(w, order, "mail-order-exchanged")?;
+            "mail-order-exchanged-subject"
+        }
+        Topic::Changed(OrderNotice::UnitsRemoved) => {
+            new_items(w, order, "mail-order-units-removed")?;
+            "mail-order-units-removed-subject"
+        }
         Topic::Changed(OrderNotice::ReturnRejected) => return_rejected(w, order)?,
     };
     w.link("mail-order-link");
@@ -192,13 +199,14 @@ fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     Some("mail-order-address-changed-subject")
 }
 
-fn exchanged(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
-    if order.status.is_terminal() {
+/// Says why an order has other items, and lists them.
+fn new_items(w: &mut Writer<'_>, order: &Order, why: &str) -> Option<()> {
+    if !order.is_unshipped() && !order.status.is_sold() {
         return None;
     }
-    w.say("mail-order-exchanged");
+    w.say(why);
     w.items("mail-order-items", Line::units_left);
-    Some("mail-order-exchanged-subject")
+    Some(())
 }
 
 fn tracking_changed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {

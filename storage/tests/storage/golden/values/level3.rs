@@ -18,7 +18,7 @@ pub(crate) fn contents() -> Vec<Content> {
         Content::Message { to: Audience::Line, subject: "Late".into(), text: "Sorry".into() },
         Content::CalledOff("no stock".into()),
         Content::Terms,
-        Content::Shipping(profile().shipping),
+        Content::Shipping(Some(profile().shipping)),
         Content::ShipsFrom,
         Content::Offer,
         Content::Entered,
@@ -65,13 +65,13 @@ pub(crate) fn events() -> Vec<Event> {
 }
 
 pub(crate) fn order_notices() -> Vec<OrderNotice> {
-    vec![OrderNotice::Exchanged]
+    vec![OrderNotice::Exchanged, OrderNotice::UnitsRemoved]
 }
 
 fn add_optional_fields(all: &mut Values) {
     let mut order = order();
     order.extra.return_window_ms = Some(126);
-    order.extra.exchanged = [(POOL, 127)].into();
+    order.extra.exchanged = vec![(POOL, 127)];
     order.lines[0].extra = LineExtra {
         cancel_until: Some(Millis::new(128)),
         ordered_ships_from: Some(Some(date())),
@@ -103,9 +103,10 @@ fn add_mails(all: &mut Values) {
         of_mailing(About::Order(ORDER)),
         of_mailing(About::Entry(ENTRY)),
         Notice::PlaceEnded(ENTRY),
-        Notice::OrderChanged { order: ORDER, change: OrderNotice::Exchanged },
     ];
-    for (position, notice) in notices.into_iter().enumerate() {
+    let changes =
+        order_notices().into_iter().map(|change| Notice::OrderChanged { order: ORDER, change });
+    for (position, notice) in notices.into_iter().chain(changes).enumerate() {
         let mail = effect(Work::Mail(Mail::Notice { user: USER, notice }));
         add(all, format!("effects.plans.{position}"), &mail);
     }

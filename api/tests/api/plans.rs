@@ -1,0 +1,282 @@
+//! When plans change: what staff can correct, and what the people concerned are told.
+
+mod line;
+mod messages;
+mod orders;
+mod prices;
+
+use std::cell::{Cell, RefCell};
+
+use firstcome_api::ApiOptions;
+use firstcome_domain::kernel::version::Level;
+use firstcome_domain::mailing::row::MailingsUnderWay;
+use firstcome_domain::{MessageId, UserId, View as _};
+use serde_json::{Value, json};
+
+use crate::clock::advance;
+use crate::mail::none_waits;
+use crate::order_mails::Mail;
+use crate::site::{Reply, Site, path};
+use crate::support::shop::{contains, eventually, won};
+use crate::support::sign_up::signed_up;
+
+const HOUR_MS: i64 = 3_600_000;
+const DAY: u32 = 24 * 60 * 60;
+const PRODUCTS: &str = "/v1/admin/products";
+const SALES: &str = "/v1/admin/sales";
+const ORDERS: &str = "/v1/admin/orders";
+
+struct Shop {
+    site: Site,
+    keys: Cell<u32>,
+    /// The mails that the test has read.
+    read: RefCell<Vec<String>>,
+}
+
+/// A customer with an account.
+struct Person<'s> {
+    shop: &'s Shop,
+    id: UserId,
+    email: String,
+}
+
+#[track_caller]
+fn has(actual: &Value, pattern: &Value) {
+    assert!(contains(actual, pattern), "{actual}, not {pattern}");
+}
+
+/// Asserts that a request is refused for one field.
+#[track_caller]
+fn is_invalid(reply: &Reply, pointer: &str, code: &str) {
+    let errors = &reply.is_problem(422, "invalid_field")["errors"];
+    has(errors, &json!([{ "pointer": pointer, "code": code }]));
+    assert!(errors[0]["detail"].as_str().is_some_and(|it| it.contains(' ')), "{errors}");
+}
+
+fn address() -> Value {
+    json!({ "recipient": "Kim", "phone": "010-1234-5678", "postcode": "04524", "line1": "Sejong 1", "country": "KR" })
+}
+
+/// The sale of one variant, as an object with an id.
+fn size(sale: &Value, at: usize) -> Value {
+    json!({ "id": sale["variants"][at]["sale_id"] })
+}
+
+fn line_of(offer: &Value, quantity: u32) -> Value {
+    let is_sale = offer["id"].as_str().unwrap().starts_with("sal_");
+    json!({ (if is_sale { "sale_id" } else { "product_id" }): offer["id"], "quantity": quantity })
+}
+
+impl Shop {
+    async fn start() -> Self {
+        Self::at(Level::KNOWN).await
+    }
+
+    async fn at(level: Level) -> Self {
+        let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
+        let site = Site::start_at(level, options).await;
+        Self { site, keys: Cell::new(0), read: RefCell::default() }
+    }
+
+    async fn person(&self, name: &str) -> Person<'_> {
+        let email = format!("{name}@example.com");
+        let id = signed_up(&self.site, &email).await["id"].as_str().unwrap().parse().unwrap();
+        self.read.replace(self.site.mails());
+        Person { shop: self, id, email }
+    }
+
+    async fn send(&self, method: &'static str, path: &str, token: &str, body: &Value) -> Reply {
+        let key = self.keys.replace(self.keys.get() + 1).to_string();
+        self.site.ask(method, path).token(token).key(&key).json(body).send().await
+    }
+
+    /// An admin posts to a route of an object.
+    async fn act(&self, list: &str, object: &Value, step: &str, body: Value) -> Reply {
+        self.send("POST", &path(object, list, step), &self.site.admin(), &body).await
+    }
+
+    async fn get(&self, path: &str) -> Value {
+        self.site.get(path).token(&self.site.admin()).send().await.is(200)
+    }
+
+    async fn sale(&self, sale: &Value) -> Value {
+        self.get(&path(sale, "/v1/sales", "")).await
+    }
+
+    async fn patch_at(&self, from: &str, to: &str, change: Value) -> Reply {
+        let admin = self.site.admin();
+        let now = self.site.get(from).token(&admin).send().await;
+        let ask = self.site.ask("PATCH", to).header("if-match", now.header("etag").unwrap());
+        ask.token(&admin).json(&change).send().await
+    }
+
+    async fn patch(&self, list: &str, object: &Value, change: Value) -> Reply {
+        let to = path(object, list, "");
+        self.patch_at(&to.replace("/admin", ""), &to, change).await
+    }
+
+    async fn set(&self, change: Value) -> Reply {
+        self.patch_at("/v1/admin/settings", "/v1/admin/settings", change).await
+    }
+
+    async fn set_profile(&self, change: Value) {
+        self.patch_at("/v1/shop", "/v1/admin/shop", change).await.is(200);
+    }
+
+    /// A product that is shipped, with ten units.
+    async fn lamp(&self, terms: Value) -> Value {
+        let mut more = json!({ "no_shipping": false });
+        more.as_object_mut().unwrap().extend(terms.as_object().cloned().unwrap());
+        self.site.product_of("Lamp", 10, &more).await
+    }
+
+    /// A parent and its sizes 41 to 43, with five units each. The last has a price of its own.
+    async fn runner(&self) -> (Value, Vec<Value>) {
+        let parent = self.site.product_of("Runner", 0, &json!({ "no_shipping": false })).await;
+        let mut sizes = Vec::new();
+        for size in ["41", "42", "43"] {
+            let mut body =
+                json!({ "parent_id": parent["id"], "options": { "Size": size }, "stock": 5 });
+            if size == "43" {
+                body["price"] = won(17_000);
+            }
+            sizes.push(self.send("POST", PRODUCTS, &self.site.admin(), &body).await.is(201));
+        }
+        (parent, sizes)
+    }
+
+    async fn sale_of_sizes(&self, parent: &Value, sizes: &[Value], opens_in_ms: i64) -> Value {
+        let variants = sizes.iter().map(|size| json!({ "product_id": size["id"], "units": 2 }));
+        let body = json!({
+            "product_id": parent["id"], "title": "Drop", "variants": variants.collect::<Vec<_>>(),
+            "opens_at": self.site.instant(opens_in_ms), "per_customer_limit": 2, "waitlist": true,
+        });
+        self.send("POST", SALES, &self.site.admin(), &body).await.is(201)
+    }
+
+    /// A draw that opens in an hour, with a limit of 2.
+    async fn draw(&self, product: &Value, units: u64) -> Value {
+        let body = json!({
+            "units": units, "opens_at": self.site.instant(HOUR_MS), "per_customer_limit": 2,
+            "opening": { "mode": "draw" },
+        });
+        self.site.sale_of(product, body).await
+    }
+
+    /// Available, held, sold and scrapped units of a product's general stock.
+    async fn stock(&self, product: &Value) -> Value {
+        self.get(&path(product, "/v1/products", "/stock")).await
+    }
+
+    /// Waits until all mail that is due has been sent.
+    async fn idle(&self) {
+        let (first, last) = (MessageId::new(0), MessageId::new(u128::MAX));
+        eventually(async || {
+            let left = self.site.node.read(|rows| rows.scan::<MailingsUnderWay>(first, last, 1));
+            left.unwrap().first().map_or(Ok(()), |id| Err(id.to_string()))
+        })
+        .await;
+        none_waits(&self.site).await;
+    }
+}
+
+impl Person<'_> {
+    async fn send(&self, method: &'static str, path: &str, body: Value) -> Reply {
+        self.shop.send(method, path, &self.shop.site.customer(self.id.get()), &body).await
+    }
+
+    async fn get(&self, list: &str, object: &Value) -> Value {
+        let ask = self.shop.site.get(&path(object, list, ""));
+        ask.token(&self.shop.site.customer(self.id.get())).send().await.is(200)
+    }
+
+    async fn order(&self, lines: &[Value]) -> Value {
+        self.send("POST", "/v1/orders", json!({ "lines": lines, "address": address() }))
+            .await
+            .is(201)
+    }
+
+    /// Orders and pays.
+    async fn buy(&self, lines: &[Value]) -> Value {
+        let order = self.order(lines).await;
+        self.shop.act(ORDERS, &order, "/settlements", json!({})).await.is(201)
+    }
+
+    async fn try_join(&self, sale: &Value, quantity: u32) -> Reply {
+        let body = json!({ "quantity": quantity, "address": address() });
+        self.send("POST", &path(sale, "/v1/sales", "/waitlist-entries"), body).await
+    }
+
+    async fn join(&self, sale: &Value, quantity: u32) -> Value {
+        self.try_join(sale, quantity).await.is(201)
+    }
+
+    async fn act(&self, order: &Value, step: &str, body: Value) -> Reply {
+        self.send("POST", &path(order, "/v1/orders", step), body).await
+    }
+
+    /// The mails that came since the last look.
+    async fn mails(&self) -> Vec<Mail> {
+        self.shop.idle().await;
+        let (to, mut read) = (format!("To: {}", self.email), self.shop.read.borrow_mut());
+        let mut new = self.shop.site.mails();
+        new.retain(|mail| mail.contains(&to) && !read.contains(mail));
+        read.extend(new.clone());
+        new.iter().map(|mail| Mail::parse(mail)).collect()
+    }
+
+    /// The only one.
+    async fn mail(&self) -> Mail {
+        let mut mails = self.mails().await;
+        assert_eq!(mails.len(), 1, "{}: {mails:#?}", self.email);
+        mails.remove(0)
+    }
+
+    async fn has_no_mail(&self) {
+        let mails = self.mails().await;
+        assert!(mails.is_empty(), "{}: {mails:#?}", self.email);
+    }
+}
+
+#[tokio::test]
+async fn level_2_keeps_its_rules_and_finalizing_mails_nobody() {
+    let shop = Shop::at(Level::SECOND).await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let sale = shop.draw(&lamp, 1).await;
+    let entry = ann.join(&sale, 2).await;
+    let order = ann.buy(&[line_of(&lamp, 2)]).await;
+    let message = json!({ "to": "all", "subject": "Late", "text": "Sorry." });
+    let exchange = json!({ "from": lamp["id"], "to": lamp["id"], "quantity": 1 });
+    let lower = json!({ "quantity": 1 });
+    for reply in [
+        shop.act(SALES, &sale, "/messages", message.clone()).await,
+        shop.act(PRODUCTS, &lamp, "/messages", message).await,
+        shop.act(SALES, &sale, "/cancellations", json!({ "reason": "No stock." })).await,
+        shop.act(SALES, &sale, "/access-code-revocations", json!({ "codes": ["A"] })).await,
+        shop.act(SALES, &sale, "/variants", json!({ "product_id": lamp["id"], "units": 1 })).await,
+        shop.act(ORDERS, &order, "/exchanges", exchange).await,
+        shop.act(ORDERS, &order, "/cancellations", json!({ "restock": false })).await,
+        ann.act(&order, "/returns", json!({ "lines": [line_of(&lamp, 1)] })).await,
+        ann.send("PATCH", &path(&entry, "/v1/waitlist-entries", ""), lower).await,
+        shop.patch(PRODUCTS, &lamp, json!({ "cancel_until": shop.site.instant(0) })).await,
+        shop.set(json!({ "line_mails": true })).await,
+        shop.site.get("/v1/admin/messages/msg_1").token(&shop.site.admin()).send().await,
+    ] {
+        assert_eq!(reply.is_problem(409, "feature_unavailable")["level"], 3);
+    }
+    let later = json!({ "opens_at": shop.site.instant(2 * HOUR_MS) });
+    shop.patch(SALES, &sale, later.clone()).await.is_problem(409, "sale_open");
+    ann.mails().await;
+    let slip = json!({ "price": won(1), "ships_from": "2099-06-01" });
+    shop.patch(PRODUCTS, &lamp, slip).await.is(200);
+
+    shop.send("POST", "/v1/cluster/upgrade/finalizations", &shop.site.admin(), &json!({})).await;
+    shop.patch(PRODUCTS, &lamp, json!({ "price": won(2) })).await.is(200);
+    has(&shop.sale(&sale).await, &json!({ "follows_product": false, "price": won(15_000) }));
+    let settings = json!({ "line_mails": false, "limit_by": ["account"] });
+    has(&shop.get("/v1/admin/settings").await, &settings);
+    assert!(shop.get("/v1/cluster/checklist").await.to_string().contains("ann+1@"));
+    ann.has_no_mail().await;
+    shop.patch(SALES, &sale, later).await.is(200);
+    ann.mail().await.says(&["The terms of Drop have changed"]);
+}
