@@ -86,6 +86,14 @@ pub struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "The seal was broken.")]
     pub return_rejection: Option<String>,
+    /// Whether somebody reported its delivery, or it has no parcel. If not, a refund after shipping
+    /// scraps its units by default.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub arrived: bool,
+    /// Its lines as they were paid for, if an exchange has changed them since.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paid_lines: Vec<LineBody>,
     /// The seller when it was paid, if the shop's profile names another one now. Shown only to its
     /// customer, for a single order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -271,6 +279,13 @@ impl OrderBody {
             address_required: order.status == Status::PaymentPending && order.lacks_address(),
             returnable_until: order.due_at.filter(|_| has_window).map(rfc3339::format),
             return_rejection: order.extra.return_rejection.clone(),
+            arrived: order.has_arrived(),
+            paid_lines: order
+                .extra
+                .paid_lines
+                .iter()
+                .map(|line| LineBody::of(order, line))
+                .collect(),
             seller: None,
             reinstates: order.extra.reinstates.map(|id| id.to_string()),
             reinstated_as: order.extra.reinstated_as.map(|id| id.to_string()),

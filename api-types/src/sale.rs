@@ -418,6 +418,9 @@ pub struct SaleUpdate {
     pub state: words::SaleState,
     /// When it opens: staff may still put it off.
     pub opens_at: String,
+    /// Price of one unit: staff may still correct it.
+    #[serde(default)]
+    pub price: Option<MoneyBody>,
     /// As far as the sale discloses it.
     pub stock: StockBody,
     /// Of a sale over variants.

@@ -45,6 +45,10 @@ pub struct WaitlistEntryBody {
     #[serde(default = "crate::product::yes")]
     #[schema(required = true)]
     pub on_offer: bool,
+    /// While it is not on offer, and its own page may be hidden: the name of what it waits for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "Runner (Size: 42)")]
+    pub name: Option<String>,
     /// When the price, the limit, the times or other terms last changed while it waited.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub terms_changed_at: Option<String>,
@@ -86,6 +90,7 @@ impl WaitlistEntryBody {
             position: position.map(|position| position.min(POSITION_MAX)),
             position_exact: position.is_none_or(|position| position <= POSITION_MAX),
             on_offer: true,
+            name: None,
             terms_changed_at: None,
             draw: None,
             order_id: entry.order.map(|id| id.to_string()),

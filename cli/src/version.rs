@@ -10,7 +10,7 @@ macro_rules! release {
 #[cfg(feature = "next")]
 macro_rules! release {
     () => {
-        "0.2.0-next"
+        "0.3.0-next"
     };
 }
 

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::{SaleContext, SaleUpdate, SaleVariantBody, phase, stock};
 use firstcome_api_types::words::phase_word;
@@ -105,6 +106,7 @@ fn read(node: &Node, id: SaleId) -> Option<SaleState> {
                 sale_id: id.to_string(),
                 state: phase_word(phase),
                 opens_at: rfc3339::format(sale.opens_at),
+                price: Some(MoneyBody::of(sale.price.amount, sale.price.currency)),
                 stock: stock(&context),
                 variants: SaleVariantBody::all_of(&context),
             };

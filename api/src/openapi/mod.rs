@@ -18,7 +18,7 @@ use crate::openapi::spec::{Form, IfMatch, KeyRule, Parameter, Spec};
 use crate::problem::{Code, Problem};
 
 /// The sections, in the order in which they are shown.
-const TAGS: [(&str, &str); 24] = [
+const TAGS: [(&str, &str); 25] = [
     ("catalogue", "Products and sales, with their stock. No token needed."),
     ("accounts and sessions", "Sign up, log in, and manage the caller's account."),
     ("orders", "Place orders and follow them."),

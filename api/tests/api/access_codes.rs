@@ -137,7 +137,7 @@ async fn every_way_to_order_needs_a_code_of_that_sale() {
 }
 
 #[tokio::test]
-async fn a_use_comes_back_when_its_order_ends_unpaid() {
+async fn a_use_comes_back_when_its_order_expires_or_is_canceled() {
     let site = start().await;
     let sale = presale(&site, json!({})).await;
     let code = code_for(&site, &sale, 1).await;
@@ -149,12 +149,13 @@ async fn a_use_comes_back_when_its_order_ends_unpaid() {
     becomes(&site, 2, &path(&second, "/v1/orders", ""), "expired").await;
     let third = order(&site, 3, &sale, &code).send().await.is(201);
     settle(&site, &third).await;
-    cancel(&site, &site.customer(3), &third).await;
     assert_invalid(&order(&site, 4, &sale, &code).send().await);
+    cancel(&site, &site.customer(3), &third).await;
+    order(&site, 4, &sale, &code).send().await.is(201);
 }
 
 #[tokio::test]
-async fn an_entry_has_a_use_until_it_is_left_or_hands_it_to_its_order() {
+async fn an_entrant_keeps_the_use_until_the_freeze_and_hands_it_to_the_order() {
     let site = start().await;
     let draw = json!({ "opening": { "mode": "draw" }, "opens_at": site.instant(3_600_000) });
     let sale = presale(&site, draw).await;
@@ -163,11 +164,12 @@ async fn an_entry_has_a_use_until_it_is_left_or_hands_it_to_its_order() {
     let first = enter(&site, 1, &sale, &code).send().await.is(201);
     assert_invalid(&enter(&site, 2, &sale, &code).send().await);
     leave(&site, &site.customer(1), &first).await;
-    let second = enter(&site, 2, &sale, &code).send().await.is(201);
+    assert_invalid(&enter(&site, 2, &sale, &code).send().await);
+    let second = enter(&site, 1, &sale, &code).send().await.is(201);
     advance(&site, 3_600).await;
-    let won = becomes(&site, 2, &path(&second, "/v1/waitlist-entries", ""), "promoted").await;
+    let won = becomes(&site, 1, &path(&second, "/v1/waitlist-entries", ""), "promoted").await;
     assert_invalid(&order(&site, 3, &sale, &code).send().await);
-    cancel(&site, &site.customer(2), &json!({ "id": won["order_id"] })).await;
+    cancel(&site, &site.customer(1), &json!({ "id": won["order_id"] })).await;
     order(&site, 3, &sale, &code).send().await.is(201);
 }
 

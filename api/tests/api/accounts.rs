@@ -550,8 +550,8 @@ async fn requests_about_members_are_in_the_audit_log() {
     let add = site.post("/v1/cluster/members").token(&site.admin()).json(&node);
     add.send().await.is_problem(409, "cluster_change_rejected");
     let log = site.get("/v1/admin/audit-log?order=asc").token(&site.admin()).send().await.is(200);
-    // The first entry set the feature level.
-    let log = &log["data"].as_array().unwrap()[1..];
+    // The first entries set the feature level.
+    let log = &log["data"].as_array().unwrap()[2..];
     let shown: Vec<_> = log.iter().map(|it| &it["target"]).collect();
     let expected =
         ["promote member 99", "remove member 98", "transfer leadership to 97", "add member n9"];
@@ -705,6 +705,7 @@ async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
         entries.iter().map(said).collect::<Vec<_>>(),
         [
             (json!("FeatureLevelRaise"), json!("feature_level"), Value::Null),
+            (json!("FeatureLevelRaise"), json!("feature_level"), Value::Null),
             (json!("AdminBootstrap"), root["user_id"].clone(), Value::Null),
             (json!("ProductCreate"), cup["id"].clone(), Value::Null),
             (json!("OrderReveal"), order["id"].clone(), json!("parcel came back")),
@@ -715,7 +716,7 @@ async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
         assert_eq!(pair[1]["previous"], pair[0]["hash"]);
     }
     let newest = list("?limit=1", access(&root)).await.is(200);
-    assert_eq!(newest["data"][0]["seq"], 5);
+    assert_eq!(newest["data"][0]["seq"], 6);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -203,7 +203,7 @@ async fn products_keep_their_terms_through_import_and_export() {
         .await
         .is(200);
     let products = export(&site, "products", &site.operator()).await;
-    assert!(products[3].ends_with(",true,true,"), "{products:?}");
+    assert!(products[3].ends_with(",true,true,,"), "{products:?}");
 }
 
 #[tokio::test]

@@ -45,7 +45,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
     let create = async |list: &str, token: &str, body: Value| {
         site.post(list).token(token).key("k").json(&body).send().await.is(201)
     };
-    let more = json!({ "description": "Bright", "image_url": "https://shop.example/lamp.png", "ships_from": "2090-01-01", "sku": "L", "tax_basis_points": 700 });
+    let more = json!({ "description": "Bright", "image_url": "https://shop.example/lamp.png", "ships_from": "2090-01-01", "cancel_until": "2090-01-01T00:00:00Z", "sku": "L", "tax_basis_points": 700 });
     let product = site.product_of("Lamp", 10, &more).await;
     let more = json!({ "units": 1, "opens_at": site.instant(3_600_000), "closes_at": site.instant(7_200_000), "pay_within_seconds": 60, "admit_per_second": 5, "limit_by": ["mailbox"] });
     let sale = site.sale_of(&product, more).await;
@@ -78,6 +78,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
             "/v1/me/addresses/{id}" => (address["id"].as_str().unwrap(), &customer),
             "/v1/admin/users/{id}" => ("usr_00000000000000000000000001", &admin),
             "/v1/admin/webhooks/{id}" => ("whk_00000000000000000000000001", &admin),
+            "/v1/waitlist-entries/{id}" => ("wle_00000000000000000000000001", &customer),
             _ => ("", &admin),
         };
         let write = route.replace("{id}", id);

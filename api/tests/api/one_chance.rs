@@ -127,13 +127,13 @@ async fn four_spellings_of_a_mailbox_buy_one_unit_where_the_sale_or_the_setting_
         order(&site, &ann, &sale).await.is(201);
         order(&site, &alias, &sale).await
     };
-    both(sale(&site, json!({})).await).await.is(201);
+    assert_refused(&both(sale(&site, json!({})).await).await);
+    both(limited_by(&site, "account").await).await.is(201);
     let settings = site.get("/v1/admin/settings").token(&site.admin()).send().await;
     let change = site.ask("PATCH", "/v1/admin/settings").token(&site.admin());
     let change = change.header("if-match", settings.header("etag").unwrap());
-    change.json(&json!({ "limit_by": ["account", "mailbox"] })).send().await.is(200);
-    assert_refused(&both(sale(&site, json!({})).await).await);
-    both(limited_by(&site, "account").await).await.is(201);
+    change.json(&json!({ "limit_by": ["account"] })).send().await.is(200);
+    both(sale(&site, json!({})).await).await.is(201);
 }
 
 #[tokio::test]

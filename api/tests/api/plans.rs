@@ -48,7 +48,7 @@ fn has(actual: &Value, pattern: &Value) {
 /// Asserts that a request is refused for one field.
 #[track_caller]
 fn is_invalid(reply: &Reply, pointer: &str, code: &str) {
-    let errors = &reply.is_problem(422, "invalid_field")["errors"];
+    let errors = &reply.is_problem(422, "validation_failed")["errors"];
     has(errors, &json!([{ "pointer": pointer, "code": code }]));
     assert!(errors[0]["detail"].as_str().is_some_and(|it| it.contains(' ')), "{errors}");
 }
@@ -275,7 +275,7 @@ async fn level_2_keeps_its_rules_and_finalizing_mails_nobody() {
     has(&shop.sale(&sale).await, &json!({ "follows_product": false, "price": won(15_000) }));
     let settings = json!({ "line_mails": false, "limit_by": ["account"] });
     has(&shop.get("/v1/admin/settings").await, &settings);
-    assert!(shop.get("/v1/cluster/checklist").await.to_string().contains("ann+1@"));
+    assert!(shop.get("/v1/admin/checklist").await.to_string().contains("ann+1@"));
     ann.has_no_mail().await;
     shop.patch(SALES, &sale, later).await.is(200);
     ann.mail().await.says(&["The terms of Drop have changed"]);

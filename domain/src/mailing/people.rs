@@ -113,13 +113,19 @@ pub fn offer(view: &impl View, pool: PoolId) -> Option<(Arc<Product>, Option<Arc
 
 /// When the terms of an entry last changed, if they did since it joined.
 pub fn terms_changed_at(view: &impl View, entry: &WaitlistEntry) -> Option<Millis> {
-    let target = match offer(view, entry.pool)? {
-        (_, Some(sale)) => PoolId::Sale(sale.whole()),
-        (product, None) => PoolId::Product(product.extra.parent.unwrap_or(product.id)),
+    let (product, sale) = offer(view, entry.pool)?;
+    let product = PoolId::Product(product.extra.parent.unwrap_or(product.id));
+    let own = sale.map_or(product, |sale| PoolId::Sale(sale.whole()));
+    let notices =
+        [(Content::Terms, own), (Content::Shipping(None), own), (Content::ShipsFrom, product)];
+    let notices =
+        notices.into_iter().filter_map(|(it, target)| view.get::<Mailing>(it.notice_id(target)));
+    let is_news = |it: &Arc<Mailing>| {
+        entry.row.created.revision < it.since.revision
+            && it.pools.contains(&entry.pool)
+            && it.concerns_entry(view, entry)
     };
-    let notice = view.get::<Mailing>(Content::Terms.notice_id(target))?;
-    let is_later = entry.row.created.revision < notice.since.revision;
-    (is_later && notice.pools.contains(&entry.pool)).then_some(notice.since.now)
+    notices.filter(is_news).map(|it| it.since.now).max()
 }
 
 /// What the parcel of an entry would cost; `None` if it has none, or if that cannot be sent.

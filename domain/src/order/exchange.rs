@@ -50,6 +50,9 @@ impl Rule for OrderExchange {
         // The hold of an unpaid order belongs to its sale.
         let stays = new.whole_sale() == old.whole_sale();
         field::require(stays || order.status == Status::Paid, "/to", "not_in_sale")?;
+        if order.status == Status::Paid && order.extra.paid_lines.is_empty() {
+            order.extra.paid_lines.clone_from(&order.lines);
+        }
         replace(&mut order, &old, &new)?;
         let source = require_free(draft, new.pool, quantity)?;
 

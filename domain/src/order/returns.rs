@@ -174,7 +174,9 @@ pub(super) fn accept<V: View>(
                 && undo_request(draft, &mut order).is_ok();
         PartialRefund { units, amount, movement, reason, note: None }.apply(draft, &mut order);
         return if goes_on {
-            draft.put(order)
+            // A timer that has run out meanwhile is left to the next log entry.
+            let due_at = order.due_at.map(|at| at.max(draft.now().plus(1)));
+            draft.put(Order { due_at, ..order })
         } else {
             transition(draft, order, Status::Confirmed)
         };

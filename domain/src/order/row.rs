@@ -300,10 +300,12 @@ optional_fields! {
         pub shipping: ShippingFee,
         /// The access code of which it has a use, or had one while it was unpaid.
         pub access_code: Option<Digest>,
-        /// The return window that its buyer was told. From level 3 on, as is the next.
+        /// The return window that its buyer was told. From level 3 on, as are the next.
         pub return_window_ms: Option<i64>,
         /// The units of each pool that exchanges  took back.
         pub exchanged: Vec<(PoolId, u32)>,
+        /// Its lines as they were paid for, once an exchange has changed them.
+        pub paid_lines: Vec<Line>,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
@@ -359,7 +361,7 @@ impl Order {
 
     /// Whether somebody reported that it arrived, or it has no parcel that could be lost. Level 1 did
     /// not record who said so.
-    pub(crate) fn has_arrived(&self) -> bool {
+    pub fn has_arrived(&self) -> bool {
         let before = self.extra.before_return.map(|it| (it.status, it.is_assumed));
         let (status, is_assumed) = before.unwrap_or((self.status, self.extra.is_assumed));
         let is_reported = status == Status::Delivered && !is_assumed && self.number().is_some();

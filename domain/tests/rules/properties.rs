@@ -113,7 +113,7 @@ fn a_repeated_command_gets_the_first_outcome() {
                 command.receipt = Some(key(u8::try_from(place + 100).unwrap(), 0));
             }
             let first = run.propose(command.clone()).clone();
-            // A return that ends in part gives its order an earlier timer back.
+            // A return that is withdrawn gives its order an earlier timer back.
             let is_due = run.memory.next_due().is_some_and(|at| at.get() <= run.now);
             let copy = run.propose(command).clone();
             // Every wrong code counts.

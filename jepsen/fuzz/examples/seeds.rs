@@ -6,7 +6,13 @@
 use std::fs;
 use std::path::Path;
 
+use firstcome_domain::waitlist::wait::UnitsWait;
+
+use firstcome_domain::mailing::row::{MailingQuota, Recipient};
+use firstcome_domain::mailing::{Content, Mailing, Stage};
+
 use bytes::Bytes;
+use firstcome_domain::access_code::row::KeptUse;
 use firstcome_domain::command::{
     Action, Actor, AddressAdd, AddressExport, AddressRemove, AddressUpdate, Adjustment,
     AdminBootstrap, Allotment, ApiKeyCreate, ApiKeyRevoke, ArchiveCommit, Attempt, CheckedCode,
@@ -36,8 +42,9 @@ use firstcome_domain::image::{ChunkBytes, ImageChunk, ImageFormat};
 use firstcome_domain::journal::Journal;
 use firstcome_domain::kernel::identity::LimitBy;
 use firstcome_domain::kernel::identity::Pass;
-use firstcome_domain::kernel::row::{Index as _, Row as _};
-use firstcome_domain::kernel::version::Level;
+use firstcome_domain::kernel::key::Key;
+use firstcome_domain::kernel::row::{Index as _, Row};
+use firstcome_domain::kernel::version::{Level, Versioned};
 use firstcome_domain::keyring::{ClusterKey, Purpose};
 use firstcome_domain::order::row::OrdersByTicket;
 use firstcome_domain::order_archive::FileId;
@@ -47,10 +54,10 @@ use firstcome_domain::reconciliation::Report;
 use firstcome_domain::sale::Admission;
 use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::second_factor::row::Credentials;
-use firstcome_domain::settings::Settings;
-use firstcome_domain::shop::{Pages, Profile, ShippingRule};
+use firstcome_domain::settings::{Settings, SettingsExtra};
+use firstcome_domain::shop::{FormerSeller, Pages, Profile, ShippingRule};
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::testing::fixture;
+use firstcome_domain::testing::{fixture, samples};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::Account;
 use firstcome_domain::value::{CountryCode, EmailIndex, Language, Sealed};
@@ -754,6 +761,10 @@ fn commands() -> std::io::Result<()> {
     for (name, actor, action) in actions() {
         write("command_bytes", name, encoded(&shop::by(actor, action)))?;
     }
+    for action in samples::level_3_actions() {
+        let name = format!("level_3_{}", action.tag());
+        write("command_bytes", &name, encoded(&shop::by(shop::STAFF, action)))?;
+    }
     write("command_bytes", "order_with_a_key", order())?;
     let with = |at: usize, byte: u8| {
         let mut bytes = order().to_vec();
@@ -917,6 +928,34 @@ fn snapshots() -> std::io::Result<()> {
     resealed(&shop)
 }
 
+/// One row of each table that came with level 3, as a snapshot has it.
+fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
+    fn record<R: Row + Versioned>(row: &R) -> (u16, Vec<u8>, Vec<u8>) {
+        (R::TABLE.0, Key::of(&row.key()).as_slice().to_vec(), codec::encode_at(row, Level::THIRD))
+    }
+    let (id, sale, until) = (samples::MESSAGE, samples::SALE, Millis::new(1));
+    let mailing = Mailing {
+        id,
+        target: PoolId::Sale(sale),
+        content: Content::Terms,
+        pools: Vec::new(),
+        since: Stamp::default(),
+        stage: Stage::Done,
+        pool: 0,
+        next: (Revision::new(0), 0),
+        queued: 1,
+    };
+    vec![
+        record(&mailing),
+        record(&Recipient { mailing: id, user: samples::USER, since: Revision::new(1) }),
+        record(&MailingQuota { queued: [(1, 2)].into() }),
+        record(&SettingsExtra { line_mails: true }),
+        record(&FormerSeller { until, seller: samples::profile().seller }),
+        record(&UnitsWait { sale, until }),
+        record(&KeptUse { sale, holder: [1; 16], uses: 1 }),
+    ]
+}
+
 /// Snapshots that agree with themselves, and still are not what this release would send.
 fn resealed(shop: &[u8]) -> std::io::Result<()> {
     let write = |name: &str, change: &dyn Fn(&mut Records)| {
@@ -928,6 +967,7 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
     };
     let journal = |(table, ..): &&mut (u16, Vec<u8>, Vec<u8>)| *table == Journal::TABLE.0;
     write("resealed", &|_| {})?;
+    write("resealed_with_rows_of_level_3", &|records| records.rows.extend(rows_of_level_3()))?;
     write("resealed_without_an_index", &|records| records.leave_out(OrdersByTicket::TABLE.0))?;
     write("resealed_with_an_unknown_index", &|records| {
         records.rows.push((1999, b"key".to_vec(), Vec::new()));

@@ -35,7 +35,7 @@ use crate::recorded::{
 use crate::shop::{buy, by_staff, committed, done, product, raise, tick};
 
 /// The level of notes.
-const NOTES: Level = Level(3);
+const NOTES: Level = Level(4);
 
 fn annotate(order: OrderId) -> Command {
     let text = "called, wants it on Monday".to_owned();
@@ -181,9 +181,10 @@ fn below_its_level_the_new_command_is_refused_and_leaves_nothing() {
     let (home, node) = at_level_1();
     let order = node.state.read(orders).unwrap().remove(0);
     ask(&node, raise(Level::SECOND));
+    ask(&node, raise(Level::THIRD));
     let before = node.state.applied().hash;
     let refused = outcome(&node, annotate(order.id));
-    assert_eq!(refused, Outcome::Refused(Refusal::FeatureUnavailable { level: 3 }));
+    assert_eq!(refused, Outcome::Refused(Refusal::FeatureUnavailable { level: 4 }));
     assert_eq!(node.state.applied().hash, before);
     node.close();
     sound(&home);
@@ -199,7 +200,8 @@ fn from_its_level_on_there_are_new_rows_and_new_versions_and_old_ones_are_read()
     assert_eq!(first.outcome.0[0], 1);
 
     ask(&node, raise(Level::SECOND));
-    assert_eq!(outcome(&node, raise(NOTES)), Outcome::Done(Done::FeatureLevel(3)));
+    ask(&node, raise(Level::THIRD));
+    assert_eq!(outcome(&node, raise(NOTES)), Outcome::Done(Done::FeatureLevel(4)));
     assert_eq!(node.state.level(), NOTES);
     assert!(versions(&node).values().all(|version| *version == 1), "nothing is rewritten");
 
@@ -279,7 +281,7 @@ fn record(home: &Home, node: Node, name: &str) {
     assert_eq!(Inspection::open(&home.path()).unwrap().applied(), applied);
 }
 
-/// For the plain build: a node that stopped at level 1, with the way to level 3 in its log.
+/// For the plain build: a node that stopped at level 1, with the way to level 4 in its log.
 #[test]
 fn a_node_at_level_1_is_recorded() {
     let home = Home::copy_of("v1/node");
@@ -287,7 +289,8 @@ fn a_node_at_level_1_is_recorded() {
     let old = &further(node.applied())[..20];
     let order = node.state.read(orders).unwrap().remove(0).id;
     let Committed { stamp, .. } = old[19];
-    let new = [raise(Level::SECOND), raise(NOTES), annotate(order), tick()].map(Some);
+    let new = [raise(Level::SECOND), raise(Level::THIRD), raise(NOTES), annotate(order), tick()]
+        .map(Some);
     let new: Vec<Committed> = (1..)
         .zip(new)
         .map(|(n, command)| committed(stamp.revision.get() + n, stamp.now.get(), command))
@@ -298,23 +301,24 @@ fn a_node_at_level_1_is_recorded() {
     node.account_of(&old[..10]);
     record(&home, node, "level-1");
 
-    // The log leads to level 3.
+    // The log leads to level 4.
     let node = Home::copy_of("next/level-1");
     let node = node.open().unwrap();
     let logged = node.log.read(node.applied() + 1..u64::MAX, usize::MAX).unwrap();
     let entries: Vec<_> = logged.iter().map(|entry| unlogged(entry).unwrap()).collect();
-    assert_eq!(entries.len(), 14);
+    assert_eq!(entries.len(), 15);
     node.account_of(&entries);
     assert_eq!(node.state.level(), NOTES);
     assert!(node.state.read(|view| view.get::<OrderNote>(order)).unwrap().is_some());
 }
 
-/// For the plain build: a node at level 3.
+/// For the plain build: a node at level 4.
 #[test]
-fn a_node_at_level_3_is_recorded() {
+fn a_node_at_level_4_is_recorded() {
     let home = Home::empty();
     let node = home.create();
     node.apply(&committed(1, 1_000, Some(raise(Level::SECOND)))).unwrap();
-    assert_eq!(outcome(&node, raise(NOTES)), Outcome::Done(Done::FeatureLevel(3)));
-    record(&home, node, "level-3");
+    node.apply(&committed(2, 1_000, Some(raise(Level::THIRD)))).unwrap();
+    assert_eq!(outcome(&node, raise(NOTES)), Outcome::Done(Done::FeatureLevel(4)));
+    record(&home, node, "level-4");
 }

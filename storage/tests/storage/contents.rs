@@ -17,11 +17,12 @@ use firstcome_domain::image::row::{ImagesByTicket, ProductsByImage};
 use firstcome_domain::journal::row::{LedgerByPool, ReceiptsByScope};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Due, Index, TableId};
+use firstcome_domain::mailing::row::MailingsUnderWay;
 use firstcome_domain::order::Status;
 use firstcome_domain::order::row::{
-    EndedOrders, EndedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool, OngoingOrders,
-    OrdersByCharge, OrdersByCustomer, OrdersByPool, OrdersByTicket, OrdersOwed, OrdersToReview,
-    OwedByCustomer, PaidOrders, UnpaidOrders,
+    EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
+    OngoingOrders, OrdersByCharge, OrdersByCustomer, OrdersByPool, OrdersByTicket, OrdersOwed,
+    OrdersToReview, OwedByCustomer, PaidOrders, UnpaidOrders,
 };
 use firstcome_domain::order_archive::row::{ArchivedByCustomer, ArchivedByTicket};
 use firstcome_domain::product::row::{
@@ -41,7 +42,7 @@ use firstcome_domain::user::row::{
 use firstcome_domain::value::{Millis, Revision};
 use firstcome_domain::waitlist::row::WaitingWithoutCountry;
 use firstcome_domain::waitlist::row::{
-    WaitingBySize, WaitingByTicket, WaitlistByCustomer, WaitlistEnded,
+    EntriesByPool, WaitingBySize, WaitingByTicket, WaitlistByCustomer, WaitlistEnded,
 };
 use firstcome_domain::wishlist::row::WishlistByCustomer;
 use firstcome_storage::State;
@@ -199,6 +200,9 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         ProductsByImage,
         DrawsAwaited,
         UsersWithoutMailbox,
+        MailingsUnderWay,
+        EntriesByPool,
+        ExchangedOrdersByPool,
     )
 }
 

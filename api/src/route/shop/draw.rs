@@ -67,8 +67,8 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&DRAW, draw).with(&LEAVES, leaves).with(&LEAVES_FILE, file).with(&LINE, line)
 }
 
-/// Reads what belongs to the sale that the path names, if the caller may see that. A draw that somebody
-/// has entered stays public when its product becomes a draft.
+/// Reads what belongs to the sale that the path names, if the caller may see that. A draw that took
+/// place stays public when its product becomes a draft.
 async fn read_sale<R>(
     call: &Call,
     read: impl FnOnce(&ReadView, Arc<Sale>) -> Result<R, Problem>,
@@ -78,10 +78,11 @@ async fn read_sale<R>(
         if view.level() < Level::SECOND {
             return Err(unavailable());
         }
-        let is_entered = |id| view.get::<Draw>(id).is_some_and(|draw| draw.entries > 0);
+        let took_place =
+            |id| view.get::<Draw>(id).is_some_and(|it| it.root.is_some() && it.entries > 0);
         let is_visible = |sale: &Arc<Sale>| {
             visible(view, sale.product, is_staff(call)).is_some()
-                || view.get::<Sale>(sale.whole()).is_some_and(|whole| whole.lines().any(is_entered))
+                || view.get::<Sale>(sale.whole()).is_some_and(|whole| whole.lines().any(took_place))
         };
         read(view, view.get::<Sale>(id).filter(is_visible).ok_or_else(|| missing("sale"))?)
     });
@@ -187,17 +188,19 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
     let read = read_sale(&call, |view, sale| {
         let show = |id: SaleId| {
             let (own, draw) = (view.get::<Sale>(id)?, view.get::<Draw>(id));
-            SaleContext::read(view, &own, now, staff, |context| LineStateBody {
+            // `read_sale` has said who may see a draft.
+            SaleContext::read(view, &own, now, true, |context| LineStateBody {
                 sale_id: id.to_string(),
                 draw: draw.as_ref().map(|draw| draw.state().as_str().into()),
                 entries: draw.as_ref().map_or(0, |draw| draw.entries),
                 cursor: draw.as_ref().map_or(0, |draw| draw.cursor),
                 waiting: context.pool.waiting,
-                stock: stock(context),
+                stock: stock(&SaleContext { staff, ..*context }),
             })
         };
         let whole = view.get::<Sale>(sale.whole()).ok_or_else(|| missing("sale"))?;
-        let state = SaleContext::read(view, &whole, now, staff, phase);
+        let state =
+            SaleContext::read(view, &whole, now, true, |it| phase(&SaleContext { staff, ..*it }));
         let line = LineBody {
             object: "line".into(),
             sale_id: whole.id.to_string(),

@@ -3,6 +3,7 @@
 use firstcome_api_types::draw::EntryDrawBody;
 use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
+use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::{
     NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody, WaitlistEntryChange,
 };
@@ -210,8 +211,12 @@ pub(crate) fn show(
 ) -> Result<WaitlistEntryBody, Problem> {
     let mut body = positioned(call, view, entry)?;
     if entry.is_waiting() {
-        body.on_offer =
-            people::offer(view, entry.pool).is_some_and(|(it, _)| it.is_offered_in(entry.pool));
+        let withdrawn =
+            people::offer(view, entry.pool).filter(|(it, _)| !it.is_offered_in(entry.pool));
+        body.name = withdrawn.map(|(product, sale)| {
+            full_name(sale.as_ref().map_or(&product.name, |it| &it.title), &product.extra.options)
+        });
+        body.on_offer = body.name.is_none();
         body.terms_changed_at = people::terms_changed_at(view, entry).map(rfc3339::format);
     }
     Ok(body)

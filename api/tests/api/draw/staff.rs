@@ -59,7 +59,7 @@ async fn the_opening_is_fixed_by_the_first_entry() {
     advance(&site, 1_800).await;
     enter(&site, 1, &sale).send().await.is(201);
     for body in [
-        json!({ "opens_at": site.instant(3 * HOUR_MS) }),
+        json!({ "opens_at": site.instant(HOUR_MS) }),
         json!({ "opening": { "mode": "first_come" } }),
         json!({ "opening": { "mode": "draw", "entries_open_at": from } }),
     ] {

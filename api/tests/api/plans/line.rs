@@ -35,7 +35,7 @@ async fn a_new_cluster_gives_one_chance_to_each_mailbox() {
     let shop = Shop::start().await;
     let settings = json!({ "line_mails": true, "limit_by": ["account", "mailbox"] });
     has(&shop.get("/v1/admin/settings").await, &settings);
-    assert!(!shop.get("/v1/cluster/checklist").await.to_string().contains("ann+1@"));
+    assert!(!shop.get("/v1/admin/checklist").await.to_string().contains("ann+1@"));
     let sale = shop.draw(&shop.lamp(json!({})).await, 2).await;
     shop.person("ann").await.join(&sale, 1).await;
     shop.person("ann+1").await.try_join(&sale, 1).await.is_problem(409, "limit_reached");
@@ -78,7 +78,9 @@ async fn a_line_stays_when_its_product_is_withdrawn() {
     for (draft, news) in [(true, "Drop is not on offer"), (false, "Drop is on offer again")] {
         shop.patch(PRODUCTS, &lamp, json!({ "draft": draft })).await.is(200);
         ann.mail().await.says(&[news, "You keep your place"]);
-        has(&ann.get(ENTRIES, &entry).await, &json!({ "status": "waiting", "on_offer": !draft }));
+        let now = ann.get(ENTRIES, &entry).await;
+        has(&now, &json!({ "status": "waiting", "on_offer": !draft }));
+        assert_eq!(now["name"].as_str(), draft.then_some("Drop"));
     }
 }
 

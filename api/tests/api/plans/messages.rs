@@ -103,7 +103,7 @@ async fn calling_off_undoes_what_is_not_shipped_and_tells_each_person_why() {
     let body = json!({ "reason": reason });
     shop.send("POST", &to, &shop.site.operator(), &body).await.is_problem(403, "permission_denied");
     let blank = shop.act(SALES, &sale, "/cancellations", json!({ "reason": " " })).await;
-    assert_eq!(blank.is_problem(422, "invalid_field")["errors"][0]["pointer"], "/reason");
+    assert_eq!(blank.is_problem(422, "validation_failed")["errors"][0]["pointer"], "/reason");
     let off = shop.act(SALES, &sale, "/cancellations", body.clone()).await.is(201);
     assert!(off["state"] == "closed" && off["called_off_at"].is_string(), "{off}");
     shop.act(SALES, &sale, "/cancellations", body).await.is_problem(409, "sale_closed");

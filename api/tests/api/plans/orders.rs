@@ -87,7 +87,7 @@ async fn a_buyer_cannot_cancel_a_final_ticket_or_after_the_last_day() {
     let lamp = shop.lamp(json!({ "cancel_until": until })).await;
     assert_eq!(lamp["cancel_until"], until);
     let wrong = shop.patch(PRODUCTS, &lamp, json!({ "cancel_until": "tomorrow" })).await;
-    assert_eq!(wrong.is_problem(422, "invalid_field")["errors"][0]["pointer"], "/cancel_until");
+    assert_eq!(wrong.is_problem(422, "validation_failed")["errors"][0]["pointer"], "/cancel_until");
     let orders = [ann.buy(&[line_of(&lamp, 1)]).await, ann.buy(&[line_of(&lamp, 1)]).await];
     shop.patch(PRODUCTS, &lamp, json!({ "cancel_until": shop.site.instant(0) })).await.is(200);
     ann.act(&orders[0], "/cancellations", json!({})).await.is(201);
@@ -158,6 +158,7 @@ async fn an_exchange_takes_only_units_that_nobody_waits_for() {
     ]);
     let changed = exchange(&small, &medium, 1).await.is(201);
     has(&changed, &json!({ "total": order["total"], "status": "paid", "lines": lines }));
+    has(&changed["paid_lines"], &json!([{ "sale_id": small["id"], "quantity": 2 }]));
     ann.mail().await.says(&["An exchange in your order", "41", "42"]);
     let listed = shop.get(&format!("{ORDERS}?sale_id={}", medium["id"].as_str().unwrap())).await;
     has(&listed["data"], &json!([{ "id": order["id"] }]));

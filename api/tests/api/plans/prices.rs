@@ -106,7 +106,7 @@ async fn a_pre_order_that_slips_reaches_its_unshipped_orders_and_its_line() {
     let waits = ann.buy(&[line_of(&sale, 1), line_of(&lamp, 1)]).await;
     let shipped = bo.buy(&[line_of(&lamp, 1)]).await;
     shop.act(ORDERS, &shipped, "/shipments", json!({})).await.is(201);
-    cy.join(&sale, 1).await;
+    let entry = cy.join(&sale, 1).await;
     ann.mails().await;
     bo.mails().await;
 
@@ -118,6 +118,7 @@ async fn a_pre_order_that_slips_reaches_its_unshipped_orders_and_its_line() {
     has(&bo.get("/v1/orders", &shipped).await["lines"], &json!([{ "ships_from": "2099-02-01" }]));
     ann.mail().await.says(&["A new shipping date", "Jun 1, 2099"]).lacks(&["place"]);
     cy.mail().await.says(&["Jun 1, 2099", "You keep your place"]);
+    assert!(cy.get("/v1/waitlist-entries", &entry).await["terms_changed_at"].is_string());
     bo.has_no_mail().await;
 }
 

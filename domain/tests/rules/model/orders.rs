@@ -370,6 +370,7 @@ impl Model {
         if let Some(before) = goes_on {
             let order = &mut self.orders[at];
             (order.status, order.due, order.is_assumed) = before;
+            order.due = order.due.max(self.now + 1);
         } else {
             self.enter(at, status);
         }

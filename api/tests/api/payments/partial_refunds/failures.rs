@@ -252,12 +252,10 @@ async fn money_that_is_owed_pays_for_no_further_units() {
 
     let too_many = buyer.staff_refund(&json!({ "lines": lines(2) })).await;
     assert_eq!(too_many.is_problem(409, "refund_exceeds_payment")["refundable"], won(PRICE));
-    // With what is owed, one unit is all the money of an order that is not shipped.
+
     let one = json!({ "lines": lines(1) });
-    buyer.staff_refund(&one).await.is_problem(409, "payment_under_review");
     buyer.staff_payment("/refund-retries").await.is(201);
-    let ended = buyer.staff_refund(&one).await.is(201);
-    assert_eq!(ended["status"], "canceled");
+    assert_eq!(buyer.staff_refund(&one).await.is(201)["status"], "paid", "units are left");
     buyer.becomes(&json!({ "status": "refunded", "owed": won(0) })).await;
     assert_eq!(made(&shop, &buyer), [2 * PRICE, PRICE]);
 }

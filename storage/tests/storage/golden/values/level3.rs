@@ -71,6 +71,7 @@ pub(crate) fn order_notices() -> Vec<OrderNotice> {
 fn add_optional_fields(all: &mut Values) {
     let mut order = order();
     order.extra.return_window_ms = Some(126);
+    order.extra.paid_lines.clone_from(&order.lines);
     order.extra.exchanged = vec![(POOL, 127)];
     order.lines[0].extra = LineExtra {
         cancel_until: Some(Millis::new(128)),

@@ -1,0 +1,124 @@
+"""One node and an SMTP server on loopback, for the benchmarks of mail."""
+import contextlib
+import http.client
+import json
+import os
+import socket
+import socketserver
+import subprocess
+import threading
+import time
+import uuid
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+CLIENTS = 8
+
+
+class MailServer(socketserver.ThreadingTCPServer):
+    """Accepts mail after a delay, and keeps its recipient and the time. It refuses unknown@."""
+
+    allow_reuse_address = daemon_threads = True
+    request_queue_size = 256
+
+    def __init__(self, address: tuple[str, int], delay: float) -> None:
+        super().__init__(address, Dialogue)
+        self.delay = delay
+        self.accepted: list[tuple[str, float]] = []
+
+
+class Dialogue(socketserver.StreamRequestHandler):
+    server: MailServer
+
+    def handle(self) -> None:
+        recipient = ""
+        with contextlib.suppress(ConnectionError):
+            self.wfile.write(b"220 slow\r\n")
+            for line in self.rfile:
+                if line.startswith(b"RCPT TO:<unknown@"):
+                    self.wfile.write(b"550 5.1.1 unknown\r\n")
+                    continue
+                if line.startswith(b"RCPT"):
+                    recipient = line.decode().split("<")[1].split(">")[0]
+                elif line.startswith(b"DATA"):
+                    self.wfile.write(b"354 go ahead\r\n")
+                    if b".\r\n" not in self.rfile:
+                        return
+                    time.sleep(self.server.delay)
+                    self.server.accepted.append((recipient, time.monotonic()))
+                self.wfile.write(b"250 fine\r\n")
+
+
+class Node:
+    def __init__(self, binary: str, address: str, pid: int) -> None:
+        self.binary, self.address, self.pid = binary, address, pid
+        self.local = threading.local()
+
+    def run(self, command: str) -> str:
+        return subprocess.check_output([self.binary, *command.split()], text=True).strip()
+
+    def post(self, path: str, body: dict[str, Any], token: str = "") -> Any:
+        return self.send("POST", path, json.dumps(body), token)
+
+    def send(self, method: str, path: str, body: str | None, token: str) -> Any:
+        if not hasattr(self.local, "connection"):
+            self.local.connection = http.client.HTTPConnection(self.address)
+        headers = {"Content-Type": "application/json", "Idempotency-Key": str(uuid.uuid4())}
+        if token:
+            headers["Authorization"] = f"Bearer {token}"
+        self.local.connection.request(method, path, body, headers)
+        response = self.local.connection.getresponse()
+        answer = json.load(response)
+        assert response.status < 300, answer
+        return answer
+
+    def ask_for_code(self, name: str) -> None:
+        self.post("/v1/auth/email-verifications", {"email": f"{name}@example.com"})
+
+    def memory_mib(self) -> int:
+        status = Path(f"/proc/{self.pid}/status").read_text()
+        return int(status.split("RssAnon:")[1].split()[0]) // 1024
+
+
+def wait_until(what: str, holds: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + 600
+    while not holds():
+        assert time.monotonic() < deadline, f"timed out waiting until {what}"
+        time.sleep(0.05)
+
+
+def in_parallel(work: Callable[[int], None], count: int) -> None:
+    with ThreadPoolExecutor(CLIENTS) as pool:
+        list(pool.map(work, range(count)))
+
+
+@contextlib.contextmanager
+def start(binary: str, smtp_port: int, *flags: str) -> Iterator[Node]:
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        address = f"127.0.0.1:{probe.getsockname()[1]}"
+    os.environ.update(FIRSTCOME_URL=f"http://{address}", FIRSTCOME_MASTER_KEY_FILE="master.key")
+    subprocess.run([binary, "keys", "init", "master.key"], check=True, capture_output=True)
+    settings = ["transport=smtp", "smtp.host=127.0.0.1", f"smtp.port={smtp_port}", "smtp.tls=none"]
+    command = [binary, "serve", "--listen", address, *flags, *(f"--set=mail.{it}" for it in settings)]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+
+        def is_ready() -> bool:
+            assert process.poll() is None, f"the node exited with {process.returncode}"
+            return subprocess.run([binary, "health"], capture_output=True).returncode == 0
+
+        try:
+            wait_until("the node is ready", is_ready)
+            yield Node(binary, address, process.pid)
+        finally:
+            process.terminate()
+
+
+def time_of_code(node: Node, server: MailServer, name: str) -> float:
+    """Seconds from the request for a sign-up code until the mail server has it."""
+    began, seen = time.monotonic(), len(server.accepted)
+    node.ask_for_code(name)
+    address = f"{name}@example.com"
+    wait_until("the code has left", lambda: address in dict(server.accepted[seen:]))
+    return dict(server.accepted[seen:])[address] - began
