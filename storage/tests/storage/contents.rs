@@ -11,7 +11,8 @@ use firstcome_domain::effect::queue::MailByPriority;
 use firstcome_domain::effect::row::{CallsByQueue, EffectsByNext, EffectsByTicket, EffectsFailed};
 use firstcome_domain::email_code::row::EmailCodesByEnd;
 use firstcome_domain::id::{
-    AddressId, ApiKeyId, EffectId, OrderId, ProductId, SaleId, SessionId, UserId, WaitlistEntryId,
+    AddressId, ApiKeyId, EffectId, MessageId, OrderId, ProductId, SaleId, SessionId, UserId,
+    WaitlistEntryId,
 };
 use firstcome_domain::image::row::{ImagesByTicket, ProductsByImage};
 use firstcome_domain::journal::row::{LedgerByPool, ReceiptsByScope};
@@ -246,6 +247,7 @@ ends! {
     SessionId: Self::new(0), Self::new(u128::MAX);
     WaitlistEntryId: Self::new(0), Self::new(u128::MAX);
     EffectId: Self::new(0), Self::new(u128::MAX);
+    MessageId: Self::new(0), Self::new(u128::MAX);
     PoolId: Self::Product(ProductId::FIRST), Self::Sale(SaleId::LAST);
     Status: Status::ALL[0], Status::ALL[Status::ALL.len() - 1];
 }

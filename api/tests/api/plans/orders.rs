@@ -112,7 +112,9 @@ async fn a_buyer_returns_some_units_and_later_the_rest() {
     let asked = ask(json!([line_of(&lamp, 1)])).await.is(201);
     has(&asked, &json!({ "status": "return_requested", "lines": [{ "returning_quantity": 1 }] }));
     ann.mail().await.says(&["1 x Lamp"]);
-    let receive = async || shop.act(ORDERS, &order, "/return-receipts", json!({})).await.is(201);
+    let receive = async || {
+        shop.act(ORDERS, &order, "/return-receipts", json!({ "restock": true })).await.is(201)
+    };
     assert_eq!(receive().await["status"], "delivered");
     assert_eq!(refunded(&shop, &order).await, 15_000);
     ann.act(&order, "/returns", json!({})).await.is(201);
