@@ -12,6 +12,8 @@ const HIDDEN_SECONDS = 10;
 const WINDOW_MS = 60_000;
 /** After the draw, a crowd asks for its places at about this rate, within a minute. */
 const PAGES_PER_SECOND = 500;
+/** The same within this time when the line is gone, and its length with it. */
+const WITHDRAWN_MS = 20_000;
 
 /** @type {(selector: string) => HTMLElement[]} */
 const all = (selector) => [...document.querySelectorAll(`#room ${selector}`)].filter((it) => it instanceof HTMLElement);
@@ -118,6 +120,8 @@ async function readOwnPage() {
 
 /** @type {(entry: DOMStringMap, answer: Response) => Promise<void>} */
 async function step(entry, answer) {
+  // Staff have withdrawn the sale, and the buyer's own page says so. Everybody sees that at once.
+  if (answer.status === 404) return pause(Math.random() * WITHDRAWN_MS).then(readOwnPage);
   if (!answer.ok) throw new Error(answer.statusText);
   /** @type {{ state: string, lines: Line[] }} */
   const { state, lines } = await answer.json();

@@ -26,6 +26,11 @@ impl PageError {
         if let Self::Refused(problem) = self { Some(problem.code) } else { None }
     }
 
+    /// Whether the API has not found something.
+    pub(super) fn is_missing(&self) -> bool {
+        self.code() == Some(Code::NotFound)
+    }
+
     /// The status, and the seconds to wait, if the node was busy or had no leader.
     pub(super) fn wait(&self) -> Option<(StatusCode, u32)> {
         const TRANSIENT: [Code; 9] = [

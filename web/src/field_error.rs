@@ -94,6 +94,7 @@ fn range(locale: Locale, name: &str, error: &FieldErrorBody) -> String {
 /// A value of the wrong form: the sentence shows the right one.
 fn invalid(locale: Locale, page: &str, field: &str, cause: Option<&str>) -> String {
     match field {
+        "to" if page.ends_with("/exchanges") => text!(locale, "field-other-variant"),
         "email" | "to" | "seller.email" => text!(locale, "field-email"),
         "phone" => text!(locale, "field-phone"),
         _ if cause == Some(HIDDEN_CHARACTERS) => text!(locale, "field-invisible"),
@@ -109,7 +110,7 @@ fn invalid(locale: Locale, page: &str, field: &str, cause: Option<&str>) -> Stri
         "events" => text!(locale, "field-events"),
         "sale_id" => text!(locale, "field-sale-id"),
         "ships_from" => text!(locale, "field-date"),
-        "opens_at" | "closes_at" => text!(locale, "console-time-invalid"),
+        "opens_at" | "closes_at" | "cancel_until" => text!(locale, "console-time-invalid"),
         "images" | "logo" => text!(locale, "field-picture"),
         _ => text!(locale, "field-invalid"),
     }
@@ -132,6 +133,16 @@ fn by_code(locale: Locale, code: &str) -> String {
         "other_currency" => text!(locale, "field-other-currency"),
         "no_units" => text!(locale, "field-no-units"),
         "too_precise" => text!(locale, "field-too-precise"),
+        "postponed_too_often" => text!(locale, "field-postponed-too-often"),
+        "only_lower" => text!(locale, "field-only-lower"),
+        "more_than_ordered" | "not_returnable" => text!(locale, "field-more-than-ordered"),
+        "not_another_variant" | "not_a_variant" => text!(locale, "field-other-variant"),
+        "not_in_order" => text!(locale, "field-reload"),
+        "other_price" => text!(locale, "field-other-price"),
+        "not_in_sale" => text!(locale, "field-not-in-sale"),
+        "too_many_lines" => text!(locale, "field-too-many-lines"),
+        "not_of_this_sale" => text!(locale, "field-not-of-this-sale"),
+        "account_required" => text!(locale, "field-account-required"),
         _ => text!(locale, "field-invalid"),
     }
 }

@@ -12,7 +12,7 @@ use firstcome_api_types::code::Code;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-pub(super) use self::read::{Errors, count, flag, hidden_number, invalid};
+pub(super) use self::read::{Errors, clean, count, flag, hidden_number, invalid};
 use crate::field_error::Place;
 use crate::problem::Problem;
 use crate::visit::Visit;
@@ -115,6 +115,7 @@ fn label(v: &Visit, pointer: &str) -> Option<String> {
         ("/", "line1") => text!(v, "account-street-and-number"),
         ("/", "line2") => text!(v, "account-apartment-floor"),
         (_, "quantity") => text!(v, "common-quantity"),
+        (_, "to") if v.path().ends_with("/exchanges") => text!(v, "plans-exchange-for"),
         (_, "to") => text!(v, "checklist-test-to"),
         (_, "sale_id") => text!(v, "console-export-sale"),
         _ => lookup(v, &field)?,

@@ -14,6 +14,11 @@ pub(super) fn money(v: &Visit, money: &MoneyBody) -> String {
     v.locale.money(money.amount, money.exponent(), &money.currency)
 }
 
+/// A count as the language writes it.
+pub(super) fn number(v: &Visit, count: impl Into<u64>) -> String {
+    v.locale.amount(i64::try_from(count.into()).unwrap_or(i64::MAX), 0)
+}
+
 /// An instant to the minute, with the zone.
 pub(super) fn time(v: &Visit, at: &str) -> Markup {
     instant(at, |ms| v.locale.date_time(ms, &v.shop.zone))

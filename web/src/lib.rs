@@ -23,6 +23,7 @@ mod intent;
 mod layout;
 mod markdown;
 mod multipart;
+mod order_lines;
 mod page;
 mod page_cache;
 mod problem;

@@ -62,6 +62,7 @@ impl Problem {
             Code::SkuTaken => &["sku"],
             Code::CurrencyFixed => &["price"],
             Code::NotEnoughUnits => &["delta", "units"],
+            Code::SoldOut => &["to"],
             Code::RefundLimitExceeded => &["amount"],
             _ => &[],
         };

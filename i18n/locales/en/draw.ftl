@@ -8,7 +8,7 @@ draw-entries-open-at = You can enter from { $time }.
 draw-enter = Enter the draw
 draw-enter-hint = Entering is free. You pay only if your turn comes.
 draw-join-back = Join the back of the line
-draw-join-back-hint = Those who are already in line come first. Your turn comes by mail.
+draw-join-back-hint = Those who are already in line come first. If your turn comes, you get a mail.
 draw-entries-closed = The draw takes no more entries.
 draw-own-place = Already entered? See your place
 draw-no-entry = You have no place in this line
@@ -26,7 +26,7 @@ access-code-missing = This sale needs an access code
 ## The waiting room
 
 room-entered = You are in the draw
-room-leave-page = You can leave this page. Your turn comes by mail.
+room-leave-page = You can leave this page. If your turn comes, you get a mail.
 room-frozen = The list is closed
 room-frozen-beacon = The draw is waiting for its random number from a public beacon. That usually takes a few seconds. If it is late, everybody waits.
 room-frozen-local = The places are being drawn.

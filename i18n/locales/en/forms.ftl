@@ -46,6 +46,16 @@ field-has-stock = This product has had units or a sale of its own. Variants need
 field-other-currency = Use the shop’s currency, and the same one in every row.
 field-no-units = This refund gives back no units. Enter units, or leave this at its default.
 field-too-precise = The provider refunds this currency in steps of 10. Enter an amount that ends in 0.
+field-only-later = Buyers have entered the draw, so choose a later time.
+field-postponed-too-often = This draw has been put off too often.
+field-only-lower = The quantity can only be lowered.
+field-more-than-ordered = The order does not have that many units.
+field-other-variant = Choose another variant of this product.
+field-other-price = This variant has another price. Refund the units, and have the buyer order again.
+field-not-in-sale = While the order is unpaid, choose a variant of the same sale.
+field-too-many-lines = The order cannot have more different items.
+field-not-of-this-sale = This is not an access code of this sale.
+field-account-required = A test goes to the address of your account, and you are logged in without one.
 field-reload = The page is out of date. Load it again.
 field-provider = This way to pay is not available. Choose another one.
 

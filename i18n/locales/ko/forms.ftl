@@ -46,6 +46,16 @@ field-has-stock = 이 상품에는 자체 재고나 판매 이력이 있습니�
 field-other-currency = 상점의 통화를 사용하고, 모든 줄에 같은 통화를 입력해 주세요.
 field-no-units = 돌려받는 수량이 없는 환불입니다. 수량을 입력하거나 이 항목을 기본값으로 두세요.
 field-too-precise = 결제사가 이 통화를 10 단위로만 환불합니다. 0으로 끝나는 금액을 입력해 주세요.
+field-only-later = 이미 응모한 구매자가 있으므로 더 늦은 시각을 선택하세요.
+field-postponed-too-often = 이 추첨은 더 이상 연기할 수 없습니다.
+field-only-lower = 수량은 줄일 수만 있습니다.
+field-more-than-ordered = 주문한 수량보다 많습니다.
+field-other-variant = 이 상품의 다른 옵션을 선택하세요.
+field-other-price = 가격이 다른 옵션입니다. 환불한 뒤 다시 주문하도록 안내하세요.
+field-not-in-sale = 결제 전에는 같은 판매의 옵션만 선택할 수 있습니다.
+field-too-many-lines = 이 주문에는 다른 상품을 더 넣을 수 없습니다.
+field-not-of-this-sale = 이 판매의 입장 코드가 아닙니다.
+field-account-required = 테스트 메일은 내 계정의 주소로 발송되는데, 지금은 계정 없이 로그인되어 있습니다.
 field-reload = 오래된 페이지입니다. 새로 고친 후 다시 시도해 주세요.
 field-provider = 사용할 수 없는 결제 수단입니다. 다른 수단을 선택해 주세요.
 

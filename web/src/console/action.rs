@@ -52,14 +52,14 @@ pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Markup, values: 
 }
 
 /// The form alone, for a page that is about nothing else.
-pub(super) fn unfolded(v: &Visit, path: &str, next: &str) -> Markup {
-    action(v.locale, path).expect("pages offer listed actions").form(
-        v,
-        path,
-        next,
-        &html! {},
-        &Value::Null,
-    )
+pub(super) fn unfolded(
+    v: &Visit,
+    path: &str,
+    next: &str,
+    given: &Markup,
+    values: &Value,
+) -> Markup {
+    action(v.locale, path).expect("pages offer listed actions").form(v, path, next, given, values)
 }
 
 impl Action {
@@ -92,12 +92,13 @@ impl Action {
 /// Shows a refused form again, if something was typed into it and other values could succeed.
 pub(super) fn redisplay(v: &Visit, path: &str, error: PageError) -> Result<Page, PageError> {
     let action = action(v.locale, path).ok_or(PageError::NotFound)?;
-    let has_inputs = !action.required.is_empty() || !action.optional.is_empty();
+    let has_inputs =
+        !action.required.is_empty() || action.optional.iter().any(|it| it.is_available(v));
     let problem = match error {
         PageError::Refused(problem) if has_inputs && problem.is_about_input() => problem,
         error => return Err(error),
     };
-    let given = html! { @for name in ["parent_id", "product_id", "from", "to", "currency", "variant", "outcome"] {
+    let given = html! { @for name in ["parent_id", "product_id", "currency", "variant", "outcome"] {
         @if let Some(value) = v.form().get(name) { (form::hidden(name, value)) }
     } };
     let form = || action.form(v, path, &v.next(), &given, &json!(v.form()));

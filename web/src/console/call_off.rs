@@ -1,28 +1,47 @@
 //! Calling a sale off: what that will do, and what is left of it.
 
 use firstcome_api_types::op;
+use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::sale_totals::CallOffBody;
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
+use serde_json::Value;
 
 use super::{action, message, titled};
 use crate::error::PageError;
+use crate::format::number;
 use crate::page::Page;
 use crate::visit::Visit;
 
+/// Whether the visitor can call this sale off.
+pub(super) async fn is_offered(v: &Visit, sale: &SaleBody) -> bool {
+    v.shop.level.has(Feature::Mailings)
+        && sale.called_off_at.is_none()
+        && require_admin(v).await.is_ok()
+}
+
+/// Only admins may read the settings.
+async fn require_admin(v: &Visit) -> Result<(), PageError> {
+    v.send(op::get_settings().local()).await.map(drop)
+}
+
 pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
+    require_admin(v).await?;
+    let (sale, page) = (v.send(op::get_sale(id)).await?, format!("/console/sales/{id}"));
+    if sale.called_off_at.is_some() || sale.parent_id.is_some() {
+        return Ok(Page::Redirect(page));
+    }
     let people = v.send(op::get_sale_audience(id)).await?;
-    let sale = v.send(op::get_sale(id)).await?;
-    let page = format!("/console/sales/{id}");
     let body = html! {
         p.hint { a href=(page) { (sale.title) } }
         ul {
-            li { (text!(v, "plans-call-off-orders", count = people.unshipped_orders)) }
-            li { (text!(v, "plans-call-off-line", count = people.line)) }
+            li { (text!(v, "plans-call-off-orders", count = number(v, people.unshipped_orders))) }
+            li { (text!(v, "plans-call-off-line", count = number(v, people.line))) }
             li { (text!(v, "plans-call-off-mail")) }
             li { (text!(v, "plans-call-off-units")) }
         }
-        (action::unfolded(v, &format!("sales/{id}/cancellations"), &page))
+        (action::unfolded(v, &format!("sales/{id}/cancellations"), &page, &html! {}, &Value::Null))
     };
     Ok(titled(&text!(v, "plans-call-off"), &body))
 }

@@ -24,7 +24,7 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
         let numbers = sale.stock.numbers.unwrap_or_default();
         [
             html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },
-            html! { (badge(v, &sale.state)) @if is_draft { " " (badge(v, "draft")) } },
+            html! { (super::sale::state(v, sale)) @if is_draft { " " (badge(v, "draft")) } },
             time(v, &sale.opens_at),
             cell(numbers.available),
             stock::bar(v, numbers),

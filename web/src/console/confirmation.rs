@@ -1,19 +1,20 @@
 //! Asks before money goes back: a page says how much, and sends the same form again, confirmed.
 
 use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::order::{LineBody, OrderBody};
+use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::OrderStatus;
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::html;
 
 use super::order_lookup::{load, path_of};
 use super::{action, cell, table, test_mark, titled};
 use crate::error::PageError;
-use crate::form;
 use crate::format::money;
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
+use crate::{form, order_lines};
 
 /// The field that only the confirmation page has.
 const CONFIRMED: &str = "confirmed";
@@ -44,18 +45,33 @@ pub(super) fn units_left(order: &OrderBody) -> Vec<u32> {
             | OrderStatus::ReturnRequested
             | OrderStatus::Confirmed
     );
-    let left = |line: &LineBody| line.quantity.saturating_sub(line.refunded_quantity);
-    order.lines.iter().map(|line| if is_sold { left(line) } else { 0 }).collect()
+    order.lines.iter().map(|line| if is_sold { order_lines::units_left(line) } else { 0 }).collect()
 }
 
 /// What goes back for these units: their price, or all that is left if they are the last.
-pub(super) fn amount_for(order: &OrderBody, units: &[u32]) -> i64 {
+pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     if units == units_left(order) {
         return order.payment.refundable.amount;
     }
     let lines = order.lines.iter().zip(units);
     let prices = lines.map(|(line, units)| line.unit_price.amount.saturating_mul((*units).into()));
-    prices.fold(0, i64::saturating_add)
+    let price = prices.fold(0, i64::saturating_add);
+    let with_fee = price.saturating_add(needless_fee(v, order, units));
+    with_fee.min(order.payment.refundable.amount).max(price)
+}
+
+/// The shipping fee, if these units are the last that a paid order has to ship.
+fn needless_fee(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
+    let mut parcel = order.lines.iter().zip(units).filter(|(line, _)| !line.no_shipping);
+    let is_emptied = has_parcel_left(order)
+        && parcel.all(|(line, units)| order_lines::units_left(line) <= *units);
+    let applies = order.status == OrderStatus::Paid && v.shop.level.has(Feature::ExactRefunds);
+    if is_emptied && applies { order.shipping.amount } else { 0 }
+}
+
+/// Whether units that are not refunded go by parcel.
+pub(super) fn has_parcel_left(order: &OrderBody) -> bool {
+    order.lines.iter().any(|line| !line.no_shipping && order_lines::units_left(line) > 0)
 }
 
 /// Cancels an order or receives its return; after a confirmation, if money goes back.
@@ -65,14 +81,14 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
         order.status == if is_return { OrderStatus::ReturnRequested } else { OrderStatus::Paid };
     let lines = order.lines.iter().zip(units_left(&order));
     let units: Vec<_> =
-        lines.map(|(line, left)| if is_return && !line.returnable { 0 } else { left }).collect();
-    let amount = amount_for(&order, &units).min(order.payment.refundable.amount);
+        lines.map(|(line, left)| if is_return { line.returning_quantity } else { left }).collect();
+    let amount = amount_for(v, &order, &units).min(order.payment.refundable.amount);
     // What cannot be read is refused there, with its form.
-    let is_unreadable = is_return && form::flag(v, "restock").is_err();
+    let is_unreadable = form::flag(v, "restock").is_err();
     if is_confirmed(v) || !applies || amount == 0 || is_unreadable {
         return action::submit(v, &format!("orders/{id}/{step}")).await;
     }
-    let restocks = !is_return || form::flag(v, "restock") == Ok(Some(true));
+    let restocks = form::flag(v, "restock").ok().flatten().unwrap_or(!is_return);
     Ok(Preview { order: &order, amount, units, restocks }.page(v))
 }
 
@@ -89,6 +105,8 @@ impl Preview<'_> {
         let ends =
             moves_units && order.status != OrderStatus::Confirmed && *units == units_left(order);
         let kept = order.payment.refundable.amount.saturating_sub(*amount);
+        let fee = needless_fee(v, order, units);
+        let has_fee = fee > 0 && *amount == amount_for(v, order, units);
         let entered = v.form().iter().filter(|(name, _)| *name != "key");
         let body = html! {
             p.facts { a href=(path_of(order)) { code { (order.name()) } } (test_mark(v, order.test)) }
@@ -99,6 +117,7 @@ impl Preview<'_> {
                 @else { li { (text!(v, "console-confirm-scrap")) } }
                 @if ends { li { (text!(v, "console-confirm-ends")) } }
                 @if kept == 0 && order.shipping.amount > 0 { li { (text!(v, "console-confirm-with-fee", fee = money(order.shipping.amount))) } }
+                @else if has_fee { li { (text!(v, "plans-with-fee", fee = money(fee))) } }
                 @if kept > 0 { li { (text!(v, "console-confirm-kept", amount = money(kept))) } }
                 @if order.payment.provider.is_none() && *amount > 0 { li { (text!(v, "console-confirm-outside")) } }
                 @if !v.form_value("reason").is_empty() { li { (word(v, "reason")) ": " (v.form_value("reason")) } }

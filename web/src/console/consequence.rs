@@ -1,12 +1,19 @@
-//! What an edit means for people, where that is not obvious.
+//! What a change means for people, where that is not obvious. Staff read it before the click.
 
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::variant::full_name;
+use firstcome_api_types::words::Availability;
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use serde_json::Value;
 
+use crate::format::{money, number};
 use crate::visit::Visit;
 
 /// The note on a field's new value.
 pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
+    let has = |feature| v.shop.level.has(feature);
     Some(match field {
         "price" => text!(v, "console-edit-price-note"),
         "tax_basis_points" => text!(v, "console-edit-tax-note"),
@@ -17,12 +24,16 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
             text!(v, "console-edit-deadline-note")
         }
         "opens_at" => text!(v, "console-edit-opening-note"),
+        "opening.mode" if new != "first_come" && has(Feature::SaleCorrections) => {
+            text!(v, "plans-draw-note")
+        }
         "opening.mode" if new != "first_come" => text!(v, "console-edit-draw-note"),
         "limit_by" => text!(v, "console-edit-limit-by-note"),
         "access" if new == "code" => text!(v, "console-edit-access-note"),
         "status" if new == "discontinued" => text!(v, "console-edit-discontinue-note"),
         "order_retention_seconds" if !new.is_null() => text!(v, "console-edit-archive-note"),
-        "returnable" | "ships_from" => text!(v, "console-edit-terms-note"),
+        "ships_from" if has(Feature::Mailings) => return None,
+        "returnable" | "ships_from" | "cancel_until" => text!(v, "console-edit-terms-note"),
         "ship_after_seconds" if !new.is_null() => text!(v, "console-edit-ship-timer-note"),
         "return_after_seconds" if !new.is_null() => text!(v, "console-edit-return-timer-note"),
         "ship_after_seconds" | "deliver_after_seconds" | "return_after_seconds"
@@ -34,4 +45,48 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
         "blocked" if new == true => text!(v, "console-edit-block-note"),
         _ => return None,
     })
+}
+
+/// Whether a notice goes to anybody, if it is for this many.
+pub(super) fn is_mailed(v: &Visit, count: u64) -> bool {
+    count > 0 && v.shop.level.has(Feature::Mailings)
+}
+
+/// That people in line get a notice.
+pub(super) fn line_mail(v: &Visit, count: u64) -> Option<String> {
+    is_mailed(v, count)
+        .then(|| text!(v, "plans-mail-line", count = count, number = number(v, count)))
+}
+
+/// That orders get a new first day of shipping.
+pub(super) fn new_date(v: &Visit, count: u64) -> Option<String> {
+    is_mailed(v, count)
+        .then(|| text!(v, "plans-mail-buyers", count = count, number = number(v, count)))
+}
+
+/// That the line of a sale ends with it.
+pub(super) fn line_end(v: &Visit, count: u64) -> Option<String> {
+    is_mailed(v, count)
+        .then(|| text!(v, "plans-close-line", count = count, number = number(v, count)))
+}
+
+/// That anybody can buy what a sale leaves.
+pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<String> {
+    let left = sale.stock.numbers.unwrap_or_default().available;
+    let is_for_sale =
+        !product.sale_only && !product.draft && product.status != Availability::Discontinued;
+    (is_for_sale && left > 0).then(|| text!(v, "plans-close-units", number = number(v, left)))
+}
+
+/// Whether a sale takes the new price of its product. Variants at another price are named.
+pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec<String> {
+    let keeps = |title: &str, price| {
+        text!(v, "plans-keeps-price", title = title.to_owned(), price = money(v, price))
+    };
+    if sale.keeps_its_price() {
+        return vec![keeps(&sale.title, &sale.price)];
+    }
+    let others = sale.variants.iter().filter(|it| it.price != product.price);
+    let others = others.map(|it| keeps(&full_name(&sale.title, &it.options), &it.price));
+    [text!(v, "plans-takes-price", title = &sale.title)].into_iter().chain(others).collect()
 }

@@ -4,31 +4,42 @@
 //! not seen. Only the fields of the preview are sent.
 
 mod list;
+mod reach;
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::operation::Operation;
+use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
-use firstcome_api_types::words::{Availability, SaleState, UserStatus};
+use firstcome_api_types::words::{Availability, UserStatus};
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
 
 pub(super) use self::list::fields;
-use self::list::{PRODUCT, SALE, VARIANT};
+use self::list::{PAY_WITHIN, PRICE, PRODUCT, SALE, VARIANT};
+use self::reach::Subject;
 use super::field::Kind::{Number, Time};
 use super::field::{self, Field};
-use super::{admission, cell, consequence, pictures, redisplay, require_staff, table, titled};
+use super::{
+    admission, cell, consequence, pictures, redisplay, require_staff, sale, table, titled,
+};
 use crate::error::PageError;
 use crate::form::{self, Errors};
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
+/// The field with the price that the form was made with. A sale's price may follow its product's
+/// meanwhile, and one that staff have not touched is no change.
+const SHOWN_PRICE: &str = "shown_price";
+
 /// Something that is being edited.
 struct Edit {
+    subject: Subject,
     operation: &'static Operation,
     /// Below `/console`.
     path: String,
@@ -54,7 +65,8 @@ pub(super) async fn page(v: &Visit, object: &[&str], is_form: bool) -> Result<Pa
     if !is_form {
         return Ok(titled(&edit.title(v), &edit.form(v, &edit.version)));
     }
-    let page = if v.form_value("key").is_empty() { edit.preview(v) } else { edit.save(v).await };
+    let page =
+        if v.form_value("key").is_empty() { edit.preview(v).await } else { edit.save(v).await };
     match page {
         Err(PageError::Refused(problem)) if problem.is_about_input() => {
             Ok(redisplay(v, &edit.title(v), &problem, || edit.form(v, v.form_value("version"))))
@@ -77,12 +89,40 @@ async fn has_entries(v: &Visit, sale: &SaleBody) -> Result<bool, PageError> {
     Ok(line.lines.iter().any(|line| line.entries > 0))
 }
 
+/// The fields of a sale that can be changed now, and why others cannot.
+fn of_sale(
+    v: &Visit,
+    sale: &SaleBody,
+    is_entered: bool,
+    all: &[Field],
+) -> (Vec<Field>, Option<String>) {
+    let corrects = v.shop.level.has(Feature::SaleCorrections);
+    let is_price_fixed = sale::has_opened(sale) && !(corrects && sale.paused);
+    let mut fields = all.to_vec();
+    let mut note = (corrects && is_price_fixed).then(|| text!(v, "plans-pause-first"));
+    if sale.parent_id.is_some() && corrects {
+        fields = vec![PRICE];
+    } else if sale::has_opened(sale) {
+        let corrected: &[Field] = if corrects { &[PRICE, PAY_WITHIN] } else { &[] };
+        fields = [SALE, corrected, admission::TERMS].concat();
+    } else if is_entered {
+        fields.retain(|it| (corrects || it.0 != "opens_at") && !it.0.starts_with("opening."));
+        note = Some(if corrects {
+            text!(v, "plans-entered")
+        } else {
+            text!(v, "console-admission-entered")
+        });
+    }
+    fields.retain(|it| it.0 != PRICE.0 || !is_price_fixed);
+    (fields, note)
+}
+
 impl Edit {
     async fn load(v: &Visit, object: &[&str]) -> Result<Self, PageError> {
         let (operation, fields) = fields(object).ok_or(PageError::NotFound)?;
         let path = object.join("/");
 
-        let (mut offered, mut note) = (fields.clone(), None);
+        let (mut offered, mut note, mut subject) = (fields.clone(), None, Subject::Other);
         let (name, current, version) = match object {
             ["products", id] => {
                 let (mut product, version) = v.get_with_etag(op::get_product(id)).await?;
@@ -93,17 +133,22 @@ impl Edit {
                 offered = if product.parent_id.is_some() { VARIANT } else { &PRODUCT }.to_vec();
                 // With pictures, `image_url` follows from the first.
                 offered.retain(|field| field.0 != "image_url" || product.images.is_empty());
-                (Some(full_name(&product.name, &product.options)), json!(product), version)
+                let (name, current) = (full_name(&product.name, &product.options), json!(product));
+                subject = Subject::Product(Box::new(product));
+                (Some(name), current, version)
             }
             ["sales", id] => {
                 let (sale, version) = v.get_with_etag(op::get_sale(id)).await?;
-                if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
-                    offered = [SALE, admission::TERMS].concat();
-                } else if has_entries(v, &sale).await? {
-                    offered.retain(|it| it.0 != "opens_at" && !it.0.starts_with("opening."));
-                    note = Some(text!(v, "console-admission-entered"));
+                let is_entered = has_entries(v, &sale).await?;
+                (offered, note) = of_sale(v, &sale, is_entered, &fields);
+                let mut name = sale.title.clone();
+                if sale.parent_id.is_some() {
+                    name =
+                        full_name(&name, &v.send(op::get_product(&sale.product_id)).await?.options);
                 }
-                (Some(sale.title.clone()), admission::to_form(json!(sale)), version)
+                let current = admission::to_form(json!(sale));
+                subject = Subject::Sale { sale: Box::new(sale), is_entered };
+                (Some(name), current, version)
             }
             ["users", id] => {
                 let (user, version) = v.get_with_etag(op::get_user(id)).await?;
@@ -117,12 +162,12 @@ impl Edit {
             }
             _ => {
                 let (settings, version) = v.get_with_etag(op::get_settings()).await?;
-                note = Some(text!(v, "console-edit-settings-hint"));
+                (note, subject) = (Some(text!(v, "console-edit-settings-hint")), Subject::Settings);
                 (None, admission::to_form(json!(settings)), version)
             }
         };
         offered.retain(|field| field.is_available(v));
-        Ok(Self { operation, path, name, current, version, fields, offered, note })
+        Ok(Self { subject, operation, path, name, current, version, fields, offered, note })
     }
 
     fn title(&self, v: &Visit) -> String {
@@ -152,6 +197,10 @@ impl Edit {
             @if let Some(note) = &self.note { p.hint { (note) } }
             form method="post" action=(v.path()) enctype=[encoding] {
                 (form::hidden("version", version)) (form::hidden("next", v.path()))
+                @if self.currency().is_some() {
+                    @let shown = v.optional_form_value(SHOWN_PRICE);
+                    (form::hidden(SHOWN_PRICE, &shown.unwrap_or_else(|| PRICE.text(PRICE.of(&self.current)))))
+                }
                 div.fields { @for field in &self.offered { (input(field)) } }
                 button { (text!(v, "console-edit-preview-changes")) }
             }
@@ -160,7 +209,10 @@ impl Edit {
 
     /// The fields that were sent with a new value.
     fn changes(&self, v: &Visit) -> Result<Vec<(Field, Value)>, PageError> {
+        let has_shown_price =
+            v.optional_form_value(SHOWN_PRICE).is_some_and(|it| it == v.form_value(PRICE.0));
         let sent = self.fields.iter().copied().filter(|field| field.is_sent(v));
+        let sent = sent.filter(|field| field.0 != PRICE.0 || !has_shown_price);
         let required: Vec<_> = sent.clone().filter(|field| self.is_required(*field)).collect();
         let mut values = field::entered(v, sent.clone(), &required, self.currency())?;
         let values = sent.filter_map(|field| Some((field, values.remove(field.0)?)));
@@ -177,12 +229,18 @@ impl Edit {
             changes.iter().map(|(field, new)| (field.0.to_owned(), new.clone())).collect();
         let mut errors = Errors::default();
         admission::to_request(v, &mut body, &self.current, &mut errors);
+        if let Subject::Sale { sale, is_entered: true } = &self.subject
+            && let Some(opens_at) = body.get("opens_at").and_then(Value::as_str)
+            && rfc3339::parse(opens_at) < rfc3339::parse(&sale.opens_at)
+        {
+            errors.add("opens_at", text!(v, "field-only-later"));
+        }
         errors.finish(v).map(|()| body)
     }
 
-    fn preview(&self, v: &Visit) -> Result<Page, PageError> {
+    async fn preview(&self, v: &Visit) -> Result<Page, PageError> {
         let changes = self.changes(v)?;
-        self.request(v, &changes)?;
+        let reach = self.subject.reach(v, &self.request(v, &changes)?).await?;
         let rows = changes.iter().map(|(field, new)| {
             [
                 cell(word(v, field.0)),
@@ -197,6 +255,7 @@ impl Edit {
             @if let Some(name) = &self.name { p.hint { (name) } }
             (table(v, ["field", "before", "after"], rows))
             @for text in consequences { p { (text) } }
+            @if !reach.is_empty() { div.waiting { @for text in reach { p { (text) } } } }
             form.steps method="post" action=(v.path()) {
                 (form::key()) (form::hidden("version", v.form_value("version"))) (form::hidden("next", v.path()))
                 @for (field, new) in &changes {

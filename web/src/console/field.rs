@@ -110,6 +110,7 @@ impl Field {
     pub(super) fn is_available(self, v: &Visit) -> bool {
         let feature = match self.0 {
             "cancel_until" => Some(Feature::CancellationTerms),
+            "restock" => Some(Feature::ExactRefunds),
             "line_mails" => Some(Feature::Mailings),
             _ => None,
         };
@@ -155,7 +156,7 @@ impl Field {
     }
 
     /// A value of the API as it is entered.
-    fn text(self, value: &Value) -> String {
+    pub(super) fn text(self, value: &Value) -> String {
         match (self.1, value) {
             (Kind::Pictures(kind), _) => kind.text(value),
             (_, Value::Null) => String::new(),

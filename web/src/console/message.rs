@@ -6,13 +6,15 @@ use firstcome_api_types::message::{
 use firstcome_api_types::op;
 use firstcome_api_types::words::MessageStatus;
 use firstcome_domain::Feature;
+use firstcome_domain::mailing::command::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::field::{Field, Kind};
 use super::{checklist, redisplay, titled};
 use crate::error::PageError;
-use crate::form;
+use crate::form::{self, Errors};
+use crate::format::number;
 use crate::page::Page;
 use crate::visit::Visit;
 
@@ -47,21 +49,23 @@ pub(super) async fn page(
 fn audiences(v: &Visit, people: &AudienceBody) -> [(&'static str, MessageAudience, String); 3] {
     let AudienceBody { buyers, line, .. } = *people;
     [
-        ("buyers", MessageAudience::Buyers, text!(v, "plans-to-buyers", count = buyers)),
-        ("line", MessageAudience::Line, text!(v, "plans-to-line", count = line)),
-        ("all", MessageAudience::All, text!(v, "plans-to-all", count = buyers + line)),
+        ("buyers", MessageAudience::Buyers, text!(v, "plans-to-buyers", count = number(v, buyers))),
+        ("line", MessageAudience::Line, text!(v, "plans-to-line", count = number(v, line))),
+        ("all", MessageAudience::All, text!(v, "plans-to-all", count = number(v, buyers + line))),
     ]
 }
 
 fn editor(v: &Visit, people: &AudienceBody) -> Markup {
     let input = |field: Field| field.input(v, v.form_value(field.0), true);
     html! {
-        form method="post" action=(v.path()) {
+        form.message method="post" action=(v.path()) {
+            p.hint { (text!(v, "plans-no-account")) }
             div.fields {
                 div.field { label { span { (text!(v, "plans-to")) }
-                    select name="to" { @for (name, _, label) in audiences(v, people) {
+                    select name="to" aria-invalid=[form::is_invalid(v, "to")] { @for (name, _, label) in audiences(v, people) {
                         option value=(name) selected[v.form_value("to") == name] { (label) }
                     } }
+                    (form::error(v, "to"))
                 } }
                 (input(Field("subject", Kind::Text)))
                 (input(Field("text", Kind::Paragraphs)))
@@ -74,7 +78,13 @@ fn editor(v: &Visit, people: &AudienceBody) -> Markup {
 async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Result<Page, PageError> {
     let chosen = audiences(v, people).into_iter().find(|it| it.0 == v.form_value("to"));
     let (_, to, label) = chosen.ok_or_else(|| form::invalid(v, "to", text!(v, "field-choice")))?;
-    let [subject, text] = ["subject", "text"].map(|name| v.form_value(name).to_owned());
+    let mut errors = Errors::default();
+    let [subject, text] =
+        [("subject", SUBJECT_CHARS_MAX), ("text", TEXT_CHARS_MAX)].map(|(name, most)| {
+            let typed = v.form_value(name).replace("\r\n", "\n");
+            errors.check(name, form::clean(v, &typed, most, name == "text")).unwrap_or_default()
+        });
+    errors.finish(v)?;
     let mut test = None;
     match v.form_value("step") {
         "send" => {
@@ -89,7 +99,7 @@ async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Resul
     let body = html! {
         @if let Some(test) = &test { (checklist::report(v, test)) }
         p { (text!(v, "plans-to")) ": " strong { (label) } }
-        div.waiting {
+        div.waiting.message {
             h2 { (v.form_value("subject")) }
             p { @for line in v.form_value("text").lines() { (line) br; } }
         }
@@ -115,8 +125,8 @@ pub(super) async fn progress(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 pub(super) fn state(v: &Visit, message: &MessageBody) -> String {
     if message.status == MessageStatus::Sent {
-        text!(v, "plans-sent", count = message.queued)
+        text!(v, "plans-sent", count = number(v, message.queued))
     } else {
-        text!(v, "plans-sending", count = message.queued)
+        text!(v, "plans-sending", count = number(v, message.queued))
     }
 }

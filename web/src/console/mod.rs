@@ -6,6 +6,7 @@
 mod access_codes;
 mod action;
 mod admission;
+mod audience;
 mod audit;
 mod call_off;
 mod catalogue;
@@ -17,6 +18,7 @@ mod consequence;
 mod decimal;
 mod delivery;
 mod edit;
+mod exchange;
 mod export;
 mod field;
 mod history;
@@ -87,6 +89,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["orders", id]) => order::show(v, id, None).await,
         (true, ["orders", id, "reveals"]) => order::reveal(v, id).await,
         (true, ["orders", id, "address"]) => order_address::submit(v, id).await,
+        (_, ["orders", id, "exchanges"]) => exchange::page(v, id, is_form).await,
         (true, ["orders", id, "refunds"]) => refund::submit(v, id).await,
         (true, ["orders", id, step @ ("cancellations" | "return-receipts")]) => {
             confirmation::submit_ending(v, id, step).await

@@ -133,7 +133,10 @@ fn units_field(position: usize) -> String {
 async fn create(v: &Visit, product: &ProductBody) -> Result<SaleBody, PageError> {
     let mut body =
         field::entered(v, plain_fields(), &[TITLE, UNITS], Some(&product.price.currency))?;
-    body.retain(|_, value| !value.is_null());
+    // Without a price, the sale follows the product's. With one, all its variants have that.
+    let has_one_price = product.variants.iter().all(|it| it.price == product.price);
+    let implied = json!(has_one_price.then_some(&product.price));
+    body.retain(|name, value| !value.is_null() && (name != "price" || *value != implied));
     let mut errors = Errors::default();
     body.extend(admission::entered(v, &mut errors));
     errors.finish(v)?;

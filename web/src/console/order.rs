@@ -9,7 +9,9 @@ use maud::{Markup, html};
 use serde_json::json;
 
 use super::order_lookup::{load, path_of};
-use super::{action, cell, history, link, order_address, payments, refund, table, test_mark};
+use super::{
+    action, cell, exchange, history, link, order_address, payments, refund, table, test_mark,
+};
 use crate::error::PageError;
 use crate::format::{address_lines, exact_time, money};
 use crate::page::Page;
@@ -89,9 +91,10 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
         OrderStatus::Expired if order.reinstated_as.is_none() => &["reinstatements"],
         _ => &[],
     };
-    let shipment = json!({ "tracking_no": order.tracking_no, "carrier": order.carrier });
     let button = |step: &str| {
-        action::button_filled(v, &format!("orders/{}/{step}", order.id), &path_of(order), &shipment)
+        let restock = (step == "cancellations").then_some("true");
+        let values = json!({ "tracking_no": order.tracking_no, "carrier": order.carrier, "restock": restock });
+        action::button_filled(v, &format!("orders/{}/{step}", order.id), &path_of(order), &values)
     };
     html! {
         @for step in steps { (button(step)) }
@@ -133,6 +136,9 @@ fn lines(v: &Visit, order: &OrderBody) -> Markup {
                 @if line.no_shipping { " " small { "· " (word(v, "no_shipping")) } }
                 @if !line.returnable { " " small { "· " (word(v, "not_returnable")) } }
                 @if let Some(day) = &line.ships_from { " " small { "· " (text!(v, "console-ships-from", day = day)) } }
+                @if line.called_off { " " (badge(v, "called_off")) }
+                @if line.returning_quantity > 0 { " · " strong { (text!(v, "plans-returning", count = line.returning_quantity)) } }
+                (exchange::link(v, order, line))
             },
             link(line.sale_id.as_ref().unwrap_or(&line.product_id)),
             cell(line.quantity),

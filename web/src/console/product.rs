@@ -11,7 +11,8 @@ use serde_json::json;
 
 use super::field::IMAGES;
 use super::{
-    action, cell, edit, has_level_2, new_sale, or_dash, require_staff, stock, table, titled,
+    action, audience, cell, consequence, edit, has_level_2, new_sale, or_dash, require_staff,
+    stock, table, titled,
 };
 use crate::error::PageError;
 use crate::format::{money, time};
@@ -69,7 +70,10 @@ pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
             form.waiting.steps method="post" action={ "/console/products/" (product.id) "/edit" } {
                 (form::key()) (form::hidden("next", v.path())) (form::hidden("draft", "false"))
                 (form::hidden("version", &format!("\"{}\"", product.version)))
-                span { (text!(v, "console-product-draft")) }
+                span {
+                    (text!(v, "console-product-draft"))
+                    @if let Some(mail) = consequence::line_mail(v, audience::of_product(product)) { " " (mail) }
+                }
                 button { (text!(v, "console-product-publish")) }
             }
         }
@@ -84,6 +88,7 @@ fn facts(v: &Visit, product: &ProductBody) -> Markup {
             @if let Some(sku) = &product.sku { code { (sku) } }
             @if !product.returnable { span { (word(v, "not_returnable")) } }
             @if let Some(day) = &product.ships_from { span { (text!(v, "console-ships-from", day = day)) } }
+            @if let Some(at) = &product.cancel_until { span { (word(v, "cancel_until")) ": " (time(v, at)) } }
             @if let Some(parent) = &product.parent_id { a href={ "/console/products/" (parent) } { (text!(v, "console-product-all-variants")) } }
             (stock::links(v, &product.id, product.variants.is_empty()))
             @if !product.draft {
@@ -138,6 +143,7 @@ fn sales(v: &Visit, product: &ProductBody) -> Markup {
         [
             html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },
             badge(v, &sale.state),
+            html! { (money(v, &sale.price)) @if !sale.keeps_its_price() { br; small { (text!(v, "plans-follows")) } } },
             time(v, &sale.opens_at),
             or_dash(sale.stock.numbers.map(|it| it.available)),
         ]
@@ -145,7 +151,7 @@ fn sales(v: &Visit, product: &ProductBody) -> Markup {
     html! {
         @if !sales.is_empty() {
             h2 { (word(v, "sales")) }
-            (table(v, ["title", "status", "opening", "available"], rows))
+            (table(v, ["title", "status", "price", "opening", "available"], rows))
         }
     }
 }

@@ -2,21 +2,25 @@
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
-use firstcome_api_types::order::{NewLine, OrderBody};
+use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::refund::NewRefund;
 use firstcome_api_types::words::OrderStatus;
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use firstcome_input::number;
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
-use super::confirmation::{Preview, SHOWN_AMOUNT, amount_for, is_confirmed, units_left};
+use super::confirmation::{
+    Preview, SHOWN_AMOUNT, amount_for, has_parcel_left, is_confirmed, units_left,
+};
 use super::field::{Field, Kind};
 use super::order_lookup::{load, path_of};
 use super::{decimal, redisplay, unfolding};
 use crate::error::PageError;
 use crate::form::{self, invalid};
 use crate::format::money;
+use crate::order_lines;
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
@@ -34,9 +38,16 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// What becomes of the units unless staff choose.
-fn restocks_by_default(order: &OrderBody) -> bool {
-    !matches!(order.status, OrderStatus::Shipping | OrderStatus::Confirmed)
+/// What becomes of the units unless staff choose. A parcel that nobody reported as delivered may be
+/// lost, and level 1, whose orders have no number, did not record who said so.
+fn restocks_by_default(v: &Visit, order: &OrderBody) -> bool {
+    let may_be_lost = v.shop.level.has(Feature::ExactRefunds) && has_parcel_left(order);
+    match order.status {
+        OrderStatus::Shipping | OrderStatus::Confirmed => false,
+        OrderStatus::Delivered if may_be_lost => !order.status_assumed && order.number.is_some(),
+        OrderStatus::ReturnRequested => !may_be_lost,
+        _ => true,
+    }
 }
 
 fn units_field(position: usize) -> String {
@@ -52,7 +63,11 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value) -> Markup {
         form method="post" action={ (path_of(order)) "/refunds" } {
             (form::hidden("next", &path_of(order)))
             p.hint { (text!(v, "console-refund-note", left = money(v, &order.payment.refundable))) }
-            @if order.shipping.amount > 0 { p.hint { (text!(v, "console-refund-fee-note", fee = money(v, &order.shipping))) } }
+            @if order.shipping.amount > 0 { p.hint {
+                @let fee = money(v, &order.shipping);
+                @if order.status == OrderStatus::Paid && v.shop.level.has(Feature::ExactRefunds) { (text!(v, "plans-refund-fee-note", fee = fee)) }
+                @else { (text!(v, "console-refund-fee-note", fee = fee)) }
+            } }
             div.fields {
                 label { span { (word(v, "amount")) " (" (order.total.currency) ")" }
                     input name="amount" value=(value("amount")) inputmode="decimal" autocomplete="off"
@@ -68,7 +83,7 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value) -> Markup {
                 @if !lines.is_empty() {
                     label { span { (text!(v, "console-refund-restock")) }
                         select name="restock" {
-                            option value="" { (text!(v, "console-refund-default", choice = choice(restocks_by_default(order)))) }
+                            option value="" { (text!(v, "console-refund-default", choice = choice(restocks_by_default(v, order)))) }
                             @for restocks in [true, false] {
                                 @let text = restocks.to_string();
                                 option value=(text) selected[value("restock") == text] { (choice(restocks)) }
@@ -104,13 +119,9 @@ async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
     if !is_confirmed(v) {
         return Ok(preview(v, order, amount, units, restock)?.page(v));
     }
-    let lines = order.lines.iter().zip(units).filter(|(_, quantity)| *quantity > 0);
-    let lines = lines.map(|(line, quantity)| NewLine {
-        sale_id: line.sale_id.clone(),
-        product_id: line.sale_id.is_none().then(|| line.product_id.clone()),
-        quantity,
-    });
-    let lines = Some(lines.collect::<Vec<_>>()).filter(|lines| !lines.is_empty());
+    let lines = Some(order_lines::named(order, &units)).filter(|lines| !lines.is_empty());
+    // Units that staff were told would be scrapped are not sold again.
+    let restock = restock.or_else(|| (!restocks_by_default(v, order)).then_some(false));
     // What units give back depends on other refunds, and one may have been made since the preview.
     let shown = form::hidden_number::<i64>(v, SHOWN_AMOUNT)?;
     let shown = shown.filter(|shown| lines.is_some() && *shown > 0);
@@ -134,16 +145,22 @@ fn preview<'o>(
     if amount.is_none() && units.iter().all(|units| *units == 0) {
         units.clone_from(&all);
     }
-    let amount = amount.unwrap_or_else(|| amount_for(order, &units));
+    let amount = amount.unwrap_or_else(|| amount_for(v, order, &units));
     if amount > left.amount {
         let detail = text!(v, "console-refund-too-much", left = money(v, left));
         return Err(invalid(v, "amount", detail));
     }
-    if order.status == OrderStatus::Paid && amount > 0 && amount == left.amount {
+    let keeps_units = v.shop.level.has(Feature::ExactRefunds) && units.iter().any(|it| *it > 0);
+    if order.status == OrderStatus::Paid && amount > 0 && amount == left.amount && !keeps_units {
         // Nobody ships what is no longer paid for.
         units = all;
     }
-    Ok(Preview { order, amount, units, restocks: restock.unwrap_or(restocks_by_default(order)) })
+    Ok(Preview {
+        order,
+        amount,
+        units,
+        restocks: restock.unwrap_or_else(|| restocks_by_default(v, order)),
+    })
 }
 
 /// The amount in minor units. It is typed as a price, with or without the order's currency.

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use firstcome_api_types::cluster::ClusterBody;
 use firstcome_api_types::op;
+use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
-use firstcome_api_types::words::{SaleAccess, SaleState};
+use firstcome_api_types::words::{Availability, SaleAccess, SaleState};
 use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -16,15 +17,15 @@ use serde_json::json;
 
 use super::cluster::{self};
 use super::{
-    access_codes, action, cell, edit, if_allowed, line, orders, product, stock, table, titled,
-    totals, traffic,
+    access_codes, action, audience, call_off, cell, consequence, edit, if_allowed, line, message,
+    orders, product, stock, table, titled, totals, traffic,
 };
 use crate::error::PageError;
 use crate::format::{countdown, money, time};
 use crate::page::Page;
-use crate::url;
 use crate::visit::Visit;
 use crate::words::{badge, word};
+use crate::{form, url};
 
 const DRAFT_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -47,8 +48,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         let current = tokio::time::timeout(DRAFT_TIMEOUT, current).await;
         product = current.ok().and_then(Result::ok).or(product);
     }
-    let draft = product.filter(|it| it.draft);
-    let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
+    let draft = product.as_ref().filter(|it| it.draft);
     let cluster = if_allowed(v, op::get_cluster().local()).await?;
     let numbers = sale.stock.numbers;
     let (sold, held, available) =
@@ -59,16 +59,13 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         sample["leader"] = json!(cluster.leader);
         sample["nodes"] = json!(traffic::of(v, cluster).await);
     }
-    let has_plans = v.shop.level.has(Feature::Mailings);
+    let steps = steps(v, &sale, product.as_ref()).await;
     let totals = totals::section(v, &sale).await;
     let lines = line::section(v, &sale).await;
-    let button = |step: &str| action::button(v, &format!("sales/{id}/{step}"));
-    let variant =
-        stock::variant_select(v, sale.variants.iter().map(|it| (it.sale_id.as_str(), &it.options)));
     let body = html! {
         section data-live {
             p.facts {
-                (badge(v, &sale.state))
+                (state(v, &sale))
                 @if sale.state == SaleState::Scheduled { (countdown(v, &sale.opens_at)) }
                 span { (money(v, &sale.price)) }
                 a href={ "/console/products/" (sale.product_id) } { (word(v, "product_id")) }
@@ -79,24 +76,15 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             p.facts.hint {
                 span { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
                 @if let Some(end) = &sale.closes_at { span { (word(v, "closes_at")) ": " (time(v, end)) } }
+                @if let Some(at) = &sale.called_off_at { span { (word(v, "called_off")) ": " (time(v, at)) } }
+                @if !sale.keeps_its_price() { span { (text!(v, "plans-follows")) } }
+                span { (word(v, "pay_within")) ": " (v.locale.span(sale.pay_within_seconds.unwrap_or(v.shop.pay_within_seconds))) }
                 span { (word(v, "per_customer_limit")) ": " (sale.per_customer_limit) }
                 (line::terms(v, &sale))
             }
         }
-        div data-live=(draft.as_ref().map_or(0, |it| it.version)) { @if let Some(draft) = &draft { (product::draft_notice(v, draft)) } }
-        div.steps data-live={ (is_over) "," (sale.paused) "," (sale.access) } {
-            @if !is_over {
-                (button(if sale.paused { "resumptions" } else { "pauses" }))
-                (edit::button(v))
-                @if sale.access == SaleAccess::Code { (access_codes::button(v, id)) @if has_plans { (button("access-code-revocations")) } }
-                @for step in ["allotments", "stock-adjustments"] { (action::button_with(v, &format!("sales/{id}/{step}"), v.path(), &variant)) }
-                @for step in ["extensions", "closures"] { (button(step)) }
-            }
-            (super::message::button(v))
-            @if has_plans && sale.called_off_at.is_none() {
-                a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "plans-call-off")) "…" }
-            }
-        }
+        div data-live=(draft.map_or(0, |it| it.version)) { @if let Some(draft) = draft { (product::draft_notice(v, draft)) } }
+        (steps)
         section data-live data-sample=(sample.to_string()) {
             (stock::figures(v, numbers.unwrap_or_default()))
             @if !sale.variants.is_empty() { (variants(v, &sale)) }
@@ -116,6 +104,76 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         }
     };
     Ok(titled(&sale.title, &body))
+}
+
+/// Its state, which for a closed one says whether it was called off.
+pub(super) fn state(v: &Visit, sale: &SaleBody) -> Markup {
+    badge(v, if sale.called_off_at.is_some() { "called_off" } else { sale.state.as_str() })
+}
+
+/// Whether its opening has passed. Of a paused sale, the state does not tell; but the opening writes it.
+pub(super) fn has_opened(sale: &SaleBody) -> bool {
+    matches!(sale.state, SaleState::Open | SaleState::SoldOut) || sale.opens_at <= sale.updated_at
+}
+
+/// The buttons. The script replaces them only when others are offered, so that none closes in use.
+async fn steps(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
+    let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
+    let can_call_off = call_off::is_offered(v, sale).await;
+    let button_with = |step: &str, given: &Markup| {
+        action::button_with(v, &format!("sales/{}/{step}", sale.id), v.path(), given)
+    };
+    let button = |step: &str| button_with(step, &html! {});
+    let variant =
+        stock::variant_select(v, sale.variants.iter().map(|it| (it.sale_id.as_str(), &it.options)));
+    let add_variant = product.and_then(|product| add_variant(v, sale, product));
+    let closing = [
+        consequence::line_end(v, audience::waiting(&sale.stock)),
+        product.and_then(|product| consequence::leftovers(v, sale, product)),
+    ];
+    // The script pairs live parts by their position, so this one is there in any case.
+    let closing = html! { div.consequences data-live { @for text in closing.iter().flatten().filter(|_| !is_over) { p { (text) } } } };
+    let offered = (is_over, sale.paused, can_call_off, sale.variants.len(), add_variant.is_some());
+    html! {
+        div.steps data-live={ (format!("{offered:?}")) (sale.access) } {
+            @if is_over { (closing) } @else {
+                (button(if sale.paused { "resumptions" } else { "pauses" }))
+                (edit::button(v))
+                @if sale.access == SaleAccess::Code {
+                    (access_codes::button(v, &sale.id))
+                    @if v.shop.level.has(Feature::KeptCodeUses) { (button("access-code-revocations")) }
+                }
+                @for step in ["allotments", "stock-adjustments"] { (button_with(step, &variant)) }
+                @if let Some(button) = add_variant { (button) }
+                (button("extensions"))
+                (button_with("closures", &closing))
+            }
+            (message::button(v))
+            @if can_call_off { a.button.quiet href={ (v.path()) "/cancellations" } { (text!(v, "plans-call-off")) "…" } }
+        }
+    }
+}
+
+/// The button, if the product has a variant that the sale lacks and can still take.
+fn add_variant(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<Markup> {
+    let lacks = |id: &str| sale.variants.iter().all(|it| it.product_id != id);
+    let others = product.variants.iter().filter(|it| it.status != Availability::Discontinued);
+    let others: Vec<_> = others.filter(|it| lacks(&it.id)).collect();
+    let is_too_late = sale.opening.is_draw() && has_opened(sale);
+    if others.is_empty() || is_too_late || !v.shop.level.has(Feature::SaleCorrections) {
+        return None;
+    }
+    let currency = &sale.price.currency;
+    let given = html! {
+        (form::hidden("currency", currency))
+        div.field { label { span { (word(v, "variant")) }
+            select name="product_id" required { @for it in others {
+                option value=(it.id) { (options_text(&it.options)) " (" (it.stock.numbers.unwrap_or_default().available) ")" }
+            } }
+        } }
+    };
+    let path = format!("sales/{}/variants", sale.id);
+    Some(action::render(v, &path, v.path(), &given, &json!({ "currency": currency })))
 }
 
 fn chart(v: &Visit, id: &str, title: &str, series: [&str; 3]) -> Markup {
@@ -148,6 +206,9 @@ fn nodes(v: &Visit, cluster: &ClusterBody) -> Markup {
 
 /// A row for each variant.
 fn variants(v: &Visit, sale: &SaleBody) -> Markup {
+    let can_reprice = v.shop.level.has(Feature::SaleCorrections)
+        && sale.state != SaleState::Closed
+        && (sale.paused || !has_opened(sale));
     let rows = sale.variants.iter().map(|variant| {
         let numbers = variant.stock.numbers.unwrap_or_default();
         [
@@ -161,7 +222,10 @@ fn variants(v: &Visit, sale: &SaleBody) -> Markup {
             cell(numbers.sold),
             cell(numbers.waiting),
             stock::bar(v, numbers),
-            html! { span.links { (stock::links(v, &variant.sale_id, true)) } },
+            html! { span.links {
+                (stock::links(v, &variant.sale_id, true))
+                @if can_reprice { a href={ "/console/sales/" (variant.sale_id) "/edit" } { (text!(v, "plans-change-price")) } }
+            } },
         ]
     });
     html! {

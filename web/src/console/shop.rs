@@ -13,9 +13,10 @@ use serde_json::{Map, Value, json};
 
 use super::field::Kind::{Choice, Paragraphs, Pictures, Text, TextOr};
 use super::field::{Field, TAX_RATE};
-use super::{choices, pictures, redisplay, require_staff, titled};
+use super::{audience, choices, consequence, pictures, redisplay, require_staff, titled};
 use crate::error::PageError;
 use crate::form::Errors;
+use crate::format::number;
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
@@ -59,9 +60,10 @@ fn fields() -> impl Iterator<Item = Field> {
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let (shop, version) = v.get_with_etag(op::get_shop()).await?;
+    let line = audience::of_shop(v, |_| true).await?;
     let body = html! {
         @if v.query_param("saved").is_some() { p.won role="status" { (text!(v, "console-shop-saved")) } }
-        (shop_form(v, &shop, &version))
+        (shop_form(v, &shop, &version, line))
     };
     Ok(titled(&word(v, "shop"), &body))
 }
@@ -79,18 +81,20 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         }
         Err(error) => (Vec::new(), Err(error)),
     };
-    match saved {
-        Ok(()) => Ok(Page::Redirect("/console/shop?saved=1".to_owned())),
+    let Err(error) = saved else { return Ok(Page::Redirect("/console/shop?saved=1".to_owned())) };
+    // What was typed matters more than this number.
+    let line = audience::of_shop(v, |_| true).await.unwrap_or_default();
+    match error {
         // Pages of typed text are not thrown away: the form says what it would overwrite.
-        Err(PageError::Refused(mut problem)) if problem.code == Code::VersionMismatch => {
+        PageError::Refused(mut problem) if problem.code == Code::VersionMismatch => {
             problem.body.detail =
                 Some(text!(v, "console-shop-conflict", fields = changed.join(", ")));
-            Ok(redisplay(v, &word(v, "shop"), &problem, || shop_form(v, &shop, &newest)))
+            Ok(redisplay(v, &word(v, "shop"), &problem, || shop_form(v, &shop, &newest, line)))
         }
-        Err(PageError::Refused(problem)) if problem.is_about_input() || problem.retryable => {
-            Ok(redisplay(v, &word(v, "shop"), &problem, || shop_form(v, &shop, version)))
+        PageError::Refused(problem) if problem.is_about_input() || problem.retryable => {
+            Ok(redisplay(v, &word(v, "shop"), &problem, || shop_form(v, &shop, version, line)))
         }
-        Err(error) => Err(error),
+        error => Err(error),
     }
 }
 
@@ -114,14 +118,18 @@ fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<String>, Value), PageError
     errors.finish(v).map(|()| (changed, body))
 }
 
-/// The form with the profile, or with what was typed.
-fn shop_form(v: &Visit, shop: &ShopBody, version: &str) -> Markup {
+/// The form with the profile, or with what was typed. `line` is how many people wait in the shop.
+fn shop_form(v: &Visit, shop: &ShopBody, version: &str, line: u64) -> Markup {
     let current = json!(shop);
     let section = |id: &str, title: String, hint: String, content: Markup| {
         html! { section id=(id) { h2 { (title) } p.hint { (hint) } (content) } }
     };
     let inputs = |fields: &[Field]| {
         html! { div.fields { @for field in fields { (field.input(v, &field.typed_or(v, &current), false)) } } }
+    };
+    let rules = html! {
+        @if consequence::is_mailed(v, line) { p.waiting { (text!(v, "plans-mail-shipping", number = number(v, line))) } }
+        (shipping::rows(v, shop))
     };
     let terms = html! {
         (inputs(PAGES))
@@ -135,7 +143,7 @@ fn shop_form(v: &Visit, shop: &ShopBody, version: &str) -> Markup {
             (form::hidden("version", version)) (form::hidden("next", "/console/shop"))
             (section("brand", text!(v, "console-shop-brand"), text!(v, "console-shop-brand-hint"), inputs(BRAND)))
             (section("region", text!(v, "console-shop-region"), text!(v, "console-shop-region-hint"), inputs(REGION)))
-            (section("shipping", text!(v, "console-shop-shipping"), text!(v, "console-shop-shipping-hint"), shipping::rows(v, shop)))
+            (section("shipping", text!(v, "console-shop-shipping"), text!(v, "console-shop-shipping-hint"), rules))
             (section("seller", word(v, "seller"), text!(v, "console-shop-seller-hint"), inputs(SELLER)))
             (section("pages", word(v, "pages"), text!(v, "console-shop-pages-hint"), terms))
             div.save { button { (text!(v, "console-edit-save")) } }

@@ -5,6 +5,7 @@
 use std::ops::RangeInclusive;
 
 use firstcome_api_types::problem::FieldErrorBody;
+use firstcome_domain::value::clean_text;
 use firstcome_i18n::text;
 use firstcome_input::{flag, number};
 
@@ -51,6 +52,20 @@ where
     number::count_as(typed).ok().filter(|count| range.contains(count)).ok_or_else(|| {
         let (min, max) = (range.start().to_string(), range.end().to_string());
         text!(v, "field-number-range", min = min, max = max)
+    })
+}
+
+/// A text as the shop stores it.
+pub(crate) fn clean(
+    v: &Visit,
+    typed: &str,
+    chars_max: usize,
+    multiline: bool,
+) -> Result<String, String> {
+    clean_text(typed, chars_max, multiline).ok_or_else(|| match typed {
+        "" => text!(v, "field-required"),
+        _ if typed.chars().count() > chars_max => text!(v, "field-too-long", max = chars_max),
+        _ => text!(v, "field-invisible"),
     })
 }
 

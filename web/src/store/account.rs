@@ -2,6 +2,7 @@
 
 use firstcome_api_types::address::{AddressBody, AddressChange};
 use firstcome_api_types::op;
+use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
@@ -10,7 +11,7 @@ use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-use super::{address_form, buy, load, shipping, waitlist};
+use super::{address_form, buy, load, shipping, terms, waitlist};
 use crate::error::PageError;
 use crate::form::problem_alert;
 use crate::format::address_lines;
@@ -34,8 +35,12 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
             Some(id) => load::sale(v, id).await.ok(),
             None => None,
         };
-        let name = target_name(v, place, sale.as_ref()).await.unwrap_or_default();
-        rows.push(waitlist_row(v, place, sale.as_ref(), &name));
+        let product = match sale.as_ref().map(|sale| &sale.product_id).or(place.product_id.as_ref())
+        {
+            Some(id) => load::product(v, id).await.ok(),
+            None => None,
+        };
+        rows.push(waitlist_row(v, place, sale.as_ref(), product.as_ref()));
     }
     let is_usable = |it: &AddressBody| it.is_default && v.shop.serves(buy::country_of(v, it));
     let lacks_address = !addresses.data.iter().any(is_usable);
@@ -88,34 +93,28 @@ pub(super) async fn export(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Download { name: "my-data.json", body: v.get_stream(op::export_me()).await? })
 }
 
-/// The name of what a waitlist entry is for.
-async fn target_name(
-    v: &Visit,
-    place: &WaitlistEntryBody,
-    sale: Option<&SaleBody>,
-) -> Option<String> {
-    let id = sale.map(|sale| &sale.product_id).or(place.product_id.as_ref())?;
-    let product = load::product(v, id).await.ok()?;
-    Some(full_name(sale.map_or(&product.name, |sale| &sale.title), &product.options))
-}
-
+/// Buyers see no sale or product of a draft.
 fn waitlist_row(
     v: &Visit,
     place: &WaitlistEntryBody,
     sale: Option<&SaleBody>,
-    name: &str,
+    product: Option<&ProductBody>,
 ) -> Markup {
-    let target = place.sale_id.as_ref().or(place.product_id.as_ref());
-    let page = if sale.is_some_and(waitlist::has_room) {
-        url::place(&place.id)
-    } else {
-        url::page_of(target.map_or("", String::as_str))
+    let name = product.map_or_else(
+        || text!(v, "plans-unnamed"),
+        |it| full_name(sale.map_or(&it.name, |sale| &sale.title), &it.options),
+    );
+    let page = match sale {
+        Some(sale) if !waitlist::has_room(sale) => Some(url::page_of(&sale.id)),
+        _ if place.sale_id.is_some() => Some(url::place(&place.id)),
+        _ => product.map(|it| url::page_of(&it.id)),
     };
+    let is_called_off = sale.is_some_and(|sale| sale.called_off_at.is_some());
     let has_draw = sale.is_some_and(|sale| sale.opening.is_draw());
     html! {
-        a href=(page) { span { (name) " × " (place.quantity) } }
-        (super::terms::of_entry(v, place))
+        a href=[page] { span { (name) " × " (place.quantity) } }
         @match (place.position, &place.order_id) {
+            (_, None) if is_called_off => span.hint { (text!(v, "plans-called-off")) },
             (Some(0), _) => span { (text!(v, "account-you-are-next")) },
             (Some(ahead), _) => span {
                 @if place.position_exact { (text!(v, "account-waitlist-ahead", count = ahead)) }
@@ -126,10 +125,12 @@ fn waitlist_row(
             (None, None) if place.status == WaitlistEntryStatus::Waiting => span { (text!(v, "room-account-entered")) },
             (None, None) => span.hint { (text!(v, "account-waitlist-over")) },
         }
-        @if place.status == WaitlistEntryStatus::Waiting {
+        @if place.status == WaitlistEntryStatus::Waiting && !is_called_off {
             form method="post" action={ "/places/" (place.id) "/removal" } {
                 button.quiet { (text!(v, "account-leave")) }
             }
+            (terms::of_entry(v, place, sale, product))
+            (waitlist::lower_form(v, place, "/account#places"))
         }
     }
 }

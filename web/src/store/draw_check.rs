@@ -12,6 +12,7 @@ use maud::{Markup, html};
 use super::load;
 use super::room::Entry;
 use crate::error::PageError;
+use crate::format::time;
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
@@ -82,6 +83,12 @@ fn checks(v: &Visit, draw: &DrawBody, entry: Option<&Entry>) -> Markup {
             }
             @if draw.round.is_none() { p.waiting { (text!(v, "check-limit-local")) } }
             @else if !is_quicknet(v, draw) { p.refused { (text!(v, "check-limit-other-chain")) } }
+            @if !draw.earlier_openings.is_empty() {
+                div #put-off.waiting {
+                    p { (text!(v, "plans-check-put-off")) }
+                    @for at in &draw.earlier_openings { p { (time(v, at)) } }
+                }
+            }
             (draw_steps(v, draw))
             (entry_steps(v, draw, entry))
         }

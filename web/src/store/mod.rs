@@ -69,6 +69,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["places", id, "check"]) => draw_check::own(v, id).await,
         (false, ["places", id, "receipt"]) => room::receipt(v, id).await,
         (true, ["places", id, "change"]) => room::change(v, id).await,
+        (true, ["places", id, "quantity"]) => waitlist::lower(v, id).await,
         (true, ["places", id, "removal"]) => room::leave(v, id).await,
         (false, ["wishlist"]) => wishlist::show(v).await,
         (true, ["wishlist"]) => click::follow(v, wishlist::set_quantity(v).await).await,

@@ -3,6 +3,7 @@
 pub(super) mod address;
 pub(super) mod receipt;
 mod refunds;
+mod returns;
 mod status;
 pub(super) mod steps;
 pub(super) mod summary;
@@ -112,6 +113,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
     } else {
         None
     };
+    let steps = steps::buttons(v, order).await?;
     let title = status::title(v, order);
     let body = html! {
         h1 { (title) }
@@ -136,7 +138,7 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         }
         (refunds::section(v, &order.payment))
         @if !is_address_first { (address) }
-        (steps::buttons(v, order))
+        (steps)
     };
     let body = html! { div.column data-status=(order.status) { (body) } };
     let status = refusal.map_or(StatusCode::OK, Problem::status_code);

@@ -7,6 +7,7 @@ mod ended;
 mod entry;
 mod standing;
 mod waiting;
+mod withdrawn;
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::words::SaleState;
@@ -16,7 +17,7 @@ use maud::{Markup, html};
 
 pub(super) use self::entry::{Entry, receipt};
 use super::product::gallery;
-use super::{buy, load, polling, waitlist};
+use super::{buy, load, polling, terms, waitlist};
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
@@ -29,7 +30,10 @@ const CHANGE_UNTIL_MS: i64 = 10_000;
 
 /// Shows an entry.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let entry = Entry::current(v, id).await?;
+    let entry = match Entry::current(v, id).await {
+        Err(error) if error.is_missing() => return withdrawn::show(v, id).await,
+        entry => entry?,
+    };
     if entry.body.id != id {
         return Ok(Page::Redirect(url::place(&entry.body.id)));
     }
@@ -43,7 +47,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             div #room.offer {
                 p.subject { a href=(entry.sale_page()) { (entry.name()) } " × " (entry.body.quantity) }
                 (notice(v))
-                (super::terms::of_entry(v, &entry.body))
+                @if is_waiting { (terms::of_entry(v, &entry.body, Some(&entry.sale), Some(&product))) }
                 (content)
                 @if entry.body.draw.is_some() {
                     p.links {
@@ -97,6 +101,8 @@ pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
         Ok(entry) => waitlist::give_up(v, &entry.body.id).await?,
         // It waits for general stock, which has no room.
         Err(PageError::NotFound) => waitlist::give_up(v, id).await?,
+        // Its sale is withdrawn.
+        Err(error) if error.is_missing() => waitlist::give_up(v, id).await?,
         Err(error) => return Err(error),
     }
     let has_next = v.form().contains_key("next");

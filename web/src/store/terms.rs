@@ -1,15 +1,17 @@
-//! The terms of a product, which buyers see before they order and on their order.
+//! The terms of a product, which buyers see before they order, while they wait, and on their order.
 
 use firstcome_api_types::order::LineBody;
 use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use crate::format::time;
+use super::{buy, shipping};
+use crate::format::{money, time};
 use crate::visit::Visit;
-use crate::words::{SLOT, fill};
+use crate::words::{SLOT, fill, word};
 
 /// When a product ships, and whether it can be returned.
 pub(super) fn of_product(v: &Visit, product: &ProductBody) -> Markup {
@@ -30,6 +32,7 @@ pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup 
         @if line.ships_from_changed && is_unshipped { span.term { (text!(v, "plans-date-changed")) } }
         @if !line.returnable { (final_sale(v)) }
         @if is_unshipped { (cancellation(v, line.no_shipping && !line.returnable, line.cancel_until.as_deref())) }
+        @if line.returning_quantity > 0 { strong.term { (text!(v, "plans-returning", count = line.returning_quantity)) } }
         @if line.called_off { strong.term { (text!(v, "plans-called-off")) } }
     }
 }
@@ -52,11 +55,55 @@ fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Markup {
     }
 }
 
-/// What has changed for an entry since it got in line.
-pub(super) fn of_entry(v: &Visit, entry: &WaitlistEntryBody) -> Markup {
+/// What has changed for an entry since it got in line. Buyers see no sale or product of a draft.
+pub(super) fn of_entry(
+    v: &Visit,
+    entry: &WaitlistEntryBody,
+    sale: Option<&SaleBody>,
+    product: Option<&ProductBody>,
+) -> Markup {
     html! {
         @if !entry.on_offer { p.waiting { (text!(v, "plans-not-on-offer")) } }
-        @else if entry.terms_changed_at.is_some() { p.waiting { (text!(v, "plans-terms-changed")) } }
+        @else if let Some(product) = product.filter(|_| entry.terms_changed_at.is_some()) {
+            div.waiting {
+                p { (text!(v, "plans-terms-changed")) " " (text!(v, "plans-terms-now")) }
+                (current(v, entry, sale, product))
+            }
+        }
+    }
+}
+
+/// The terms on which an entry would be served now.
+fn current(
+    v: &Visit,
+    entry: &WaitlistEntryBody,
+    sale: Option<&SaleBody>,
+    product: &ProductBody,
+) -> Markup {
+    let price = sale.map_or(&product.price, |sale| {
+        let own = sale.variants.iter().find(|it| entry.sale_id.as_ref() == Some(&it.sale_id));
+        own.map_or(&sale.price, |it| &it.price)
+    });
+    let quantity = sale.map_or(entry.quantity, |sale| sale.per_customer_limit.min(entry.quantity));
+    let country = entry
+        .address
+        .as_ref()
+        .and_then(|it| it.country.as_deref())
+        .filter(|_| !product.no_shipping);
+    let fee = country.and_then(|it| v.shop.details.shipping_fee(it, &buy::times(price, quantity)));
+    let seconds =
+        sale.and_then(|sale| sale.pay_within_seconds).unwrap_or(v.shop.pay_within_seconds);
+    html! {
+        strong.term { (text!(v, "plans-price-each", price = money(v, price))) }
+        @if let Some(fee) = fee { span.term { (text!(v, "costs-shipping")) ": " (shipping::fee_text(v, &fee)) } }
+        @if let Some(sale) = sale {
+            span.term { (text!(v, "costs-limit")) ": " (text!(v, "costs-per-customer", count = sale.per_customer_limit)) }
+            @if quantity < entry.quantity { strong.term { (text!(v, "plans-capped", count = quantity)) } }
+            span.term { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
+            @if let Some(at) = &sale.closes_at { span.term { (word(v, "closes_at")) ": " (time(v, at)) } }
+        }
+        span.term { (text!(v, "conditions-turn", time = v.locale.span(seconds))) }
+        (of_product(v, product))
     }
 }
 

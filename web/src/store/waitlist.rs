@@ -1,9 +1,11 @@
-//! Joining and leaving a waitlist, which before its opening is a draw.
+//! Joining a waitlist, which before its opening is a draw; asking for less; and leaving it.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
-use firstcome_api_types::waitlist::{NewWaitlistEntry, WaitlistEntryBody};
+use firstcome_api_types::waitlist::{NewWaitlistEntry, WaitlistEntryBody, WaitlistEntryChange};
+use firstcome_domain::Feature;
+use firstcome_domain::value::LINE_QUANTITY_MAX;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
@@ -82,6 +84,33 @@ fn buy_instead(v: &Visit) -> Page {
         }
     };
     Page::Html(HtmlPage { status: StatusCode::CONFLICT, ..HtmlPage::new(title, body) })
+}
+
+/// The form that lowers the quantity of an entry that waits, if it asks for more than one unit.
+pub(super) fn lower_form(v: &Visit, entry: &WaitlistEntryBody, next: &str) -> Markup {
+    html! { @if entry.quantity > 1 && v.shop.level.has(Feature::KeptPlaces) {
+        details.lower {
+            summary { (text!(v, "plans-lower")) }
+            p.hint { (text!(v, "plans-lower-hint")) }
+            form.search method="post" action={ (url::place(&entry.id)) "/quantity" } {
+                (hidden("next", next))
+                select name="quantity" aria-label=(text!(v, "common-quantity")) {
+                    @for count in (1..entry.quantity).rev() { option value=(count) { (count) } }
+                }
+                button.quiet { (text!(v, "plans-lower-save")) }
+            }
+        }
+    } }
+}
+
+/// Lowers the quantity. If the entry no longer waits, the next page says what has become of it.
+pub(super) async fn lower(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let quantity = form::count(v, v.form_value("quantity"), 1..=LINE_QUANTITY_MAX);
+    let quantity = quantity.map_err(|why| form::invalid(v, "quantity", why))?;
+    match v.send(op::update_waitlist_entry(id, &WaitlistEntryChange { quantity })).await {
+        Err(error) if error.code() != Some(Code::NotWaiting) => Err(error),
+        _ => Ok(Page::Redirect(v.next())),
+    }
 }
 
 /// Leaves a waitlist.

@@ -136,6 +136,7 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
         },
         ["orders", _, "cancellations"] => Action {
             note: irreversible(),
+            optional: &[Field("restock", Flag)],
             ..labelled(
                 op::cancel_any_order::OPERATION,
                 text!(locale, "console-action-cancel-order"),

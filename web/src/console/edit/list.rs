@@ -24,8 +24,9 @@ pub(super) const SALE: &[Field] = &[
     Field("waitlist", Flag),
     DISCLOSURE,
 ];
-pub(super) const BEFORE_OPENING: &[Field] =
-    &[Field("opens_at", Time), Field("price", Price), Field("pay_within_seconds", Number)];
+pub(super) const PRICE: Field = Field("price", Price);
+pub(super) const PAY_WITHIN: Field = Field("pay_within_seconds", Number);
+const BEFORE_OPENING: &[Field] = &[Field("opens_at", Time), PRICE, PAY_WITHIN];
 const SETTINGS: &[Field] = &[
     Field("pay_within_seconds", Number),
     Field("pay_attempts", Number),

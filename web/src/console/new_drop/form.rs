@@ -5,7 +5,7 @@ use firstcome_i18n::text;
 use firstcome_input::flag;
 use maud::{Markup, html};
 
-use super::plan::row_fields;
+use super::plan::{PAY_UNIT, PAY_WITHIN, draw_seconds, row_fields};
 use crate::console::field::Kind::{Number, Paragraphs, Price, Text, Time};
 use crate::console::field::{Field, IMAGES};
 use crate::console::{admission, pictures};
@@ -85,6 +85,8 @@ fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
             section #admission {
                 h2 { (text!(v, "console-admission-title")) }
                 div.fields { (admission::inputs(v)) }
+                div.fields { (input(PAY_WITHIN, false)) (input(PAY_UNIT, false)) }
+                p.hint { (text!(v, "plans-pay-default", time = v.locale.span(v.shop.pay_within_seconds), draw = v.locale.span(draw_seconds(v)))) }
             }
             button { (text!(v, "console-drop-create")) }
         }

@@ -5,17 +5,18 @@ use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
 use firstcome_api_types::variant::Options;
 use firstcome_domain::Millis;
+use firstcome_domain::settings::PAY_WITHIN_MS;
 use firstcome_domain::value::{
     DESCRIPTION_CHARS_MAX, LINE_QUANTITY_MAX, NAME_CHARS_MAX, OPTION_CHARS_MAX, STOCK_QUANTITY_MAX,
-    VARIANTS_MAX, clean_text,
+    VARIANTS_MAX,
 };
 use firstcome_i18n::text;
 use serde_json::{Map, Value, json};
 
-use crate::console::field::IMAGES;
+use crate::console::field::{Field, IMAGES, Kind};
 use crate::console::{admission, decimal, local_time};
 use crate::error::PageError;
-use crate::form::{Errors, count, flag};
+use crate::form::{Errors, clean, count, flag};
 use crate::visit::Visit;
 use crate::words::word;
 
@@ -23,6 +24,11 @@ use crate::words::word;
 const OPENED_AGO_MAX_MS: i64 = 60_000;
 /// Further ahead than five years is a typo.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * 86_400_000;
+/// The winners of a draw are not at their screens: half a day lets them sleep, and read their mail.
+const DRAW_PAY_WITHIN_SECONDS: i64 = 12 * 3600;
+
+pub(super) const PAY_WITHIN: Field = Field("pay_within", Kind::Number);
+pub(super) const PAY_UNIT: Field = Field("pay_unit", Kind::Pick(&["minutes", "hours"]));
 
 /// What to create.
 pub(super) struct Plan {
@@ -34,6 +40,7 @@ pub(super) struct Plan {
     opens_at: Millis,
     closes_at: Option<Millis>,
     limit: u32,
+    pay_within_seconds: Option<i64>,
     waitlist: bool,
     /// Further members of the sale.
     admission: Map<String, Value>,
@@ -59,6 +66,7 @@ impl Plan {
         let [sale_only, stays_draft, waitlist] = ["sale_only", "draft", "waitlist"]
             .map(|name| errors.check(name, flag(v, name)).flatten().unwrap_or(false));
         let admission = admission::entered(v, &mut errors);
+        let pay_within_seconds = time_to_pay(v, admission.contains_key("opening"), &mut errors);
         errors.finish(v)?;
         let product = NewProduct {
             name,
@@ -77,6 +85,7 @@ impl Plan {
             opens_at,
             closes_at,
             limit: limit.unwrap_or(1),
+            pay_within_seconds,
             waitlist,
             admission,
         })
@@ -93,7 +102,7 @@ impl Plan {
             opens_at: rfc3339::format(self.opens_at),
             closes_at: self.closes_at.map(rfc3339::format),
             per_customer_limit: self.limit,
-            pay_within_seconds: None,
+            pay_within_seconds: self.pay_within_seconds,
             disclosure: DisclosureBody::Exact,
             waitlist: self.waitlist,
             opening: None,
@@ -162,10 +171,18 @@ fn window(v: &Visit, now: Millis, errors: &mut Errors) -> (Millis, Option<Millis
     (opens_at, closes_at)
 }
 
-fn clean(v: &Visit, typed: &str, chars_max: usize, multiline: bool) -> Result<String, String> {
-    clean_text(typed, chars_max, multiline).ok_or_else(|| match typed {
-        "" => text!(v, "field-required"),
-        _ if typed.chars().count() > chars_max => text!(v, "field-too-long", max = chars_max),
-        _ => text!(v, "field-invisible"),
-    })
+/// The time to pay in a draw, unless staff name one.
+pub(super) fn draw_seconds(v: &Visit) -> i64 {
+    DRAW_PAY_WITHIN_SECONDS.max(v.shop.pay_within_seconds)
+}
+
+/// The time to pay in seconds; `None` for the shop's setting.
+fn time_to_pay(v: &Visit, is_draw: bool, errors: &mut Errors) -> Option<i64> {
+    let Some(typed) = v.optional_form_value(PAY_WITHIN.0) else {
+        return is_draw.then(|| draw_seconds(v));
+    };
+    let unit = errors.check(PAY_UNIT.0, PAY_UNIT.entered(v, None))?;
+    let seconds = if unit == "hours" { 3600 } else { 60 };
+    let most = PAY_WITHIN_MS.end() / 1000 / seconds;
+    errors.check(PAY_WITHIN.0, count(v, &typed, 1..=most)).map(|count| count * seconds)
 }

@@ -25,12 +25,14 @@ pub(super) fn exists(order: &OrderBody) -> bool {
 /// The receipt; for an order without one, the order's page.
 pub(in crate::store) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let mut order = load(v, id).await?;
-    // It shows what held when it was issued.
-    for line in &mut order.lines {
-        (line.ships_from, line.ships_from_changed) = (line.ordered_ships_from.take(), false);
-    }
     if !exists(&order) {
         return Ok(Page::Redirect(url::order(id)));
+    }
+    // It shows the terms that held when it was issued, whatever has become of the order.
+    order.status = OrderStatus::Paid;
+    for line in &mut order.lines {
+        line.ships_from = line.ordered_ships_from.take();
+        (line.ships_from_changed, line.called_off, line.returning_quantity) = (false, false, 0);
     }
     let body = html! {
         article.column.receipt {

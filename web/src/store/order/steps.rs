@@ -2,19 +2,24 @@
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
-use firstcome_api_types::order::NewReturn;
-use firstcome_api_types::order::{LineBody, OrderBody};
+use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::OrderStatus;
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
+use http::StatusCode;
 use maud::{Markup, html};
 
-use super::{has_parcel, is_confirming, is_unshipped, load};
+use super::{has_parcel, is_confirming, is_unshipped, load, returns};
 use crate::error::PageError;
 use crate::form::hidden;
-use crate::format::money;
-use crate::page::Page;
+use crate::format::{money, time};
+use crate::order_lines::units_left;
+use crate::page::{HtmlPage, Page};
+use crate::problem::Problem;
 use crate::store::legal;
+use crate::store::load::ms_until;
 use crate::visit::Visit;
+use crate::words::{SLOT, fill};
 use crate::{form, url};
 
 /// The refusals of a step that the order no longer offers.
@@ -102,22 +107,38 @@ impl Step {
     }
 }
 
-const fn units_left(line: &LineBody) -> u32 {
-    line.quantity.saturating_sub(line.refunded_quantity)
+/// Why the terms of a paid order do not let its buyer cancel it, if they do not.
+async fn why_bound(v: &Visit, order: &OrderBody) -> Result<Option<Markup>, PageError> {
+    if order.status != OrderStatus::Paid || !v.shop.level.has(Feature::CancellationTerms) {
+        return Ok(None);
+    }
+    let lines = || order.lines.iter().filter(|line| units_left(line) > 0);
+    if let Some(line) = lines().find(|line| line.no_shipping && !line.returnable) {
+        return Ok(Some(html! { (text!(v, "plans-bound-final", name = line.full_name())) }));
+    }
+    let first =
+        lines().filter_map(|line| Some((line.cancel_until.as_deref()?, line.full_name()))).min();
+    let Some((until, name)) = first else { return Ok(None) };
+    let why = || fill(&text!(v, "plans-bound-late", name = name, time = SLOT), &time(v, until));
+    Ok((ms_until(v, until).await? <= 0).then(why))
 }
 
 /// A button for each step that can be taken now.
-pub(super) fn buttons(v: &Visit, order: &OrderBody) -> Markup {
-    html! {
+pub(super) async fn buttons(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
+    let bound = why_bound(v, order).await?;
+    let is_offered =
+        |step: &Step| step.is_offered(order) && (*step != Step::Cancel || bound.is_none());
+    Ok(html! {
         div.steps {
-            @for step in Step::ALL.into_iter().filter(|step| step.is_offered(order)) {
+            @for step in Step::ALL.into_iter().filter(is_offered) {
                 (step.form(order, &html! { button.quiet { (step.label(v, order)) } }))
             }
         }
+        @if let Some(why) = &bound { p.hint data-code="not_cancelable" { (why) } }
         @if Step::Receive.is_offered(order) && Step::Return.is_offered(order) {
             p.hint { (text!(v, "order-receive-hint", button = Step::Receive.label(v, order))) }
         }
-    }
+    })
 }
 
 /// Takes a step, or asks first. The order as it is now decides: it may have been paid in another tab.
@@ -128,7 +149,17 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
     let request = match step {
         Step::Cancel => op::cancel_order(id),
         Step::Receive => op::confirm_order(id),
-        Step::Return => op::return_order(id, &NewReturn::default()),
+        Step::Return => {
+            let order = load(v, id).await?;
+            match returns::entered(v, &order) {
+                Err(PageError::Refused(problem)) if step.is_offered(&order) => {
+                    v.mark(&problem);
+                    return Ok(question(v, &order, step, Some(&problem)));
+                }
+                // If no return is possible, the API says so.
+                units => op::return_order(id, &units.unwrap_or_default()),
+            }
+        }
         Step::WithdrawReturn => op::withdraw_return(id),
     };
     let is_done = match v.submit(request).await {
@@ -146,10 +177,15 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
 /// The page that says what a cancellation or a return leads to, and asks for confirmation.
 pub(in crate::store) async fn ask(v: &Visit, id: &str, step: Step) -> Result<Page, PageError> {
     let order = load(v, id).await?;
-    if !step.needs_confirmation(&order) {
+    if !step.needs_confirmation(&order) || why_bound(v, &order).await?.is_some() {
         return Ok(Page::Redirect(url::order(id)));
     }
+    Ok(question(v, &order, step, None))
+}
+
+fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>) -> Page {
     let is_return = step == Step::Return;
+    let has_choice = is_return && returns::has_choice(v, order);
     let left = order.lines.iter().filter(|line| units_left(line) > 0);
     let (given_up, kept): (Vec<_>, Vec<_>) = left.partition(|line| !is_return || line.returnable);
     let mut refund = order.payment.refundable.clone();
@@ -163,25 +199,35 @@ pub(in crate::store) async fn ask(v: &Visit, id: &str, step: Step) -> Result<Pag
     } else {
         (text!(v, "confirm-cancel-title", id = order.name()), text!(v, "confirm-cancel-yes"))
     };
+    let content = html! {
+        (hidden("confirmed", "true"))
+        @if has_choice { (returns::inputs(v, order)) }
+        @else { ul { @for line in given_up { li { (line.full_name()) " × " (units_left(line)) } } } }
+        @for line in kept { p { (text!(v, "confirm-return-kept", name = line.full_name())) } }
+        @if !is_return { p { (text!(v, "confirm-cancel-final")) } }
+        @else if has_parcel(order) { p { (text!(v, "order-return-send-back")) } (legal::return_address(v)) }
+        @else { p { (text!(v, "order-return-shop-decides")) } }
+        @if refund.amount > 0 {
+            @let amount = money(v, &refund);
+            p {
+                strong {
+                    @if is_return { (text!(v, "confirm-return-refund", amount = amount)) }
+                    @else { (text!(v, "confirm-cancel-refund", amount = amount)) }
+                }
+                @if has_choice { " " (text!(v, "plans-return-some")) }
+            }
+        }
+        @if is_return { p.hint { (text!(v, "confirm-return-withdrawable")) } }
+        button.big { (yes) }
+    };
     let body = html! {
         section.notice {
             h1 { (title) }
-            ul { @for line in given_up { li { (line.full_name()) " × " (units_left(line)) } } }
-            @for line in kept { p { (text!(v, "confirm-return-kept", name = line.full_name())) } }
-            @if !is_return { p { (text!(v, "confirm-cancel-final")) } }
-            @else if has_parcel(&order) { p { (text!(v, "order-return-send-back")) } (legal::return_address(v)) }
-            @else { p { (text!(v, "order-return-shop-decides")) } }
-            @if refund.amount > 0 {
-                @let amount = money(v, &refund);
-                p { strong {
-                    @if is_return { (text!(v, "confirm-return-refund", amount = amount)) }
-                    @else { (text!(v, "confirm-cancel-refund", amount = amount)) }
-                } }
-            }
-            @if is_return { p.hint { (text!(v, "confirm-return-withdrawable")) } }
-            (step.form(&order, &html! { (hidden("confirmed", "true")) button.big { (yes) } }))
-            p { a href=(url::order(id)) { (text!(v, "confirm-keep-order")) } }
+            (form::problem_alert(v, problem))
+            (step.form(order, &content))
+            p { a href=(url::order(&order.id)) { (text!(v, "confirm-keep-order")) } }
         }
     };
-    Ok(Page::private(title, body))
+    let status = problem.map_or(StatusCode::OK, Problem::status_code);
+    Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }

@@ -165,8 +165,11 @@ impl<'a> Offer<'a> {
 
     /// Changes when the forms of a sale do. The script replaces them only then.
     pub(super) fn version(&self) -> String {
-        let sale = self.sale.map(|sale| (&sale.state, &sale.opens_at, &sale.access, &sale.price));
-        let sizes: Vec<_> = self.variants.iter().map(|it| (it.id, it.is_gone)).collect();
+        let sale = self.sale.map(|sale| {
+            let terms = (&sale.price, sale.per_customer_limit, sale.pay_within_seconds);
+            (&sale.state, &sale.opens_at, &sale.access, &sale.called_off_at, terms)
+        });
+        let sizes: Vec<_> = self.variants.iter().map(|it| (it.id, it.is_gone, it.price)).collect();
         let parts = format!("{:?}", (sale, sizes, self.entries_open_at, &self.queued));
         format!("{:x}", xxh3_64(parts.as_bytes()))
     }

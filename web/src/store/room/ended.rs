@@ -17,7 +17,12 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
         Some(order) => turn(v, order).await?,
         None => without_order(v, entry),
     };
-    let content = html! { h1 { (title) } (content) };
+    let is_undone = entry.body.order_id.is_some() && entry.sale.called_off_at.is_some();
+    let content = html! {
+        h1 { (title) }
+        @if is_undone { p.waiting { (text!(v, "plans-called-off")) } }
+        (content)
+    };
     Ok((title, content))
 }
 

@@ -72,11 +72,15 @@ impl Entry {
         url::with_variant(&url::page_of(&self.sale.id), variant)
     }
 
-    /// What a verifier needs, and nothing about the buyer. `None` unless it is in a draw.
     pub(in crate::store) fn receipt(&self) -> Option<String> {
-        let (id, draw) = (&self.body.id, self.body.draw.as_ref()?);
-        Some(format!("{:#}\n", json!({ "id": id, "sale_id": self.line, "draw": draw })))
+        receipt_of(&self.body)
     }
+}
+
+/// What a verifier needs, and nothing about the buyer. `None` unless it is in a draw.
+fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> {
+    let (id, draw) = (&entry.id, entry.draw.as_ref()?);
+    Some(format!("{:#}\n", json!({ "id": id, "sale_id": entry.sale_id, "draw": draw })))
 }
 
 /// The buyer's entry in a whole sale.
@@ -106,6 +110,6 @@ pub(super) async fn own_in(
 
 /// The receipt of an entry, as a file.
 pub(in crate::store) async fn receipt(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let text = Entry::load(v, id).await?.receipt().ok_or(PageError::NotFound)?;
+    let text = receipt_of(&v.send(op::get_waitlist_entry(id)).await?).ok_or(PageError::NotFound)?;
     Ok(Page::Download { name: "receipt.json", body: Body::from(text) })
 }

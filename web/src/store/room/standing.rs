@@ -9,12 +9,8 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::entry::Entry;
+use crate::format::number;
 use crate::visit::Visit;
-
-/// A count as the language writes it.
-pub(super) fn number(v: &Visit, count: impl Into<u64>) -> String {
-    v.locale.amount(i64::try_from(count.into()).unwrap_or(i64::MAX), 0)
-}
 
 /// How many have entered, and for how many units.
 pub(super) fn before_draw(v: &Visit, line: &LineStateBody) -> Markup {
@@ -47,7 +43,8 @@ pub(super) fn in_line(
     ];
     html! {
         @if has_draw && place.is_none() { p { (text!(v, "room-late")) } }
-        @if was_passed { p { (text!(v, "room-passed")) } }
+        @if was_passed && body.quantity > 1 { p { (text!(v, "room-passed")) } }
+        @else if was_passed { p { (text!(v, "plans-passed-holding")) } }
         dl.facts data-passed[was_passed] data-revision=(line.stock.revision) {
             div {
                 dt { (text!(v, "room-ahead")) }

@@ -8,12 +8,12 @@ use firstcome_i18n::text;
 use maud::{Markup, html};
 
 use super::entry::Entry;
-use super::standing::{self, number};
+use super::standing;
 use crate::error::PageError;
 use crate::form::{self, hidden};
-use crate::format::money;
+use crate::format::{money, number};
 use crate::store::product::draw::timing;
-use crate::store::{load, polling};
+use crate::store::{load, polling, waitlist};
 use crate::url;
 use crate::visit::Visit;
 
@@ -32,8 +32,8 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
         div data-follow=(path) data-line=(entry.line)
             data-undrawn[is_undrawn] data-poll=(polling::seconds(v, &entry.sale)) data-place=[place] {
             h1 { (title) }
-            p.waiting data-when="paused" hidden[!matches!(lines.state, SaleState::Paused | SaleState::Discontinued)] {
-                (text!(v, "room-paused"))
+            @if entry.body.on_offer {
+                p.waiting data-when="paused" hidden[lines.state != SaleState::Paused] { (text!(v, "room-paused")) }
             }
             @if is_collecting { div data-when="collecting" { (timing(v, &entry.sale)) } }
             @if entry.sale.opening.is_draw() {
@@ -55,12 +55,9 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
             @if is_undrawn { (standing::before_draw(v, line)) }
             @else { (standing::in_line(v, entry, line, lines.admit_per_second)) }
             p.won { (text!(v, "room-leave-page")) }
+            (waitlist::lower_form(v, &entry.body, &url::place(&entry.body.id)))
             @if is_collecting { div data-when="collecting" { (early_steps(v, entry)) } }
-            details data-when="closed-list" hidden[is_collecting] {
-                summary { (text!(v, "room-leave-line")) }
-                p { (text!(v, "room-leave-final")) }
-                (leave_form(entry, &text!(v, "room-leave-confirm")))
-            }
+            details data-when="closed-list" hidden[is_collecting] { (leave_for_good(v, &entry.body.id)) }
         }
     };
     Ok((title, content))
@@ -86,12 +83,21 @@ fn early_steps(v: &Visit, entry: &Entry) -> Markup {
                 }
             }
         } @else if variants.len() > 1 { p.hint { (text!(v, "room-change-with-code")) } }
-        (leave_form(entry, &text!(v, "room-leave-draw")))
+        (leave_form(&entry.body.id, &text!(v, "room-leave-draw")))
     }
 }
 
-fn leave_form(entry: &Entry, label: &str) -> Markup {
-    let page = url::place(&entry.body.id);
+/// The content of a `details` that gives up a place.
+pub(super) fn leave_for_good(v: &Visit, id: &str) -> Markup {
+    html! {
+        summary { (text!(v, "room-leave-line")) }
+        p { (text!(v, "room-leave-final")) }
+        (leave_form(id, &text!(v, "room-leave-confirm")))
+    }
+}
+
+fn leave_form(id: &str, label: &str) -> Markup {
+    let page = url::place(id);
     html! {
         form method="post" action={ (page) "/removal" } {
             (hidden("next", &page))

@@ -1,0 +1,62 @@
+//! How many people are in line, and so would get a notice.
+
+use firstcome_api_types::list::List;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Request;
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::stock::StockBody;
+use firstcome_domain::Feature;
+use serde::de::DeserializeOwned;
+
+use super::stock;
+use crate::error::PageError;
+use crate::visit::Visit;
+
+/// Of each list, newest first. Staff may make 20 requests a second by default.
+const PAGES_MAX: usize = 5;
+
+pub(super) fn waiting(stock: &StockBody) -> u64 {
+    stock.numbers.unwrap_or_default().waiting.into()
+}
+
+/// Those who wait for the general stock of a product, or in one of its sales.
+pub(super) fn of_product(product: &ProductBody) -> u64 {
+    let in_sales = product.sales.iter().flatten().map(|sale| waiting(&sale.stock));
+    u64::from(stock::total(product).waiting) + in_sales.sum::<u64>()
+}
+
+/// Those who would pay a new price of a product. Variants at another price have their own.
+pub(super) fn of_price(product: &ProductBody) -> u64 {
+    let variants = product.variants.iter().filter(|it| it.price == product.price);
+    let general = variants.map(|it| &it.stock).chain([&product.stock]);
+    let sales = product.sales.iter().flatten().filter(|sale| !sale.keeps_its_price());
+    let in_sales = sales.flat_map(|sale| {
+        let variants = sale.variants.iter().filter(|it| it.price == product.price);
+        variants.map(|it| &it.stock).chain(sale.variants.is_empty().then_some(&sale.stock))
+    });
+    general.chain(in_sales).map(waiting).sum()
+}
+
+/// Those who wait for any general stock, or in a sale that `counts`. 0 without notices.
+pub(super) async fn of_shop(v: &Visit, counts: fn(&SaleBody) -> bool) -> Result<u64, PageError> {
+    if !v.shop.level.has(Feature::Mailings) {
+        return Ok(0);
+    }
+    let (sales, products) = (all(v, op::list_sales()).await?, all(v, op::list_products()).await?);
+    let in_sales = sales.iter().filter(|sale| counts(sale)).map(|sale| waiting(&sale.stock));
+    Ok(in_sales.chain(products.iter().map(of_product)).sum())
+}
+
+async fn all<T: DeserializeOwned>(v: &Visit, list: Request<List<T>>) -> Result<Vec<T>, PageError> {
+    let (mut items, mut cursor) = (Vec::new(), None);
+    for _ in 0..PAGES_MAX {
+        let page = v.send(list.clone().page(100, cursor)).await?;
+        items.extend(page.data);
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    Ok(items)
+}

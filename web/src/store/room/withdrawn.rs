@@ -1,0 +1,35 @@
+//! An entry whose sale buyers cannot see, because staff have made its product a draft.
+
+use firstcome_api_types::op;
+use firstcome_api_types::words::WaitlistEntryStatus;
+use firstcome_i18n::text;
+use maud::html;
+
+use super::{REFRESH_SECONDS, waiting};
+use crate::error::PageError;
+use crate::page::{HtmlPage, Page};
+use crate::store::waitlist;
+use crate::url;
+use crate::visit::Visit;
+
+pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let entry = v.send(op::get_waitlist_entry(id)).await?;
+    let (title, is_waiting) =
+        (text!(v, "plans-withdrawn"), entry.status == WaitlistEntryStatus::Waiting);
+    let body = html! {
+        section #room.notice {
+            h1 { (title) }
+            @if is_waiting {
+                p.waiting { (text!(v, "plans-not-on-offer")) }
+                (waitlist::lower_form(v, &entry, &url::place(id)))
+                details { (waiting::leave_for_good(v, id)) }
+            } @else if let Some(order) = &entry.order_id {
+                p { a.button.big href=(url::order(order)) { (text!(v, "account-your-order")) } }
+            }
+            @if entry.draw.is_some() { p { a href={ (url::place(id)) "/receipt" } { (text!(v, "room-receipt")) } } }
+            p { a href="/account#places" { (text!(v, "common-account")) } }
+        }
+    };
+    let refresh_seconds = is_waiting.then_some(REFRESH_SECONDS);
+    Ok(Page::Html(HtmlPage { refresh_seconds, ..HtmlPage::new(title, body) }))
+}
