@@ -74,14 +74,14 @@ plans-no-account = People without an account get no mail.
 
 plans-unnamed = An item that is not on offer
 plans-withdrawn = Not on offer at present
-plans-terms-now = This holds now:
+plans-terms-now = They are now:
 plans-price-each = Price: { $price } each
 plans-capped = You asked for more, and will be offered { $count } at most.
 plans-passed-holding = You have another unpaid order in this sale. You keep your place until that is paid or has ended.
 plans-lower = Ask for fewer
 plans-lower-hint = You keep your place, but you cannot raise the quantity again.
 plans-lower-save = Lower the quantity
-plans-bound-final = You cannot cancel this order, because { $name } is not shipped and cannot be returned.
+plans-bound-final = You cannot cancel this order, because { $name } needs no shipping and cannot be returned.
 plans-bound-late = You can no longer cancel this order: { $name } could be canceled until { $time }.
 plans-return-units = { $name } ({ $price } each)
 plans-return-some = That is for all of them. If you keep some, you get back the price of those that you return.

@@ -23,7 +23,7 @@ pub(super) fn link(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
         && line.refunded_quantity < line.quantity
         && v.shop.level.has(Feature::ReturnsAndExchanges);
     html! { @if is_possible {
-        " · " a href={ (path_of(order)) "/exchanges?from=" (id_of(line)) } { (text!(v, "plans-exchange")) "…" }
+        " · " a.inline href={ (path_of(order)) "/exchanges?from=" (id_of(line)) } { (text!(v, "plans-exchange")) "…" }
     } }
 }
 

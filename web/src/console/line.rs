@@ -30,7 +30,8 @@ pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
 
 /// Nothing without a draw: the stock says how many wait. An error must not take the live view away.
 pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
-    if !sale.opening.is_draw() {
+    let is_never_drawn = sale.called_off_at.as_ref().is_some_and(|at| *at < sale.opens_at);
+    if !sale.opening.is_draw() || is_never_drawn {
         return html! {};
     }
     let line = v.send(op::get_line(&sale.id).local()).await;

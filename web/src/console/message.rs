@@ -4,6 +4,7 @@ use firstcome_api_types::message::{
     AudienceBody, MessageAudience, MessageBody, MessageTest, NewMessage,
 };
 use firstcome_api_types::op;
+use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::MessageStatus;
 use firstcome_domain::Feature;
 use firstcome_domain::mailing::command::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
@@ -33,14 +34,20 @@ pub(super) async fn page(
     id: &str,
     is_form: bool,
 ) -> Result<Page, PageError> {
-    let count = if kind == "sales" { op::get_sale_audience } else { op::get_product_audience };
-    let (people, title) = (v.send(count(id)).await?, text!(v, "plans-message"));
+    let (people, name) = if kind == "sales" {
+        (v.send(op::get_sale_audience(id)).await?, v.send(op::get_sale(id)).await?.title)
+    } else {
+        let product = v.send(op::get_product(id)).await?;
+        (v.send(op::get_product_audience(id)).await?, full_name(&product.name, &product.options))
+    };
+    let title = text!(v, "plans-message");
+    let form = || html! { p.hint { a href={ "/console/" (kind) "/" (id) } { (name) } } (editor(v, &people)) };
     if !is_form || v.form_value("step") == "edit" {
-        return Ok(titled(&title, &editor(v, &people)));
+        return Ok(titled(&title, &form()));
     }
     match submit(v, kind, id, &people).await {
         Err(PageError::Refused(problem)) if problem.is_about_input() => {
-            Ok(redisplay(v, &title, &problem, || editor(v, &people)))
+            Ok(redisplay(v, &title, &problem, form))
         }
         page => page,
     }

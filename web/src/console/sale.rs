@@ -77,7 +77,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 span { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
                 @if let Some(end) = &sale.closes_at { span { (word(v, "closes_at")) ": " (time(v, end)) } }
                 @if let Some(at) = &sale.called_off_at { span { (word(v, "called_off")) ": " (time(v, at)) } }
-                @if !sale.keeps_its_price() { span { (text!(v, "plans-follows")) } }
+                @if !sale.keeps_its_price() && sale.state != SaleState::Closed { span { (text!(v, "plans-follows")) } }
                 span { (word(v, "pay_within")) ": " (v.locale.span(sale.pay_within_seconds.unwrap_or(v.shop.pay_within_seconds))) }
                 span { (word(v, "per_customer_limit")) ": " (sale.per_customer_limit) }
                 (line::terms(v, &sale))

@@ -60,6 +60,7 @@ fn frame(v: &Visit, sale: &SaleBody, line: &str, content: &Markup) -> Markup {
         div.column {
             p.subject { a href=(url::page_of(line)) { (name) } }
             h1 { (text!(v, "room-check")) }
+            @if sale.called_off_at.is_some() { p.waiting { (text!(v, "plans-called-off")) } }
             p { (text!(v, "check-intro")) }
             (content)
         }

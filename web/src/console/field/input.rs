@@ -76,7 +76,7 @@ impl Field {
             Kind::Date => input("date", text, None),
             Kind::Time => input("datetime-local", &local_time::input_text(v, text), None),
             Kind::Paragraphs => {
-                html! { textarea name=(name) rows="3" aria-describedby=[hint_id.as_deref()] aria-invalid=[invalid] { (text) } }
+                html! { textarea name=(name) rows="3" aria-describedby=[hint_id.as_deref()] aria-invalid=[invalid] required[is_required] { (text) } }
             }
             Kind::Flag => select(words(&["false", "true"])),
             Kind::OneOf(names) => select(words(names)),

@@ -14,8 +14,8 @@ use crate::visit::Visit;
 
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let entry = v.send(op::get_waitlist_entry(id)).await?;
-    let (title, is_waiting) =
-        (text!(v, "plans-withdrawn"), entry.status == WaitlistEntryStatus::Waiting);
+    let is_waiting = entry.status == WaitlistEntryStatus::Waiting;
+    let title = if is_waiting { text!(v, "room-in-line") } else { text!(v, "plans-withdrawn") };
     let body = html! {
         section #room.notice {
             h1 { (title) }
