@@ -1,5 +1,6 @@
-// A draw: a buyer enters with a code, learns their place, gets their turn without reloading, and checks
-// the draw. Any build will do. With FULL_TOUR, a second buyer does the same in Korean.
+// A draw that is put off: a buyer enters with a code, learns their place, gets their turn without
+// reloading, and checks the draw. Any build will do. With FULL_TOUR, a second buyer does the same
+// in Korean.
 //
 //   draw SCREENSHOTS
 
@@ -13,7 +14,7 @@ const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\nbe
 const LOCALES = process.env.FULL_TOUR ? ["en", "ko"] : ["en"];
 /** With the buyers, this makes a tree whose levels have odd nodes. */
 const OTHERS = 10;
-const OPENS_IN_SECONDS = 600;
+const [OPENS_IN_SECONDS, PUT_OFF_SECONDS] = [600, 300];
 
 async function createSales(cluster) {
   const opens_at = new Date(Date.now() + OPENS_IN_SECONDS * 1000).toISOString();
@@ -31,7 +32,16 @@ async function createSales(cluster) {
   return { sale, line, code: codes[0], late };
 }
 
-async function enter({ sale, line, code, late }, { page, locale }) {
+async function putOff({ cluster, sale, late }) {
+  const opens_at = new Date(Date.parse(sale.opens_at) + PUT_OFF_SECONDS * 1000).toISOString();
+  for (const { id } of [sale, late]) {
+    const { version } = await cluster.api(`GET sales/${id}`);
+    await cluster.api(`PATCH admin/sales/${id}`, { opens_at }, cluster.token, { "if-match": `"${version}"` });
+  }
+}
+
+async function enter({ sale, line, code, late }, buyer) {
+  const { page, locale } = buyer;
   await page.goto(`/sales/${late.id}`);
   await page.click("form.buy button");
   await page.waitForSelector("[data-undrawn]");
@@ -45,6 +55,7 @@ async function enter({ sale, line, code, late }, { page, locale }) {
   await page.click("form.buy button");
   await page.waitForSelector("[data-undrawn]");
   await record(page, "draw-entered", locale);
+  buyer.receipt = await page.evaluate(() => fetch(`${location.pathname}/receipt`).then((answer) => answer.text()));
 }
 
 async function learnPlace({ cluster }, { page, locale, token }) {
@@ -58,12 +69,19 @@ async function learnPlace({ cluster }, { page, locale, token }) {
   return entry;
 }
 
-async function checkDraw({ line }, { page, locale, entry }) {
+async function checkDraw({ line }, { page, locale, entry, receipt }) {
   await page.goto(`/places/${entry.id}/check`);
   await page.waitForSelector("[data-verdict=passed]");
   assert.equal(await page.locator("[data-result=passed]").count(), 7);
   assert.match(await page.innerText("[data-found]"), new RegExp(`\\b${entry.draw.place + 1}\\b`));
   await record(page, "draw-check", locale);
+
+  // The receipt from before the draw was put off.
+  await page.goto(`/sales/${line}/draw`);
+  await page.setInputFiles("[type=file]", { name: "receipt.json", mimeType: "application/json", buffer: Buffer.from(receipt) });
+  await page.waitForSelector("[data-step=included][data-result=passed]");
+  await page.waitForSelector("[data-verdict=passed]");
+  assert(await page.isVisible("#put-off"));
 
   // A shop that shows another list, and a receipt with another place.
   await page.route("**/leaves.txt", async (route) => {
@@ -108,11 +126,13 @@ run(async () => {
     await enter(world, buyers.at(-1));
   }
 
+  await putOff(world);
+
   // While the sale is paused nobody is served, so even the first in line sees a place.
   await cluster.api(`POST admin/sales/${world.sale.id}/pauses`, {});
   const asked = [];
   buyers[0].page.on("response", (response) => response.ok() && asked.push(new URL(response.url()).pathname));
-  await cluster.api("POST admin/test-clock/advances", { seconds: OPENS_IN_SECONDS });
+  await cluster.api("POST admin/test-clock/advances", { seconds: OPENS_IN_SECONDS + PUT_OFF_SECONDS });
   for (const buyer of buyers) buyer.entry = await learnPlace(world, buyer);
   await cluster.api(`POST admin/sales/${world.line}/allotments`, { delta: 20 });
   await cluster.api(`POST admin/sales/${world.sale.id}/resumptions`, {});

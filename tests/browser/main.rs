@@ -1,5 +1,5 @@
 //! The shop and the console in chromium, on three nodes of the fault build. The steps are in `main.js`,
-//! `preorder.js` and `draw.js`.
+//! `preorder.js`, `draw.js` and `plans.js`.
 
 #[path = "../support/mod.rs"]
 mod support;
@@ -24,6 +24,11 @@ fn a_pre_order_waits_60_days_and_is_shipped_and_refunded_in_part() {
 #[test]
 fn a_buyer_enters_a_draw_gets_their_turn_and_checks_it() {
     run("draw");
+}
+
+#[test]
+fn open_pages_follow_a_change_of_plans() {
+    run("plans");
 }
 
 fn run(name: &str) {

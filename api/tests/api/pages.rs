@@ -12,6 +12,7 @@ mod forms;
 mod guesses;
 mod orders;
 mod pictures;
+mod plans;
 mod priority;
 mod refusals;
 mod rush;

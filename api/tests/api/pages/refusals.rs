@@ -50,6 +50,13 @@ const OF_STAFF: &[Case] = &[
     ("sales", "product_id=PRODUCT|SALE|per_customer_limit=101", "from 1 to 100", "1부터 100까지"),
     ("sales", "product_id=PRODUCT|SALE|closes_at=2001-01-01T10:00", "after the", "시작 시각"),
     ("drops", "name=Mug|price=5EUR|size0=S|units0=two", "from 0 to 1000000000", "0부터"),
+    ("drops", "name=Mug|price=5EUR|units=1|pay_unit=hours|pay_within=337", "to 336", "336까지"),
+    ("products/PRODUCT/edit", "version=\"1\"|cancel_until=soon", "date and a time", "시각"),
+    ("products/PRODUCT/messages", "to=line|subject=Late|text= ", "Fill this in", "필수"),
+    ("products/PRODUCT/messages", "to=all|subject=LONG", "at most 150", "150자"),
+    ("sales/DROP/cancellations", "reason=LONG", "at most 200", "200자"),
+    ("sales/DROP/variants", "product_id=PRODUCT|units=1.5", "whole number", "정수"),
+    ("sales/DROP/access-code-revocations", "codes= ", "Fill this in", "필수"),
     ("orders/ORDER/shipments", "carrier=DHL|tracking_no=6.821E+11", "shortened", "축약"),
     ("orders/ORDER/address", "ADDRESS|phone=none", "15 digits", "15자리"),
     ("orders/ORDER/refunds", "reason=Dented|units0=３", "left (2)", "2개"),
@@ -149,7 +156,9 @@ async fn a_refused_form_comes_back_as_typed_and_in_the_visitors_language() {
     step(&site, &order, "settlements", json!({})).await;
     post(&mut buyer, "/wishlist", &[("target", product)]).await;
     let proof = verified(&site, "new@example.com").await;
+    let sale = site.sale(1, 1).await;
     let names = [
+        ("DROP", text(&sale, "id").to_owned()),
         ("SETTINGS", version(&site, "/v1/admin/settings").await),
         ("SHOP", version(&site, "/v1/shop").await),
         ("SALE", "title=Drop|units=1|opens_at=2026-01-01T10:00".to_owned()),

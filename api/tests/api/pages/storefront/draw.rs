@@ -46,7 +46,7 @@ async fn entrants_get_their_places_and_one_who_is_late_the_back_of_the_line() {
     for user in 1..=3 {
         let mut browser = Browser::of_customer(&site, user);
         let room = browser.enter(&page, &[]).await;
-        browser.shows("You can leave this page. Your turn comes by mail.");
+        browser.shows("You can leave this page. If your turn comes, you get a mail.");
         browser.shows("Drop &lt;1&gt;");
         assert_eq!(browser.after("<dd data-entries>"), user.to_string());
         entrants.push((browser, room));
