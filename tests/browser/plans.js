@@ -56,6 +56,13 @@ async function anOpenRoomLearnsOfAWithdrawal({ cluster, buyer, hidden, rooms }) 
   await sees(buyer, "This is not on offer at present.");
 }
 
+async function aCountdownShowsACorrectedPrice({ cluster, buyer }) {
+  const sale = await cluster.sale("Celadon vase", 5, { opens_at: tomorrow() });
+  await Promise.all([buyer.waitForResponse(/\/events/), buyer.goto(`/sales/${sale.id}`)]);
+  await change(cluster, "products", sale.product_id, { price: { amount: 890_000, currency: "KRW" } });
+  await sees(buyer, "₩890,000");
+}
+
 async function theCountFollowsTheSaleWhileItsFormIsOpen({ cluster, staff, gig }) {
   await staff.goto(`/console/sales/${gig.id}`);
   await unfold("/closures")(staff);
@@ -109,7 +116,7 @@ run(async () => {
   const world = { cluster, buyer: await visitor(node), staff: await visitor(node), ...(await prepare(cluster, token)) };
   await world.buyer.context().addCookies([{ name: "fc_at", value: token, url: node.url }]);
   await logIn(world.staff, ADMIN, "/console");
-  for (const step of [anOpenRoomLearnsOfAWithdrawal, theCountFollowsTheSaleWhileItsFormIsOpen, aMessageGoesOut]) await step(world);
+  for (const step of [anOpenRoomLearnsOfAWithdrawal, aCountdownShowsACorrectedPrice, theCountFollowsTheSaleWhileItsFormIsOpen, aMessageGoesOut]) await step(world);
   await cluster.api(`POST admin/sales/${world.sizes.id}/pauses`, {});
   const [buyer, admin] = [await world.buyer.context().storageState(), await world.staff.context().storageState()];
   await tour(node, [["plans-console", admin, staff(world)]]);

@@ -105,11 +105,12 @@ function watch() {
 
 function showSale(page, sale) {
   const { state, opens_at } = sale;
+  const isRepriced = sale.price && [sale, ...(sale.variants ?? [])].map((it) => it.price.amount).join() !== page.dataset.prices;
   showStock(page, sale);
   if (page.dataset.state === "scheduled" && state === "open") {
     page.dataset.state = state;
     openSale();
-  } else if (state !== page.dataset.state || (state === "scheduled" && opens_at !== page.dataset.opensAt)) {
+  } else if (isRepriced || state !== page.dataset.state || (state === "scheduled" && opens_at !== page.dataset.opensAt)) {
     events?.close();
     events = undefined;
     renewSale(page);

@@ -62,16 +62,12 @@ pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
 
 /// The shipping fee, if these units are the last that a paid order has to ship.
 fn needless_fee(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
-    let mut parcel = order.lines.iter().zip(units).filter(|(line, _)| !line.no_shipping);
-    let is_emptied = has_parcel_left(order)
-        && parcel.all(|(line, units)| order_lines::units_left(line) <= *units);
+    let parcel = order.lines.iter().zip(units).filter(|(line, _)| !line.no_shipping);
+    let mut parcel = parcel.map(|(line, units)| (order_lines::units_left(line), *units));
+    let is_emptied =
+        parcel.clone().any(|(left, _)| left > 0) && parcel.all(|(left, units)| left <= units);
     let applies = order.status == OrderStatus::Paid && v.shop.level.has(Feature::ExactRefunds);
     if is_emptied && applies { order.shipping.amount } else { 0 }
-}
-
-/// Whether units that are not refunded go by parcel.
-pub(super) fn has_parcel_left(order: &OrderBody) -> bool {
-    order.lines.iter().any(|line| !line.no_shipping && order_lines::units_left(line) > 0)
 }
 
 /// Cancels an order or receives its return; after a confirmation, if money goes back.

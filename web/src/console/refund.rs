@@ -11,9 +11,7 @@ use firstcome_input::number;
 use maud::{Markup, html};
 use serde_json::{Value, json};
 
-use super::confirmation::{
-    Preview, SHOWN_AMOUNT, amount_for, has_parcel_left, is_confirmed, units_left,
-};
+use super::confirmation::{Preview, SHOWN_AMOUNT, amount_for, is_confirmed, units_left};
 use super::field::{Field, Kind};
 use super::order_lookup::{load, path_of};
 use super::{decimal, redisplay, unfolding};
@@ -38,14 +36,13 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// What becomes of the units unless staff choose. A parcel that nobody reported as delivered may be
-/// lost, and level 1, whose orders have no number, did not record who said so.
+/// What becomes of the units unless staff choose. A parcel that nobody reported as delivered may be lost.
 fn restocks_by_default(v: &Visit, order: &OrderBody) -> bool {
-    let may_be_lost = v.shop.level.has(Feature::ExactRefunds) && has_parcel_left(order);
     match order.status {
         OrderStatus::Shipping | OrderStatus::Confirmed => false,
-        OrderStatus::Delivered if may_be_lost => !order.status_assumed && order.number.is_some(),
-        OrderStatus::ReturnRequested => !may_be_lost,
+        OrderStatus::Delivered | OrderStatus::ReturnRequested => {
+            order.arrived || !v.shop.level.has(Feature::ExactRefunds)
+        }
         _ => true,
     }
 }
@@ -120,8 +117,6 @@ async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
         return Ok(preview(v, order, amount, units, restock)?.page(v));
     }
     let lines = Some(order_lines::named(order, &units)).filter(|lines| !lines.is_empty());
-    // Units that staff were told would be scrapped are not sold again.
-    let restock = restock.or_else(|| (!restocks_by_default(v, order)).then_some(false));
     // What units give back depends on other refunds, and one may have been made since the preview.
     let shown = form::hidden_number::<i64>(v, SHOWN_AMOUNT)?;
     let shown = shown.filter(|shown| lines.is_some() && *shown > 0);

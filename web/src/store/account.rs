@@ -101,7 +101,7 @@ fn waitlist_row(
     product: Option<&ProductBody>,
 ) -> Markup {
     let name = product.map_or_else(
-        || text!(v, "plans-unnamed"),
+        || place.name.clone().unwrap_or_else(|| text!(v, "plans-unnamed")),
         |it| full_name(sale.map_or(&it.name, |sale| &sale.title), &it.options),
     );
     let page = match sale {

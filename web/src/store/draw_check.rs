@@ -5,12 +5,13 @@ use firstcome_api_types::draw::{BeaconBody, DrawBody};
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::{full_name, options_text};
+use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_i18n::text;
 
 use maud::{Markup, html};
 
 use super::load;
-use super::room::Entry;
+use super::room::receipt_of;
 use crate::error::PageError;
 use crate::format::time;
 use crate::page::Page;
@@ -24,12 +25,14 @@ const QUICKNET_ROUNDS: &str =
 
 /// The check of one line, for everyone. A sale over variants lists its lines.
 pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let sale = load::whole_sale(v, id).await?;
-    if !sale.opening.is_draw() {
+    let sale = visible_sale(v, id).await?;
+    if sale.as_ref().is_some_and(|sale| !sale.opening.is_draw()) {
         return Err(PageError::NotFound);
     }
-    let line = load::sale(v, id).await?.id;
-    let content = if line == sale.id && !sale.variants.is_empty() {
+    let line = if sale.is_some() { load::sale(v, id).await?.id } else { id.to_owned() };
+    let content = if let Some(sale) =
+        sale.as_ref().filter(|it| it.id == line && !it.variants.is_empty())
+    {
         html! {
             p { (text!(v, "check-choose")) }
             ul.rows { @for it in &sale.variants {
@@ -39,37 +42,48 @@ pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
     } else {
         checks(v, &v.get_local(op::get_draw(&line)).await?, None)
     };
-    Ok(Page::public(text!(v, "room-check"), frame(v, &sale, &line, &content)))
+    Ok(Page::public(text!(v, "room-check"), frame(v, sale.as_ref(), &line, &content)))
 }
 
 /// The same with the buyer's own entry.
 pub(super) async fn own(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let entry = Entry::load(v, id).await?;
-    if entry.body.draw.is_none() {
-        return Ok(Page::Redirect(format!("{}/draw", url::page_of(&entry.line))));
+    let entry = v.send(op::get_waitlist_entry(id)).await?;
+    let line = entry.sale_id.as_deref().ok_or(PageError::NotFound)?;
+    if entry.draw.is_none() {
+        return Ok(Page::Redirect(format!("{}/draw", url::page_of(line))));
     }
-    let draw = v.get_local(op::get_draw(&entry.line)).await?;
-    let content = checks(v, &draw, Some(&entry));
-    Ok(Page::private(text!(v, "room-check"), frame(v, &entry.sale, &entry.line, &content)))
+    let content = checks(v, &v.get_local(op::get_draw(line)).await?, Some(&entry));
+    let sale = visible_sale(v, line).await?;
+    Ok(Page::private(text!(v, "room-check"), frame(v, sale.as_ref(), line, &content)))
 }
 
-fn frame(v: &Visit, sale: &SaleBody, line: &str, content: &Markup) -> Markup {
-    let variant = sale.variants.iter().find(|it| it.sale_id == line);
-    let name = variant.map_or_else(|| sale.title.clone(), |it| full_name(&sale.title, &it.options));
+/// The whole sale, unless its product has become a draft. Its draw can be checked even then.
+async fn visible_sale(v: &Visit, id: &str) -> Result<Option<SaleBody>, PageError> {
+    match load::whole_sale(v, id).await {
+        Err(error) if error.is_missing() => Ok(None),
+        sale => sale.map(Some),
+    }
+}
+
+fn frame(v: &Visit, sale: Option<&SaleBody>, line: &str, content: &Markup) -> Markup {
     html! {
         div.column {
-            p.subject { a href=(url::page_of(line)) { (name) } }
+            @if let Some(sale) = sale {
+                @let variant = sale.variants.iter().find(|it| it.sale_id == line);
+                @let name = variant.map_or_else(|| sale.title.clone(), |it| full_name(&sale.title, &it.options));
+                p.subject { a href=(url::page_of(line)) { (name) } }
+            }
             h1 { (text!(v, "room-check")) }
-            @if sale.called_off_at.is_some() { p.waiting { (text!(v, "plans-called-off")) } }
+            @if sale.is_some_and(|it| it.called_off_at.is_some()) { p.waiting { (text!(v, "plans-called-off")) } }
             p { (text!(v, "check-intro")) }
             (content)
         }
     }
 }
 
-fn checks(v: &Visit, draw: &DrawBody, entry: Option<&Entry>) -> Markup {
+fn checks(v: &Visit, draw: &DrawBody, entry: Option<&WaitlistEntryBody>) -> Markup {
     html! {
-        div #check data-line=(draw.sale_id) data-receipt=[entry.and_then(Entry::receipt)]
+        div #check data-line=(draw.sale_id) data-receipt=[entry.and_then(receipt_of)]
             data-passed=(text!(v, "check-passed")) data-failed=(text!(v, "check-failed"))
             data-skipped=(text!(v, "check-skipped")) data-running=(text!(v, "check-running"))
             data-unsupported=(text!(v, "check-unsupported")) {
@@ -123,7 +137,7 @@ fn draw_steps(v: &Visit, draw: &DrawBody) -> Markup {
     }
 }
 
-fn entry_steps(v: &Visit, draw: &DrawBody, entry: Option<&Entry>) -> Markup {
+fn entry_steps(v: &Visit, draw: &DrawBody, entry: Option<&WaitlistEntryBody>) -> Markup {
     let place = html! {
         (text!(v, "check-place-how")) " " strong data-found=(text!(v, "check-place-found", place = "{}")) {}
     };
@@ -144,7 +158,7 @@ fn entry_steps(v: &Visit, draw: &DrawBody, entry: Option<&Entry>) -> Markup {
             (step(v, "place", &text!(v, "check-place"), &place))
         }
         @if let Some(entry) = entry {
-            p { a href={ (url::place(&entry.body.id)) "/receipt" } { (text!(v, "room-receipt")) } }
+            p { a href={ (url::place(&entry.id)) "/receipt" } { (text!(v, "room-receipt")) } }
         }
     }
 }

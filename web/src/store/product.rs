@@ -110,10 +110,12 @@ async fn sale_page(
     let country = buyer.and_then(|it| it.country.as_deref());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
     let refresh = polling::page_seconds(v, offer.entries_open_at.or(Some(&sale.opens_at)));
+    let prices = [&sale.price].into_iter().chain(sale.variants.iter().map(|it| &it.price));
+    let prices: Vec<_> = prices.map(|price| price.amount.to_string()).collect();
     // No instant matters in a draw, so its page needs no event stream: it follows its cached self.
     let panel = html! {
         div.offer data-sale=[(!is_draw).then_some(&sale.id)] data-live=[is_draw.then(|| offer.version())]
-            data-state=(sale.state) data-opens-at=(sale.opens_at) data-poll=(polling::seconds(v, sale))
+            data-state=(sale.state) data-opens-at=(sale.opens_at) data-prices=(prices.join(",")) data-poll=(polling::seconds(v, sale))
             data-left=(text!(v, "stock-left", count = "{}")) data-plenty=(text!(v, "stock-in-stock"))
             data-low=(text!(v, "stock-almost-gone")) data-none=(text!(v, "catalogue-sold-out")) {
             h1 { (sale.title) }

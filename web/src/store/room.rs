@@ -10,12 +10,14 @@ mod waiting;
 mod withdrawn;
 
 use firstcome_api_types::code::Code;
+use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words::SaleState;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-pub(super) use self::entry::{Entry, receipt};
+use self::entry::Entry;
+pub(super) use self::entry::{receipt, receipt_of};
 use super::product::gallery;
 use super::{buy, load, polling, terms, waitlist};
 use crate::error::PageError;
@@ -49,12 +51,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 (notice(v))
                 @if is_waiting { (terms::of_entry(v, &entry.body, Some(&entry.sale), Some(&product))) }
                 (content)
-                @if entry.body.draw.is_some() {
-                    p.links {
-                        a href={ (url::place(id)) "/check" } { (text!(v, "room-check")) } " "
-                        a href={ (url::place(id)) "/receipt" } { (text!(v, "room-receipt")) }
-                    }
-                }
+                (draw_links(v, &entry.body))
             }
         }
         @if is_waiting { script type="module" src=(assets::path("room.js")) {} }
@@ -64,6 +61,16 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         refresh_to: Some(url::place(id)),
         ..HtmlPage::new(title, body)
     }))
+}
+
+/// The check and the receipt, if the entry is in a draw.
+fn draw_links(v: &Visit, entry: &WaitlistEntryBody) -> Markup {
+    html! { @if entry.draw.is_some() {
+        p.links {
+            a href={ (url::place(&entry.id)) "/check" } { (text!(v, "room-check")) } " "
+            a href={ (url::place(&entry.id)) "/receipt" } { (text!(v, "room-receipt")) }
+        }
+    } }
 }
 
 /// Why the form that led here changed nothing.

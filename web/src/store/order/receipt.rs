@@ -30,6 +30,9 @@ pub(in crate::store) async fn show(v: &Visit, id: &str) -> Result<Page, PageErro
     }
     // It shows the terms that held when it was issued, whatever has become of the order.
     order.status = OrderStatus::Paid;
+    if !order.paid_lines.is_empty() {
+        order.lines = std::mem::take(&mut order.paid_lines);
+    }
     for line in &mut order.lines {
         line.ships_from = line.ordered_ships_from.take();
         (line.ships_from_changed, line.called_off, line.returning_quantity) = (false, false, 0);

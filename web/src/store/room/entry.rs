@@ -15,16 +15,16 @@ use crate::url;
 use crate::visit::Visit;
 
 /// An entry in the line of a sale.
-pub(in crate::store) struct Entry {
-    pub(in crate::store) body: WaitlistEntryBody,
+pub(super) struct Entry {
+    pub(super) body: WaitlistEntryBody,
     /// The sale of its line, which may be that of a variant.
-    pub(in crate::store) line: String,
+    pub(super) line: String,
     /// The whole sale.
-    pub(in crate::store) sale: SaleBody,
+    pub(super) sale: SaleBody,
 }
 
 impl Entry {
-    pub(in crate::store) async fn load(v: &Visit, id: &str) -> Result<Self, PageError> {
+    async fn load(v: &Visit, id: &str) -> Result<Self, PageError> {
         let body = v.send(op::get_waitlist_entry(id)).await?;
         let line = body.sale_id.clone().ok_or(PageError::NotFound)?;
         let sale = load::whole_sale(v, &line).await?;
@@ -71,14 +71,10 @@ impl Entry {
         let variant = Some(self.line.as_str()).filter(|line| *line != self.sale.id);
         url::with_variant(&url::page_of(&self.sale.id), variant)
     }
-
-    pub(in crate::store) fn receipt(&self) -> Option<String> {
-        receipt_of(&self.body)
-    }
 }
 
 /// What a verifier needs, and nothing about the buyer. `None` unless it is in a draw.
-fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> {
+pub(in crate::store) fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> {
     let (id, draw) = (&entry.id, entry.draw.as_ref()?);
     Some(format!("{:#}\n", json!({ "id": id, "sale_id": entry.sale_id, "draw": draw })))
 }

@@ -5,7 +5,7 @@ use firstcome_api_types::words::WaitlistEntryStatus;
 use firstcome_i18n::text;
 use maud::html;
 
-use super::{REFRESH_SECONDS, waiting};
+use super::{REFRESH_SECONDS, draw_links, waiting};
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
 use crate::store::waitlist;
@@ -18,6 +18,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let title = if is_waiting { text!(v, "room-in-line") } else { text!(v, "plans-withdrawn") };
     let body = html! {
         section #room.notice {
+            @if let Some(name) = &entry.name { p.subject { (name) " × " (entry.quantity) } }
             h1 { (title) }
             @if is_waiting {
                 p.waiting { (text!(v, "plans-not-on-offer")) }
@@ -26,7 +27,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             } @else if let Some(order) = &entry.order_id {
                 p { a.button.big href=(url::order(order)) { (text!(v, "account-your-order")) } }
             }
-            @if entry.draw.is_some() { p { a href={ (url::place(id)) "/receipt" } { (text!(v, "room-receipt")) } } }
+            (draw_links(v, &entry))
             p { a href="/account#places" { (text!(v, "common-account")) } }
         }
     };

@@ -55,13 +55,19 @@ async fn a_withdrawn_product_keeps_its_places_and_their_pages() {
         [(1, json!({ "status": "discontinued" })), (2, json!({ "draft": true }))]
     {
         let lamp = product(&site, "Lamp", 5, json!({})).await;
-        let room = join(&site, user, &draw_of(&site, &lamp).await, 2).await;
+        let draw = draw_of(&site, &lamp).await;
+        let room = join(&site, user, &draw, 2).await;
         change(&site, "products", &lamp, withdrawn).await;
         let mut buyer = Browser::of_customer(&site, user);
         for page in ["/account", &room] {
             buyer.open_until(page, "This is not on offer at present. You keep your place.").await;
             assert_eq!(buyer.status, 200);
+            buyer.shows("Drop");
             buyer.lacks("The sale is paused");
+        }
+        for page in [format!("{room}/check"), path(&draw, "/sales", "/draw")] {
+            buyer.open(&page).await;
+            buyer.shows("id=\"check\"");
         }
         buyer.open("/account").await;
         buyer.shows(&format!("href=\"{room}\""));
@@ -95,8 +101,12 @@ async fn changed_terms_are_shown_as_they_hold_now() {
         }
     }
     let mut late = Browser::of_customer(&site, 2);
-    late.open(&join(&site, 2, &draw, 1).await).await;
+    let room = join(&site, 2, &draw, 1).await;
+    late.open(&room).await;
     late.lacks("The terms have changed");
+    let lamp = json!({ "id": draw["product_id"] });
+    change(&site, "products", &lamp, json!({ "ships_from": "2031-06-01" })).await;
+    late.open_until(&room, "ships from Jun 1, 2031").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

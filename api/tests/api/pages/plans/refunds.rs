@@ -50,6 +50,13 @@ async fn a_size_is_exchanged_if_it_is_free_and_has_the_same_price() {
     let lines = order_now(&site, &order).await["lines"].clone();
     assert_eq!((&lines[0]["quantity"], &lines[1]["product_id"]), (&json!(1), &large["id"]));
 
+    let mut buyer = Browser::of_customer(&site, 1);
+    buyer.open(&path(&order, "/orders", "")).await;
+    buyer.shows("Size: 42");
+    buyer.open(&path(&order, "/orders", "/receipt")).await;
+    buyer.shows("2 × €12.90");
+    buyer.lacks("Size: 42");
+
     step(&site, &order, "shipments", json!({})).await;
     operator.open(&page).await;
     operator.lacks("/exchanges");
@@ -80,7 +87,7 @@ async fn a_refund_scraps_what_nobody_reported_as_delivered() {
     edit(&site, "/v1/admin/settings", json!({ "deliver_after_seconds": 60 })).await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     for (user, is_reported, is_requested, scrapped) in
-        [(1, true, false, 0), (2, false, false, 1), (3, false, true, 2)]
+        [(1, true, false, 0), (2, false, false, 1), (3, false, true, 2), (4, true, true, 2)]
     {
         let order = paid(&site, user, &[(&sale, 1)]).await;
         step(&site, &order, "shipments", json!({})).await;
