@@ -50,6 +50,9 @@ impl Rule for OrderExchange {
         // The hold of an unpaid order belongs to its sale.
         let stays = new.whole_sale() == old.whole_sale();
         field::require(stays || order.status == Status::Paid, "/to", "not_in_sale")?;
+        if order.status == Status::Paid && order.extra.paid_lines.is_empty() {
+            order.extra.paid_lines.clone_from(&order.lines);
+        }
         replace(&mut order, &old, &new)?;
         let source = require_free(draft, new.pool, quantity)?;
 
@@ -133,8 +136,11 @@ fn replace(order: &mut Order, old: &Line, new: &Line) -> Result<(), Refusal> {
         line.quantity = line.quantity.saturating_sub(new.quantity);
     }
     order.lines.retain(|line| line.quantity > 0);
-    let taken_back = order.extra.exchanged.entry(old.pool).or_default();
-    *taken_back = taken_back.saturating_add(new.quantity);
+    let exchanged = &mut order.extra.exchanged;
+    match exchanged.iter_mut().find(|(pool, _)| *pool == old.pool) {
+        Some((_, units)) => *units = units.saturating_add(new.quantity),
+        None => exchanged.push((old.pool, new.quantity)),
+    }
     field::require(order.lines.len() <= LINES_MAX, "/to", "too_many_lines")
 }
 
