@@ -57,7 +57,7 @@ pub(super) async fn own(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::private(text!(v, "room-check"), frame(v, sale.as_ref(), line, &content)))
 }
 
-/// The whole sale, unless its product has become a draft. Its draw can be checked even then.
+/// The whole sale, unless its product has become a draft. A draw that took place stays public.
 async fn visible_sale(v: &Visit, id: &str) -> Result<Option<SaleBody>, PageError> {
     match load::whole_sale(v, id).await {
         Err(error) if error.is_missing() => Ok(None),

@@ -51,7 +51,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 (notice(v))
                 @if is_waiting { (terms::of_entry(v, &entry.body, Some(&entry.sale), Some(&product))) }
                 (content)
-                (draw_links(v, &entry.body))
+                (draw_links(v, &entry.body, true))
             }
         }
         @if is_waiting { script type="module" src=(assets::path("room.js")) {} }
@@ -64,10 +64,10 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 /// The check and the receipt, if the entry is in a draw.
-fn draw_links(v: &Visit, entry: &WaitlistEntryBody) -> Markup {
+fn draw_links(v: &Visit, entry: &WaitlistEntryBody, has_check: bool) -> Markup {
     html! { @if entry.draw.is_some() {
         p.links {
-            a href={ (url::place(&entry.id)) "/check" } { (text!(v, "room-check")) } " "
+            @if has_check { a href={ (url::place(&entry.id)) "/check" } { (text!(v, "room-check")) } " " }
             a href={ (url::place(&entry.id)) "/receipt" } { (text!(v, "room-receipt")) }
         }
     } }

@@ -16,6 +16,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let entry = v.send(op::get_waitlist_entry(id)).await?;
     let is_waiting = entry.status == WaitlistEntryStatus::Waiting;
     let title = if is_waiting { text!(v, "room-in-line") } else { text!(v, "plans-withdrawn") };
+    // Of a draft, only a draw that took place is public.
+    let is_drawn = entry.draw.as_ref().is_some_and(|draw| draw.place.is_some());
     let body = html! {
         section #room.notice {
             @if let Some(name) = &entry.name { p.subject { (name) " × " (entry.quantity) } }
@@ -27,7 +29,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             } @else if let Some(order) = &entry.order_id {
                 p { a.button.big href=(url::order(order)) { (text!(v, "account-your-order")) } }
             }
-            (draw_links(v, &entry))
+            (draw_links(v, &entry, is_drawn))
             p { a href="/account#places" { (text!(v, "common-account")) } }
         }
     };

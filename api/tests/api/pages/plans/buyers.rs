@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Browser, HOUR_MS, change, draw_of, eur, join, paid, product, sale_of, shop};
+use super::{Browser, HOUR_MS, act, change, draw_of, eur, join, paid, product, sale_of, shop};
 use crate::back_office::{place, step};
 use crate::pages::orders::edit;
 use crate::site::path;
@@ -65,10 +65,7 @@ async fn a_withdrawn_product_keeps_its_places_and_their_pages() {
             buyer.shows("Drop");
             buyer.lacks("The sale is paused");
         }
-        for page in [format!("{room}/check"), path(&draw, "/sales", "/draw")] {
-            buyer.open(&page).await;
-            buyer.shows("id=\"check\"");
-        }
+        assert_eq!(buyer.page.contains("/check"), user == 1, "{}", buyer.page);
         buyer.open("/account").await;
         buyer.shows(&format!("href=\"{room}\""));
         buyer.open(&format!("{room}/receipt")).await;
@@ -80,6 +77,25 @@ async fn a_withdrawn_product_keeps_its_places_and_their_pages() {
         buyer.submit(&format!("{room}/removal"), &[]).await;
         assert_eq!(buyer.status, 200);
         buyer.lacks("You keep your place");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_draw_that_took_place_can_be_checked_when_its_product_is_a_draft() {
+    let site = shop().await;
+    let lamp = product(&site, "Lamp", 5, json!({})).await;
+    let draw = draw_of(&site, &lamp).await;
+    let room = join(&site, 1, &draw, 1).await;
+    act(&site, &path(&draw, "/sales", "/pauses"), json!({})).await;
+    advance(&site, 3_600).await;
+    let mut buyer = Browser::of_customer(&site, 1);
+    buyer.open_until(&room, "Your place in the draw").await;
+    change(&site, "products", &lamp, json!({ "draft": true })).await;
+    buyer.open_until(&room, "not on offer").await;
+    buyer.shows(&format!("href=\"{room}/check\""));
+    for page in [format!("{room}/check"), path(&draw, "/sales", "/draw")] {
+        buyer.open(&page).await;
+        buyer.shows("Random number");
     }
 }
 
