@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, bail};
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Role, UserId};
 use firstcome_jepsen::drive::workload::{self, WorkloadConfig};
 use firstcome_jepsen::judge::check::{Evidence, RunMetadata, Verdict, judge};
@@ -493,6 +494,7 @@ impl Run {
         let test = json!({
             "workload": self.config.workload.name(), "nemesis": "none", "seconds": seconds,
             "seed": self.config.seed, "nodes": self.config.nodes,
+            "feature_level": Level::KNOWN.0,
             "binary": "", "version": env!("CARGO_PKG_VERSION"),
         });
         let test: RunMetadata = serde_json::from_value(test)?;

@@ -131,6 +131,11 @@ impl AdminClient {
         }
     }
 
+    /// The feature level of the cluster.
+    pub fn feature_level(&mut self, api: SocketAddr) -> anyhow::Result<u64> {
+        self.get(api, "/v1/cluster")?["feature_level"].as_u64().context("no feature level")
+    }
+
     /// Creates the product; returns its id and a time at which its sales are open.
     pub fn set_up(&mut self, api: SocketAddr) -> anyhow::Result<(String, String)> {
         let time = self.get(api, "/v1/time")?;

@@ -2,8 +2,8 @@
 //!
 //! Reading order: [`workload`] (what clients do, without sockets or clocks), [`http_client`],
 //! [`client_loop`] and [`admin_client`] (doing it), [`cluster`] (the nodes), [`nemesis`] (the
-//! faults), [`run`] (one run, with its [`final_phase`] and [`inspection`]), [`resume`] (a run on the
-//! data of an earlier one), and [`child_run`], [`matrix`] and [`soak`] (many runs in a row).
+//! faults), [`run`] (one run, with its [`people`], [`final_phase`] and [`inspection`]), [`resume`] (a
+//! run on the data of an earlier one), and [`child_run`], [`matrix`] and [`soak`] (many runs in a row).
 
 pub mod workload;
 
@@ -18,6 +18,7 @@ pub mod provider;
 pub mod binary;
 pub mod final_phase;
 pub mod inspection;
+pub mod people;
 pub mod resume;
 pub mod run;
 

@@ -22,11 +22,13 @@ use crate::drive::final_phase;
 use crate::drive::inspection;
 use crate::drive::nemesis::timed_stock::TimedStock;
 use crate::drive::nemesis::{self, Nemesis};
+use crate::drive::people::{self, People};
 use crate::drive::provider::Provider;
 use crate::drive::resume;
-use crate::drive::workload::{self, Mailbox, Workload, WorkloadConfig};
+use crate::drive::workload::{self, Kind, Mailbox, Workload, WorkloadConfig};
 use crate::judge::check::recovery;
 use crate::judge::check::{Evidence, Judgement, Verdict, judge};
+use crate::record::call_off;
 use crate::record::invocation::Customer;
 use crate::record::json_file::write_json;
 use crate::record::payment;
@@ -52,7 +54,7 @@ pub struct Plan {
     /// The product's binary.
     pub binary: PathBuf,
     /// What the clients do.
-    pub workload: workload::Kind,
+    pub workload: Kind,
     /// Which faults are injected.
     pub nemesis: Nemesis,
     /// How many nodes.
@@ -85,14 +87,16 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let binary_sha256 = run_metadata::sha256(binary)?;
     let dir = directory(plan)?;
     let mut options = plan.options.clone();
-    let has_late_outcomes = payment::has_late_outcomes(plan.nemesis.name());
-    let provider = (plan.workload == workload::Kind::Payments)
+    let has_late_outcomes = payment::has_late_outcomes(plan.workload.name());
+    let provider = plan
+        .workload
+        .pays()
         .then(|| Provider::start(Seed::of(plan.seed, 3_000), has_late_outcomes))
         .transpose()?;
     if let Some(provider) = &provider {
         options.set.extend(provider.settings(&dir)?);
     }
-    if plan.workload == workload::Kind::Draw && plan.nemesis != Nemesis::Upgrade {
+    if plan.workload == Kind::Draw {
         options.set.push("beacon.relays=".to_owned());
     }
     let (mut cluster, capabilities) =
@@ -104,7 +108,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         nemesis: plan.nemesis,
         advances: plan.workload.ends_holds(),
         pays: provider.is_some(),
-        draws: plan.workload == workload::Kind::Draw,
+        steps: plan.workload.steps(),
         seconds: plan.seconds,
         nodes: plan.nodes,
         capabilities,
@@ -114,13 +118,17 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let mut metadata = describe(plan, &cluster, binary_sha256)?;
     (metadata.required, metadata.missing, metadata.without) =
         (drawn.required, drawn.missing, drawn.without);
-    // Copies need their timers to wait for the restore, and an upgrade begins at feature level 1.
-    let is_left_out = matches!(plan.workload, workload::Kind::Variants | workload::Kind::Draw)
-        && (plan.nemesis.takes_copies() || plan.nemesis == Nemesis::Upgrade);
+    // Copies need their timers to wait for the restore, and an upgrade begins without call-offs.
+    let is_upgrade = plan.nemesis == Nemesis::Upgrade;
+    let is_left_out = match plan.workload {
+        Kind::Variants | Kind::Draw => plan.nemesis.takes_copies(),
+        Kind::CallOff => plan.nemesis.takes_copies() || is_upgrade,
+        _ => false,
+    };
     if is_left_out {
         let (workload, nemesis) = (plan.workload.name(), plan.nemesis.name());
         metadata.missing.push(format!("{workload} does not run under {nemesis}"));
-    } else if plan.workload == workload::Kind::Variants {
+    } else if plan.workload == Kind::Variants || (plan.workload == Kind::Draw && is_upgrade) {
         cluster.has_test_clock = true;
     }
     write_json(&dir.join("test.json"), &metadata)?;
@@ -154,6 +162,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         }
         metadata.baseline = state.0;
     }
+    metadata.feature_level = admin.feature_level(api)?;
     let (product, opens_at) = admin.set_up(api)?;
     let timed = if plan.nemesis.takes_copies() {
         TimedStock::set_up(&cluster, &mut admin, &name_of(&dir), plan.seconds + plan.calm_seconds)?
@@ -161,18 +170,26 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         TimedStock::default()
     };
     write_json(&dir.join("test.json"), &metadata)?;
-    let mail = Mailbox::new(cluster.nodes.iter().map(|node| node.data_dir.clone()));
+    let mut mail = Mailbox::new(cluster.nodes.iter().map(|node| node.data_dir.clone()));
     let (seed, nodes) = (plan.seed, plan.nodes);
-    let config = WorkloadConfig {
+    let mut config = WorkloadConfig {
         seed,
         nodes,
         customers,
         staff,
         product,
         opens_at,
-        mail,
+        mail: mail.clone(),
         provider: payment::Provider::Toss,
     };
+    let people = (plan.workload == Kind::CallOff && !is_left_out).then(|| {
+        let (count, run) = (workload::PEOPLE * config.buyers(), metadata.started_unix_ms);
+        People::sign_up(count, &format!("r{run}"), (&live.nodes, &live.staff), &mail)
+    });
+    let people = people.transpose()?;
+    if let Some(people) = &people {
+        config.customers = people.customers();
+    }
     let mut workload = plan.workload.workload(config);
     if is_left_out {
         workload.close();
@@ -194,6 +211,13 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         }
     }
     let workload = workload.into_inner().unwrap_or_else(PoisonError::into_inner);
+    if let (true, Some(people)) = (recovered, &people) {
+        if let Err(error) = people::wait_for_call_offs(&mut admin, api, &workload.sales()) {
+            live.record_event(UNEXPECTED, json!({"what": format!("{error:#}")}));
+        }
+        let results = people.results(&mut admin, api, &workload.sales(), &mut mail)?;
+        write_json(&dir.join(call_off::RESULTS), &results)?;
+    }
     if let (true, Some(provider)) = (recovered, &provider) {
         if let Err(error) = final_phase::settle_payments(&mut admin, api, provider) {
             live.record_event(UNEXPECTED, json!({"what": format!("{error:#}")}));
@@ -273,6 +297,7 @@ fn describe(plan: &Plan, cluster: &Cluster, binary_sha256: String) -> anyhow::Re
         seconds: plan.seconds,
         seed: plan.seed,
         nodes: plan.nodes,
+        feature_level: 0,
         calm_seconds: plan.calm_seconds,
         binary: plan.options.fault_binary.as_ref().unwrap_or(&plan.binary).display().to_string(),
         network: nemesis::capabilities::network_word(plan.nemesis, &plan.options).into(),
@@ -392,7 +417,7 @@ fn check_serves(
 
 fn close_limit(plan: &Plan) -> Duration {
     // A sale that was announced by a wrong clock opens up to a minute later, and its draw is awaited.
-    let limit = if plan.workload == workload::Kind::Draw { CLOSE_LIMIT * 2 } else { CLOSE_LIMIT };
+    let limit = if plan.workload == Kind::Draw { CLOSE_LIMIT * 2 } else { CLOSE_LIMIT };
     limit.max(Duration::from_secs(plan.seconds / 10))
 }
 

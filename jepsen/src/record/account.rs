@@ -194,7 +194,7 @@ pub fn manage(staff: Result<&str, &Login>, user: &str, version: u64, change: Cha
 
 /// Staff makes a token for a customer; its session is known by this name.
 pub fn issue(staff: &str, user: &str, session: &str) -> Invocation {
-    let body = json!({"user_id": user, "ttl_seconds": 600});
+    let body = json!({"user_id": user, "ttl_seconds": 3600});
     let value = json!({"user": user, "session": session});
     with_token(public("issue", "/v1/admin/tokens", value, body), staff)
 }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::invocation::{TIME, balances};
 use super::refund::{self, REFUND};
-use super::{account, draw, payment, variants, waitlist};
+use super::{account, call_off, draw, payment, variants, waitlist};
 
 /// The part of an answer that the model predicts; `None` if it is missing.
 pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
@@ -18,12 +18,7 @@ pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
         }
         "sale" => json!({"sale": text("id")?}),
         "order" => {
-            let mut order =
-                json!({"order": text("id")?, "status": text("status")?, "pay_by": text("pay_by")?});
-            if let Some(number) = text("number") {
-                order["number"] = json!(number);
-            }
-            order
+            json!({"order": text("id")?, "status": text("status")?, "pay_by": text("pay_by")?})
         }
         "stock" | "adjust" => balances(body)?,
         "allot" | "close" => balances(body.get("stock")?)?,
@@ -39,6 +34,7 @@ pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
         },
         REFUND => refund::answer(body)?,
         _ if account::covers(f) => account::answer(f, body)?,
+        call_off::CALL_OFF => json!({"at": text("called_off_at")?}),
         _ if draw::covers(f) => draw::answer(f, body)?,
         _ if payment::covers(f) => payment::answer(f, body)?,
         _ if variants::covers(f) => variants::answer(f, body)?,

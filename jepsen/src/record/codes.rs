@@ -67,6 +67,7 @@ const CODES: &[(u16, &[&str])] = &[
             "not_returnable",
             "nothing_to_resolve",
             "not_sold_out",
+            "not_waiting",
             "order_not_payable",
             "orders_open",
             "payment_in_progress",

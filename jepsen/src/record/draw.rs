@@ -34,13 +34,13 @@ pub fn sale(staff: &str, key: &str, new: &NewSale, per_second: Option<u64>) -> I
         body["admit_per_second"] = json!(per_second);
     }
     sale.value["opens_at"] = json!(new.opens_at);
+    sale.value["pay_within_seconds"] = json!(new.pay_within_seconds);
     sale
 }
 
 /// A customer enters.
 pub fn enter(customer: &Customer, key: &str, sale: &str, quantity: u64) -> Invocation {
-    let value = json!({"customer": customer.id, "qty": quantity});
-    Invocation { f: ENTER, value, ..waitlist::join(customer, key, sale, quantity) }
+    Invocation { f: ENTER, ..waitlist::join(customer, key, sale, quantity) }
 }
 
 /// A customer looks at their entry.

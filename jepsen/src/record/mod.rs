@@ -34,6 +34,7 @@ pub mod node_log;
 pub mod reopening;
 pub mod rows;
 
+pub mod call_off;
 pub mod draw;
 pub mod edn;
 pub mod json_file;

@@ -109,10 +109,9 @@ impl Charge {
     }
 }
 
-/// Whether the provider of a run with this nemesis is slow, and fails refunds. Feature level 1 takes a
-/// timeout for a decline and knows no failed refund, so upgrades from it are spared.
-pub fn has_late_outcomes(nemesis: &str) -> bool {
-    nemesis != "upgrade"
+/// Whether the provider of a run with this workload is slow, and fails refunds that it has accepted.
+pub fn has_late_outcomes(workload: &str) -> bool {
+    workload == "payments"
 }
 
 /// The transaction list in a run directory, if a provider kept one.

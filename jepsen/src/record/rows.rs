@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::dump::{EditRow, EventRow, LedgerRow, OrderRow, ProductRow, RefundRow, WaitRow};
 use super::invocation;
 
-/// An order, as staff see it. Release 0.1.0 shows no refunds.
+/// An order, as staff see it.
 pub fn order_row(row: &Value) -> anyhow::Result<OrderRow> {
     let text = |name: &str| row.get(name).and_then(Value::as_str).map(str::to_owned);
     let line = row.get("lines").and_then(|lines| lines.get(0));

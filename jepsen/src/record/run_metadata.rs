@@ -24,6 +24,9 @@ pub struct RunMetadata {
     pub seed: u64,
     /// How many nodes.
     pub nodes: usize,
+    /// The feature level that the cluster started with; 0 if it is not known.
+    #[serde(default)]
+    pub feature_level: u64,
     /// The network between the nodes: `proxy`, `netns` or plain `loopback`.
     #[serde(default)]
     pub network: String,

@@ -19,7 +19,8 @@ pub fn covers(f: &str) -> bool {
 pub fn join(customer: &Customer, key: &str, sale: &str, quantity: u64) -> Invocation {
     let path = format!("/v1/sales/{sale}/waitlist-entries");
     let request = Request::post(path, &customer.token, key, json!({"quantity": quantity}));
-    Invocation { f: JOIN, pool: Some(sale.to_owned()), value: json!({"qty": quantity}), request }
+    let value = json!({"customer": customer.id, "qty": quantity});
+    Invocation { f: JOIN, pool: Some(sale.to_owned()), value, request }
 }
 
 /// A customer looks what became of their place.

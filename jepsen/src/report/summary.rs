@@ -49,6 +49,11 @@ pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
         &["payments", "refunds"],
     ),
     (
+        "Called off for everybody",
+        "A sale that is called off refunds every payment once, and sends each person one notice.",
+        &["call_off"],
+    ),
+    (
         "Revoked at once",
         "Who was logged out, blocked, demoted or given a new password does nothing more, on any \
          node, from the acknowledgement on; an address has one account, and a code five tries.",
@@ -112,6 +117,9 @@ pub(super) fn meaning(checker: &str) -> &'static str {
             "Every refund took effect once, and orders keep the money and units that an independent \
              model says."
         }
+        "call_off" => {
+            "A sale that is called off keeps no money, units or places, and each person has one notice."
+        }
         "limit" => {
             "No customer is over the limit of a sale over variants, and none is refused below it."
         }
@@ -153,6 +161,7 @@ pub fn unit(checker: &str) -> &'static str {
         "convergence" => "comparisons",
         "recovery" => "nodes",
         "payments" | "refunds" | "restore" => "orders",
+        "call_off" => "orders and people",
         "closed_shop" => "attempts to buy",
         "limit" => "orders and refusals",
         "draw" => "reads, entries and orders",

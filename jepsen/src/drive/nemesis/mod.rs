@@ -26,7 +26,7 @@
 //! | `abuse` | clients that search, wait, do not read, order for nothing, or connect again and again |
 //! | `chaos` | three tracks of all that can be broken here, overlapping |
 //!
-//! Under the workload `draw`, the modes of `kill` are the steps of a draw, at which the leader dies.
+//! Under the workloads `draw` and `call_off`, the modes of `kill` are the steps at which the leader dies.
 //! Clocks move forward together (`advance`) under workloads whose holds must end.
 
 pub mod capabilities;
@@ -36,6 +36,7 @@ pub mod restore;
 pub mod timed_stock;
 
 mod abuse;
+mod call_off;
 mod certs;
 mod clock;
 mod context;
@@ -171,6 +172,7 @@ fn injector(planned: &PlannedFault, nodes: &[usize]) -> Box<dyn FaultInjector> {
     match &planned.fault {
         Fault::Kill | Fault::Cold => Box::new(process::KilledNodes::killed(nodes)),
         Fault::KillInDraw { step } => Box::new(draw::KilledInDraw::new(first, step)),
+        Fault::KillInCallOff { step } => Box::new(call_off::KilledInCallOff::new(first, step)),
         Fault::Power => Box::new(process::KilledNodes::without_power(nodes)),
         Fault::Stop => Box::new(process::StoppedNodes::new(nodes)),
         Fault::Pause { .. } => Box::new(process::PausedNodes::new(nodes)),

@@ -19,9 +19,11 @@ pub(super) fn finalize(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
     };
     roll(context)?;
     let before = context.operate(&["upgrade", "status"])?;
+    let began = context.live.recorder.now();
     match context.operate(&["upgrade", "finalize"]) {
         Ok(status) if status["feature_level"] == status["feature_level_max"] => {
-            let levels = json!({"from": before["feature_level"], "to": status["feature_level"]});
+            let levels = json!({"from": before["feature_level"], "to": status["feature_level"],
+                "began": began});
             context.live.record_event(FINALIZED, levels);
         }
         other => context.finding(&format!("the upgrade was not finalized: {other:?}")),

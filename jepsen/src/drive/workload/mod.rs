@@ -5,6 +5,7 @@
 //! mail that the nodes wrote. A client sends one request at a time, to its own node or to any node.
 
 mod accounts;
+mod call_off;
 mod conservation;
 mod customers;
 mod deadline;
@@ -28,6 +29,8 @@ use serde::{Deserialize, Serialize};
 
 use self::accounts::AccountsWorkload;
 pub use self::accounts::mailbox::Mailbox;
+use self::call_off::CallOff;
+pub use self::call_off::PEOPLE;
 use self::conservation::Conservation;
 use self::deadline::Deadline;
 use self::draws::Draws;
@@ -40,6 +43,7 @@ use self::sale_workload::SaleDriver;
 use self::sessions::Sessions;
 use self::variants::Variants;
 use self::waitlist::Waitlist;
+use crate::record;
 use crate::record::invocation::{Customer, Invocation, Reply};
 use crate::record::payment::Provider;
 use crate::seed::Seed;
@@ -82,6 +86,8 @@ pub enum Kind {
     Variants,
     /// Enter draws, leave, come back or come late, and order past the line; `kill` aims at each step.
     Draw,
+    /// Buy a sale out, pay or wait in line, and have it called off; `kill` aims at the call-off.
+    CallOff,
 }
 
 impl Kind {
@@ -101,6 +107,7 @@ impl Kind {
             Self::Waitlist => "waitlist",
             Self::Variants => "variants",
             Self::Draw => "draw",
+            Self::CallOff => "call_off",
         }
     }
 
@@ -110,8 +117,22 @@ impl Kind {
         matches!(self, Self::Conservation | Self::Deadline)
     }
 
+    /// Whether its buyers pay through a provider.
+    pub const fn pays(self) -> bool {
+        matches!(self, Self::Payments | Self::CallOff)
+    }
+
+    /// The steps at which `kill` aims in turn, if it does.
+    pub const fn steps(self) -> &'static [&'static str] {
+        match self {
+            Self::Draw => &record::draw::STEPS,
+            Self::CallOff => &record::call_off::STEPS,
+            _ => &[],
+        }
+    }
+
     /// Creates the workload.
-    pub fn workload(self, config: WorkloadConfig) -> Box<dyn Workload> {
+    pub fn workload(self, mut config: WorkloadConfig) -> Box<dyn Workload> {
         match self {
             Self::FlashSale => Box::new(SaleDriver::new(config, FlashSale)),
             Self::OrdersOnce => Box::new(SaleDriver::new(config, OrdersOnce::default())),
@@ -122,10 +143,14 @@ impl Kind {
             Self::Deadline => Box::new(SaleDriver::new(config, Deadline::default())),
             Self::ColdStart => Box::new(SaleDriver::new(config, OrderSet::Slow)),
             Self::Accounts => Box::new(AccountsWorkload::new(config)),
-            Self::Payments => Box::new(SaleDriver::new(config, Payments::default())),
+            Self::Payments => Box::new(SaleDriver::new(config, Payments)),
             Self::Waitlist => Box::new(SaleDriver::new(config, Waitlist)),
             Self::Variants => Box::new(SaleDriver::new(config, Variants::new())),
             Self::Draw => Box::new(SaleDriver::new(config, Draws::default())),
+            Self::CallOff => {
+                let call_off = CallOff::new(&mut config);
+                Box::new(SaleDriver::new(config, call_off))
+            }
         }
     }
 }

@@ -16,11 +16,8 @@ use crate::seed::Seed;
 const TOKENS: [&str; 6] = ["ok", "ok", "ok", "declined", "timeout_then_ok", "duplicate_webhook"];
 
 /// The workload.
-#[derive(Debug, Default)]
-pub(super) struct Payments {
-    /// Whether an order has had a number. That shows feature level 2, which partial refunds need.
-    can_refund: bool,
-}
+#[derive(Debug)]
+pub(super) struct Payments;
 
 /// An order that somebody still has plans for.
 #[derive(Clone, Debug)]
@@ -104,7 +101,6 @@ fn draw_refund(seed: &mut Seed, keys: &mut Keys, ordered: u64) -> Stage {
 impl Payments {
     /// What is left to do for an order after a reply; `None` if nothing is.
     fn after(
-        &self,
         purchase: Purchase,
         reply: &Reply,
         seed: &mut Seed,
@@ -127,7 +123,7 @@ impl Payments {
                 let is_paid = reply.text("status").is_none_or(|status| status == "paid");
                 match seed.below(4) {
                     0 => Stage::Unwanted,
-                    1 | 2 if is_paid && self.can_refund => draw_refund(seed, keys, purchase.units),
+                    1 | 2 if is_paid => draw_refund(seed, keys, purchase.units),
                     _ => return None,
                 }
             }
@@ -182,7 +178,6 @@ impl SaleWorkload for Payments {
                 if reply.has_nothing_left() {
                     state.sales.ended(&sale);
                 }
-                self.can_refund |= reply.text("number").is_some();
                 match reply.text("order").map(str::to_owned) {
                     Some(order) => {
                         let owned = OwnedOrder { sale: sale.id, order, customer };
@@ -194,7 +189,7 @@ impl SaleWorkload for Payments {
                 }
             }
             Pending::Step(purchase) => {
-                buyer.memory = self.after(purchase, reply, &mut buyer.seed, &mut state.keys);
+                buyer.memory = Self::after(purchase, reply, &mut buyer.seed, &mut state.keys);
             }
         }
     }

@@ -3,6 +3,7 @@
 //! Every checker is a pure function of a run directory. False beats unknown beats true. A run that
 //! did not exercise what it claims to test is unknown, never silently true.
 
+pub mod call_off;
 pub mod closed_shop;
 pub mod conservation;
 pub mod contract;
@@ -10,8 +11,10 @@ pub mod convergence;
 pub mod coverage;
 pub mod draw;
 pub mod effects;
+mod holds;
 mod injected;
 pub mod last_admin;
+mod levels;
 pub mod limit;
 pub mod line;
 pub mod log_scan;
@@ -43,6 +46,7 @@ use serde::{Deserialize, Serialize};
 use crate::judge::model::{Specification as _, refund, register, stock};
 use crate::judge::operation::{self, Operation, OperationOf};
 use crate::record::account;
+use crate::record::call_off::{CALL_OFF, SaleResult};
 use crate::record::copy::{self, DataCopy};
 use crate::record::dump::{self, Dump};
 use crate::record::history::{self, History};
@@ -158,6 +162,8 @@ pub struct Evidence {
     pub effects: Effects,
     /// What the payment provider took, if it kept a transaction list.
     pub charges: Option<Vec<Charge>>,
+    /// What became of each sale of the workload `call_off`.
+    pub call_offs: BTreeMap<String, SaleResult>,
     /// Backups and surviving disks, with what was restored from them.
     pub copies: Vec<DataCopy>,
     /// Log lines that should not be there.
@@ -203,6 +209,7 @@ impl Evidence {
         let mut evidence = Self::of(metadata, history, dumps)?;
         (evidence.logs, evidence.inspected) = (node_log::scan(dir)?, inspect::read(dir)?);
         evidence.charges = payment::read(dir)?;
+        evidence.call_offs = crate::record::call_off::read(dir)?;
         evidence.copies = copy::read(dir)?;
         Ok(evidence)
     }
@@ -212,6 +219,7 @@ impl Evidence {
         for attempt in &history.attempts {
             let (f, asked) = (&attempt.f, &attempt.asked);
             let known = f == TIME
+                || f == CALL_OFF
                 || account::covers(f)
                 || crate::record::draw::covers(f)
                 || payment::covers(f)
@@ -237,6 +245,7 @@ impl Evidence {
             dumps,
             effects,
             charges: None,
+            call_offs: BTreeMap::new(),
             copies: Vec::new(),
             logs: Scan::default(),
             inspected: Vec::new(),
@@ -264,9 +273,19 @@ fn has_accounts(test: &RunMetadata) -> bool {
     test.workload == "accounts"
 }
 
+/// Runs with refunds of single orders.
+fn has_refunds(test: &RunMetadata) -> bool {
+    test.workload == "payments"
+}
+
+/// Runs in which sales are called off.
+fn has_call_offs(test: &RunMetadata) -> bool {
+    test.workload == "call_off"
+}
+
 /// Runs with a payment provider.
 fn has_payments(test: &RunMetadata) -> bool {
-    test.workload == "payments"
+    has_refunds(test) || has_call_offs(test)
 }
 
 /// Runs with sales over variants.
@@ -334,7 +353,7 @@ pub const CHECKERS: &[Checker] = &[
     checker("once", explains_changes, once::check),
     checker("oversell", sells, oversell::check),
     checker("undersell", sells, undersell::check),
-    checker("conservation", sells, conservation::check),
+    checker("conservation", |test| sells(test) || has_call_offs(test), conservation::check),
     checker("set_full", lists, set_full::check),
     checker("session", reads_since, session::check),
     checker("revocation", has_accounts, revocation::check),
@@ -343,7 +362,8 @@ pub const CHECKERS: &[Checker] = &[
     checker("tries", has_accounts, tries::check),
     checker("last_admin", has_accounts, last_admin::check),
     checker("payments", has_payments, payments::check),
-    checker("refunds", has_payments, refunds::check),
+    checker("refunds", has_refunds, refunds::check),
+    checker("call_off", has_call_offs, call_off::check),
     checker("limit", has_variants, limit::check),
     checker("line", has_waitlists, line::check),
     checker("draw", has_draws, draw::check),

@@ -20,8 +20,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     check_reported_paid(evidence, &mut finding);
     if let Some(charges) = &evidence.charges {
         check_transactions(evidence, charges, &mut finding);
-        if payment::has_late_outcomes(&evidence.metadata.nemesis) {
-            check_declines(evidence, charges, &mut finding);
+        check_declines(evidence, charges, &mut finding);
+        if payment::has_late_outcomes(&evidence.metadata.workload) {
             let declined = charges.iter().filter(|charge| charge.declined).count();
             let failed: usize = charges.iter().map(|charge| charge.failed_refunds.len()).sum();
             if declined == 0 || failed == 0 {

@@ -4,9 +4,9 @@
 //! One client makes all requests about an order, one at a time, and its cancellation is the last.
 //! `payments` compares the same orders with the provider's transaction list.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Evidence, Finding, once};
+use super::{Evidence, Finding, levels, once};
 use crate::judge::model::Specification as _;
 use crate::judge::model::refund::{Answer, Model, Order};
 use crate::judge::model::stock;
@@ -17,11 +17,11 @@ use crate::record::refund::REFUND;
 /// Judges the run.
 pub fn check(evidence: &Evidence) -> Finding {
     let mut finding = Finding::new("refunds");
-    let model = replay(&evidence.refunds, &mut finding);
+    let (model, moneyless) = replay(evidence, &mut finding);
     let attempts = evidence.history.attempts.iter().filter(|attempt| attempt.f == REFUND);
     once::one_answer_each(attempts, &mut finding);
     for operation in &evidence.refunds {
-        check_effect(evidence, operation, &mut finding);
+        check_effect(evidence, operation, &moneyless, &mut finding);
     }
     let lost = evidence.refunds.iter().find(|operation| operation.ended == Ended::Unknown);
     if let Some(lost) = lost {
@@ -43,32 +43,48 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// Replays the refunds in the order of their revisions.
-fn replay(operations: &[OperationOf<Model>], finding: &mut Finding) -> Model {
+/// Replays the refunds in the order of their revisions. Also returns those at which only units went back.
+fn replay(evidence: &Evidence, finding: &mut Finding) -> (Model, BTreeSet<u64>) {
     let mut decided: Vec<_> =
-        operations.iter().filter_map(|it| Some((it.decided()?, it))).collect();
+        evidence.refunds.iter().filter_map(|it| Some((it.decided()?, it))).collect();
     decided.sort_by_key(|((revision, _), _)| *revision);
-    let mut model = Model::default();
+    let (mut model, mut moneyless) = (Model::default(), BTreeSet::new());
     for ((revision, answer), operation) in decided {
-        let expected = model.step("", None, &operation.call, answer);
+        let (call, Ended::Decided { at, .. }) = (&operation.call, &operation.ended) else {
+            continue;
+        };
+        let (lower, higher) = levels::between(evidence, operation.called, *at).into_inner();
+        model.level = lower;
+        // While the upgrade is finalized, either level may decide.
+        if lower != higher && model.predict("", call, answer) != *answer {
+            model.level = higher;
+        }
+        let listed = |model: &Model| model.order(&call.order).map_or(0, Order::refund_count);
+        let before = listed(&model);
+        let expected = model.step("", None, call, answer);
+        moneyless.extend((listed(&model) == before && expected == *answer).then_some(revision));
         if expected != *answer {
-            let call = &operation.call;
             let note = format!(
                 "revision {revision}: {call:?} was answered {answer:?}, the model says {expected:?}"
             );
             finding.wrong_at(operation.called, note);
         }
     }
-    model
+    (model, moneyless)
 }
 
 /// An acknowledged refund is listed once, with its amount. One that was refused is not listed.
-fn check_effect(evidence: &Evidence, operation: &OperationOf<Model>, finding: &mut Finding) {
+fn check_effect(
+    evidence: &Evidence,
+    operation: &OperationOf<Model>,
+    moneyless: &BTreeSet<u64>,
+    finding: &mut Finding,
+) {
     let (id, key) = (&operation.call.order, operation.key.as_deref().unwrap_or_default());
     let refunds = evidence.effects.orders.get(id).into_iter().flat_map(|row| &row.refunds);
     let listed: Vec<u64> = refunds.filter(|it| it.reason == key).map(|it| it.amount).collect();
     let acknowledged: Vec<u64> = match operation.decided() {
-        Some((_, Answer::Order { refunds, .. })) => {
+        Some((revision, Answer::Order { refunds, .. })) if !moneyless.contains(&revision) => {
             refunds.last().map(|refund| refund.amount).into_iter().collect()
         }
         None if operation.ended == Ended::Unknown && listed.len() < 2 => return,

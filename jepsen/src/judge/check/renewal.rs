@@ -5,13 +5,10 @@ use std::collections::BTreeMap;
 
 use super::{Evidence, Finding};
 use crate::judge::model::account::{Access, accesses};
-use crate::record::run_event::FINALIZED;
 
 /// A token still gives its successor for 5 minutes of log time after it was used first. Log time may
 /// run ahead of the time of this machine by less than the difference.
 const GRACE_NS: u64 = 295_000_000_000;
-/// The same at feature level 1, where it is 30 s.
-const LEVEL_1_GRACE_NS: u64 = 25_000_000_000;
 
 /// Judges the run.
 pub fn check(evidence: &Evidence) -> Finding {
@@ -29,7 +26,7 @@ pub fn check(evidence: &Evidence) -> Finding {
             finding.count();
             renewed(renewal, renewals, &mut finding, &mut shared);
             if clocks_were_right {
-                in_time(renewal, renewals, grace_ns(evidence, renewal), &mut finding);
+                in_time(renewal, renewals, &mut finding);
             }
         }
     }
@@ -37,14 +34,6 @@ pub fn check(evidence: &Evidence) -> Finding {
         finding.unknown("no token was used twice");
     }
     finding
-}
-
-/// The grace period that a renewal can count on. An upgrade may be at level 1 until it is finalized.
-fn grace_ns(evidence: &Evidence, renewal: &Access<'_>) -> u64 {
-    let mut events = evidence.history.faults.iter();
-    let is_level_2 = evidence.metadata.nemesis != "upgrade"
-        || events.any(|event| event.f == FINALIZED && event.t <= renewal.called);
-    if is_level_2 { GRACE_NS } else { LEVEL_1_GRACE_NS }
 }
 
 fn generation(access: &Access<'_>) -> u64 {
@@ -87,14 +76,14 @@ fn renewed(
 }
 
 /// Nobody is taken for a thief whose token was the newest, or the one before for a short time.
-fn in_time(renewal: &Access<'_>, of_session: &[&Access<'_>], grace_ns: u64, finding: &mut Finding) {
+fn in_time(renewal: &Access<'_>, of_session: &[&Access<'_>], finding: &mut Finding) {
     let Some(at) = renewal.refused("session_reuse") else { return };
     let used = generation(renewal);
     let ran = |other: &&&Access<'_>| other.may_have_run() && other.called < at;
     let was_outdated = of_session.iter().filter(ran).any(|other| generation(other) > used);
     let same = of_session.iter().filter(ran).filter(|other| generation(other) == used);
     let first = same.map(|other| other.called).min().unwrap_or(renewal.called);
-    if !was_outdated && at.saturating_sub(first) < grace_ns {
+    if !was_outdated && at.saturating_sub(first) < GRACE_NS {
         let note = format!(
             "{} was closed at {} ns because of generation {used}, which was first used at {first} \
              ns, and its successor never",

@@ -1,8 +1,8 @@
 //! Nothing is undersold: nobody is told `sold_out` while units are left, and a sell-out sells every
-//! unit. Units that a draw keeps for its line are not left.
+//! unit. Units that a draw keeps for its line, or for an entry that wants more, are not left.
 
 use super::draw::Lines;
-use super::{Evidence, Finding, effects};
+use super::{Evidence, Finding, effects, levels};
 use crate::judge::model::stock::{Answer, Call};
 use crate::judge::operation::Ended;
 use crate::record::run_event::SOLD_OUT_PHASE;
@@ -21,7 +21,7 @@ pub fn check(evidence: &Evidence) -> Finding {
     }
     let lines = Lines::of(evidence);
     for operation in evidence.operations.iter().filter(|operation| !operation.early) {
-        let (Call::Order { quantity, .. }, Ended::Decided { rev, answer, .. }, Some(sale)) =
+        let (Call::Order { quantity, .. }, Ended::Decided { rev, answer, at }, Some(sale)) =
             (&operation.call, &operation.ended, operation.pool.as_deref())
         else {
             continue;
@@ -33,7 +33,9 @@ pub fn check(evidence: &Evidence) -> Finding {
         finding.count();
         let (units, taken) = taken.before(*rev);
         let left = units.saturating_sub(taken);
-        if left >= *quantity && !lines.may_keep(sale, left, *rev) {
+        let may_wait =
+            || levels::may_have(evidence, levels::UNITS_WAIT, *at) && lines.may_wait(sale, *rev);
+        if left >= *quantity && !lines.may_keep(sale, left, *rev) && !may_wait() {
             finding.wrong_at(
                 operation.called,
                 format!(
@@ -43,19 +45,22 @@ pub fn check(evidence: &Evidence) -> Finding {
         }
     }
     if evidence.history.faults.iter().any(|fault| fault.f == SOLD_OUT_PHASE) {
-        all_sold(evidence, &mut finding);
+        all_sold(evidence, &lines, &mut finding);
     } else {
         finding.unknown("the run has no sell-out phase");
     }
     finding
 }
 
-/// After the sell-out phase, `sold = stocked - scrapped` on every node.
-fn all_sold(evidence: &Evidence, finding: &mut Finding) {
+/// After the sell-out phase, `sold = stocked - scrapped` on every node, but for units that wait.
+fn all_sold(evidence: &Evidence, lines: &Lines<'_>, finding: &mut Finding) {
+    let units_wait = levels::may_have(evidence, levels::UNITS_WAIT, u64::MAX);
     for dump in &evidence.dumps {
         for (sale, balances) in &dump.pools {
             finding.count();
-            if balances.sold + balances.scrapped != balances.stocked {
+            let may_wait = units_wait && lines.may_wait(sale, u64::MAX);
+            let waiting = if may_wait { balances.available } else { 0 };
+            if balances.sold + balances.scrapped + waiting != balances.stocked {
                 finding.wrong(format!(
                     "{}: {sale} is not completely sold after the sell-out: {balances:?}",
                     dump.node

@@ -17,6 +17,9 @@ use crate::record::refund::{REFUND, Terms};
 /// The reason of a refund that returns a second charge. That money never paid for the order.
 const SECOND_CHARGE: &str = "payment_not_accepted";
 
+/// From this level on, a refund that names units leaves the others to the buyer, even without money.
+const KEEPS_UNITS: u64 = 3;
+
 /// A refund by staff.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 pub struct Call {
@@ -73,6 +76,11 @@ impl Order {
         Self { quantity, sold: quantity, scrapped: 0, earned, refunds: Vec::new() }
     }
 
+    /// How many refunds it lists.
+    pub const fn refund_count(&self) -> usize {
+        self.refunds.len()
+    }
+
     /// The name of its status in the API.
     pub const fn status(&self) -> &'static str {
         if self.sold == 0 { "canceled" } else { "paid" }
@@ -91,15 +99,16 @@ impl Order {
         (self.quantity * UNIT_PRICE).saturating_sub(refunds.map(|refund| refund.amount).sum())
     }
 
-    fn refund(&mut self, Terms { amount, units, restock }: Terms) -> Answer {
+    fn refund(&mut self, Terms { amount, units, restock }: Terms, level: u64) -> Answer {
         let left = self.refundable();
         let units = units.unwrap_or(if amount.is_some() { 0 } else { self.sold });
         let amount = amount.unwrap_or(if units == self.sold { left } else { units * UNIT_PRICE });
-        if amount > left || units > self.sold {
+        if amount > left || units > self.sold || (amount, units) == (0, 0) {
             return Answer::Refused("refund_exceeds_payment".into());
         }
         // With the last of the money, the last units go too.
-        let units = if amount == left { self.sold } else { units };
+        let units =
+            if amount == left && (units == 0 || level < KEEPS_UNITS) { self.sold } else { units };
         self.sold -= units;
         self.scrapped += if restock == Some(false) { units } else { 0 };
         self.earned = if units > 0 {
@@ -108,7 +117,7 @@ impl Order {
             // Money alone first makes up for refunds that have failed.
             self.earned.min(left - amount)
         };
-        self.refunds.push(Refund { amount, has_failed: false });
+        self.refunds.extend((amount > 0).then_some(Refund { amount, has_failed: false }));
         Answer::Order {
             status: self.status().into(),
             refunded_quantity: self.quantity - self.sold,
@@ -119,12 +128,16 @@ impl Order {
 
 /// Every order that staff have tried to refund.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Model(BTreeMap<String, Order>);
+pub struct Model {
+    orders: BTreeMap<String, Order>,
+    /// The feature level that decides the next refund.
+    pub level: u64,
+}
 
 impl Model {
     /// The order, if staff have tried to refund it.
     pub fn order(&self, id: &str) -> Option<&Order> {
-        self.0.get(id)
+        self.orders.get(id)
     }
 }
 
@@ -160,13 +173,14 @@ impl Specification for Model {
 
     /// Attempts are merged by key before they get here, so no key comes twice.
     fn step(&mut self, _: &str, _: Option<&str>, call: &Call, given: &Answer) -> Answer {
-        let order = self.0.entry(call.order.clone()).or_insert_with(|| Order::paid(call.quantity));
+        let order =
+            self.orders.entry(call.order.clone()).or_insert_with(|| Order::paid(call.quantity));
         if let Answer::Order { refunds: shown, .. } = given {
             for (refund, shown) in order.refunds.iter_mut().zip(shown) {
                 refund.has_failed |= shown.has_failed;
             }
         }
-        order.refund(call.terms)
+        order.refund(call.terms, self.level)
     }
 }
 
@@ -195,7 +209,7 @@ mod tests {
     fn refunded(all: &[Terms]) -> Order {
         let mut order = Order::paid(3);
         for terms in all {
-            order.refund(*terms);
+            order.refund(*terms, KEEPS_UNITS);
         }
         order
     }
@@ -220,11 +234,24 @@ mod tests {
     }
 
     #[test]
+    fn from_level_3_on_named_units_go_back_alone_with_the_last_of_the_money() {
+        let mut before = refunded(&[money(2000)]);
+        before.refund(units(1), 2);
+        assert_eq!(state(&before), ((0, 0, 0), vec![2000, 1000]));
+        assert_eq!(state(&refunded(&[money(2000), units(1)])), ((2, 0, 0), vec![2000, 1000]));
+        let all = refunded(&[money(2000), units(1), units(2)]);
+        assert_eq!(state(&all), ((0, 0, 0), vec![2000, 1000]), "no refund of nothing");
+    }
+
+    #[test]
     fn more_than_is_left_is_refused_and_changes_nothing() {
         let before = refunded(&[money(2100)]);
         for terms in [money(901), units(1), Terms { units: Some(4), ..money(1) }] {
             let mut order = before.clone();
-            assert_eq!(order.refund(terms), Answer::Refused("refund_exceeds_payment".into()));
+            assert_eq!(
+                order.refund(terms, KEEPS_UNITS),
+                Answer::Refused("refund_exceeds_payment".into())
+            );
             assert_eq!(order, before);
         }
     }
@@ -234,7 +261,7 @@ mod tests {
         let after_failure = |terms| {
             let mut order = refunded(&[money(500)]);
             order.refunds[0].has_failed = true;
-            order.refund(terms);
+            order.refund(terms, KEEPS_UNITS);
             (order.earned, order.refundable())
         };
         assert_eq!(after_failure(money(200)), (2500, 2800));

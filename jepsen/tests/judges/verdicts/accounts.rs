@@ -251,10 +251,6 @@ fn nobody_is_a_thief_for_being_a_little_late() {
         let all = late(Some(renew(1, newer, (7, 9))), 3 * SECOND);
         says("renewal", &all, False, "because of generation 0");
     }
-    let during = |faults: &[&str], ended| finding("renewal", &late(None, ended), faults).verdict;
-    assert_eq!(during(&["upgrade"], 25 * SECOND), False);
-    assert_eq!(during(&["upgrade"], 26 * SECOND), True, "level 1 has 30 seconds");
-    assert_eq!(during(&["upgrade", "upgrade_finalized"], 26 * SECOND), False);
     let newest = [renew(0, Refused("session_reuse"), (1, 5))];
     says("renewal", &newest, False, "its successor never");
     let finding = finding("renewal", &late(None, 3 * SECOND), &["clock"]);

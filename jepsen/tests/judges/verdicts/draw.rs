@@ -4,9 +4,10 @@
 
 use std::path::Path;
 
-use firstcome_jepsen::judge::check::{Evidence, Finding, Verdict, draw, undersell};
+use firstcome_jepsen::judge::check::{Evidence, Finding, Verdict, coverage, draw, undersell};
 use firstcome_jepsen::record::dump::WaitRow;
-use firstcome_jepsen::record::history::{Attempt, End};
+use firstcome_jepsen::record::history::{Attempt, End, Event};
+use firstcome_jepsen::record::run_event::{FINALIZED, SOLD_OUT_PHASE};
 use serde_json::{Value, json};
 
 fn judged(check: fn(&Evidence) -> Finding, change: impl FnOnce(&mut Evidence)) -> Finding {
@@ -120,4 +121,79 @@ fn free_units_are_sold_out_only_while_the_draw_or_the_line_has_them() {
         wants(run, "wle_2", 1);
     });
     assert_eq!(kept.verdict, Verdict::Unknown, "{kept:?}");
+}
+
+fn happens(run: &mut Evidence, f: &str, at_ms: u64, value: Value) {
+    let event = Event { t: at_ms * 1_000_000, f: f.into(), value, ..Event::default() };
+    run.history.faults.push(event);
+}
+
+/// The run goes from level 2 to level 3 at this time. The last read before the draw is at 21 ms.
+fn finalize(run: &mut Evidence, at_ms: u64) {
+    run.metadata.feature_level = 2;
+    attempt(run, "sale", 10).asked["pay_within_seconds"] = json!(60);
+    happens(run, FINALIZED, at_ms, json!({"from": 2, "to": 3, "began": at_ms * 1_000_000}));
+}
+
+#[test]
+fn from_level_3_on_free_units_wait_for_an_entry_that_wants_more() {
+    is_false("ord_late was placed at revision 24, before wle_2", |run| finalize(run, 20));
+    is_false("ord_direct was placed at revision 26, before wle_2", |run| finalize(run, 20));
+    assert_eq!(judged(draw::check, |run| finalize(run, 30)).verdict, Verdict::True);
+    let too_late = judged(draw::check, |run| {
+        finalize(run, 20);
+        let placed = ["ord_late", "ord_direct"].map(|order| {
+            json!({"revision": 24, "type": "order.created", "order": order, "at": "2026-01-01T00:02:00.000Z"})
+        });
+        let events = run.dumps[0].events.as_mut().expect("events");
+        events.extend(placed.map(|it| serde_json::from_value(it).expect("an event")));
+    });
+    assert_eq!(too_late.verdict, Verdict::True, "{too_late:?}");
+}
+
+#[test]
+fn units_that_wait_are_not_undersold() {
+    let verdicts = |finalized_ms: Option<u64>, is_waiting: bool| {
+        [draw::check, undersell::check].map(|check| {
+            let finding = judged(check, |run| {
+                finalized_ms.into_iter().for_each(|at_ms| finalize(run, at_ms));
+                happens(run, SOLD_OUT_PHASE, 50, Value::Null);
+                // One unit comes back, and neither `wle_late` nor a direct order gets it.
+                let dump = &mut run.dumps[0];
+                dump.orders.truncate(2);
+                dump.orders[1].status = "paid".into();
+                dump.events.as_mut().expect("events").truncate(1);
+                dump.ledger.as_mut().expect("a ledger").truncate(4);
+                dump.waiting.pop();
+                let balances = dump.pools.get_mut("sal_1").expect("a sale");
+                (balances.available, balances.held, balances.sold) = (1, 0, 1);
+                let left = WaitRow {
+                    revision: 23,
+                    name: "waitlist.left".into(),
+                    ..dump.waiting[0].clone()
+                };
+                dump.waiting.extend((!is_waiting).then_some(left));
+            });
+            finding.verdict
+        })
+    };
+    assert_eq!(verdicts(Some(20), true), [Verdict::True; 2]);
+    assert_eq!(verdicts(Some(20), false), [Verdict::False; 2]);
+    assert_eq!(verdicts(None, true), [Verdict::False; 2]);
+}
+
+#[test]
+fn an_upgrade_counts_only_with_a_draw_that_collects_throughout() {
+    let is_missing = |began_ms: u64, finalized_ms: u64| {
+        let finding = judged(coverage::check, |run| {
+            (run.metadata.nemesis, run.metadata.seconds) = ("upgrade".into(), 0);
+            happens(run, "upgrade", began_ms, Value::Null);
+            finalize(run, finalized_ms);
+            answer(run, "draw", 20)["state"] = json!("collecting");
+        });
+        finding.notes.iter().any(|it| it.contains("collected through the upgrade: 0"))
+    };
+    assert!(!is_missing(7, 20));
+    assert!(is_missing(5, 20), "nobody had entered");
+    assert!(is_missing(7, 22), "it was drawn too early");
 }

@@ -4,10 +4,12 @@
 //! Facts are ids, nodes, revisions and counts. The wording of a note is free.
 
 mod accounts;
+mod call_off;
 mod closed_shop;
 mod coverage;
 mod draw;
 mod fixture;
+mod line;
 mod nodes;
 mod once;
 mod payments;
@@ -55,7 +57,8 @@ fn a_correct_run_is_true_for_every_checker() {
     let run = Run::correct();
     let others = [
         &accounts::CHECKERS[..],
-        &["payments", "refunds", "limit", "line", "draw", "restore", "closed_shop", "coverage"],
+        &["payments", "refunds", "call_off", "limit", "line", "draw", "restore", "closed_shop"],
+        &["coverage"],
     ]
     .concat();
     let applies = |c: &&Checker| !others.contains(&c.name);
@@ -78,6 +81,7 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
     for (workload, more) in [
         ("accounts", &[][..]),
         ("payments", &[]),
+        ("call_off", &["conservation"]),
         ("waitlist", &[]),
         ("variants", &sells),
         ("draw", &sells),
@@ -90,6 +94,7 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
         let kind: &[&str] = match workload {
             "accounts" => &accounts::CHECKERS,
             "payments" => &["payments", "refunds"],
+            "call_off" => &["payments", "call_off"],
             "waitlist" => &["line"],
             "variants" => &["once", "limit", "line"],
             "draw" => &["once", "draw"],

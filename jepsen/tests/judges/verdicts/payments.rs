@@ -94,15 +94,6 @@ fn every_decline_is_the_providers() {
                 False,
                 &["ord_b", "decline"],
             ),
-            // The previous release is not held to it.
-            (
-                |run| {
-                    invented(run);
-                    run.metadata.nemesis = "upgrade".into();
-                },
-                True,
-                &[],
-            ),
         ],
     );
 }

@@ -1,6 +1,7 @@
 //! Did each refund take effect once, and do money and units match the orders?
 
 use firstcome_jepsen::record::dump::{OrderRow, RefundRow};
+use firstcome_jepsen::record::run_event::FINALIZED;
 use serde_json::{Value, json};
 
 use super::fixture::{Run, fail_last_request, stock};
@@ -113,6 +114,41 @@ fn every_refund_is_answered_as_the_model_says() {
 }
 
 #[test]
+fn from_level_3_on_the_last_of_the_money_leaves_other_units_with_the_buyer() {
+    /// One of two units goes back with all the money, and then the other without any.
+    fn one_by_one(run: &mut Run, level: u64) {
+        refunded(run);
+        run.metadata.feature_level = level;
+        change(run, |row| {
+            (row.status, row.payment) = ("canceled".into(), Some("refunded".into()));
+            (row.refunded_quantity, row.refunded) = (4, 4000);
+            row.refunds.push(refund_row(1700, "succeeded", "r-3"));
+        });
+        let refunds = run.dumps[0].orders[0].refunds.clone();
+        for (units, status, terms) in
+            [(3, "paid", json!({"amount": 1700, "units": 1})), (4, "canceled", json!({}))]
+        {
+            let answer = json!({"status": status, "refunded_quantity": units, "refunds": refunds});
+            refund(run, &format!("r-{units}"), &terms, answer, 30 + units);
+        }
+        sale_has(run, [3, 0, 0, 1]);
+    }
+    fn finalized(run: &mut Run, began: u64) {
+        one_by_one(run, 2);
+        run.record_event(FINALIZED, json!({"from": 2, "to": 3, "began": began}));
+    }
+    check(
+        "refunds",
+        &[
+            (|run| one_by_one(run, 3), True, &[]),
+            (|run| one_by_one(run, 2), False, &["revision 33"]),
+            (|run| finalized(run, 0), True, &[]),
+            (|run| finalized(run, u64::MAX), False, &["revision 33"]),
+        ],
+    );
+}
+
+#[test]
 fn a_refund_takes_effect_exactly_once() {
     fn repeated(run: &mut Run) {
         refunded(run);
@@ -220,7 +256,6 @@ fn a_run_counts_only_with_every_kind_of_partial_refund() {
         floors.filter(|floor| floor.contains("refund")).collect::<Vec<_>>()
     };
     assert_eq!(missing(|_| {}).len(), 6);
-    assert_eq!(missing(|run| run.metadata.nemesis = "upgrade".into()), ["partial refunds"]);
     assert_eq!(missing(refunded), ["repeated refunds", "cancellations after a partial refund"]);
     let everything = missing(|run| {
         canceled(run);

@@ -5,7 +5,6 @@ use super::parameters::draw_fault;
 use super::{DrawnPlan, PlanRequest, Target};
 use crate::drive::cluster::network::Backend;
 use crate::drive::nemesis::Nemesis;
-use crate::record::draw::STEPS;
 use crate::seed::Seed;
 
 /// The clients have started by then.
@@ -92,11 +91,12 @@ pub fn draw(request: &PlanRequest) -> DrawnPlan {
 /// One fault after another, cycling through all modes.
 fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut DrawnPlan) {
     let in_chaos = request.nemesis == Nemesis::Chaos;
-    let aims = request.draws && request.nemesis == Nemesis::Kill;
+    let aims = !request.steps.is_empty() && request.nemesis == Nemesis::Kill;
     let mut able: Vec<(Nemesis, Vec<&'static str>)> = Vec::new();
     for &kind in kinds {
         let (mut can, network) = (Vec::new(), request.capabilities.network);
-        for mode in if aims { STEPS.to_vec() } else { modes(kind, request.nodes, network) } {
+        for mode in if aims { request.steps.to_vec() } else { modes(kind, request.nodes, network) }
+        {
             match request.capabilities.lacks(kind, mode, in_chaos) {
                 None => can.push(mode),
                 // Chaos covers what can be broken here, not everything.

@@ -118,6 +118,11 @@ pub enum Fault {
         /// `collect`, `freeze`, `draw` or `serve`.
         step: String,
     },
+    /// SIGKILL of the leader, as soon as a call-off is at some step.
+    KillInCallOff {
+        /// `orders` or `mails`.
+        step: String,
+    },
     /// SIGTERM.
     Stop,
     /// SIGSTOP.
@@ -225,7 +230,7 @@ impl PlannedFault {
     /// The nemesis it belongs to.
     pub const fn kind(&self) -> Nemesis {
         match self.fault {
-            Fault::Kill | Fault::KillInDraw { .. } => Nemesis::Kill,
+            Fault::Kill | Fault::KillInDraw { .. } | Fault::KillInCallOff { .. } => Nemesis::Kill,
             Fault::Stop => Nemesis::Stop,
             Fault::Pause { .. } => Nemesis::Pause,
             Fault::Cold => Nemesis::Cold,
@@ -254,9 +259,10 @@ impl PlannedFault {
             | Fault::Power
             | Fault::Recover
             | Fault::Certs => self.target.name(),
-            Fault::Pause { mode } | Fault::Link { mode, .. } | Fault::KillInDraw { step: mode } => {
-                mode
-            }
+            Fault::Pause { mode }
+            | Fault::Link { mode, .. }
+            | Fault::KillInDraw { step: mode }
+            | Fault::KillInCallOff { step: mode } => mode,
             Fault::Partition { cut, .. } => match cut {
                 Cut::One => "one",
                 Cut::Split => "split",

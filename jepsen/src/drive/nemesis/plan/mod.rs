@@ -33,8 +33,8 @@ pub struct PlanRequest {
     pub advances: bool,
     /// The workload pays with a provider.
     pub pays: bool,
-    /// The workload has draws, at whose steps `kill` aims.
-    pub draws: bool,
+    /// The steps of the workload at which `kill` aims, if it does.
+    pub steps: &'static [&'static str],
     /// How long the clients run.
     pub seconds: u64,
     /// How many nodes form the cluster.

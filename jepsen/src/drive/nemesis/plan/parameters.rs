@@ -7,7 +7,7 @@ use super::fault::{
 use super::{PlanRequest, Target};
 use crate::drive::cluster::network::{CutMode, Shape};
 use crate::drive::nemesis::Nemesis;
-use crate::record::draw::STEPS;
+use crate::record::{call_off, draw};
 use crate::seed::Seed;
 
 /// Failpoints that a run passes by itself or can be made to pass.
@@ -51,7 +51,10 @@ pub(super) fn draw_fault(
     let leader_mostly = if seed.below(3) < 2 { Target::Leader } else { Target::One };
     let named = Target::named(mode).unwrap_or(Target::One);
     let (target, lasts, fault) = match kind {
-        Nemesis::Kill if STEPS.contains(&mode) => {
+        Nemesis::Kill if call_off::STEPS.contains(&mode) => {
+            (Target::Leader, (500, 1_000), Fault::KillInCallOff { step: mode.to_owned() })
+        }
+        Nemesis::Kill if draw::STEPS.contains(&mode) => {
             (Target::Leader, (500, 1_000), Fault::KillInDraw { step: mode.to_owned() })
         }
         Nemesis::None | Nemesis::Chaos | Nemesis::Kill => (named, (500, 2_500), Fault::Kill),

@@ -7,6 +7,7 @@ use super::*;
 use crate::drive::cluster::network::Backend;
 use crate::drive::nemesis::Nemesis;
 use crate::drive::nemesis::capabilities::Capabilities;
+use crate::drive::workload::Kind;
 use crate::seed::Seed;
 
 const KINDS: &[Nemesis] = &[
@@ -38,7 +39,7 @@ fn request(nemesis: Nemesis, seconds: u64, seed: u64) -> PlanRequest {
         ..Capabilities::default()
     };
     let (advances, pays, seed) = (false, false, Seed::new(seed));
-    PlanRequest { nemesis, advances, pays, draws: false, seconds, nodes: 3, capabilities, seed }
+    PlanRequest { nemesis, advances, pays, steps: &[], seconds, nodes: 3, capabilities, seed }
 }
 
 #[test]
@@ -136,7 +137,8 @@ fn what_is_missing_is_named_and_chaos_does_without() {
 #[test]
 fn kills_aim_at_every_step_of_a_draw() {
     for seed in 0..20 {
-        let mut drawn = draw(&PlanRequest { draws: true, ..request(Nemesis::Kill, 40, seed) });
+        let mut drawn =
+            draw(&PlanRequest { steps: Kind::Draw.steps(), ..request(Nemesis::Kill, 40, seed) });
         drawn.required.sort();
         assert_eq!(drawn.required, ["kill/collect", "kill/draw", "kill/freeze", "kill/serve"]);
         assert!(drawn.faults.iter().all(|planned| planned.target == Target::Leader));

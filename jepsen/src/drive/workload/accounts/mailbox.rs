@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::record::call_off::REASON;
+
 /// The folder of a data directory.
 const FOLDER: &str = "mail";
 /// What the token of a password reset begins with.
@@ -17,6 +19,8 @@ pub struct Mailbox {
     read: BTreeSet<PathBuf>,
     codes: BTreeMap<String, String>,
     resets: BTreeMap<String, String>,
+    /// The sale, the recipient and the `Message-ID` of each mail about a call-off.
+    notices: BTreeSet<(String, String, String)>,
 }
 
 impl Mailbox {
@@ -27,7 +31,7 @@ impl Mailbox {
     }
 
     /// The code that was mailed to an address.
-    pub(super) fn code(&mut self, to: &str) -> Option<String> {
+    pub(in crate::drive) fn code(&mut self, to: &str) -> Option<String> {
         self.look();
         self.codes.get(to).cloned()
     }
@@ -36,6 +40,13 @@ impl Mailbox {
     pub(super) fn reset(&mut self, to: &str) -> Option<String> {
         self.look();
         self.resets.get(to).cloned()
+    }
+
+    /// The recipient and the `Message-ID` of each mail that calls a sale off. Copies count once.
+    pub(in crate::drive) fn notices(&mut self, sale: &str) -> Vec<(&str, &str)> {
+        self.look();
+        let notices = self.notices.iter().filter(|(of, ..)| of == sale);
+        notices.map(|(_, to, id)| (to.as_str(), id.as_str())).collect()
     }
 
     /// Reads what is new. A folder may not exist yet, and a node may lose it together with its disk.
@@ -55,9 +66,13 @@ impl Mailbox {
         let Ok(mail) = fs::read_to_string(path) else { return };
         // The end of a line that was only broken for the mail.
         let mail = mail.replace("=\r\n", "");
-        let Some(to) = mail.lines().find_map(|line| line.strip_prefix("To: ")) else { return };
+        let header = |name: &str| mail.lines().find_map(|line| line.strip_prefix(name));
+        let Some(to) = header("To: ") else { return };
         let is_code = |line: &&str| line.len() == 6 && line.bytes().all(|b| b.is_ascii_digit());
-        if let Some((_, token)) = mail.split_once(RESET) {
+        if let Some((sale, _)) = mail.split_once(REASON).and_then(|(_, it)| it.split_once('.')) {
+            let id = header("Message-ID: ").unwrap_or_default();
+            self.notices.insert((sale.to_owned(), to.trim().to_owned(), id.to_owned()));
+        } else if let Some((_, token)) = mail.split_once(RESET) {
             let is_part = |c: &char| c.is_ascii_alphanumeric() || "._-".contains(*c);
             let token: String = token.chars().take_while(is_part).collect();
             self.resets.insert(to.trim().to_owned(), format!("{RESET}{token}"));
@@ -90,5 +105,11 @@ mod tests {
         fs::write(folders[0].join("eff_2.eml"), reset).unwrap();
         assert_eq!(mailbox.reset("b@example.com").as_deref(), Some("rst_12-ab.cd_e"));
         assert_eq!((mailbox.code("b@example.com"), mailbox.reset("a@example.com")), (None, None));
+        for (folder, id) in [(0, 3), (1, 3), (1, 4)] {
+            let notice =
+                format!("Message-ID: <{id}>\r\nTo: c@example.com\r\n\r\n{REASON}sal=\r\n_1.");
+            fs::write(folders[folder].join(format!("eff_{id}.eml")), notice).unwrap();
+        }
+        assert_eq!(mailbox.notices("sal_1"), [("c@example.com", "<3>"), ("c@example.com", "<4>")]);
     }
 }

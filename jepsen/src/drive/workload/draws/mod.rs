@@ -20,6 +20,8 @@ const RECENT: usize = 4;
 /// Customers who try to enter one sale before its opening, and after it. Together they fit one page.
 const EARLY_MAX: u64 = 24;
 const LATE_MAX: u64 = 6;
+/// The pause after an entry into the lasting sale grows by this, so that its list fits one page.
+const LASTING_PAUSE: Duration = Duration::from_millis(25);
 /// Customers of one client who have something; the oldest gives way to a new one.
 const CLAIMS_MAX: usize = 16;
 /// Time between two final reads of a draw that is not there yet.
@@ -30,6 +32,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub(super) struct Draws {
     staff: Staff,
     sales: Vec<DrawnSale>,
+    lasting: Option<LastingSale>,
     /// What is to be read at the end.
     unread: VecDeque<FinalRead>,
     must_pause: bool,
@@ -42,6 +45,25 @@ struct DrawnSale {
     opens: Duration,
     early: u64,
     late: u64,
+}
+
+/// The sale that collects throughout the run.
+#[derive(Debug)]
+struct LastingSale {
+    id: String,
+    tried: u32,
+    next: Duration,
+}
+
+impl LastingSale {
+    /// Its id, if it is time for another customer to enter.
+    fn take_turn(&mut self, now: Duration) -> Option<String> {
+        (self.next <= now && u64::from(self.tried) < draw::LEAVES_MAX).then(|| {
+            self.tried += 1;
+            self.next = now + LASTING_PAUSE * self.tried;
+            self.id.clone()
+        })
+    }
 }
 
 /// A draw as one node shows it, and then its list.
@@ -90,6 +112,11 @@ impl Draws {
     ) -> Option<(Invocation, Pending)> {
         let (key, buyer) = (state.keys.next(), state.buyers.get_mut(client)?);
         let (claims, seed) = (&mut buyer.memory, &mut buyer.seed);
+        if let Some(sale) = self.lasting.as_mut().and_then(|it| it.take_turn(now)) {
+            let customer = buyer.customers.take(seed)?;
+            let claim = Claim { customer, sale, has: Has::Nothing, is_fickle: seed.below(4) == 0 };
+            return Some(claim.follow_up(seed, &state.config.staff, &key));
+        }
         let oldest = self.sales.len().saturating_sub(RECENT);
         let recent = self.sales.get_mut(oldest..)?;
         let at = pick(seed, recent)?;
@@ -113,7 +140,7 @@ impl Draws {
             }
         };
         *tried += u64::from(enters);
-        if claims.len() >= CLAIMS_MAX {
+        while claims.len() >= CLAIMS_MAX {
             buyer.customers.put_back(seed, claims.remove(0).customer);
         }
         let (customer, sale) = (buyer.customers.take(seed)?, sale.id.clone());
@@ -230,7 +257,11 @@ impl SaleWorkload for Draws {
         let Some((sale, opens)) = self.staff.on_reply(reply) else { return };
         let read = |node| FinalRead { sale: sale.id.clone(), node, is_drawn: false };
         self.unread.extend((0..state.config.nodes).map(read));
-        self.sales.push(DrawnSale { id: sale.id.clone(), opens, early: 0, late: 0 });
+        let id = sale.id.clone();
+        match opens {
+            Some(opens) => self.sales.push(DrawnSale { id, opens, early: 0, late: 0 }),
+            None => self.lasting = Some(LastingSale { id, tried: 0, next: Duration::ZERO }),
+        }
         state.sales.all.push(sale);
     }
 }

@@ -1,4 +1,6 @@
 //! What staff do in `draw`: announce sale after sale, and at the end wait until the lines are at rest.
+//!
+//! With the test clock, the first sale is a lasting one: it collects until staff move the clock at the end.
 
 use std::time::Duration;
 
@@ -6,12 +8,14 @@ use crate::drive::workload::in_flight::{InFlight, RetryPolicy};
 use crate::drive::workload::sale_workload::{SaleState, SaleWorkload};
 use crate::drive::workload::{IDLE, Route, Sale, Step};
 use crate::record::invocation::{self, NewSale, Reply};
-use crate::record::{draw, timestamp};
+use crate::record::{draw, timestamp, variants};
 
 /// Time between two sales.
 const GAP: Duration = Duration::from_millis(600);
 /// How long a sale collects: two of them do at any time.
 const COLLECT_MS: u32 = 1_200;
+/// How long the lasting sale collects: longer than a run, and shorter than a hold.
+const LASTING_SECONDS: u32 = 1_200;
 /// The pace of every other sale, so that its line is served over several log entries.
 const PER_SECOND: u64 = 20;
 /// Log time in which a paced line hands out all units of a sale.
@@ -28,19 +32,44 @@ pub(super) struct Staff {
     opens_ms: i64,
     /// From when on the lines are at rest, in log time.
     rest_ms: Option<i64>,
+    has_test_clock: bool,
+    lasting: Lasting,
     is_done: bool,
+}
+
+/// What the lasting sale needs at the end.
+#[derive(Debug)]
+enum Lasting {
+    Nothing,
+    /// A read, which shows that it still collects.
+    Read(String),
+    Opening,
 }
 
 #[derive(Clone, Copy, Debug)]
 enum Asking {
     Time,
-    Sale { limit: u64, opens: Duration },
+    /// `opens` is `None` for the lasting sale.
+    Sale {
+        limit: u64,
+        opens: Option<Duration>,
+    },
+    Ending,
 }
 
 impl Default for Staff {
     fn default() -> Self {
         let (asking, due) = (InFlight::new(1), Duration::ZERO);
-        Self { asking, due, time_ms: None, opens_ms: 0, rest_ms: None, is_done: false }
+        Self {
+            asking,
+            due,
+            time_ms: None,
+            opens_ms: 0,
+            rest_ms: None,
+            has_test_clock: false,
+            lasting: Lasting::Nothing,
+            is_done: false,
+        }
     }
 }
 
@@ -56,6 +85,9 @@ impl Staff {
         is_all_read: bool,
     ) -> Step {
         if let Some(step) = self.asking.open(0) {
+            return step;
+        }
+        if let Some(step) = state.closing.then(|| self.end_lasting(state)).flatten() {
             return step;
         }
         match (self.time_ms.take(), state.closing) {
@@ -76,6 +108,26 @@ impl Staff {
         }
     }
 
+    fn end_lasting<T: SaleWorkload>(&mut self, state: &mut SaleState<T>) -> Option<Step> {
+        let invocation = match std::mem::replace(&mut self.lasting, Lasting::Nothing) {
+            Lasting::Nothing => return None,
+            Lasting::Read(sale) => {
+                self.lasting = Lasting::Opening;
+                draw::read(&sale)
+            }
+            Lasting::Opening => {
+                variants::advance(&state.config.staff, &state.keys.next(), LASTING_SECONDS.into())
+            }
+        };
+        self.time_ms = None;
+        Some(self.asking.begin(
+            0,
+            (invocation, Asking::Ending),
+            RetryPolicy::UntilKnown,
+            Route::Home,
+        ))
+    }
+
     /// Creates a sale, unless log time stands still.
     fn announce<T: SaleWorkload>(
         &mut self,
@@ -83,7 +135,9 @@ impl Staff {
         time_ms: i64,
         now: Duration,
     ) -> Option<Step> {
-        let opens_ms = time_ms + i64::from(COLLECT_MS);
+        let lasts = self.has_test_clock && state.sales.all.is_empty();
+        let opens_ms =
+            time_ms + i64::from(if lasts { LASTING_SECONDS * 1_000 } else { COLLECT_MS });
         if std::mem::replace(&mut self.opens_ms, opens_ms) == opens_ms {
             return None;
         }
@@ -99,17 +153,24 @@ impl Staff {
         };
         let pace = state.sales.all.len().is_multiple_of(2).then_some(PER_SECOND);
         let sale = draw::sale(&state.config.staff, &state.keys.next(), &new, pace);
-        let asking = Asking::Sale { limit, opens: now + Duration::from_millis(COLLECT_MS.into()) };
+        let opens = (!lasts).then(|| now + Duration::from_millis(COLLECT_MS.into()));
+        let asking = Asking::Sale { limit, opens };
         Some(self.asking.begin(0, (sale, asking), RetryPolicy::UntilKnown, Route::Home))
     }
 
-    /// Takes a reply; returns a new sale, and about when it opens.
-    pub(super) fn on_reply(&mut self, reply: &Reply) -> Option<(Sale, Duration)> {
+    /// Takes a reply; returns a new sale, and about when it opens unless it is the lasting one.
+    pub(super) fn on_reply(&mut self, reply: &Reply) -> Option<(Sale, Option<Duration>)> {
         let (asking, reply) = self.asking.on_reply(0, reply)?;
         let Asking::Sale { limit, opens } = asking else {
             self.time_ms = reply.text("now").and_then(timestamp::unix_ms);
+            self.has_test_clock |=
+                matches!(&reply, Reply::Done { value, .. } if value["test_clock"] == true);
             return None;
         };
-        Some((Sale { id: reply.text("sale")?.to_owned(), limit }, opens))
+        let id = reply.text("sale")?.to_owned();
+        if opens.is_none() {
+            self.lasting = Lasting::Read(id.clone());
+        }
+        Some((Sale { id, limit }, opens))
     }
 }

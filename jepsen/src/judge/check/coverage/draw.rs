@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::{Evidence, Finding, floor};
-use crate::record::draw::{ENTER, STEPS};
-use crate::record::history::End;
+use crate::record::draw::{DRAW, ENTER, STEPS};
+use crate::record::history::{Attempt, End};
+use crate::record::run_event::FINALIZED;
 
 /// Judges the entries of a run with draws.
 pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
@@ -34,5 +35,34 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
             format!("{step} {}", hits.filter(|it| it.value["took_effect"] == true).count())
         });
         finding.note(format!("leaders killed at each step: {}", kills.join(", ")));
+    }
+    if evidence.metadata.nemesis == "upgrade" {
+        lasting(evidence, finding);
+    }
+}
+
+/// A draw had entries before the first restart, and was still collecting after the finalization.
+fn lasting(evidence: &Evidence, finding: &mut Finding) {
+    let time = |f: &str| evidence.history.faults.iter().find(|it| it.f == f).map(|it| it.t);
+    let (began, finalized) = (time("upgrade").unwrap_or(0), time(FINALIZED).unwrap_or(u64::MAX));
+    let attempts = || evidence.history.attempts.iter();
+    let is_collecting = |it: &&Attempt| {
+        it.f == DRAW && matches!(&it.end, End::Ok { value, .. } if value["state"] == "collecting")
+    };
+    let is_lot = |it: &&Attempt| {
+        it.f == ENTER && matches!(&it.end, End::Ok { value, .. } if value["draw"].is_object())
+    };
+    let later = attempts().filter(is_collecting).filter(|it| it.called >= finalized);
+    let later: BTreeSet<_> = later.map(|it| &it.pool).collect();
+    let lots = || attempts().filter(is_lot).filter(|it| later.contains(&it.pool));
+    let before: Vec<_> = lots().filter(|it| it.ended.is_some_and(|at| at < began)).collect();
+    floor("entries that were collected through the upgrade", before.len() as u64, 1, finding);
+    if let Some(first) = before.first() {
+        let own = || lots().filter(|it| it.pool == first.pool);
+        let (before, after) = (before.len(), own().filter(|it| it.called >= finalized).count());
+        let during = own().count().saturating_sub(before + after);
+        finding.note(format!(
+            "one draw took {before} entries before the upgrade, {during} during it, {after} after it"
+        ));
     }
 }

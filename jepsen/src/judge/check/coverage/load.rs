@@ -139,6 +139,14 @@ const FLOORS: &[Floors] = &[
         sold_out: 1,
         concurrency: 0,
     },
+    // The sizes of the call-offs are counted apart.
+    Floors {
+        workload: "call_off",
+        decided: 60,
+        kinds: &[("order", 60)],
+        sold_out: 0,
+        concurrency: 2,
+    },
     Floors {
         workload: "accounts",
         decided: 150,

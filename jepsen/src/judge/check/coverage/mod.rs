@@ -3,6 +3,7 @@
 //! The floors are low on purpose. They tell a run that did nothing from one that did something on a
 //! slow, shared machine, and change only in review.
 
+mod call_off;
 mod closed_shop;
 mod draw;
 mod faults;
@@ -20,6 +21,7 @@ pub fn check(evidence: &Evidence) -> Finding {
     refunds::check(evidence, &mut finding);
     variants::check(evidence, &mut finding);
     draw::check(evidence, &mut finding);
+    call_off::check(evidence, &mut finding);
     faults::check(evidence, &mut finding);
     upgrade::check(evidence, &mut finding);
     closed_shop::check(evidence, &mut finding);

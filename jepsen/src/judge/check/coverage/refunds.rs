@@ -23,10 +23,6 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
         .collect();
     let mut need = |what: &str, seen: usize| floor(what, seen as u64, 1, finding);
     need("partial refunds", partial.len());
-    // They begin only once the upgrade is finalized, near the end of the run.
-    if evidence.metadata.nemesis == "upgrade" {
-        return;
-    }
     let count = |is: fn(Terms) -> bool| partial.iter().filter(|call| is(call.terms)).count();
     need("refunds of money alone", count(|it| it.units.is_none()));
     need("refunds that restock", count(|it| it.units.is_some() && it.restock != Some(false)));

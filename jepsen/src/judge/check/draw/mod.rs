@@ -8,6 +8,7 @@ mod turns;
 use std::collections::BTreeMap;
 
 use self::turns::Stay;
+use super::holds::Holds;
 use super::{Evidence, Finding, effects};
 use crate::record::draw::State;
 
@@ -15,10 +16,12 @@ use crate::record::draw::State;
 pub fn check(evidence: &Evidence) -> Finding {
     let mut finding = Finding::new("draw");
     let (taken, _) = effects::taken(&evidence.operations, &evidence.variants, &evidence.effects);
+    let holds = Holds::of(evidence);
     for (id, sale) in &record::sales(&evidence.history) {
         match (list::check(id, sale, &mut finding), taken.get(*id)) {
             (Some(places), Some(units)) if !evidence.dumps.is_empty() => {
-                turns::check((id, sale), &places, units, evidence, &mut finding);
+                let stays = turns::stays(id, sale, evidence, &holds);
+                turns::check((id, sale), (&stays, &places), units, evidence, &mut finding);
             }
             _ => finding.unknown(format!("{id}: no node showed its draw, its list and its line")),
         }
@@ -32,9 +35,10 @@ pub(super) struct Lines<'a>(BTreeMap<&'a str, (Option<u64>, Vec<Stay<'a>>)>);
 
 impl<'a> Lines<'a> {
     pub(super) fn of(evidence: &'a Evidence) -> Self {
-        let sales = record::sales(&evidence.history).into_iter();
-        let lines = sales
-            .map(|(id, sale)| (id, (sale.first(State::Drawn), turns::stays(id, &sale, evidence))));
+        let (sales, holds) = (record::sales(&evidence.history).into_iter(), Holds::of(evidence));
+        let lines = sales.map(|(id, sale)| {
+            (id, (sale.first(State::Drawn), turns::stays(id, &sale, evidence, &holds)))
+        });
         Self(lines.collect())
     }
 
@@ -44,5 +48,10 @@ impl<'a> Lines<'a> {
             drawn.is_none_or(|drawn| revision < drawn)
                 || stays.iter().any(|stay| stay.may_claim(units, revision))
         })
+    }
+
+    /// Whether an entry of its draw may have been in line at this revision, for free units to wait for.
+    pub(super) fn may_wait(&self, sale: &str, revision: u64) -> bool {
+        self.0.get(sale).is_some_and(|(_, stays)| turns::may_wait(stays, revision))
     }
 }

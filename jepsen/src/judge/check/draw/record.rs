@@ -20,6 +20,8 @@ pub(super) struct Seen<'a, T> {
 /// One sale with a draw.
 #[derive(Debug, Default)]
 pub(super) struct Record<'a> {
+    /// The request that created it.
+    pub(super) created: Option<&'a Attempt>,
     pub(super) opens_ms: i64,
     pub(super) reads: Vec<Seen<'a, Draw>>,
     pub(super) lists: Vec<Seen<'a, Vec<String>>>,
@@ -53,7 +55,10 @@ pub(super) fn sales(history: &History) -> BTreeMap<&str, Record<'_>> {
             (End::Ok { value, .. }, None) => {
                 let opens_ms = attempt.asked["opens_at"].as_str().and_then(timestamp::unix_ms);
                 if let Some((id, opens_ms)) = value["sale"].as_str().zip(opens_ms) {
-                    sales.insert(id, Record { opens_ms, ..Record::default() });
+                    sales.insert(
+                        id,
+                        Record { created: Some(attempt), opens_ms, ..Record::default() },
+                    );
                 }
             }
             _ => {}

@@ -1,13 +1,16 @@
 //! Nobody is served out of turn: by place, then those who came later by ticket, then direct orders.
-//! Only an entry that wants more than is free may be passed over.
+//! An entry may be passed over only if it wants more than is free, or while its owner has an unpaid
+//! order. From level 3 on, free units wait for an entry of the draw that wants more.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::record::Record;
 use crate::judge::check::effects::UnitsTaken;
-use crate::judge::check::{Evidence, Finding};
+use crate::judge::check::holds::{Holds, OwnHolds};
+use crate::judge::check::{Evidence, Finding, levels};
 use crate::record::draw::State;
 use crate::record::dump::{OrderRow, WaitRow};
+use crate::record::timestamp;
 
 /// A time in line. An entry that leaves and enters again has two.
 #[derive(Debug)]
@@ -17,6 +20,7 @@ pub(super) struct Stay<'a> {
     ended: Option<(usize, &'a WaitRow)>,
     /// Its quantity, and its index unless it came late; `None` if the answer was lost.
     known: Option<(u64, Option<usize>)>,
+    holds: OwnHolds<'a>,
 }
 
 impl Stay<'_> {
@@ -32,6 +36,15 @@ impl Stay<'_> {
         self.known.is_some() && self.may_claim(units, revision.saturating_add(1))
     }
 
+    /// Whether its owner had an unpaid order in a revision, other than this one.
+    fn is_passed_over(&self, revision: u64, order: Option<&str>) -> bool {
+        self.holds.cover(revision, [order, self.ended.and_then(|(_, end)| end.order.as_deref())])
+    }
+
+    fn is_late(&self) -> bool {
+        matches!(self.known, Some((_, None)))
+    }
+
     /// Lower is served first.
     fn rank(&self, places: &[u64]) -> Option<(bool, u64)> {
         let Some(index) = self.known?.1 else { return Some((true, self.joined.revision)) };
@@ -40,18 +53,29 @@ impl Stay<'_> {
 }
 
 /// The line of a sale, by the events of the most advanced node.
-pub(super) fn stays<'a>(id: &str, sale: &Record<'_>, evidence: &'a Evidence) -> Vec<Stay<'a>> {
+pub(super) fn stays<'a>(
+    id: &str,
+    sale: &Record<'a>,
+    evidence: &'a Evidence,
+    holds: &Holds<'a>,
+) -> Vec<Stay<'a>> {
     let dump = evidence.dumps.iter().max_by_key(|dump| (dump.revision, dump.waiting.len()));
     let rows = dump.into_iter().flat_map(|dump| &dump.waiting).filter(|row| row.pool == id);
     let mut stays: Vec<Stay<'a>> = Vec::new();
     for (at, row) in rows.enumerate() {
         if row.name == "waitlist.joined" {
-            let known =
-                sale.receipts.iter().find(|it| it.revision == row.revision).and_then(|it| {
-                    let index = it.value.draw.as_ref().map(|lot| lot.index);
-                    Some((it.attempt.asked["qty"].as_u64()?, index))
-                });
-            stays.push(Stay { joined: row, ended: None, known });
+            let receipt = sale.receipts.iter().find(|it| it.revision == row.revision);
+            let customer = receipt.and_then(|it| it.attempt.asked["customer"].as_str());
+            let known = receipt.and_then(|it| {
+                let index = it.value.draw.as_ref().map(|lot| lot.index);
+                Some((it.attempt.asked["qty"].as_u64()?, index))
+            });
+            stays.push(Stay {
+                joined: row,
+                ended: None,
+                known,
+                holds: holds.own(&row.pool, customer),
+            });
         } else if let Some(stay) = stays.iter_mut().rfind(|it| it.joined.entry == row.entry) {
             stay.ended = Some((at, row));
         }
@@ -59,15 +83,19 @@ pub(super) fn stays<'a>(id: &str, sale: &Record<'_>, evidence: &'a Evidence) -> 
     stays
 }
 
+/// Whether an entry of the draw may have been in line when this revision began.
+pub(super) fn may_wait(stays: &[Stay<'_>], revision: u64) -> bool {
+    stays.iter().any(|it| !it.is_late() && it.may_claim(u64::MAX, revision))
+}
+
 /// Judges who got the units of a sale.
 pub(super) fn check(
     (id, sale): (&str, &Record<'_>),
-    places: &[u64],
+    (stays, places): (&[Stay<'_>], &[u64]),
     units: &UnitsTaken,
     evidence: &Evidence,
     finding: &mut Finding,
 ) {
-    let stays = stays(id, sale, evidence);
     for receipt in &sale.receipts {
         let entry = &receipt.value.id;
         if !stays.iter().any(|it| it.joined.revision == receipt.revision) {
@@ -91,7 +119,9 @@ pub(super) fn check(
             finding
                 .wrong(format!("{id}: {name} was placed at revision {revision}, before the draw"));
         }
-        let passed = if let Some(served) = promoted.get(name.as_str()) {
+        let ready = || stays.iter().filter(|it| !it.is_passed_over(revision, Some(name)));
+        let served = promoted.get(name.as_str());
+        let passed = if let Some(served) = served {
             // At least these were free: what the revision released may have come later.
             let later = stays.iter().filter(|it| it.ended >= served.ended);
             let later: BTreeSet<_> = later.filter_map(|it| it.ended?.1.order.as_ref()).collect();
@@ -101,19 +131,39 @@ pub(super) fn check(
             let spent = together().map(|it| it.quantity).sum::<u64>() - wanted;
             let unreleased = free(revision).checked_sub(spent).filter(|it| *it >= order.quantity);
             let units = unreleased.unwrap_or_else(|| free(revision + 1) + wanted);
-            stays.iter().find(|it| is_ahead(it, served, places) && it.may_claim(units, revision))
+            ready().find(|it| is_ahead(it, served, places) && it.may_claim(units, revision))
         } else {
-            stays.iter().find(|it| it.claims_after(free(revision + 1) + order.quantity, revision))
+            ready().find(|it| it.claims_after(free(revision + 1) + order.quantity, revision))
         };
-        if let Some(entry) = passed.map(|it| &it.joined.entry) {
+        let larger = || {
+            let is_outsider = served.is_none_or(|it| it.is_late());
+            let larger = ready().find(|it| !it.is_late() && it.claims_after(u64::MAX, revision));
+            larger.filter(|_| is_outsider && is_placed_while_units_wait(order, sale, evidence))
+        };
+        if let Some(entry) = passed.or_else(larger).map(|it| &it.joined.entry) {
             finding
                 .wrong(format!("{id}: {name} was placed at revision {revision}, before {entry}"));
         }
     }
     let left = free(u64::MAX);
-    if let Some(stay) = stays.iter().find(|it| it.claims_after(left, u64::MAX)) {
+    let units_wait =
+        levels::may_have(evidence, levels::UNITS_WAIT, u64::MAX) && may_wait(stays, u64::MAX);
+    let is_excused =
+        |it: &Stay<'_>| (units_wait && it.is_late()) || it.is_passed_over(u64::MAX, None);
+    if let Some(stay) = stays.iter().find(|it| it.claims_after(left, u64::MAX) && !is_excused(it)) {
         finding.wrong(format!("{id} has {left} units left, and {} waits", stay.joined.entry));
     }
+}
+
+/// Whether the sale was drawn at a level at which units wait, and no wait could be over yet.
+fn is_placed_while_units_wait(order: &OrderRow, sale: &Record<'_>, evidence: &Evidence) -> bool {
+    let undrawn = sale.reads.iter().filter(|it| it.value.state != State::Drawn);
+    let mut before = undrawn.map(|it| it.attempt).chain(sale.created);
+    let span = sale.created.and_then(|it| it.asked["pay_within_seconds"].as_i64()).unwrap_or(0);
+    let placed = evidence.effects.events.iter().flatten().find(|it| it.order == order.id);
+    let placed_ms = placed.and_then(|it| timestamp::unix_ms(it.at.as_deref()?));
+    before.any(|it| levels::has(evidence, levels::UNITS_WAIT, it.called))
+        && placed_ms.unwrap_or(sale.opens_ms) < sale.opens_ms + span * 1_000
 }
 
 /// Whether an entry has the better rank, and was still in line when the other was served.

@@ -9,7 +9,7 @@
 //! the harness creates for itself is not judged.
 //!
 //! The steps of an order are those of feature level 1. Level 2 also allows a return while shipping,
-//! and a delivery without a shipment. No workload asks for either, so the model serves both levels.
+//! and a delivery without a shipment. No workload asks for either, so the model serves every level.
 
 #[cfg(test)]
 mod tests;
