@@ -156,7 +156,9 @@ fn units_that_wait_are_not_undersold() {
     let verdicts = |finalized_ms: Option<u64>, is_waiting: bool| {
         [draw::check, undersell::check].map(|check| {
             let finding = judged(check, |run| {
-                finalized_ms.into_iter().for_each(|at_ms| finalize(run, at_ms));
+                if let Some(at_ms) = finalized_ms {
+                    finalize(run, at_ms);
+                }
                 happens(run, SOLD_OUT_PHASE, 50, Value::Null);
                 // One unit comes back, and neither `wle_late` nor a direct order gets it.
                 let dump = &mut run.dumps[0];
