@@ -1,4 +1,6 @@
 //! What the last release at feature level 1 stored (`tests/fixtures/level-1`), opened by this one.
+//!
+//! [`Shop`] also serves the data of later levels.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -14,22 +16,25 @@ use crate::support::http::{Request, Response};
 use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
 use crate::support::serve::{SERVE, development_node, serving, terminate};
 
+/// The level that an upgrade leads to.
+pub(crate) const NEWEST: u64 = 3;
+
 /// The unpacked files, and the node that runs on them.
-struct Shop {
-    here: TempDir,
-    facts: Value,
+pub(crate) struct Shop {
+    pub(crate) here: TempDir,
+    pub(crate) facts: Value,
     /// Sets the clock back to when the files were made, so that nothing in them has expired.
     clock_offset_ms: i128,
-    address: String,
-    admin: String,
-    customer: String,
+    pub(crate) address: String,
+    pub(crate) admin: String,
+    pub(crate) customer: String,
 }
 
 impl Shop {
-    fn unpack() -> Self {
+    pub(crate) fn unpack(level: u64) -> Self {
         let here = tempfile::tempdir().expect("a directory");
-        let packed =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/level-1/shop.tar.gz");
+        let packed = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join(format!("tests/fixtures/level-{level}/shop.tar.gz"));
         let mut tar = Command::new("tar");
         tar.args(["--no-same-owner", "-xzf"]).arg(packed).current_dir(here.path());
         assert!(tar.status().expect("tar").success());
@@ -51,9 +56,10 @@ impl Shop {
         }
     }
 
-    fn start(&mut self) -> Running {
+    pub(crate) fn start(&mut self) -> Running {
         let mut serve = firstcome(self.here.path(), SERVE);
         serve.args(["--test-clock", &format!("--clock-offset-ms={}", self.clock_offset_ms)]);
+        serve.arg("--set=beacon.relays=");
         serve.env("FIRSTCOME_MASTER_KEY_FILE", "master.key");
         let (node, address, _log) = serving(serve);
         until("it is ready", || {
@@ -63,7 +69,7 @@ impl Shop {
         node
     }
 
-    fn output(&self, line: &str) -> Output {
+    pub(crate) fn output(&self, line: &str) -> Output {
         let words: Vec<_> = line.split(' ').collect();
         let mut command = firstcome(self.here.path(), &words);
         command.env("FIRSTCOME_MASTER_KEY_FILE", "master.key");
@@ -73,42 +79,42 @@ impl Shop {
 
     /// Runs a command that must succeed; returns what it printed.
     #[track_caller]
-    fn run(&self, line: &str) -> String {
+    pub(crate) fn run(&self, line: &str) -> String {
         let output = self.output(line);
         assert_eq!(code(&output), 0, "{line}: {}{}", stdout(&output), stderr(&output));
         stdout(&output)
     }
 
     #[track_caller]
-    fn send(&self, request: Request<'_>) -> Response {
+    pub(crate) fn send(&self, request: Request<'_>) -> Response {
         let answer = request.send(&self.address).expect("an answer");
         assert!(answer.status < 300, "{answer:?}");
         answer
     }
 
     #[track_caller]
-    fn get(&self, path: &str) -> Value {
+    pub(crate) fn get(&self, path: &str) -> Value {
         self.send(Request::get(path).by(&self.admin)).body
     }
 
     /// Acts on one of the old orders, as its customer or as staff.
     #[track_caller]
-    fn act(&self, token: &str, name: &str, verb: &str, body: &Value) -> Value {
+    pub(crate) fn act(&self, token: &str, name: &str, verb: &str, body: &Value) -> Value {
         let staff = if token == self.admin { "/admin" } else { "" };
         let path = format!("/v1{staff}/orders/{}/{verb}", text(&self.facts["orders"][name]));
         self.send(Request::post(&path, &body.to_string()).by(token).key(name)).body
     }
 
-    fn id(&self, name: &str) -> &str {
+    pub(crate) fn id(&self, name: &str) -> &str {
         text(&self.facts["orders"][name])
     }
 
-    fn order(&self, name: &str) -> Value {
+    pub(crate) fn order(&self, name: &str) -> Value {
         self.get(&format!("/v1/admin/orders/{}", self.id(name)))
     }
 
     #[track_caller]
-    fn reaches(&self, name: &str, status: &str, payment: &str) {
+    pub(crate) fn reaches(&self, name: &str, status: &str, payment: &str) {
         until(&format!("{name} is {status}, and its payment {payment}"), || {
             let order = self.order(name);
             (order["status"] == status && order["payment"]["status"] == payment).then_some(())
@@ -127,13 +133,13 @@ impl Shop {
         }
     }
 
-    fn level(&self) -> Value {
+    pub(crate) fn level(&self) -> Value {
         self.get("/v1/cluster")["feature_level"].clone()
     }
 
     /// Responses have everything that the old release showed, and may have more.
     #[track_caller]
-    fn shows_what_it_did(&self, except: &str) {
+    pub(crate) fn shows_what_it_did(&self, except: &str) {
         for (who, token) in [("staff_saw", &self.admin), ("customer_saw", &self.customer)] {
             let seen = self.facts[who].as_object().expect("responses by path");
             for (path, old) in seen.iter().filter(|(path, _)| !path.contains(except)) {
@@ -144,16 +150,45 @@ impl Shop {
 
     /// The archived orders are there, and all files are intact.
     #[track_caller]
-    fn has_its_archive(&self) {
+    pub(crate) fn has_its_archive(&self) {
         for order in self.facts["archived"].as_object().expect("orders by name").values() {
             let path = format!("/v1/admin/archive/orders/{}", text(order));
             contains(&self.get(&path), &self.facts["staff_saw"][&path], &path);
         }
         self.run("archive verify");
     }
+
+    /// Every command of the shop's life is decided again, and must store the same bytes.
+    #[track_caller]
+    pub(crate) fn replays_its_log(&self) {
+        let point = format!("--archive=logs --to-revision={}", self.facts["revision"]);
+        let checked = self.run(&format!("backup verify empty.backup {point}"));
+        assert!(checked.contains("no problems found"), "{checked}");
+        let restored =
+            self.run(&format!("backup restore empty.backup {point} --data-dir=new --json"));
+        let restored: Value = serde_json::from_str(&restored).expect("JSON");
+        assert_eq!(restored["hash"], self.facts["hash"]);
+        let files = |dir: &str| {
+            let files = std::fs::read_dir(self.here.path().join(dir).join("order-archive"));
+            files
+                .expect("a folder")
+                .map(|file| file.expect("a file").file_name())
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(files("new"), files("data"), "the names are checksums");
+    }
+
+    /// The command is refused until the upgrade is finalized.
+    #[track_caller]
+    pub(crate) fn is_unavailable(&self, line: &str) {
+        let refused = self.output(&format!("{line} --json"));
+        let problem: Value = serde_json::from_str(&stdout(&refused)).unwrap_or_default();
+        let seen = json!([code(&refused), problem["status"], problem["code"]]);
+        assert_eq!(seen, json!([1, 409, "feature_unavailable"]), "{line}: {refused:?}");
+    }
 }
 
-fn text(value: &Value) -> &str {
+pub(crate) fn text(value: &Value) -> &str {
     value.as_str().expect("a text")
 }
 
@@ -175,41 +210,32 @@ fn contains(new: &Value, old: &Value, place: &str) {
 }
 
 #[test]
-fn a_development_node_starts_at_level_2() {
+fn a_development_node_starts_at_the_newest_level() {
     let here = tempfile::tempdir().expect("a directory");
     let (_node, address) = development_node(here.path());
     until("the node is ready", || {
         Request::get("/readyz").send(&address).is_ok_and(|ready| ready.status == 200).then_some(())
     });
     let status = run(here.path(), &["upgrade", "status", &format!("--url=http://{address}")]);
-    assert!(stdout(&status).starts_with("feature level 2\nnothing left"), "{status:?}");
+    assert!(
+        stdout(&status).starts_with(&format!("feature level {NEWEST}\nnothing left")),
+        "{status:?}"
+    );
 }
 
-/// Every command of the shop's life is decided again, and must store the same bytes.
 #[test]
 fn the_old_log_leads_to_the_old_state_hash() {
-    let shop = Shop::unpack();
-    let point = format!("--archive=logs --to-revision={}", shop.facts["revision"]);
-    let checked = shop.run(&format!("backup verify empty.backup {point}"));
-    assert!(checked.contains("no problems found"), "{checked}");
-    let restored = shop.run(&format!("backup restore empty.backup {point} --data-dir=new --json"));
-    let restored: Value = serde_json::from_str(&restored).expect("JSON");
-    assert_eq!(restored["hash"], shop.facts["hash"]);
-    let files = |dir: &str| {
-        let files = std::fs::read_dir(shop.here.path().join(dir).join("order-archive"));
-        files.expect("a folder").map(|file| file.expect("a file").file_name()).collect::<Vec<_>>()
-    };
-    assert_eq!(files("new"), files("data"), "the names are checksums");
+    Shop::unpack(1).replays_its_log();
 }
 
 #[test]
 fn the_old_directory_stays_at_level_1_until_it_is_finalized_and_its_orders_go_on() {
-    let mut shop = Shop::unpack();
+    let mut shop = Shop::unpack(1);
     let node = shop.start();
     assert_eq!(shop.level(), 1);
     shop.shows_what_it_did("nothing is left out");
     shop.run("upgrade finalize");
-    assert_eq!(shop.level(), 2);
+    assert_eq!(shop.level(), NEWEST);
     shop.shows_what_it_did("audit-log");
 
     // A receipt, a password, a session and an API key.
@@ -259,13 +285,13 @@ fn the_old_directory_stays_at_level_1_until_it_is_finalized_and_its_orders_go_on
     std::fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
     shop.run("backup restore new.backup");
     let _node = shop.start();
-    assert_eq!(shop.level(), 2);
+    assert_eq!(shop.level(), NEWEST);
     shop.has_its_archive();
 }
 
 #[test]
 fn the_old_backup_is_restored_at_level_1_and_goes_on() {
-    let mut shop = Shop::unpack();
+    let mut shop = Shop::unpack(1);
     std::fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
     assert!(
         shop.run("backup inspect shop.backup")
@@ -280,7 +306,7 @@ fn the_old_backup_is_restored_at_level_1_and_goes_on() {
     assert!(shop.run("backup save plain.backup --json").contains(r#""encrypted":false"#));
     shop.has_its_archive();
     shop.run("upgrade finalize");
-    assert_eq!(shop.level(), 2);
+    assert_eq!(shop.level(), NEWEST);
     assert_eq!(shop.act(&shop.admin, "shipping", "deliveries", &json!({}))["status"], "delivered");
     assert_eq!(terminate(node), 0);
     shop.run("inspect check");
@@ -288,7 +314,7 @@ fn the_old_backup_is_restored_at_level_1_and_goes_on() {
 
 #[test]
 fn a_restore_at_level_1_withdraws_every_product() {
-    let mut shop = Shop::unpack();
+    let mut shop = Shop::unpack(1);
     let node = shop.start();
     let lamp =
         shop.run("product create --name Lamp --price 15000KRW --stock 5 --no-shipping --quiet");
@@ -305,7 +331,7 @@ fn a_restore_at_level_1_withdraws_every_product() {
 
 #[test]
 fn what_is_new_waits_until_the_upgrade_is_finalized() {
-    let mut shop = Shop::unpack();
+    let mut shop = Shop::unpack(1);
     let _node = shop.start();
     let sale = text(&shop.facts["sale"]);
     let lamp = shop.order("paid")["lines"][0]["product_id"].clone();
@@ -336,10 +362,7 @@ fn what_is_new_waits_until_the_upgrade_is_finalized() {
         "shop show".to_owned(),
         "shop set url=https://shop.example".to_owned(),
     ] {
-        let refused = shop.output(&format!("{line} --json"));
-        let problem: Value = serde_json::from_str(&stdout(&refused)).unwrap_or_default();
-        let seen = json!([code(&refused), problem["status"], problem["code"]]);
-        assert_eq!(seen, json!([1, 409, "feature_unavailable"]), "{line}: {refused:?}");
+        shop.is_unavailable(&line);
     }
     let too_long = stderr(&shop.output(&format!("order extend {unpaid} --add 2d")));
     assert!(too_long.contains("/add_seconds"), "as in the old release: {too_long}");
@@ -351,7 +374,7 @@ fn what_is_new_waits_until_the_upgrade_is_finalized() {
 fn old_orders_are_refunded_in_part_and_go_on_under_the_old_timers() {
     const SOLD: [&str; 5] = ["paid", "shipping", "delivered", "return_requested", "confirmed"];
     const ENDED: [&str; 4] = ["expired", "payment_failed", "canceled", "returned"];
-    let mut shop = Shop::unpack();
+    let mut shop = Shop::unpack(1);
     let node = shop.start();
     shop.run("upgrade finalize");
     let settings = "/v1/admin/settings";
@@ -398,12 +421,12 @@ fn old_orders_are_refunded_in_part_and_go_on_under_the_old_timers() {
 /// Such a shop has no row for them, like a new cluster before its bootstrap.
 #[test]
 fn a_shop_that_never_changed_its_settings_keeps_those_of_level_1() {
-    let mut shop = Shop::unpack();
+    let mut shop = Shop::unpack(1);
     std::fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
     shop.run("backup restore empty.backup");
     let _node = shop.start();
     shop.run("upgrade finalize");
-    assert_eq!(shop.level(), 2);
+    assert_eq!(shop.level(), NEWEST);
     assert_eq!(shop.get("/v1/admin/settings")["version"], 0);
     shop.keeps_the_timers_of_level_1();
 }

@@ -21,6 +21,7 @@ mod images;
 mod init;
 mod keys;
 mod level_1_data;
+mod level_2_data;
 mod maintenance;
 mod monitoring;
 mod node;
