@@ -186,6 +186,30 @@ fn a_file_that_cannot_be_read_is_named_and_accuses_nobody() {
 }
 
 #[test]
+fn a_draw_that_was_put_off_names_a_later_round_and_is_verified_with_a_warning() {
+    let shop = DrawShop::start();
+    let sale = shop.sale("beacon");
+    shop.keep("entered.json", &shop.enter(&sale, 1));
+    let home = shop.home().to_owned();
+    let verify = format!("{} --beacon-key {}", shop.page(&sale), shop.beacon.public_key());
+    exits(&home, 75, &format!("{verify} --save early"));
+    shop.id(&format!("sale update {sale} --opens-at +90m"));
+    shop.open();
+    shop.enter(&sale, 2);
+    shop.open();
+    shop.wait_until(&sale, "drawn");
+    let printed = exits(&home, 0, &format!("{verify} --receipt entered.json --earlier early"));
+    assert!(printed.contains("off after people had entered"), "{printed}");
+
+    // An opening that the shop does not list is still a forgery.
+    let file = home.join("early").join("draw.json");
+    let mut early: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    early["opens_at"] = "2020-01-01T00:00:00.000Z".into();
+    fs::write(file, early.to_string()).unwrap();
+    assert!(exits(&home, 65, &format!("{verify} --earlier early")).contains("time of the opening"));
+}
+
+#[test]
 fn a_buyer_follows_real_draws_and_checks_them_again_without_the_shop() {
     let mut shop = DrawShop::start();
     shop.beacon.set_late(true);

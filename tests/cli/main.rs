@@ -30,6 +30,7 @@ mod order_archive;
 mod orders;
 mod oversized_files;
 mod payment_keys;
+mod plans;
 mod production;
 mod reads;
 mod recover;

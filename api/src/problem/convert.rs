@@ -13,6 +13,7 @@ impl From<TokenError> for Problem {
         match error {
             TokenError::Invalid => Self::new(Code::TokenInvalid),
             TokenError::Refused(reason) => Self::new(Code::TokenInvalid).detail(reason),
+            TokenError::KeyringMissing => Self::new(Code::NotReady),
             TokenError::Expired => Self::new(Code::TokenExpired),
         }
     }

@@ -5,6 +5,7 @@ use firstcome_api_types::message::{MessageAudience, MessageTest, NewMessage};
 use firstcome_api_types::op;
 use firstcome_domain::{Role, SaleId};
 
+use super::sale::TOTALS_TIME;
 use crate::client::{Remote, show};
 use crate::exit::Exit;
 use crate::output::{Format, object};
@@ -70,7 +71,8 @@ fn audience(text: &str) -> Result<MessageAudience, &'static str> {
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
-    let client = args.remote.client(Role::Admin)?;
+    // Counting reads every order.
+    let client = args.remote.client(Role::Admin)?.with_min_timeout(TOTALS_TIME);
     let is_sale = |id: &str| id.starts_with(SaleId::PREFIX);
     let call = match args.verb {
         Verb::Send { id, to, letter: Letter { title, text }, key } => {

@@ -27,7 +27,7 @@ use crate::output::{Format, cells, object, object_with_table};
 use crate::parse;
 
 /// As long as a node may take to add up a large sale.
-const TOTALS_TIME: Duration = Duration::from_mins(1);
+pub(super) const TOTALS_TIME: Duration = Duration::from_mins(1);
 
 #[derive(clap::Args)]
 #[command(after_help = "\

@@ -37,6 +37,8 @@ pub enum TokenError {
     Expired,
     /// Not accepted from one of the configured issuers either; the sentence says why.
     Refused(&'static str),
+    /// It names a key of the keyring, which this node has not received yet.
+    KeyringMissing,
 }
 
 /// From when until when a token is valid, in seconds since 1970.
@@ -229,6 +231,9 @@ pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenErro
         let (user, claims) = checked(key)?;
         return session_of(user, &claims).map(Bearer::Session).ok_or(TokenError::Invalid);
     }
+    if ring.is_none() && named.as_ref().is_some_and(|id| id.starts_with('k')) {
+        return Err(TokenError::KeyringMissing);
+    }
     let mut versions = keys.versions().filter(|version| !keys.is_retired(version.number));
     let version = versions.find(|version| is_named(&version.tokens)).ok_or(TokenError::Invalid)?;
     let (id, claims) = checked(&version.tokens)?;
@@ -310,6 +315,14 @@ mod tests {
             verify_at(&keys, &token, NOW),
             Ok(Bearer::Tool { id: USER, role: Role::Support })
         );
+    }
+
+    /// Story: a wiped node told buyers that their tokens were invalid until it had its snapshot.
+    #[test]
+    fn a_node_without_the_keyring_does_not_call_a_token_of_a_session_invalid() {
+        let keys = keys();
+        let token = with_header(&keys, &json!({ "typ": TOKEN_TYPE, "alg": "HS256", "kid": "k1" }));
+        assert_eq!(verify_at(&keys, &token, NOW), Err(TokenError::KeyringMissing));
     }
 
     #[test]

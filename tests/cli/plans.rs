@@ -1,0 +1,102 @@
+//! Changing plans on the command line.
+
+use serde_json::json;
+
+use crate::orders::{HOME, Shop};
+use crate::support::cluster::until;
+
+#[test]
+fn a_new_price_names_the_sales_that_keep_their_own() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 12.90EUR --stock 10", "id");
+    let create = format!("sale create --product {lamp} --units 1 --opens-at +1h");
+    let follows = shop.field(&format!("{create} --title Drop"), "id");
+    let own = shop.field(&format!("{create} --title Friends --price 9EUR"), "id");
+    let printed = shop.exits(0, &format!("product update {lamp} --price 129EUR"));
+    assert!(printed.contains(&format!("{own} (Friends) keeps its own price, 9.00")), "{printed}");
+    assert!(!printed.contains(&format!("{follows} (Drop) keeps")), "{printed}");
+    assert_eq!(shop.json(&format!("sale show {follows}"))["price"]["amount"], 12_900);
+
+    let until = |value: &str| {
+        shop.json(&format!("product update {lamp} --cancel-until={value}"))["cancel_until"].clone()
+    };
+    assert!(until("+2h").is_string());
+    assert!(until("").is_null());
+}
+
+#[test]
+fn staff_add_a_size_exchange_it_write_to_the_buyers_and_call_the_sale_off() {
+    let shop = Shop::start();
+    let runner = shop.field("product create --name Runner --price 99EUR --stock 0", "id");
+    let [small, large] = [41, 42].map(|size| {
+        shop.field(
+            &format!("product create --parent {runner} --option Size={size} --stock 3"),
+            "id",
+        )
+    });
+    let terms = "--opens-at now --limit-per-customer 2 --waitlist";
+    let create = format!("sale create --product {runner} --title Drop --variant {small}=2 {terms}");
+    let sale = shop.field(&create, "id");
+    let added = shop.json(&format!("sale add-variant {sale} --product {large} --units 2"));
+    let first = added["variants"][0]["sale_id"].as_str().expect("a sale");
+
+    let order = shop.field(&format!("order create --sale {first} --address {HOME}"), "number");
+    shop.exits(0, &format!("order pay {order}"));
+    let exchanged = shop.json(&format!("order exchange {order} --from {small} --to {large}"));
+    assert_eq!(exchanged["lines"][0]["product_id"], large.as_str());
+    let again = shop.exits(1, &format!("order exchange {order} --from {small} --to {large}"));
+    assert!(again.contains("must name one line of this order"), "{again}");
+
+    assert_eq!(shop.json(&format!("message audience {runner}"))["buyers"], 1);
+    let send = format!("message send {sale} --title Late --text Sorry --to");
+    assert!(shop.exits(64, &format!("{send} everybody")).contains("use buyers, line or all"));
+    let message = shop.field(&format!("{send} buyers"), "id");
+    until("the message is sent", || {
+        (shop.json(&format!("message show {message}"))["status"] == "sent").then_some(())
+    });
+
+    shop.exits(64, &format!("sale call-off {sale}"));
+    assert!(shop.json(&format!("sale call-off {sale} --reason Fire"))["called_off_at"].is_string());
+    assert_eq!(shop.json(&format!("order show {order}"))["status"], "canceled");
+    let totals = shop.exits(0, &format!("sale totals {sale}"));
+    assert!(totals.contains("orders left"), "{totals}");
+}
+
+#[test]
+fn buyers_ask_for_fewer_units_and_return_some_and_staff_scrap_what_they_cancel() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4 --waitlist", "id");
+    let buy = || {
+        let create = format!("order create --product {lamp} --quantity 2 --address {HOME}");
+        let number = shop.field(&create, "number");
+        shop.exits(0, &format!("order pay {number}"));
+        number
+    };
+    let (kept, canceled) = (buy(), buy());
+    shop.exits(64, &format!("order cancel {canceled} --scrap"));
+    shop.exits(0, &format!("order cancel {canceled} --staff --scrap"));
+    let stock = &shop.json(&format!("product show {lamp}"))["stock"];
+    assert_eq!(json!([stock["available"], stock["scrapped"]]), json!([0, 2]));
+
+    shop.exits(0, &format!("order ship {kept}"));
+    let asked = shop.json(&format!("order return {kept} --line {lamp}=1"));
+    assert_eq!(asked["lines"][0]["returning_quantity"], 1);
+
+    let join = format!("waitlist join --product {lamp} --quantity 3 --address {HOME}");
+    let place = shop.field(&join, "id");
+    assert_eq!(shop.json(&format!("waitlist update {place} --quantity 2"))["quantity"], 2);
+    assert!(shop.exits(1, &format!("waitlist update {place} --quantity 3")).contains("lowered"));
+}
+
+#[test]
+fn a_withdrawn_code_is_refused() {
+    let shop = Shop::start();
+    let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4 --no-shipping", "id");
+    let terms = "--units 1 --opens-at now --access code";
+    let sale = shop.field(&format!("sale create --product {lamp} --title Drop {terms}"), "id");
+    let codes = shop.json(&format!("sale access-codes {sale} --count 1"));
+    let code = codes["codes"][0].as_str().expect("a code");
+    assert_eq!(shop.json(&format!("sale revoke-codes {sale} {code}"))["revoked"], 1);
+    let refused = shop.exits(1, &format!("order create --sale {sale} --access-code {code}"));
+    assert!(refused.contains("access_code_invalid"), "{refused}");
+}
