@@ -59,7 +59,7 @@ fn staff_add_a_size_exchange_it_write_to_the_buyers_and_call_the_sale_off() {
     assert!(shop.json(&format!("sale call-off {sale} --reason Fire"))["called_off_at"].is_string());
     assert_eq!(shop.json(&format!("order show {order}"))["status"], "canceled");
     let totals = shop.exits(0, &format!("sale totals {sale}"));
-    assert!(totals.contains("orders left"), "{totals}");
+    assert!(totals.contains("call_off.orders_left"), "{totals}");
 }
 
 #[test]
@@ -82,10 +82,12 @@ fn buyers_ask_for_fewer_units_and_return_some_and_staff_scrap_what_they_cancel()
     let asked = shop.json(&format!("order return {kept} --line {lamp}=1"));
     assert_eq!(asked["lines"][0]["returning_quantity"], 1);
 
-    let join = format!("waitlist join --product {lamp} --quantity 3 --address {HOME}");
+    let ann = format!("--subject usr_{:026}", 1);
+    let join = format!("waitlist join --product {lamp} --quantity 3 --address {HOME} {ann}");
     let place = shop.field(&join, "id");
-    assert_eq!(shop.json(&format!("waitlist update {place} --quantity 2"))["quantity"], 2);
-    assert!(shop.exits(1, &format!("waitlist update {place} --quantity 3")).contains("lowered"));
+    let update = format!("waitlist update {place} {ann} --quantity");
+    assert_eq!(shop.json(&format!("{update} 2"))["quantity"], 2);
+    assert!(shop.exits(1, &format!("{update} 3")).contains("lowered"));
 }
 
 #[test]

@@ -10,6 +10,7 @@ use crate::effect::rules::notify_of_change;
 use crate::field;
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::{Money, Sealed};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
@@ -59,8 +60,8 @@ impl Rule for OrderAddressSet {
             follow_fee(draft, &mut order, &new, is_own)?;
         }
         order.address = Some(new.sealed);
-        // Before that, the confirmation is still to come, and will have the address.
-        if order.status == Status::Paid {
+        // A buyer who changes an unpaid order sees its total, and the confirmation will have the address.
+        if order.status == Status::Paid || (!is_own && draft.has(Feature::Mailings)) {
             notify_of_change(draft, &order, OrderNotice::AddressChanged);
         }
         let order = amend(draft, order, OrderEvent::AddressChanged);

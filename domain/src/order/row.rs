@@ -302,7 +302,7 @@ optional_fields! {
         pub access_code: Option<Digest>,
         /// The return window that its buyer was told. From level 3 on, as are the next.
         pub return_window_ms: Option<i64>,
-        /// The units of each pool that exchanges  took back.
+        /// The units of each pool that exchanges took back.
         pub exchanged: Vec<(PoolId, u32)>,
         /// Its lines as they were paid for, once an exchange has changed them.
         pub paid_lines: Vec<Line>,

@@ -123,5 +123,5 @@ async fn calling_off_undoes_what_is_not_shipped_and_tells_each_person_why() {
         "message": { "status": "sent", "queued": 4 },
     });
     has(&shop.get(&path(&sale, SALES, "/totals")).await["call_off"], &left);
-    assert!(shop.get("/v1/admin/events?limit=200").await.to_string().contains("sale.called_off"));
+    assert!(shop.get("/v1/admin/events?limit=100").await.to_string().contains("sale.called_off"));
 }

@@ -175,3 +175,17 @@ async fn an_exchange_takes_only_units_that_nobody_waits_for() {
     shop.act(ORDERS, &order, "/shipments", json!({})).await.is(201);
     exchange(&sizes[1], &sizes[0], 1).await.is_problem(409, "wrong_status");
 }
+
+#[tokio::test]
+async fn a_buyer_hears_when_staff_send_an_unpaid_order_where_the_fee_is_another() {
+    let shop = Shop::start().await;
+    let rule = |country: &str, fee: i64| json!({ "countries": [country], "fee": won(fee) });
+    shop.set_profile(json!({ "shipping": [rule("KR", 3_000), rule("JP", 9_000)] })).await;
+    let (ann, lamp) = (shop.person("ann").await, shop.lamp(json!({})).await);
+    let order = ann.order(&[line_of(&lamp, 1)]).await;
+    let mut abroad = address();
+    (abroad["country"], abroad["city"]) = ("JP".into(), "Tokyo".into());
+    let (to, body) = (path(&order, ORDERS, "/address"), json!({ "address": abroad }));
+    shop.send("PUT", &to, &shop.site.admin(), &body).await.is(200);
+    ann.mail().await.says(&["Tokyo", "24,000"]);
+}

@@ -195,6 +195,10 @@ fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     let address = facts.address.as_ref().filter(|_| !facts.order.status.is_terminal())?;
     w.say("mail-order-address-changed");
     w.address(address);
+    if facts.order.status == Status::PaymentPending {
+        // The shipping fee follows the country.
+        w.prices();
+    }
     w.say("mail-order-address-check");
     Some("mail-order-address-changed-subject")
 }
