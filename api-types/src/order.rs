@@ -20,6 +20,7 @@ use crate::words::{self, end_reason_word, source_word};
 /// A purchase.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Order)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags of the JSON object")]
 pub struct OrderBody {
     /// Always `order`.
     #[schema(example = "order")]
@@ -149,6 +150,7 @@ pub struct TaxBody {
 /// One line of an order.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = OrderLine)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags of the JSON object")]
 pub struct LineBody {
     /// `sal_...`; absent for general stock.
     #[serde(skip_serializing_if = "Option::is_none")]

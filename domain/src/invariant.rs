@@ -129,7 +129,7 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
     rows.each::<DrawLeaf>(&mut |leaf| check.leaf(leaf))?;
     rows.each::<Draw>(&mut |draw| check.draw(draw))?;
     rows.each::<UnitsWait>(&mut |wait| {
-        check.undrawn.extend((check.now < wait.until).then_some(wait.sale))
+        check.undrawn.extend((check.now < wait.until).then_some(wait.sale));
     })?;
     rows.each::<Product>(&mut |product| check.product(product))?;
     rows.each::<Order>(&mut |order| check.order(order))?;

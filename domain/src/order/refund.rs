@@ -140,8 +140,8 @@ fn requested(
     let free = left.saturating_sub(promised);
     let amount = command.amount.unwrap_or_else(|| {
         let price = price_of(order, &units);
-        let fee = if is_exact { needless_fee(order, &units) } else { 0 };
-        if is_last { left } else { price.saturating_add(fee).min(free).max(price) }
+        let shipping = if is_exact { needless_fee(order, &units) } else { 0 };
+        if is_last { left } else { price.saturating_add(shipping).min(free).max(price) }
     });
     let is_nothing = amount == 0 && !has_units;
     if is_nothing || amount > free || units.iter().zip(&all).any(|(asked, left)| asked > left) {

@@ -292,7 +292,9 @@ fn everybody_is_told_whatever_staff_change_in_a_drop() {
                 .or_else(|| Some((ADMIN, by_staff(&shop, step)?)))
                 .unwrap_or_else(|| (Actor::Node, by_node(&shop, step)));
             let before = shop.memory.clone();
-            facts(&shop.ask(actor, action)).into_iter().for_each(|what| count(what, 1));
+            for what in facts(&shop.ask(actor, action)) {
+                count(what, 1);
+            }
             witness.see(&before, &shop.memory, actor)?;
             require_kept_promises(&before, &shop)?;
             let mut entries = shop.memory.all::<WaitlistEntry>();

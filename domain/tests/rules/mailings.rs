@@ -182,8 +182,8 @@ fn calling_off_undoes_all_orders_while_the_outbox_stands_still_and_tells_each_pe
     for number in 1..=150 {
         quickly(&mut shop, Actor::Node, captured(number, "cap", PRICE));
     }
-    let ship = OrderShip { id: oid(1), tracking_no: None, carrier: None };
-    shop.done(STAFF, Action::OrderShip(ship));
+    let parcel = OrderShip { id: oid(1), tracking_no: None, carrier: None };
+    shop.done(STAFF, Action::OrderShip(parcel));
     let mails = |shop: &Shop| {
         shop.memory.all::<Effect>().filter(|it| matches!(it.work, Work::Mail(_))).count()
     };

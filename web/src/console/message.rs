@@ -92,7 +92,7 @@ async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Resul
             errors.check(name, form::clean(v, &typed, most, name == "text")).unwrap_or_default()
         });
     errors.finish(v)?;
-    let mut test = None;
+    let mut trial = None;
     match v.form_value("step") {
         "send" => {
             let send =
@@ -100,11 +100,11 @@ async fn submit(v: &Visit, kind: &str, id: &str, people: &AudienceBody) -> Resul
             let message = v.submit(send(id, &NewMessage { to, subject, text })).await?;
             return Ok(Page::Redirect(format!("/console/messages/{}", message.id)));
         }
-        "test" => test = Some(v.send(op::test_message(&MessageTest { subject, text })).await?),
+        "test" => trial = Some(v.send(op::test_message(&MessageTest { subject, text })).await?),
         _ => {}
     }
     let body = html! {
-        @if let Some(test) = &test { (checklist::report(v, test)) }
+        @if let Some(trial) = &trial { (checklist::report(v, trial)) }
         p { (text!(v, "plans-to")) ": " strong { (label) } }
         div.waiting.message {
             h2 { (v.form_value("subject")) }

@@ -34,8 +34,8 @@ async fn a_message_reaches_each_person_once_and_its_text_stays_text() {
     let (head, html) = file.split_once("Content-Type: text/html").unwrap();
     assert!(html.contains("&lt;b&gt;Late") && !html.contains("<b>Late"), "{html}");
     assert!(!head.split("\r\n\r\n").next().unwrap().contains("Bcc"));
-    let sent = json!({ "id": message["id"], "status": "sent", "queued": 2 });
-    has(&shop.get(&path(&message, "/v1/admin/messages", "")).await, &sent);
+    let done = json!({ "id": message["id"], "status": "sent", "queued": 2 });
+    has(&shop.get(&path(&message, "/v1/admin/messages", "")).await, &done);
     assert!(
         shop.get("/v1/admin/audit-log").await.to_string().contains(message["id"].as_str().unwrap())
     );

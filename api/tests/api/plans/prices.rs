@@ -111,10 +111,10 @@ async fn a_pre_order_that_slips_reaches_its_unshipped_orders_and_its_line() {
     bo.mails().await;
 
     shop.patch(PRODUCTS, &lamp, json!({ "ships_from": "2099-06-01" })).await.is(200);
-    let slipped = json!({
+    let late = json!({
         "ships_from": "2099-06-01", "ships_from_changed": true, "ordered_ships_from": "2099-02-01",
     });
-    has(&ann.get("/v1/orders", &waits).await["lines"], &json!([slipped, slipped]));
+    has(&ann.get("/v1/orders", &waits).await["lines"], &json!([late, late]));
     has(&bo.get("/v1/orders", &shipped).await["lines"], &json!([{ "ships_from": "2099-02-01" }]));
     ann.mail().await.says(&["A new shipping date", "Jun 1, 2099"]).lacks(&["place"]);
     cy.mail().await.says(&["Jun 1, 2099", "You keep your place"]);
