@@ -123,7 +123,6 @@ const REJECT: Spec = Spec {
 const REINSTATE: Spec = Spec {
     operation: op::reinstate_order::OPERATION,
     summary: "Places a new, unpaid order with the lines, prices and address of an expired one, if the units are free and nobody waits for them.",
-    key: KeyRule::Required,
     permission: Permission::OrdersCreate,
     codes: &[
         Code::WrongStatus,
