@@ -1,6 +1,7 @@
 //! Accounts and sessions: from the first mail to the last logout.
 
 use firstcome_api::ApiOptions;
+use firstcome_domain::user::User;
 use firstcome_domain::{Role, View as _};
 use serde_json::{Value, json};
 
@@ -469,12 +470,13 @@ async fn keys_named(site: &Site, name: &str) -> Vec<(u64, String)> {
 #[tokio::test(flavor = "multi_thread")]
 async fn nobody_notices_that_a_key_of_the_cluster_is_replaced() {
     let site = Site::start().await;
-    signed_up(&site, "a@example.com").await;
+    let user = signed_up(&site, "a@example.com").await;
     let old = logged_in(&site, "a@example.com").await;
     let ask = json!({ "email": "b@example.com" });
     post(&site, "/v1/auth/email-verifications", &ask).send().await.is(202);
     let sent = code(&site, "b@example.com", 1).await;
-    post(&site, "/v1/auth/password-resets", &json!({ "email": "a@example.com" })).send().await;
+    let ask = json!({ "email": "a@example.com" });
+    post(&site, "/v1/auth/password-resets", &ask).send().await.is(202);
     let reset = site.mailed(|mail| {
         let rest = mail.split_once("rst_")?.1;
         Some(format!("rst_{}", rest.split_whitespace().next()?))
@@ -507,6 +509,14 @@ async fn nobody_notices_that_a_key_of_the_cluster_is_replaced() {
     let token = confirmed.is(200)["verification_token"].as_str().unwrap().to_owned();
     let body = sign_up_body("b@example.com", &token);
     post(&site, "/v1/auth/sign-up", &body).send().await.is(201);
+    // A request that crosses the move of its account to the new key would miss the account.
+    let id = user["id"].as_str().unwrap().parse().unwrap();
+    crate::support::shop::eventually(async || {
+        let row = site.node.read(|rows| rows.get::<User>(id)).unwrap().unwrap();
+        let key = row.account.as_ref().unwrap().email_key;
+        if key == 2 { Ok(()) } else { Err(format!("e-mail key {key}")) }
+    })
+    .await;
     let ask = json!({ "email": "a@example.com" });
     post(&site, "/v1/auth/email-verifications", &ask).send().await.is(202);
     site.mailed(|mail| mail.contains("already have an account").then_some(())).await;
@@ -589,7 +599,7 @@ async fn nothing_of_an_erased_account_is_left_in_receipts() {
     };
     assert_eq!(reveal().send().await.is(201)["email"], "a@example.com");
     let id = user["id"].as_str().unwrap().parse().unwrap();
-    let row = site.node.read(|rows| rows.get::<firstcome_domain::user::User>(id)).unwrap().unwrap();
+    let row = site.node.read(|rows| rows.get::<User>(id)).unwrap().unwrap();
     let account = row.account.clone().unwrap();
     let erased = site.ask("DELETE", "/v1/me").token(access(&tokens)).send().await;
     assert_eq!(erased.status, 204);
@@ -753,7 +763,7 @@ async fn erase_makes_old_rows_unreadable() {
     cancel.send().await.is(201);
     let key_before = {
         let id: firstcome_domain::UserId = user["id"].as_str().unwrap().parse().unwrap();
-        let row = site.node.read(|rows| rows.get::<firstcome_domain::user::User>(id)).unwrap();
+        let row = site.node.read(|rows| rows.get::<User>(id)).unwrap();
         row.unwrap().data_key.clone().unwrap().0
     };
     let person = format!("/v1/admin/users/{}/reveals", user["id"].as_str().unwrap());
