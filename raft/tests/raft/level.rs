@@ -32,7 +32,11 @@ async fn a_new_cluster_is_at_the_highest_level_before_its_first_command() {
     open_sale(&cluster.node(1), 10).await;
     for node in cluster.running() {
         assert_eq!(level(&node).await, Level::KNOWN);
-        assert_eq!(audited(&node), ["FeatureLevelRaise", "ProductCreate", "SaleCreate"]);
+        // One raise for each level above the first.
+        assert_eq!(
+            audited(&node),
+            ["FeatureLevelRaise", "FeatureLevelRaise", "ProductCreate", "SaleCreate"]
+        );
     }
     cluster.assert_equal_hashes().await;
 }

@@ -271,8 +271,8 @@ async fn a_dead_learner_is_removed_but_a_dead_voter_is_not() {
     eventually("the join and the removal are in the audit log", || async {
         let entry =
             |seq| node.read(|rows| Some(rows.get::<AuditEntry>(seq)?.target.clone())).ok()?;
-        // The first entry set the feature level.
-        let mut log: Vec<_> = (2..).map_while(entry).collect();
+        // The first entries set the feature level.
+        let mut log: Vec<_> = (3..).map_while(entry).collect();
         log.dedup();
         (log == ["let n4 join as member 4", "remove dead learner 4"]).then_some(())
     })
