@@ -113,16 +113,10 @@ fn a_repeated_command_gets_the_first_outcome() {
                 command.receipt = Some(key(u8::try_from(place + 100).unwrap(), 0));
             }
             let first = run.propose(command.clone()).clone();
-            // A return that is withdrawn gives its order an earlier timer back.
-            let is_due = run.memory.next_due().is_some_and(|at| at.get() <= run.now);
             let copy = run.propose(command).clone();
             // Every wrong code counts.
             let is_wrong = copy.outcome == Outcome::Refused(Refusal::CodeInvalid);
-            prop_assert!(
-                copy.changes.is_empty() || is_wrong || is_due,
-                "the copy of {:?} acted",
-                step
-            );
+            prop_assert!(copy.changes.is_empty() || is_wrong, "the copy of {:?} acted", step);
             // Whatever the state says by now: the key was decided, unless it was refused ahead of the
             // rules, the refusal is one that is forgotten, or the first one shut its asker out.
             let is_denied = first.outcome == Outcome::Refused(Refusal::PermissionDenied)
