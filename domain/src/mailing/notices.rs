@@ -28,7 +28,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
     }
     let mut due: BTreeMap<MessageId, Mailing> = BTreeMap::new();
     for (content, pool) in changes(draft) {
-        // Whoever waited before this decision; it may have served them on the new terms.
+        // Look at the line before this decision, which may have served it on the new terms.
         let has_line = draft.base().get::<Pool>(pool).is_some_and(|pool| pool.waiting > 0);
         if let Some(target) = target_of(draft, &content, pool)
             && (has_line || content == Content::ShipsFrom)

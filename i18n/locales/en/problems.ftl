@@ -315,7 +315,7 @@ problem-node_draining-detail = This node is shutting down. Use another node.
 
 problem-not_ready-title = Not ready
 problem-not_ready-detail = This node cannot do this yet. Retry after the time in Retry-After.
-problem-not_waiting-detail = This place has ended, or has become an order.
+problem-not_waiting-detail = This place has ended, or has become an order. Read the entry again to see which.
 problem-not_waiting-title = No longer in line
 
 problem-outcome_unknown-title = Outcome unknown
