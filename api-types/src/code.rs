@@ -111,6 +111,9 @@ codes! {
     WaitlistOff "waitlist_off" 409 final;
     AlreadyWaiting "already_waiting" 409 final;
     NotWaiting "not_waiting" 409 final;
+    EntryRemoved "entry_removed" 409 final;
+    NotDisclosed "not_disclosed" 409 final;
+    DrawIntervention "draw_intervention" 409 final;
     NotSoldOut "not_sold_out" 409 final;
     WaitlistFull "waitlist_full" 409 final;
     NotEnoughUnits "not_enough_units" 409 final;

@@ -29,6 +29,10 @@ pub struct DrawBody {
     #[serde(default)]
     #[schema(required = true, example = json!([]))]
     pub earlier_openings: Vec<String>,
+    /// The sale was closed first, so it is never drawn.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub closed_before_draw: bool,
     /// Leaves, those of entries that were given up included.
     pub entries: u32,
     /// The RFC 9162 Merkle tree hash of the leaves.
@@ -63,7 +67,10 @@ impl DrawBody {
             Randomness::Beacon(chain) => Some(BeaconBody::of(chain)),
             Randomness::Local { .. } => None,
         });
+        // Local randomness comes for every frozen list.
+        let is_to_come = draw.randomness.is_some() || (draw.root.is_some() && beacon.is_none());
         Self {
+            closed_before_draw: sale.closed && !is_to_come,
             object: "draw".into(),
             sale_id: sale.id.to_string(),
             state: draw.state().as_str().into(),

@@ -51,6 +51,7 @@ pub mod op;
 pub mod operation;
 pub mod order;
 pub mod order_archive;
+pub mod outcome;
 pub mod password;
 pub mod patch;
 pub mod payment;

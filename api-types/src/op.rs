@@ -7,9 +7,9 @@ use crate::list::List;
 use crate::{
     access_code, address, api_key, audit, auth, certificate, cluster, diagnosis, draw, effect,
     empty, event, extension, file, health, image, import, keyring, ledger, me, membership, message,
-    money, operations, order, order_archive, payment, payment_method, product, reconciliation,
-    refund, sale, sale_totals, second_factor, session, settings, setup, shop, stock, time, upgrade,
-    user, waitlist, webhook, wishlist,
+    money, operations, order, order_archive, outcome, payment, payment_method, product,
+    reconciliation, refund, sale, sale_totals, second_factor, session, settings, setup, shop,
+    stock, time, upgrade, user, waitlist, webhook, wishlist,
 };
 
 operations! {
@@ -26,6 +26,8 @@ operations! {
     get_draw(id): Get "/v1/sales/{id}/draw" => draw::DrawBody;
     list_draw_leaves(id): Get "/v1/sales/{id}/draw/leaves" => List<draw::LeafBody>;
     download_draw_leaves(id): Get "/v1/sales/{id}/draw/leaves.txt" as "text/plain";
+    get_draw_outcome(id): Get "/v1/sales/{id}/draw/outcome" => outcome::OutcomeBody;
+    list_draw_places(id): Get "/v1/sales/{id}/draw/outcome/places" => outcome::PlacesBody;
     get_line(id): Get "/v1/sales/{id}/line" => draw::LineBody;
     get_image(id): Get "/v1/images/{id}" as "image/*";
     create_order(): Post "/v1/orders", order::NewOrder => order::OrderBody;
@@ -132,6 +134,11 @@ operations! {
     export_orders(): Get "/v1/admin/exports/orders" as "text/csv";
     export_products(): Get "/v1/admin/exports/products" as "text/csv";
     export_ledger(): Get "/v1/admin/exports/ledger" as "text/csv";
+    export_waitlist_entries(): Get "/v1/admin/exports/waitlist-entries" as "text/csv";
+    list_sale_entries(id): Get "/v1/admin/sales/{id}/waitlist-entries"
+        => List<waitlist::LineEntryBody>;
+    remove_waitlist_entry(id): Post "/v1/admin/waitlist-entries/{id}/removals",
+        waitlist::EntryRemoval => waitlist::LineEntryBody;
     extend_order(id): Post "/v1/admin/orders/{id}/extensions", extension::NewExtension
         => order::OrderBody;
     extend_sale_orders(id): Post "/v1/admin/sales/{id}/extensions", extension::NewExtension

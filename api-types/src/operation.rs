@@ -19,6 +19,9 @@ pub const JSON: &str = "application/json";
 /// How the paths of the versioned API begin.
 pub const PREFIX: &str = "/v1/";
 
+/// The header with which staff have a write refused if it would be an intervention in a draw.
+pub const INTERVENTIONS: &str = "X-Draw-Interventions";
+
 /// An HTTP method.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Verb {
@@ -129,15 +132,30 @@ pub struct Call {
     pub key: Option<String>,
     /// For `If-Match`.
     pub version: Option<String>,
+    /// For [`INTERVENTIONS`].
+    pub refuses_interventions: bool,
 }
 
 impl Operation {
+    /// Whether staff change the shop with it. Such operations read [`INTERVENTIONS`].
+    pub fn is_staff_write(&self) -> bool {
+        self.verb != Verb::Get && self.path.starts_with("/v1/admin/")
+    }
+
     /// A request whose operation is chosen at run time, or whose body is built from a table of fields.
     /// Prefer the typed functions of [`crate::op`].
     pub fn request<T>(&'static self, ids: &[&str], body: Option<Bytes>) -> Request<T> {
         let body = body.or_else(|| (self.verb == Verb::Post).then_some(Bytes::from_static(b"{}")));
         let ids = ids.iter().map(|&id| id.to_owned()).collect();
-        let call = Call { operation: self, ids, query: Vec::new(), body, key: None, version: None };
+        let call = Call {
+            operation: self,
+            ids,
+            query: Vec::new(),
+            body,
+            key: None,
+            version: None,
+            refuses_interventions: false,
+        };
         Request { call, response: PhantomData }
     }
 

@@ -37,7 +37,8 @@ pub struct ProblemBody {
     /// Of `price_changed`: what the order would cost now.
     #[serde(default, deserialize_with = "crate::lenient::optional_money")]
     pub total: Option<MoneyBody>,
-    /// Of `orders_open`: `open_orders`, `money_owed`, or both.
+    /// Of `orders_open`: `open_orders`, `money_owed`, or both. Of `draw_intervention`: the fields of the
+    /// outcome that would grow.
     #[serde(default)]
     pub causes: Vec<String>,
 }

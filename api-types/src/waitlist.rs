@@ -61,6 +61,10 @@ pub struct WaitlistEntryBody {
     /// Why it ended without an order.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<words::WaitlistEntryEnd>,
+    /// What staff wrote when they removed it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "Entered with many accounts.")]
+    pub removal_reason: Option<String>,
     /// Where the order will go; shown only for a single entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "crate::lenient::optional_address")]
@@ -92,6 +96,7 @@ impl WaitlistEntryBody {
             on_offer: true,
             name: None,
             terms_changed_at: None,
+            removal_reason: None,
             draw: None,
             order_id: entry.order.map(|id| id.to_string()),
             reason: entry.reason.map(EntryEnd::as_str).map(Into::into),
@@ -153,6 +158,77 @@ pub struct NewWaitlistEntry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "7K3M-Q9XD-2HRT-B8WN")]
     pub access_code: Option<String>,
+}
+
+/// A place in the line of a sale, as staff see it.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = LineEntry)]
+pub struct LineEntryBody {
+    /// Always `waitlist_entry`.
+    #[schema(example = "waitlist_entry")]
+    pub object: Cow<'static, str>,
+    /// `wle_...`
+    pub id: String,
+    /// `sal_...`: the sale or its variant; `prd_...` for general stock.
+    pub sale_id: String,
+    /// `usr_...`
+    pub customer_id: String,
+    pub status: words::WaitlistEntryStatus,
+    /// Units.
+    pub quantity: u32,
+    /// Its place in the draw, from 0; `null` before the draw, and for later entries.
+    pub place: Option<u32>,
+    /// The order that it became.
+    pub order_id: Option<String>,
+    /// Why it ended without an order.
+    pub reason: Option<words::WaitlistEntryEnd>,
+    /// What staff wrote when they removed it.
+    #[schema(example = "Entered with many accounts.")]
+    pub removal_reason: Option<String>,
+    pub created_at: String,
+    /// The log entry that put the customer in line.
+    pub ticket: u64,
+}
+
+impl LineEntryBody {
+    /// Shows an entry.
+    pub fn of(entry: &WaitlistEntry, place: Option<u32>, removal_reason: Option<String>) -> Self {
+        let WaitlistEntryBody {
+            object,
+            id,
+            status,
+            quantity,
+            order_id,
+            reason,
+            created_at,
+            ticket,
+            ..
+        } = WaitlistEntryBody::of(entry, None);
+        let (sale_id, customer_id) = (words::pool_text(entry.pool), entry.customer.to_string());
+        Self {
+            object,
+            id,
+            sale_id,
+            customer_id,
+            status,
+            quantity,
+            place,
+            order_id,
+            reason,
+            removal_reason,
+            created_at,
+            ticket,
+        }
+    }
+}
+
+/// Why staff remove an entry.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EntryRemoval {
+    /// Its owner is mailed this.
+    #[schema(min_length = 1, max_length = 200, example = "Entered with many accounts.")]
+    pub reason: String,
 }
 
 #[cfg(test)]

@@ -134,6 +134,18 @@ words! {
     DrawRandomness { Beacon "beacon", Local "local" }
     /// Where a draw is.
     DrawState { Collecting "collecting", Frozen "frozen", Drawn "drawn" }
+    /// Where the sale of a draw's outcome is.
+    OutcomeState { Serving "serving", Closed "closed", CalledOff "called_off" }
+    /// Which term of a draw was changed.
+    DrawChange {
+        Price "price", PerCustomerLimit "per_customer_limit", PayWithinSeconds "pay_within_seconds",
+        Shipping "shipping"
+    }
+    /// What became of a place in a draw.
+    Fate {
+        Holding "holding", Paid "paid", Unpaid "unpaid", Left "left", OverLimit "over_limit",
+        Waiting "waiting", RemovedByShop "removed_by_shop"
+    }
     /// What counts as one person.
     Identity { Account "account", Mailbox "mailbox", Claim "claim" }
     /// Who may buy in a sale.
@@ -156,7 +168,7 @@ words! {
         ByCustomer "by_customer", Bought "bought", SaleClosed "sale_closed",
         UserBlocked "user_blocked", AlreadyHolding "already_holding",
         TooManyPendingOrders "too_many_pending_orders", LimitReached "limit_reached",
-        NotOrderable "not_orderable"
+        NotOrderable "not_orderable", RemovedByShop "removed_by_shop"
     }
     /// What a user may do.
     Role { Customer "customer", Support "support", Operator "operator", Admin "admin" }

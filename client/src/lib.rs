@@ -4,6 +4,7 @@
 //! the router of their own node. Both send what [`encode`] makes of a call.
 
 use bytes::Bytes;
+use firstcome_api_types::operation::INTERVENTIONS;
 use firstcome_api_types::operation::{Call, Request};
 use http::{HeaderMap, Response, header};
 use serde::de::DeserializeOwned;
@@ -62,6 +63,9 @@ pub fn encode(call: &Call, base: &str, token: Option<&str>) -> http::Result<http
     }
     if let Some(version) = &call.version {
         request = request.header(header::IF_MATCH, version);
+    }
+    if call.refuses_interventions {
+        request = request.header(INTERVENTIONS, "refuse");
     }
     if call.body.is_some() {
         request = request.header(header::CONTENT_TYPE, call.media());

@@ -72,7 +72,7 @@ pub use crate::user::command::{
     PasswordReset, UserErase, UserManage, UserSignUp, UserUpdate,
 };
 use crate::view::View;
-pub use crate::waitlist::command::{WaitlistJoin, WaitlistLeave, WaitlistLower};
+pub use crate::waitlist::command::{WaitlistJoin, WaitlistLeave, WaitlistLower, WaitlistRemove};
 pub use crate::webhook::command::{
     RoundEnd, WebhookCreate, WebhookRemove, WebhookReplay, WebhookReport, WebhookRotate,
     WebhookTest, WebhookUpdate,
@@ -319,6 +319,7 @@ macro_rules! list_commands {
     216 OrderReturnLines,
     217 OrderExchange,
     218 SettingsExtraUpdate,
+    219 WaitlistRemove,
     $($more)*
     } };
 }

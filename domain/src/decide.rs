@@ -10,6 +10,7 @@ use crate::audit::rules as audit;
 use crate::change::Change;
 use crate::command::{Action, Actor, Command, WaitlistJoin, WishlistSet};
 use crate::draft::Draft;
+use crate::draw::outcome::terms;
 use crate::extension::rules as extension;
 use crate::journal::event::Event;
 use crate::journal::receipt::{OutcomeBytes, Receipt, ReceiptKey, ReceiptScope};
@@ -345,6 +346,7 @@ fn end<V: View>(
     answer: Answer,
     receipt: Option<(ReceiptKey, Millis)>,
 ) -> Decision {
+    terms::follow(&mut draft);
     notices::follow(&mut draft);
     calls::follow(&mut draft);
     checks::ledger_explains_accounts(&draft);

@@ -14,6 +14,7 @@ use crate::journal::event::Event;
 use crate::journal::row::{Journal, LedgerEntry};
 use crate::kernel::actor::Actor;
 use crate::kernel::feature::Feature;
+use crate::kernel::id::UserId;
 use crate::kernel::id::derived;
 use crate::kernel::key::Key;
 use crate::kernel::row::{Due, TableId};
@@ -74,6 +75,11 @@ impl<'a, V: View> Draft<'a, V> {
     /// From here on, movements and events are this actor's.
     pub(crate) fn act_as(&mut self, actor: Actor) {
         self.acting = actor;
+    }
+
+    /// Whether somebody other than this customer or the node acts.
+    pub(crate) fn is_staff_act_on(&self, customer: UserId) -> bool {
+        self.acting.user().is_some_and(|user| user != customer)
     }
 
     /// The rows before this decision.

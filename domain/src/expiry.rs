@@ -16,7 +16,8 @@ use crate::kernel::value::Millis;
 use crate::session::row::{Session, SessionsByEnd};
 use crate::throttle::row::{LoginFailures, LoginFailuresByEnd};
 use crate::view::View;
-use crate::waitlist::row::{WaitlistEnded, WaitlistEntry};
+use crate::waitlist::queue;
+use crate::waitlist::row::WaitlistEnded;
 
 const FIRST: Millis = Millis::new(i64::MIN);
 
@@ -55,7 +56,7 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>, room: usize) -> usize {
         left = left.saturating_sub(1);
     }
     for (_, id) in entries(draft.base(), now, left) {
-        draft.delete::<WaitlistEntry>(id);
+        queue::delete(draft, id);
         left = left.saturating_sub(1);
     }
     for revision in lazy::over(draft.base(), left) {

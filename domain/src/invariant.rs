@@ -22,6 +22,7 @@
 //! | S15 | an order's total is the price of its lines and its shipping fee |
 //! | W1 | a pool counts its waiting entries; a customer has one in each line, and at most 20; one is passed over only while its customer has an unpaid order of the sale |
 //! | W2 | a draw has a leaf for each index, and counts the entries that wait for its cursor |
+//! | W3 | the outcome of a draw counts its places, and its free units are the available ones until the sale closes |
 //! | E1 | a payment has an effect exactly when its provider has to be asked something, and for that |
 //! | A1 | a customer with saved addresses has exactly one default |
 //! | U1 | no two users have the same e-mail address |
@@ -38,6 +39,7 @@ use std::fmt;
 
 use crate::address::row::Address;
 use crate::audit::row::{AuditEntry, AuditHead};
+use crate::draw::outcome::row::{DrawOutcome, DrawPlace, Fate, OutcomeState};
 use crate::draw::row::{Draw, DrawLeaf};
 use crate::effect::row::{Effect, Work};
 use crate::journal::row::{Journal, LedgerEntry};
@@ -86,6 +88,7 @@ pub enum Rule {
     E1,
     W1,
     W2,
+    W3,
     A1,
     U1,
     U2,
@@ -128,6 +131,8 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
     rows.each::<WaitlistEntry>(&mut |entry| check.waiting(entry))?;
     rows.each::<DrawLeaf>(&mut |leaf| check.leaf(leaf))?;
     rows.each::<Draw>(&mut |draw| check.draw(draw))?;
+    rows.each::<DrawPlace>(&mut |place| check.place(place))?;
+    rows.each::<DrawOutcome>(&mut |outcome| check.outcome(outcome))?;
     rows.each::<UnitsWait>(&mut |wait| {
         check.undrawn.extend((check.now < wait.until).then_some(wait.sale));
     })?;
@@ -196,6 +201,7 @@ struct Check {
     is_on_hold: bool,
     lines: BTreeMap<PoolId, Waiters>,
     leaves: BTreeMap<SaleId, u32>,
+    fates: BTreeMap<(SaleId, &'static str), u32>,
     /// Lines whose free units wait for a draw, or for one of its entries.
     undrawn: BTreeSet<SaleId>,
     passed_over: Vec<(PoolId, UserId)>,
@@ -443,6 +449,21 @@ impl Check {
         let unreached = line.map(|line| line.unreached.clone()).unwrap_or_default();
         self.require(leaves == draw.entries && unreached == draw.unreached, Rule::W2, || {
             format!("{draw:?} has {leaves} leaves, and {unreached:?} wait for its cursor")
+        });
+    }
+
+    fn place(&mut self, place: &DrawPlace) {
+        let count = self.fates.entry((place.sale, place.fate.as_str())).or_default();
+        *count = count.saturating_add(1);
+    }
+
+    fn outcome(&mut self, outcome: &DrawOutcome) {
+        let fates =
+            Fate::ALL.map(|it| self.fates.remove(&(outcome.sale, it.as_str())).unwrap_or(0));
+        let free = self.pools.get(&PoolId::Sale(outcome.sale)).map(|it| it.balances.available);
+        let is_free = outcome.state != OutcomeState::Serving || free == Some(outcome.units.free());
+        self.require(fates == outcome.fates && is_free, Rule::W3, || {
+            format!("{outcome:?} has the places {fates:?}, and {free:?} available")
         });
     }
 

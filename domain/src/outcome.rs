@@ -462,6 +462,8 @@ pub enum Refusal {
     AccessCodeInvalid,
     /// The entry is no longer in line.
     NotWaiting,
+    /// Staff have removed the customer's entry from this draw. From level 3 on.
+    EntryRemoved,
 }
 
 impl Refusal {
@@ -556,6 +558,7 @@ impl Refusal {
             Self::DataKeyDiffers | Self::ImageIncomplete => "not_ready",
             Self::ImageInUse { .. } => "image_in_use",
             Self::NotWaiting => "not_waiting",
+            Self::EntryRemoved => "entry_removed",
             Self::WaitlistOff => "waitlist_off",
             Self::AlreadyWaiting { .. } => "already_waiting",
             Self::NotSoldOut => "not_sold_out",

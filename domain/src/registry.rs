@@ -13,6 +13,9 @@ use crate::address::row::{Address, AddressesByCustomer, AddressesWithoutCountry}
 use crate::api_key::row::{ApiKey, ApiKeysByEnd, ApiKeysByTicket};
 use crate::audit::row::{AuditEntry, AuditHead};
 use crate::cluster::row::FeatureLevel;
+use crate::draw::outcome::row::{
+    DrawOutcome, DrawPlace, DrawsPastEntrants, EarlyFate, RemovedAhead,
+};
 use crate::draw::row::{Draw, DrawLeaf, DrawsAwaited, Entrant};
 use crate::effect::queue::MailByPriority;
 use crate::effect::row::{CallsByQueue, Effect, EffectsByNext, EffectsByTicket, EffectsFailed};
@@ -56,6 +59,7 @@ use crate::user::row::{
     UsersWithoutMailbox,
 };
 use crate::waitlist::pace::Pace;
+use crate::waitlist::row::EntryRemoval;
 use crate::waitlist::row::{
     EntriesByPool, WaitingBySize, WaitingByTicket, WaitingWithoutCountry, WaitlistByCustomer,
     WaitlistEnded, WaitlistEntry,
@@ -127,6 +131,7 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<MailingsUnderWay>(),
     IndexDef::of::<EntriesByPool>(),
     IndexDef::of::<ExchangedOrdersByPool>(),
+    IndexDef::of::<DrawsPastEntrants>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]
@@ -262,7 +267,8 @@ rows! {
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
-    MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse
+    MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawOutcome, DrawPlace, EarlyFate,
+    RemovedAhead, EntryRemoval
 }
 #[cfg(feature = "next")]
 rows! {
@@ -271,7 +277,8 @@ rows! {
     AuditHead, WaitlistEntry, Extension, TestClock, Webhook, WebhookProgress, Reconciliation,
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
-    MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, OrderNote
+    MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawOutcome, DrawPlace, EarlyFate,
+    RemovedAhead, EntryRemoval, OrderNote
 }
 
 /// Lists the kinds of rows that have due times.

@@ -166,6 +166,8 @@ named! {
         DrawTakesLateEntry = "draw_takes_late_entry",
         /// An entry that comes after the draw has it thrown again, with other randomness.
         DrawThrownAgain = "draw_thrown_again",
+        /// The outcome of a draw says that a winner whom staff removed did not pay.
+        RemovedWinnerUnpaid = "removed_winner_unpaid",
     }
 }
 

@@ -19,7 +19,7 @@ pub struct FairnessKeys {
 }
 
 /// What a cluster signs about a draw.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub enum Statement {
     /// This leaf has this index in the list of a line.
     Entry {
@@ -43,6 +43,13 @@ pub enum Statement {
         /// The hash of the local secret; zeros with a beacon.
         commitment: Hash,
     },
+    /// This is what became of the draw with this list.
+    Outcome {
+        /// The hash of the list.
+        root: Hash,
+        /// The outcome without its signature, as canonical JSON.
+        json: String,
+    },
 }
 
 impl Statement {
@@ -56,6 +63,9 @@ impl Statement {
             Self::Entry { sale, index, leaf } => {
                 let head = format!("firstcome.draw.entry.v1{sale}");
                 [head.as_bytes(), &index.to_be_bytes(), leaf].concat()
+            }
+            Self::Outcome { root, json } => {
+                [b"firstcome.draw.outcome.v1".as_slice(), root, json.as_bytes()].concat()
             }
             Self::Root { sale, entries, root, round, commitment } => {
                 let head = format!("firstcome.draw.root.v1{sale}");

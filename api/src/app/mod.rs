@@ -19,6 +19,7 @@ use crate::limit::rate::Limits;
 use crate::openapi::spec::Spec;
 use crate::response::cache::ResponseCache;
 use crate::response::coalesce::SharedRound;
+use crate::response::outcomes::Outcomes;
 use crate::response::stream::Streams;
 use crate::telemetry::metrics::Metrics;
 
@@ -35,6 +36,7 @@ pub(crate) struct App {
     pub(crate) passwords: Arc<PasswordPool>,
     pub(crate) streams: Streams,
     pub(crate) responses: ResponseCache,
+    pub(crate) outcomes: Outcomes,
     /// When a slow request was last logged.
     pub(crate) slow_logged_at: Mutex<Option<Instant>>,
     /// Asks every member how far it is.
@@ -62,6 +64,7 @@ impl App {
             passwords: Arc::clone(&options.passwords),
             streams: Streams::new(options.max_connections, options.max_connections_ip),
             responses: ResponseCache::new(),
+            outcomes: Outcomes::default(),
             slow_logged_at: Mutex::default(),
             cluster_status: SharedRound::new(),
             served_by: served_by.unwrap_or(HeaderValue::from_static("unnamed")),

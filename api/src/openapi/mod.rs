@@ -73,6 +73,13 @@ const IF_MATCH: Parameter = spec::parameter(
     "The `ETag` of the object you read: it is changed only if nobody else has changed it since.",
 );
 
+const INTERVENTIONS: Parameter = spec::parameter(
+    firstcome_api_types::operation::INTERVENTIONS,
+    Form::Words(&["refuse"]),
+    "`refuse`: if the outcome of a draw would show this as an intervention, nothing is changed, and \
+     the response is `draw_intervention`.",
+);
+
 /// Builds the document of these routes.
 pub(crate) fn document(specs: &[&'static Spec]) -> Value {
     let specs: Vec<&Spec> = specs.iter().copied().filter(|spec| !spec.hidden).collect();
@@ -145,6 +152,7 @@ fn operation(spec: &Spec, schemas: &Schemas) -> Value {
 /// The header fields that a route reads, and whether it requires them.
 fn headers(spec: &Spec) -> Vec<(Parameter, bool)> {
     let mut headers = vec![(REQUEST_ID, false), (LANGUAGE, false)];
+    headers.extend(spec.operation.is_staff_write().then_some((INTERVENTIONS, false)));
     if spec.permission != Permission::Open {
         headers.push((MIN_REVISION, false));
     }

@@ -85,14 +85,13 @@ pub(crate) const fn parameter(name: &'static str, form: Form, text: &'static str
 /// What staff can call an order in a path.
 const ORDER_NAME: &str = "The order's ID, or its number, such as `K0F3QZ`.";
 
-const PAGING: [Parameter; 2] = [
-    parameter("limit", Form::Whole(1, 100), "Maximum number of rows; default 20."),
-    parameter(
-        "cursor",
-        Form::Pattern("^[A-Za-z0-9_-]+$"),
-        "`next_cursor` of the previous page, with the same filters.",
-    ),
-];
+pub(crate) const CURSOR: Parameter = parameter(
+    "cursor",
+    Form::Pattern("^[A-Za-z0-9_-]+$"),
+    "`next_cursor` of the previous page, with the same filters.",
+);
+const PAGING: [Parameter; 2] =
+    [parameter("limit", Form::Whole(1, 100), "Maximum number of rows; default 20."), CURSOR];
 const ORDER: Parameter =
     parameter("order", Form::Words(&["desc", "asc"]), "`desc`: newest first, the default.");
 const CONSISTENCY: Parameter = parameter(
@@ -246,6 +245,9 @@ impl Spec {
         if self.operation.verb != Verb::Get {
             codes.extend([Code::OutcomeUnknown, Code::BodyTooLarge, Code::RequestTimeout]);
             codes.extend([Code::DiskLow, Code::FeatureUnavailable]);
+        }
+        if self.operation.is_staff_write() {
+            codes.push(Code::DrawIntervention);
         }
         if self.body().is_some() {
             codes.extend([Code::MalformedJson, Code::UnsupportedMediaType]);

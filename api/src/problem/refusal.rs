@@ -178,6 +178,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
             new(C::AlreadyWaiting).member("waitlist_entry_id", entry.to_string())
         }
         Refusal::NotWaiting => new(C::NotWaiting),
+        Refusal::EntryRemoved => new(C::EntryRemoved),
         Refusal::NotSoldOut => new(C::NotSoldOut),
         Refusal::WaitlistFull { limit } => new(C::WaitlistFull).member("limit", *limit),
     }
@@ -414,6 +415,7 @@ mod tests {
             Refusal::AlreadyWaiting { entry: WaitlistEntryId::new(1) },
             "already_waiting", 409, &["waitlist_entry_id"];
         Refusal::NotWaiting => Refusal::NotWaiting, "not_waiting", 409, &[];
+        Refusal::EntryRemoved => Refusal::EntryRemoved, "entry_removed", 409, &[];
         Refusal::NotSoldOut => Refusal::NotSoldOut, "not_sold_out", 409, &[];
         Refusal::WaitlistFull { .. } => Refusal::WaitlistFull { limit: 20 },
             "waitlist_full", 409, &["limit"];

@@ -11,7 +11,8 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 const PREFLIGHT_SECONDS: &str = "600";
 /// What a script of another site may send.
 const REQUEST_HEADERS: &str = "authorization, content-type, idempotency-key, if-match, \
-                               if-none-match, last-event-id, min-revision, request-id, traceparent";
+                               if-none-match, last-event-id, min-revision, request-id, traceparent, \
+                               x-draw-interventions";
 /// What it may read, besides what every script may.
 const RESPONSE_HEADERS: &str = "etag, idempotency-replayed, location, ratelimit, \
                                 ratelimit-policy, request-id, retry-after, x-poll-interval, \

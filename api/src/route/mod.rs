@@ -35,6 +35,8 @@ fn routes() -> Routes {
     let routes = admin::sale::register(admin::product::register(routes));
     let routes = admin::sale_totals::register(routes);
     let routes = shop::draw::register(routes);
+    let routes = shop::outcome::register(routes);
+    let routes = admin::line::register(routes);
     let routes = admin::access_code::register(routes);
     let routes = admin::message::register(routes);
     let routes = admin::order::register(admin::stock::register(routes));

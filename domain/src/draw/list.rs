@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::outcome::units;
 use super::row::{Draw, DrawLeaf, Entrant, Leaves, Lot};
 use super::tree::{self, Tree};
 use crate::draft::Draft;
@@ -57,6 +58,7 @@ pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
         let draw = seeded::to_freeze(draft, Arc::unwrap_or_clone(draw));
         let root = tree_of(draft.base(), sale.id).root(draw.entries).expect(NO_GAPS);
         draft.put(Draw { root: Some(root), ..draw });
+        units::begin(draft, sale);
     }
 }
 

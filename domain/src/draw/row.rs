@@ -105,7 +105,8 @@ pub struct Lot {
     pub index: u32,
     /// Hides the entry's id in the leaf; only its owner sees it.
     pub salt: [u8; 32],
-    /// Its place, if the cursor went past it because it wanted more than was free.
+    /// Its place, if the cursor went past it because it wanted more than was free. In a draw with an
+    /// outcome, once the cursor has reached it.
     pub passed_at: Option<u32>,
 }
 

@@ -78,3 +78,20 @@ fn split(start: u32, end: u32) -> Option<u32> {
     let height = end.checked_sub(start)?.checked_sub(1)?.checked_ilog2()?;
     start.checked_add(1_u32 << height)
 }
+
+/// The hash of a list that is all in memory, straight from its definition.
+pub fn root_of(leaves: &[Hash]) -> Hash {
+    let middle = u32::try_from(leaves.len()).ok().and_then(|end| split(0, end));
+    let halves = middle.and_then(|at| leaves.split_at_checked(at.try_into().ok()?));
+    match (halves, leaves.first()) {
+        (Some((left, right)), _) => node_hash(&root_of(left), &root_of(right)),
+        (None, Some(leaf)) => leaf_hash(leaf),
+        (None, None) => Sha256::digest([]).into(),
+    }
+}
+
+/// The leaf of a place in the outcome of a draw.
+pub fn place_leaf(place: u32, quantity: u32, fate: &str) -> Hash {
+    let hash = Sha256::new_with_prefix(place.to_be_bytes()).chain_update(quantity.to_be_bytes());
+    hash.chain_update(fate).finalize().into()
+}

@@ -113,7 +113,7 @@ pub enum Notice {
     SecondFactorGuessed,
     /// What a mailing says. From level 3 on.
     Mailing(MailingMail),
-    /// Their place in line ended at its turn, without an order. From level 3 on.
+    /// Their place in line ended without an order, at its turn or by staff. From level 3 on.
     PlaceEnded(WaitlistEntryId),
 }
 

@@ -49,6 +49,8 @@ features! {
     TrueRecords,
     /// A new cluster counts mailboxes, and sends the mails of `line_mails`.
     NewClusterDefaults,
+    /// A draw keeps its outcome from its freeze on, and staff can remove an entry from a line.
+    DrawOutcomes,
     ;
 }
 

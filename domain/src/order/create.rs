@@ -120,6 +120,17 @@ pub(crate) fn create<V: View>(
     command: &OrderCreate,
     source: Source,
 ) -> Result<Done, Refusal> {
+    create_at(draft, customer, command, source, None)
+}
+
+/// The same for a place of a draw.
+pub(crate) fn create_at<V: View>(
+    draft: &mut Draft<'_, V>,
+    customer: UserId,
+    command: &OrderCreate,
+    source: Source,
+    draw_place: Option<u32>,
+) -> Result<Done, Refusal> {
     let (wanted, address) = resolve_lines(draft, customer, command)?;
     announce(draft, command);
     let terms = check(draft, customer, command, &wanted, address.as_ref(), source)?;
@@ -135,7 +146,7 @@ pub(crate) fn create<V: View>(
         unit_price: line.unit_price(),
         quantity: line.quantity,
         extra: if has_terms {
-            terms_of(draft, &line.product, line.sale.as_deref())
+            LineExtra { draw_place, ..terms_of(draft, &line.product, line.sale.as_deref()) }
         } else {
             LineExtra::default()
         },

@@ -7,6 +7,7 @@ use super::lifecycle::{amend, change_usage, done, load};
 use super::refund::position_of;
 use super::row::{Line, LineExtra, Order, Status};
 use crate::draft::Draft;
+use crate::draw::outcome::{Fate, places};
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field;
@@ -60,12 +61,15 @@ impl Rule for OrderExchange {
         if source != new.pool {
             transfer(draft, (source, new.pool), Reason::Allot, units, cause.clone());
         }
-        shift(draft, new.pool, Reason::Hold, units, cause.clone());
+        // The order may have had such a line already.
+        let joined = order.lines.iter().find(|line| line.pool == new.pool).unwrap_or(&new);
+        shift(draft, new.pool, Reason::Hold, units, Cause::line(order.id, joined));
         if order.status == Status::Paid {
-            shift(draft, new.pool, Reason::Pay, units, cause.clone());
+            shift(draft, new.pool, Reason::Pay, units, cause);
         }
         let back = if order.status == Status::Paid { Reason::Cancel } else { Reason::Release };
-        shift(draft, old.pool, back, units, cause);
+        shift(draft, old.pool, back, units, Cause::line(order.id, &old));
+        places::settle(draft, &old, Fate::RemovedByShop);
         if !stays {
             change_usage(draft, &order, &old, units);
         }
@@ -110,6 +114,7 @@ fn other_variant<V: View>(
         options: product.extra.options.clone(),
         parent_sale: sale.and_then(|sale| sale.extra.parent),
         is_from_exchange: true,
+        draw_place: None,
         ..old.extra.clone()
     };
     let pool = sale.map_or(to, |sale| PoolId::Sale(sale.id));

@@ -7,6 +7,7 @@ use super::lifecycle::{
 use super::refund::require_within_limit;
 use super::row::{EndReason, Order, Status};
 use crate::draft::Draft;
+use crate::draw::outcome::units::Party;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field::{self, Errors};
@@ -92,7 +93,8 @@ fn cancel<V: View>(
         state::cancel(draft, &mut order);
         for line in order.lines.iter().filter(|_| !restock) {
             let pool = free_units_of(draft, line.pool);
-            shift(draft, pool, Reason::Scrap, line.quantity.into(), Cause::default());
+            let cause = Cause { party: Party::of(line), ..Cause::default() };
+            shift(draft, pool, Reason::Scrap, line.quantity.into(), cause);
         }
     }
     Ok(done(transition(draft, order, Status::Canceled)))

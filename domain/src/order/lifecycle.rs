@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::row::{EndReason, Line, Order, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
+use crate::draw::outcome::{Fate, places};
 use crate::effect::rules::notify_of_order;
 use crate::journal::event::{Event, OrderEvent, PaymentEvent};
 use crate::kernel::actor::{Actor, Permission};
@@ -57,6 +58,7 @@ pub(crate) fn pay<V: View>(draft: &mut Draft<'_, V>, order: Order) -> Arc<Order>
     for line in &order.lines {
         shift(draft, line.pool, Reason::Pay, u64::from(line.quantity), Cause::order(order.id));
         change_usage(draft, &order, line, 0);
+        places::settle(draft, line, Fate::Paid);
     }
     transition(draft, order, Status::Paid)
 }
@@ -88,8 +90,9 @@ pub(super) fn release<V: View>(
     for (line, quantity) in order.lines.iter().zip(units).filter(|(_, quantity)| **quantity > 0) {
         let quantity = u64::from(*quantity);
         if !seeded::loses_units(order) && !seeded::leaves_sold(line, quantity) {
-            shift(draft, line.pool, reason, quantity, Cause::order(order.id));
+            shift(draft, line.pool, reason, quantity, Cause::line(order.id, line));
         }
+        places::release(draft, order, line);
         change_usage(draft, order, line, quantity);
     }
     if order.status.is_sold() && draft.level() >= Level::SECOND {

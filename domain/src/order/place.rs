@@ -6,6 +6,7 @@ use super::lifecycle::pay_if_free;
 use super::row::{Line, Order, OrderExtra, ShippingFee, Source, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
+use crate::draw::outcome::places;
 use crate::journal::event::{Event, EventLine};
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
@@ -99,7 +100,8 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
 /// Holds the units of a line, and counts them for the customer.
 fn hold<V: View>(draft: &mut Draft<'_, V>, order: OrderId, customer: UserId, line: &Line) {
     let quantity = u64::from(line.quantity);
-    shift(draft, line.pool, Reason::Hold, quantity, Cause::order(order));
+    shift(draft, line.pool, Reason::Hold, quantity, Cause::line(order, line));
+    places::hold(draft, line);
     if let Some(sale) = line.whole_sale() {
         let usage = draft.get::<Usage>((sale, customer));
         let row = RowStamp::default(); // The draft sets it.

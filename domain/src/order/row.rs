@@ -152,6 +152,8 @@ optional_fields! {
         pub kept_quantity: u32,
         /// An exchange added it to the order.
         pub is_from_exchange: bool,
+        /// The place that won it, in a draw that has an outcome.
+        pub draw_place: Option<u32>,
     }
 }
 

@@ -12,6 +12,7 @@ use super::row::{Sale, SaleExtra};
 use super::variant;
 use crate::draft::Draft;
 use crate::draw::list as draw;
+use crate::draw::outcome::units;
 use crate::draw::plan::{BEACON_BYTES_MAX, DrawPlan, Randomness};
 use crate::field::{self, Errors};
 use crate::journal::event::{Event, SaleEvent};
@@ -420,6 +421,8 @@ pub(crate) fn set_timer<V: View>(draft: &mut Draft<'_, V>, sale: Sale, due_at: O
 fn end<V: View>(draft: &mut Draft<'_, V>, mut sale: Sale) -> Sale {
     let was_closed = sale.closed;
     sale.closed = true;
+    let pool = pool_of(draft, PoolId::Sale(sale.id));
+    units::close(draft, &sale, &pool);
     let is_line_empty = queue::close(draft, PoolId::Sale(sale.id));
     let has_room = draft.changes() < FORGET_CHANGES_MAX;
     let is_forgotten = person::forget(draft, sale.id, has_room);

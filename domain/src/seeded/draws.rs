@@ -5,6 +5,7 @@ use std::sync::Arc;
 use firstcome_fault::{Bug, armed};
 
 use crate::draft::Draft;
+use crate::draw::outcome::row::Fate;
 use crate::draw::row::{Draw, DrawLeaf, Leaves, Lot};
 use crate::draw::tree::{self, Tree as _};
 use crate::kernel::id::{SaleId, WaitlistEntryId};
@@ -59,4 +60,9 @@ pub(crate) fn throw_again<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) {
         let randomness = draw.randomness.as_ref().map(tree::leaf_hash);
         draft.put(Draw { randomness, cursor: 0, ..Arc::unwrap_or_clone(draw) });
     }
+}
+
+/// [`Bug::RemovedWinnerUnpaid`]: the fate of a winner whose order staff have ended.
+pub(crate) fn removed_winner() -> Fate {
+    if armed(Bug::RemovedWinnerUnpaid) { Fate::Unpaid } else { Fate::RemovedByShop }
 }

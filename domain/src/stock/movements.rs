@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use super::row::{Balances, Bucket, Movement, Pool, PoolId, Reason};
 use crate::draft::Draft;
+use crate::draw::outcome::units::{self, Party};
 use crate::journal::row::LedgerEntry;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::RowStamp;
+use crate::order::row::Line;
 use crate::outcome::Refusal;
 use crate::sale::row::Sale;
 use crate::view::View;
@@ -18,15 +20,22 @@ pub(crate) struct Cause {
     pub(crate) order: Option<OrderId>,
     /// What staff wrote about it.
     pub(crate) note: Option<String>,
+    /// For the outcome of a draw.
+    pub(crate) party: Party,
 }
 
 impl Cause {
     pub(crate) const fn order(id: OrderId) -> Self {
-        Self { order: Some(id), note: None }
+        Self { order: Some(id), note: None, party: Party::Shop }
+    }
+
+    /// The units are those of this line of the order.
+    pub(crate) const fn line(id: OrderId, line: &Line) -> Self {
+        Self { order: Some(id), note: None, party: Party::of(line) }
     }
 
     pub(crate) const fn note(note: Option<String>) -> Self {
-        Self { order: None, note }
+        Self { order: None, note, party: Party::Shop }
     }
 }
 
@@ -74,11 +83,12 @@ fn write<V: View>(
     peer: Option<PoolId>,
 ) {
     let mut pool = *pool_of(draft, id);
+    units::count(draft, &pool, movement, cause.party);
     pool.balances = pool.balances.after(movement).expect(
         "S1: rules move only what the source covers, and 10^9 units per command cannot fill u64",
     );
     draft.put(pool);
-    let Cause { order, note } = cause;
+    let Cause { order, note, .. } = cause;
     // The draft says who moved them.
     draft.record_movement(LedgerEntry { pool: id, movement, order, peer, by_node: false, note });
 }
@@ -115,7 +125,7 @@ pub(crate) fn return_leftover<V: View>(
     let (general, allotted) = (PoolId::Product(sale.product), PoolId::Sale(sale.id));
     let available = pool_of(draft, allotted).balances.available;
     if available > 0 {
-        let cause = Cause { order, note: None };
+        let cause = Cause { order, ..Cause::default() };
         transfer(draft, (allotted, general), Reason::Leftover, available, cause);
     }
 }

@@ -737,5 +737,6 @@ pub fn level_3_actions() -> Vec<Action> {
             extra: SettingsExtra { line_mails: true },
         }),
         Action::ProductCreate(ProductCreate { extra, ..fixture::product(PRODUCT, 114) }),
+        Action::WaitlistRemove(WaitlistRemove { id: ENTRY, reason: "a bot".into() }),
     ]
 }

@@ -1,4 +1,4 @@
-//! Commands about the actor's own waitlist entries.
+//! Commands about waitlist entries.
 
 use serde::{Deserialize, Serialize};
 
@@ -41,5 +41,15 @@ pub struct WaitlistLower {
     pub quantity: u32,
 }
 
+/// `POST /v1/admin/waitlist-entries/{id}/removals`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct WaitlistRemove {
+    /// Which entry.
+    pub id: WaitlistEntryId,
+    /// What its owner is told, 1..=200 characters.
+    pub reason: String,
+}
+
+impl Versioned for WaitlistRemove {}
 impl Versioned for WaitlistLower {}
 impl Versioned for WaitlistLeave {}

@@ -7,7 +7,10 @@ use crate::draft::Draft;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::WaitlistEntryId;
 use crate::kernel::row::REVISIONS;
+use crate::kernel::value::LINE_QUANTITY_MAX;
 use crate::kernel::value::Revision;
+use crate::sale::row::Sale;
+use crate::stock::row::Pool;
 use crate::stock::row::PoolId;
 use crate::view::View;
 
@@ -45,11 +48,20 @@ pub(crate) fn head<V: View>(
 }
 
 /// The first entry of each quantity up to `large`, the smallest first.
-pub(super) fn each<V: View>(
+pub(crate) fn each<V: View>(
     draft: &Draft<'_, V>,
     pool: PoolId,
     large: u8,
 ) -> impl Iterator<Item = Head> {
     let from = move |size| head(draft, pool, size, large);
     successors(from(0), move |head| from(head.size.saturating_add(1)))
+}
+
+/// The largest quantity that the available units serve. Nobody gets more than the limit.
+pub(crate) fn size_max<V: View>(draft: &Draft<'_, V>, pool: &Pool, sale: Option<&Sale>) -> u8 {
+    let available = pool.balances.available;
+    let serves_any = sale.is_some_and(|sale| available >= sale.per_customer_limit.into())
+        && draft.has(Feature::KeptPlaces);
+    let most = if serves_any { u64::MAX } else { available }.min(u64::from(LINE_QUANTITY_MAX));
+    u8::try_from(most).unwrap_or(u8::MAX)
 }

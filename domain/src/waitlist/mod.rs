@@ -6,7 +6,7 @@
 //! fits is waiting, nobody else gets the units.
 
 pub mod command;
-mod heads;
+pub(crate) mod heads;
 pub mod pace;
 pub mod position;
 pub(crate) mod promotion;

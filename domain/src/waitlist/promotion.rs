@@ -12,6 +12,8 @@ use super::row::{EntryEnd, EntryStatus, WaitlistEntry};
 use super::{queue, wait};
 use crate::draft::Draft;
 use crate::draw::list as draw;
+use crate::draw::outcome::places;
+use crate::draw::outcome::row::{DrawOutcome, RemovedAhead};
 use crate::draw::row::{Draw, DrawLeaf, Lot};
 use crate::draw::shuffle::Shuffle;
 use crate::effect::row::Notice;
@@ -59,7 +61,10 @@ pub(crate) fn run<V: View>(draft: &mut Draft<'_, V>) {
 /// Has the lines served whose pools got units while the shop was closed. It marks all of them, however
 /// many: this happens once, and a line that is left out would wait beside free units.
 pub(crate) fn wake_all<V: View>(draft: &mut Draft<'_, V>) {
-    for pool in queue::pools(draft) {
+    let removed = draft.base().rows::<RemovedAhead>(SaleId::new(0), usize::MAX);
+    for pool in
+        queue::pools(draft).into_iter().chain(removed.iter().map(|it| PoolId::Sale(it.sale)))
+    {
         if may_be_served(draft, pool) {
             keep_due(draft, pool, draft.now());
         }
@@ -68,7 +73,9 @@ pub(crate) fn wake_all<V: View>(draft: &mut Draft<'_, V>) {
 
 fn may_be_served<V: View>(draft: &mut Draft<'_, V>, pool: PoolId) -> bool {
     let row = pool_of(draft, pool);
-    row.waiting > 0 && row.balances.available > 0 && is_orderable(draft, pool)
+    let has_line = row.waiting > 0
+        || matches!(pool, PoolId::Sale(id) if places::least_removed(draft, id).is_some());
+    has_line && row.balances.available > 0 && is_orderable(draft, pool)
 }
 
 /// The pools with a line that may have got units, or may be ordered from again.
@@ -78,6 +85,9 @@ fn changed<V: View>(draft: &mut Draft<'_, V>) -> Vec<PoolId> {
     let mut pools: Vec<_> = pools.filter(|pool| has_line(pool)).map(|pool| pool.id).collect();
     pools.extend(draft.written::<Sale>().map(|(_, sale)| PoolId::Sale(sale.id)));
     pools.extend(draft.written::<Draw>().map(|(_, draw)| PoolId::Sale(draw.sale)));
+    // Its line may be empty but for entries that staff removed.
+    pools.extend(draft.written::<DrawOutcome>().map(|(_, it)| PoolId::Sale(it.sale)));
+    pools.extend(draft.written::<RemovedAhead>().map(|(_, it)| PoolId::Sale(it.sale)));
     if draft.has(Feature::KeptPlaces) {
         // It may want less now, or be passed over no more.
         let rewritten = draft.written::<WaitlistEntry>().filter(|(before, _)| before.is_some());
@@ -157,7 +167,7 @@ fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale
         return None;
     }
     let row = pool_of(draft, pool);
-    let fits = queue::size_max(draft, &row, sale);
+    let fits = heads::size_max(draft, &row, sale);
     let mut heads: Vec<_> = heads::each(draft, pool, fits).collect();
     heads.sort_unstable_by_key(|head| head.rank);
     let head = seeded::next(heads.into_iter());
@@ -165,7 +175,7 @@ fn next_turn<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, sale: Option<&Sale
     if head.is_some_and(|head| draw.has_passed(head.rank)) {
         return head.map(Turn::Listed);
     }
-    if draw.has_fitting(fits) {
+    if places::has_fitting(draft, &draw, fits) {
         return Some(Turn::Drawn(draw));
     }
     if let Some(until) = (fits > 0).then(|| wait::begin(draft, sale, &draw)).flatten() {
@@ -189,17 +199,18 @@ fn advance<V: View>(
     assert!(place < draw.entries, "W2: a draw counts its waiting entries");
     draft.put(Draw { cursor: place.saturating_add(1), ..draw.clone() });
     let leaf = draft.base().get::<DrawLeaf>((draw.sale, shuffle.index_at(place)))?;
-    let entry = draft.get::<WaitlistEntry>(leaf.entry).filter(|entry| entry.is_unreached())?;
+    let entry = draft.get::<WaitlistEntry>(leaf.entry);
+    let has_outcome = places::reach(draft, draw, leaf.index, entry.as_deref());
+    let entry = entry.filter(|entry| entry.is_unreached())?;
     let pool = pool_of(draft, entry.pool);
-    if entry.size() <= queue::size_max(draft, &pool, sale)
+    let is_served = entry.size() <= heads::size_max(draft, &pool, sale)
         && entry.is_ready()
-        && !must_wait(draft, &entry)
-    {
-        return Some(entry);
+        && !must_wait(draft, &entry);
+    if has_outcome || !is_served {
+        let lot = entry.lot.map(|lot| Lot { passed_at: Some(place), ..lot });
+        queue::rewrite(draft, &entry, WaitlistEntry { lot, ..(*entry).clone() });
     }
-    let lot = entry.lot.map(|lot| Lot { passed_at: Some(place), ..lot });
-    queue::rewrite(draft, &entry, WaitlistEntry { lot, ..(*entry).clone() });
-    None
+    draft.get::<WaitlistEntry>(entry.id).filter(|_| is_served)
 }
 
 /// Whether the customer of an entry has an unpaid order of its sale. That will pass.
@@ -261,15 +272,20 @@ fn promote<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) -> bool {
         expected_total: None,
         pass: Pass { access_code: entry.access_code, claim: None },
     };
-    let mut created = create::create(draft, entry.customer, &command, Source::Waitlist);
-    if matches!(created, Err(Refusal::CountryNotServed { .. } | Refusal::Backlog)) {
+    let place = places::of_entry(draft, entry).map(|it| it.place);
+    let mut created = create::create_at(draft, entry.customer, &command, Source::Waitlist, place);
+    let is_not_served = matches!(created, Err(Refusal::CountryNotServed { .. }));
+    if is_not_served || matches!(created, Err(Refusal::Backlog)) {
         // The shipping rules have changed, or the country is not known yet: the buyer names an address.
         command.address = Some(ShipTo::Later);
-        created = create::create(draft, entry.customer, &command, Source::Waitlist);
+        created = create::create_at(draft, entry.customer, &command, Source::Waitlist, place);
     }
     match created {
         Ok(Done::Order(order)) => {
             queue::promote(draft, entry, &order);
+            if is_not_served {
+                places::hinder_order(draft, &order);
+            }
             // A free order is paid at once, and has its confirmation.
             let waits = order.status == Status::PaymentPending;
             if waits && user.is_some_and(|user| user.account.is_some()) {

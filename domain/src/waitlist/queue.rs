@@ -3,10 +3,13 @@
 //! `Pool::waiting` counts the entries, so that nobody looks for a line that is not there.
 
 use super::heads::head;
+use super::heads::size_max;
+use super::row::EntryRemoval;
 use super::wait;
 use crate::access_code::uses;
 use crate::address::row::Address;
 use crate::draw::list as draw;
+use crate::draw::outcome::places;
 use crate::draw::row::Draw;
 use crate::effect::row::Notice;
 use crate::effect::rules::notify_customer;
@@ -19,7 +22,7 @@ use crate::draft::Draft;
 use crate::journal::event::Event;
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::row::REVISIONS;
-use crate::kernel::value::{LINE_QUANTITY_MAX, WAITLIST_ENTRIES_MAX};
+use crate::kernel::value::WAITLIST_ENTRIES_MAX;
 use crate::order::row::{Line, Order};
 use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
@@ -39,7 +42,9 @@ pub(crate) fn is_spoken_for<V: View>(
 ) -> bool {
     let (draw, fits) = (sale.and_then(|sale| draw::of(draft, sale)), size_max(draft, pool, sale));
     let is_for_the_draw = |draw: Arc<Draw>| {
-        draw.randomness.is_none() || draw.has_fitting(fits) || wait::until(draft, &draw).is_some()
+        draw.randomness.is_none()
+            || places::has_fitting(draft, &draw, fits)
+            || wait::until(draft, &draw).is_some()
     };
     draw.is_some_and(is_for_the_draw)
         || (pool.waiting > 0 && head(draft, pool.id, 0, fits).is_some())
@@ -52,15 +57,6 @@ pub(crate) fn pools<V: View>(draft: &Draft<'_, V>) -> Vec<PoolId> {
     let next = |from| draft.base().scan::<WaitingByTicket>(from, last, 1).pop().map(|key| key.0);
     let first = next((PoolId::Product(ProductId::new(0)), REVISIONS.0, WaitlistEntryId::new(0)));
     std::iter::successors(first, |pool| next(end_of(*pool))).collect()
-}
-
-/// The largest quantity that the available units serve. Nobody gets more than the limit.
-pub(crate) fn size_max<V: View>(draft: &Draft<'_, V>, pool: &Pool, sale: Option<&Sale>) -> u8 {
-    let available = pool.balances.available;
-    let serves_any = sale.is_some_and(|sale| available >= sale.per_customer_limit.into())
-        && draft.has(Feature::KeptPlaces);
-    let most = if serves_any { u64::MAX } else { available }.min(u64::from(LINE_QUANTITY_MAX));
-    u8::try_from(most).unwrap_or(u8::MAX)
 }
 
 /// A customer's waiting entries, in the order of the log.
@@ -98,8 +94,10 @@ pub(crate) fn end<V: View>(
         | EntryEnd::AlreadyHolding
         | EntryEnd::TooManyPendingOrders
         | EntryEnd::LimitReached
-        | EntryEnd::NotOrderable => EntryStatus::Closed,
+        | EntryEnd::NotOrderable
+        | EntryEnd::RemovedByShop => EntryStatus::Closed,
     };
+    places::end_entry(draft, entry, reason);
     // The notice of a closed sale goes to its whole line at once.
     let is_news = status == EntryStatus::Closed && reason != EntryEnd::SaleClosed;
     if is_news && draft.has(Feature::Mailings) {
@@ -201,6 +199,9 @@ pub(crate) fn follow_hold<V: View>(
     for entry in own(draft, customer) {
         let is_sibling = sale_of(draft, &entry).is_some_and(|sale| sale.whole() == whole);
         if is_sibling && entry.status != status && !(is_holding && entry.pool == line.pool) {
+            if is_holding && draft.is_staff_act_on(customer) {
+                places::hinder_entry(draft, &entry);
+            }
             rewrite(draft, &entry, WaitlistEntry { status, ..(*entry).clone() });
         }
     }
@@ -247,6 +248,14 @@ pub(crate) fn forget<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
     let first = (customer, true, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (customer, true, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
     for (.., id) in draft.base().scan::<WaitlistByCustomer>(first, last, FORGOTTEN_MAX) {
-        draft.delete::<WaitlistEntry>(id);
+        delete(draft, id);
     }
+}
+
+/// Removes an entry that has ended.
+pub(crate) fn delete<V: View>(draft: &mut Draft<'_, V>, id: WaitlistEntryId) {
+    if draft.get::<WaitlistEntry>(id).is_some_and(|it| it.reason == Some(EntryEnd::RemovedByShop)) {
+        draft.delete::<EntryRemoval>(id);
+    }
+    draft.delete::<WaitlistEntry>(id);
 }

@@ -7,6 +7,7 @@ use crate::kernel::id::{AddressId, OrderId, UserId, WaitlistEntryId};
 use crate::kernel::identity::Digest;
 use crate::kernel::row::{IndexKind, IndexRows, REVISIONS, Row, TableId, indexes, stamped};
 use crate::kernel::value::{CountryCode, Millis, Revision, RowStamp, Sealed};
+use crate::kernel::version::Versioned;
 use crate::stock::row::PoolId;
 
 /// Where an entry is in its life. It leaves `Waiting` for good, unless it enters a draw again before
@@ -57,6 +58,8 @@ pub enum EntryEnd {
     LimitReached,
     /// The order could not be made for another reason, such as a missing address.
     NotOrderable,
+    /// Staff removed it: see [`EntryRemoval`]. From level 3 on.
+    RemovedByShop,
 }
 
 impl EntryEnd {
@@ -71,6 +74,7 @@ impl EntryEnd {
             Self::TooManyPendingOrders => "too_many_pending_orders",
             Self::LimitReached => "limit_reached",
             Self::NotOrderable => "not_orderable",
+            Self::RemovedByShop => "removed_by_shop",
         }
     }
 }
@@ -183,5 +187,26 @@ impl Row for WaitlistEntry {
         } else {
             rows.add::<WaitlistEnded>((self.row.updated.now, id));
         }
+    }
+}
+
+/// Why staff removed an entry. It goes with the entry.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct EntryRemoval {
+    /// The entry.
+    pub entry: WaitlistEntryId,
+    /// What its owner is told.
+    pub reason: String,
+}
+
+impl Versioned for EntryRemoval {}
+
+impl Row for EntryRemoval {
+    const TABLE: TableId = TableId(121);
+    const NAME: &'static str = "entry_removals";
+    type Key = WaitlistEntryId;
+
+    fn key(&self) -> WaitlistEntryId {
+        self.entry
     }
 }

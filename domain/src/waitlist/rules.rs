@@ -1,20 +1,26 @@
-//! Joining a waitlist, asking for less, and leaving it.
+//! Joining a waitlist, asking for less, leaving it, and being removed from it.
 
 use std::iter::once;
 use std::sync::Arc;
 
+use super::command::WaitlistRemove;
 use super::command::{WaitlistJoin, WaitlistLeave, WaitlistLower};
 use super::queue;
+use super::row::EntryRemoval;
 use super::row::{EntryEnd, EntryStatus, WaitlistEntry};
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::draw::list as draw;
+use crate::draw::outcome::places;
 use crate::draw::row::{DrawState, Entrant};
 use crate::field;
+use crate::field::Errors;
 use crate::journal::event::Event;
 use crate::kernel::actor::Actor;
+use crate::kernel::actor::Permission;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
+use crate::kernel::value::NOTE_CHARS_MAX;
 use crate::kernel::value::{RowStamp, Sealed, WAITLIST_ENTRIES_MAX};
 use crate::kernel::version::Level;
 use crate::order::command::{RequestedLine, ShipTo};
@@ -85,9 +91,37 @@ impl Rule for WaitlistLower {
         field::require(quantity <= entry.quantity, "/quantity", "only_lower")?;
         if quantity < entry.quantity {
             queue::rewrite(draft, &entry, WaitlistEntry { quantity, ..(*entry).clone() });
+            places::lower(draft, &entry, quantity);
             draft.publish(Event::WaitlistLowered { entry: id, pool: entry.pool, quantity });
         }
         Ok(Done::Noted(id.to_string()))
+    }
+}
+
+impl WaitlistRemove {
+    /// Its invalid fields.
+    pub fn check(&self) -> Errors {
+        field::check().line("/reason", Some(&self.reason), NOTE_CHARS_MAX)
+    }
+}
+
+impl Rule for WaitlistRemove {
+    const SINCE: Level = Feature::DrawOutcomes.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::OrdersAct)
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        self.check().refuse()?;
+        let entry = draft.get::<WaitlistEntry>(self.id);
+        let entry = entry.ok_or(Refusal::NotFound(Kind::WaitlistEntry))?;
+        if !entry.is_waiting() {
+            return Err(Refusal::NotWaiting);
+        }
+        draft.put(EntryRemoval { entry: self.id, reason: self.reason.clone() });
+        queue::end(draft, &entry, EntryEnd::RemovedByShop);
+        Ok(Done::Noted(self.id.to_string()))
     }
 }
 
@@ -144,6 +178,9 @@ fn join<V: View>(
         return Err(Refusal::NotSoldOut);
     }
     let known = collecting.as_ref().and_then(|draw| draft.get::<Entrant>((draw.sale, customer)));
+    if known.as_ref().is_some_and(|it| places::is_removed(draft, it.sale, it.lot)) {
+        return Err(Refusal::EntryRemoved);
+    }
     let cap = draft.settings().waitlist_cap;
     // A leaf stays when its entry is given up.
     let taken = collecting.as_ref().map_or(pool.waiting, |draw| draw.entries);

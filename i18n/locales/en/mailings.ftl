@@ -43,3 +43,4 @@ mailing-ended = Your turn for { $name } came, but we could not make an order. Yo
 mailing-ended-limit = You have reached the limit per person.
 mailing-ended-blocked = Your account is blocked.
 mailing-ended-other = Please contact us if you have any questions.
+mailing-removed = We have removed your place in line for { $name }.

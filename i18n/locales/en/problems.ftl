@@ -300,6 +300,10 @@ problem-no_quorum-detail = A majority of nodes cannot be reached. Retry after th
 
 problem-disk_low-title = Disks almost full
 problem-disk_low-detail = The disks of this shop are almost full, so it takes nothing new for now. Payments and cancellations go on.
+problem-draw_intervention-detail = Buyers would see this in the outcome of a draw. To go ahead, send it again without X-Draw-Interventions.
+problem-draw_intervention-title = Intervention in a draw
+problem-entry_removed-detail = The shop has removed your entry from this draw. Contact the shop if that was a mistake.
+problem-entry_removed-title = Entry removed
 
 problem-revision_not_reached-title = Revision not reached
 problem-revision_not_reached-detail = This node has not applied the requested revision yet.
@@ -312,6 +316,8 @@ problem-stale_node-detail = This node has not heard from a leader for 10 seconds
 
 problem-node_draining-title = Node draining
 problem-node_draining-detail = This node is shutting down. Use another node.
+problem-not_disclosed-detail = This sale does not show its stock. Read its outcome once it has closed.
+problem-not_disclosed-title = Not disclosed yet
 
 problem-not_ready-title = Not ready
 problem-not_ready-detail = This node cannot do this yet. Retry after the time in Retry-After.

@@ -43,3 +43,4 @@ mailing-ended = { $name } 차례가 되었지만 주문을 만들 수 없어 대
 mailing-ended-limit = 1인당 구매 한도에 도달하셨습니다.
 mailing-ended-blocked = 계정이 차단된 상태입니다.
 mailing-ended-other = 궁금하신 점은 문의해 주세요.
+mailing-removed = { $name } 대기가 판매자에 의해 취소되었습니다.

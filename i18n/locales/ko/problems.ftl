@@ -297,6 +297,10 @@ problem-no_quorum-detail = 과반수 노드에 닿을 수 없습니다. Retry-Af
 
 problem-disk_low-title = 디스크 부족
 problem-disk_low-detail = 디스크가 거의 가득 차서 지금은 새 요청을 받지 않습니다. 결제와 취소는 계속됩니다.
+problem-draw_intervention-detail = 추첨 결과에 개입으로 공개됩니다. 계속하려면 X-Draw-Interventions 헤더 없이 다시 보내 주세요.
+problem-draw_intervention-title = 추첨 개입
+problem-entry_removed-detail = 판매자가 이 추첨의 응모를 취소했습니다. 착오라면 판매자에게 문의해 주세요.
+problem-entry_removed-title = 응모가 취소되었습니다
 
 problem-revision_not_reached-title = 리비전 미도달
 problem-revision_not_reached-detail = 이 노드가 요청한 리비전을 아직 적용하지 못했습니다.
@@ -309,10 +313,12 @@ problem-stale_node-detail = 이 노드는 10초 동안 리더의 소식을 듣�
 
 problem-node_draining-title = 종료 중인 노드
 problem-node_draining-detail = 이 노드는 종료하는 중입니다. 다른 노드를 쓰세요.
+problem-not_disclosed-detail = 이 판매는 재고를 공개하지 않습니다. 판매가 종료된 뒤에 결과를 확인해 주세요.
+problem-not_disclosed-title = 아직 공개되지 않았습니다
 
 problem-not_ready-title = 준비 안 됨
 problem-not_ready-detail = 이 노드는 아직 이 요청을 처리할 수 없습니다. Retry-After만큼 기다리세요.
-problem-not_waiting-detail = 이미 종료되었거나 주문으로 전환된 대기입니다.
+problem-not_waiting-detail = 이미 종료되었거나 주문으로 전환된 대기입니다. 대기 내역을 다시 확인해 주세요.
 problem-not_waiting-title = 대기 중이 아닙니다
 
 problem-outcome_unknown-title = 결과 알 수 없음

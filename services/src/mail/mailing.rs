@@ -1,4 +1,4 @@
-//! The mails of mailings, and the one about a place that ended at its turn, with the texts of
+//! The mails of mailings, and the one about a place that the shop ended, with the texts of
 //! `i18n/locales/*/mailings.ftl`.
 //!
 //! They are written from the rows as they are when the mail is sent. One that is out of date is dropped.
@@ -16,6 +16,7 @@ use firstcome_domain::product::Product;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::value::Money;
+use firstcome_domain::waitlist::row::EntryRemoval;
 use firstcome_domain::waitlist::{EntryEnd, WaitlistEntry};
 use firstcome_domain::{Millis, UserId, View as _, WaitlistEntryId};
 use firstcome_i18n::{Locale, text};
@@ -164,6 +165,12 @@ impl Writer<'_> {
 
     fn place_ended(&self, entry: &WaitlistEntry) -> Option<Written> {
         let (l, name) = (self.locale, self.offer(entry.pool)?.name);
+        if let Some(removal) = self.rows.get::<EntryRemoval>(entry.id) {
+            let reason = text!(l, "mail-order-reason", reason = removal.reason.as_str());
+            let removed = text!(l, "mailing-removed", name = name.as_str());
+            let body = [removed, reason, text!(l, "mailing-ended-other")].map(Block::Text);
+            return Some((text!(l, "mailing-ended-subject", name = name), body.into()));
+        }
         let why = match entry.reason? {
             EntryEnd::LimitReached => text!(l, "mailing-ended-limit"),
             EntryEnd::UserBlocked => text!(l, "mailing-ended-blocked"),

@@ -1,13 +1,17 @@
 //! Proposes commands as the caller, and turns refusals into problems.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use firstcome_api_types::operation::INTERVENTIONS;
+use firstcome_domain::draw::outcome::preview;
 use firstcome_domain::receipt::ReceiptKey;
 use firstcome_domain::user::User;
 use firstcome_domain::{
     Action, Actor, Command, Done, Outcome, Permission, Refusal, Role, View as _,
 };
+use firstcome_domain::{Revision, Stamp};
 use firstcome_raft::{Executed, Failure, FailureReason, Reply};
 
 use super::Call;
@@ -100,6 +104,9 @@ impl Call {
     }
 
     async fn decide(&self, command: Box<Command>) -> Result<Reply, Problem> {
+        if self.route.operation.is_staff_write() && self.headers.contains_key(INTERVENTIONS) {
+            Box::pin(self.refuse_intervention(&command)).await?;
+        }
         let receipt = command.receipt;
         let reply = self.app.node.propose(command).await?;
         let Outcome::Refused(refusal) = &reply.outcome else { return Ok(reply) };
@@ -113,6 +120,28 @@ impl Call {
         let problem = Problem::refused(refusal, reply.decided, reply.early);
         let seed = receipt.and_then(|key| key.scope.0.first_chunk().copied());
         Err(problem.replay(reply.replayed).seeded(seed.map(u128::from_be_bytes)))
+    }
+
+    /// `draw_intervention` if the command would be one now. The rows may change before it is decided:
+    /// this warns, and the outcome records.
+    async fn refuse_intervention(&self, command: &Command) -> Result<(), Problem> {
+        if self.headers.get(INTERVENTIONS).is_some_and(|value| value != "refuse") {
+            return Err(Problem::field(
+                format!("/header/{INTERVENTIONS}"),
+                "invalid",
+                "must be refuse",
+            ));
+        }
+        let read = self.read_current(|view| {
+            let next = view.applied().revision.unwrap_or_default().get().saturating_add(1);
+            let stamp = Stamp { revision: Revision::new(next), now: self.now() };
+            preview::interventions(view, command, stamp)
+        });
+        let found = read.await?.value;
+        let Some((sale, _)) = found.first() else { return Ok(()) };
+        let causes: BTreeSet<_> = found.iter().map(|it| it.1).collect();
+        let problem = Problem::new(Code::DrawIntervention).member("sale_id", sale.to_string());
+        Err(problem.member("causes", Vec::from_iter(causes)))
     }
 
     /// The user whom a decision was about, as this node has them once it has applied it. Outcomes only

@@ -31,6 +31,8 @@ const CREATE: Spec = Spec {
 
 const REVOKE: Spec = Spec {
     operation: op::revoke_access_codes::OPERATION,
+    // A whole batch, with room for white space.
+    body_bytes_max: 512 << 10,
     summary: "Withdraws access codes. Orders and places that were made with them stay.",
     codes: &[Code::PartOfSale, Code::FeatureUnavailable],
     ..CREATE

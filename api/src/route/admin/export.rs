@@ -41,7 +41,7 @@ use crate::route::shop::catalogue::{pool_of, show_product};
 use crate::route::shop::order::current;
 
 /// Rows that are read at a time.
-const PAGE_ROWS: usize = 200;
+pub(super) const PAGE_ROWS: usize = 200;
 
 const ADDRESSES: Parameter = parameter(
     "addresses",
@@ -64,7 +64,7 @@ const ORDER_QUERY: [Parameter; FILTERS.len() + 2] = {
     all
 };
 
-const EXPORT: Spec = Spec {
+pub(super) const EXPORT: Spec = Spec {
     tag: "staff: files",
     permission: Permission::ExportRun,
     budget: Budget::Admin,
@@ -132,7 +132,7 @@ pub(crate) fn register(routes: Routes) -> Routes {
 }
 
 /// A file: `page` adds the rows behind a place, up to a revision, and says where to go on.
-async fn file<P: Send + 'static>(
+pub(super) async fn file<P: Send + 'static>(
     call: Call,
     columns: Vec<&'static str>,
     mut page: impl FnMut(&Call, Revision, Option<P>, &mut Sheet) -> io::Result<Option<P>>
@@ -163,7 +163,7 @@ async fn file<P: Send + 'static>(
 }
 
 /// The response has begun, so an error can only end it.
-fn cut_off(problem: &Problem) -> io::Error {
+pub(super) fn cut_off(problem: &Problem) -> io::Error {
     io::Error::other(problem.code().as_str())
 }
 

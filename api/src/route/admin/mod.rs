@@ -14,6 +14,7 @@ pub(crate) mod image;
 pub(crate) mod import;
 pub(crate) mod keys;
 pub(crate) mod ledger;
+pub(crate) mod line;
 pub(crate) mod message;
 pub(crate) mod order;
 mod order_columns;

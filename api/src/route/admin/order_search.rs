@@ -108,7 +108,7 @@ impl OrderSearch {
 }
 
 /// An id in a filter. One of another kind is an invalid value, not an empty list.
-fn id_of<T: FromStr>(call: &Call, name: &str) -> Result<Option<T>, Problem> {
+pub(super) fn id_of<T: FromStr>(call: &Call, name: &str) -> Result<Option<T>, Problem> {
     call.query.typed(name, "an ID of the right kind")
 }
 

@@ -342,6 +342,6 @@ pub(crate) fn is_staff(call: &Call) -> bool {
     call.caller.is_some_and(Caller::is_staff)
 }
 
-pub(super) fn missing(what: &str) -> Problem {
+pub(crate) fn missing(what: &str) -> Problem {
     Problem::new(Code::NotFound).detail(format!("There is no such {what}."))
 }

@@ -22,7 +22,7 @@ use futures_util::{StreamExt as _, stream};
 use super::catalogue::{READ, is_staff, missing, visible};
 use super::image::unavailable;
 use crate::app::App;
-use crate::openapi::spec::{Form, Spec, parameter};
+use crate::openapi::spec::{Form, Parameter, Spec, parameter};
 use crate::pipeline::call::{Call, Read};
 use crate::problem::{Code, Problem};
 use crate::request::fields;
@@ -36,7 +36,10 @@ const LEAVES_MAX: u32 = 1_000;
 const LINE_BYTES: u32 = 65;
 const TEXT: &str = "text/plain";
 
-const DRAW: Spec = Spec {
+pub(super) const LIMIT: Parameter =
+    parameter("limit", Form::Whole(1, 1_000), "Maximum number of rows; default 1000.");
+
+pub(super) const DRAW: Spec = Spec {
     operation: op::get_draw::OPERATION,
     tag: "waitlists",
     summary: "Returns the draw of a sale or of one variant: its state, root, randomness and signature. Once drawn, it never changes.",
@@ -46,7 +49,7 @@ const DRAW: Spec = Spec {
 const LEAVES: Spec = Spec {
     operation: op::list_draw_leaves::OPERATION,
     summary: "Lists the leaves of a draw, oldest first.",
-    query: &[parameter("limit", Form::Whole(1, 1_000), "Maximum number of rows; default 1000.")],
+    query: &[LIMIT],
     ..DRAW
 };
 const LEAVES_FILE: Spec = Spec {
@@ -69,7 +72,7 @@ pub(crate) fn register(routes: Routes) -> Routes {
 
 /// Reads what belongs to the sale that the path names, if the caller may see that. A draw that took
 /// place stays public when its product becomes a draft.
-async fn read_sale<R>(
+pub(super) async fn read_sale<R>(
     call: &Call,
     read: impl FnOnce(&ReadView, Arc<Sale>) -> Result<R, Problem>,
 ) -> Result<Read<R>, Problem> {
@@ -90,7 +93,7 @@ async fn read_sale<R>(
     Ok(Read { value: value.map_err(|problem| problem.at(revision))?, revision })
 }
 
-fn draw_of(view: &ReadView, sale: &Sale) -> Result<Arc<Draw>, Problem> {
+pub(super) fn draw_of(view: &ReadView, sale: &Sale) -> Result<Arc<Draw>, Problem> {
     if sale.is_parent() && sale.extra.admission.draw.is_some() {
         let detail = "Each variant has its own draw: name the sale of one.";
         return Err(Problem::new(Code::VariantRequired).detail(detail));
@@ -131,17 +134,23 @@ fn rows(view: &ReadView, sale: SaleId, indexes: Range<u32>) -> Vec<Arc<DrawLeaf>
     view.rows::<DrawLeaf>((sale, indexes.start), indexes.len())
 }
 
-/// Even a frozen page is cached for a moment only: its cursor ends with the key that signed it.
-async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
+/// The list that a request pages through by number, and the numbers that it asks for.
+pub(super) fn page_of(call: &Call, list: &str) -> Result<(ListName, Range<u32>), Problem> {
     let limit = call.query.typed("limit", "a number from 1 to 1000")?.unwrap_or(LEAVES_MAX);
     fields::require(field::check().range("/query/limit", limit, 1..=LEAVES_MAX))?;
-    let list = ListName::new("draw leaves").filter("sale", Some(&call.path_id));
+    let list = ListName::new(list).filter("sale", Some(&call.path_id));
     let first: Option<u64> = list.after(&call.app.keys, call.query.get("cursor"))?;
     let first = u32::try_from(first.unwrap_or(0)).unwrap_or(u32::MAX);
+    Ok((list, first..first.saturating_add(limit)))
+}
+
+/// Even a frozen page is cached for a moment only: its cursor ends with the key that signed it.
+async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
+    let (list, wanted) = page_of(&call, "draw leaves")?;
     let read = read_sale(&call, |view, sale| {
         let entries = draw_of(view, &sale)?.entries;
-        let end = first.saturating_add(limit).min(entries);
-        Ok((rows(view, sale.id, first..end), (end < entries).then_some(u64::from(end))))
+        let end = wanted.end.min(entries);
+        Ok((rows(view, sale.id, wanted.start..end), (end < entries).then_some(u64::from(end))))
     });
     let read = read.await?;
     let (rows, next) = read.value;

@@ -6,6 +6,7 @@ pub(crate) mod draw;
 pub(crate) mod image;
 pub(crate) mod order;
 pub(crate) mod order_address;
+pub(crate) mod outcome;
 pub(crate) mod payment;
 pub(crate) mod payment_callback;
 pub(crate) mod payment_method;

@@ -19,6 +19,7 @@ use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::waitlist::position::{Ahead, ahead_in_draw, position};
+use firstcome_domain::waitlist::row::{EntryEnd, EntryRemoval};
 use firstcome_domain::{Action, Done, Outcome, SaleId, View, WaitlistEntryId};
 use firstcome_secrets::fairness::Statement;
 use firstcome_storage::query::ReadView;
@@ -59,6 +60,7 @@ const JOIN: Spec = Spec {
         Code::AlreadyWaiting,
         Code::LimitReached,
         Code::AccessCodeInvalid,
+        Code::EntryRemoved,
         Code::NotSoldOut,
         Code::WaitlistFull,
         Code::IdInUse,
@@ -210,6 +212,7 @@ pub(crate) fn show(
     entry: &WaitlistEntry,
 ) -> Result<WaitlistEntryBody, Problem> {
     let mut body = positioned(call, view, entry)?;
+    body.removal_reason = removal_reason(view, entry);
     if entry.is_waiting() {
         let withdrawn =
             people::offer(view, entry.pool).filter(|(it, _)| !it.is_offered_in(entry.pool));
@@ -220,6 +223,12 @@ pub(crate) fn show(
         body.terms_changed_at = people::terms_changed_at(view, entry).map(rfc3339::format);
     }
     Ok(body)
+}
+
+/// What staff wrote, if they removed the entry.
+pub(crate) fn removal_reason(view: &ReadView, entry: &WaitlistEntry) -> Option<String> {
+    entry.reason.filter(|why| *why == EntryEnd::RemovedByShop)?;
+    Some(view.get::<EntryRemoval>(entry.id)?.reason.clone())
 }
 
 fn positioned(

@@ -1,11 +1,12 @@
-//! A customer's waitlist entries.
+//! The waitlist entries of a customer, or of a sale.
 
 use std::sync::Arc;
 
 use firstcome_domain::View;
 use firstcome_domain::id::{UserId, WaitlistEntryId};
+use firstcome_domain::stock::PoolId;
 use firstcome_domain::waitlist::WaitlistEntry;
-use firstcome_domain::waitlist::row::WaitlistByCustomer;
+use firstcome_domain::waitlist::row::{EntriesByPool, WaitlistByCustomer};
 
 use super::merge::{IndexPrefix, TicketRange};
 use super::page::{Cursor, Page, PageBuilder};
@@ -13,6 +14,30 @@ use crate::read::scan::Direction;
 use crate::read::view::ReadView;
 
 impl ReadView {
+    /// The entries of these lines, by ticket; only one customer's if `customer` says so.
+    pub fn line_entries(
+        &self,
+        pools: &[PoolId],
+        customer: Option<UserId>,
+        direction: Direction,
+        after: Option<Cursor<WaitlistEntryId>>,
+        limit: usize,
+    ) -> Page<Arc<WaitlistEntry>, Cursor<WaitlistEntryId>> {
+        let mut builder = PageBuilder::new(limit);
+        let sources: Vec<_> = match customer {
+            Some(id) => [false, true]
+                .map(|ended| IndexPrefix::of::<WaitlistByCustomer, _>(&(id, ended)))
+                .into(),
+            None => pools.iter().map(IndexPrefix::of::<EntriesByPool, _>).collect(),
+        };
+        let visit = |cursor: Cursor<WaitlistEntryId>| {
+            let entry = self.get::<WaitlistEntry>(cursor.id);
+            builder.push(cursor, entry.filter(|entry| pools.contains(&entry.pool)))
+        };
+        self.ok(self.merge(&sources, TicketRange::ALL, direction, after, visit));
+        builder.finish()
+    }
+
     /// A customer's waitlist entries, by the entry that put them there; only those that have ended
     /// or only others if `ended` says so.
     pub fn waitlist_entries(

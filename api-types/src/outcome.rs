@@ -1,0 +1,205 @@
+//! The outcome of a draw: what became of its units and its places.
+
+use std::borrow::Cow;
+
+use firstcome_domain::draw::outcome::row::{OutcomeState, Term, TermsChange};
+use firstcome_domain::draw::outcome::{DrawOutcome, DrawTerms, Fate};
+use firstcome_domain::draw::tree::Hash;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use crate::money::MoneyBody;
+use crate::{rfc3339, words};
+
+/// The shop's signed statement of what it did with the order of a draw. It names nobody.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DrawOutcome)]
+pub struct OutcomeBody {
+    /// Always `draw_outcome`.
+    #[schema(example = "draw_outcome")]
+    pub object: Cow<'static, str>,
+    /// `sal_...`: the sale of the line.
+    pub sale_id: String,
+    pub state: words::OutcomeState,
+    /// The log entry that last changed it.
+    pub revision: u64,
+    pub terms: DrawTermsBody,
+    /// Each change of the terms while entrants waited, up to 1,000.
+    pub changes: Vec<DrawChangeBody>,
+    /// The product's earlier draws whose `past_entrants` is above 0, up to 1,000.
+    #[schema(example = json!([]))]
+    pub earlier_draws: Vec<String>,
+    pub units: UnitsBody,
+    /// The places that have had their turn.
+    pub reached: u32,
+    pub fates: FatesBody,
+    /// The RFC 9162 Merkle tree hash of those places, in hex.
+    #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
+    pub places_root: String,
+    /// Over the draw's root and all other fields, with the draw's key, in hex.
+    #[schema(example = "9f86d081884c7d65")]
+    pub signature: String,
+}
+
+impl OutcomeBody {
+    /// Shows an outcome, not signed yet.
+    pub fn of(row: &DrawOutcome, places_root: &Hash) -> Self {
+        let [holding, paid, unpaid, left, over_limit, waiting, removed_by_shop] =
+            Fate::ALL.map(|fate| row.count(fate));
+        Self {
+            object: "draw_outcome".into(),
+            sale_id: row.sale.to_string(),
+            state: match row.state {
+                OutcomeState::Serving => words::OutcomeState::Serving,
+                OutcomeState::Closed => words::OutcomeState::Closed,
+                OutcomeState::CalledOff => words::OutcomeState::CalledOff,
+            },
+            revision: row.revision.get(),
+            terms: DrawTermsBody::of(&row.terms),
+            changes: row.changes.iter().map(DrawChangeBody::of).collect(),
+            earlier_draws: row.earlier_draws.iter().map(ToString::to_string).collect(),
+            units: UnitsBody {
+                at_freeze: row.units.at_freeze,
+                added: row.units.added,
+                withdrawn: row.units.withdrawn,
+                to_the_draw: row.units.to_the_draw,
+                to_others: row.units.to_others,
+                free: row.units.free(),
+                past_entrants: row.units.past_entrants,
+            },
+            reached: row.reached(),
+            fates: FatesBody { holding, paid, unpaid, left, over_limit, waiting, removed_by_shop },
+            places_root: hex::encode(places_root),
+            signature: String::new(),
+        }
+    }
+
+    /// Each removed place, each unit past entrants, each change and each earlier draw.
+    pub fn interventions(&self) -> u64 {
+        let listed = (self.changes.len() + self.earlier_draws.len()) as u64;
+        self.units.past_entrants.saturating_add(listed + u64::from(self.fates.removed_by_shop))
+    }
+}
+
+/// What the signature covers of an outcome, also of fields that this release does not know.
+pub fn canonical(mut outcome: Value) -> String {
+    if let Some(fields) = outcome.as_object_mut() {
+        fields.remove("signature");
+    }
+    outcome.sort_all_objects();
+    outcome.to_string()
+}
+
+/// What the entrants of a draw wait for: at the freeze, or after a change.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DrawTerms)]
+pub struct DrawTermsBody {
+    pub opens_at: String,
+    pub price: MoneyBody,
+    /// The most units that one customer gets.
+    pub per_customer_limit: u32,
+    /// The sale's own time to pay, or else the setting.
+    pub pay_within_seconds: i64,
+}
+
+impl DrawTermsBody {
+    fn of(terms: &DrawTerms) -> Self {
+        Self {
+            opens_at: rfc3339::format(terms.opens_at),
+            price: MoneyBody::of(terms.price.amount, terms.price.currency),
+            per_customer_limit: terms.per_customer_limit,
+            pay_within_seconds: terms.pay_within_ms / 1000,
+        }
+    }
+}
+
+/// A change while entrants waited.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DrawTermsChange)]
+pub struct DrawChangeBody {
+    /// When staff made it.
+    #[schema(example = "2026-11-22T01:00:00.000Z")]
+    pub at: String,
+    pub what: words::DrawChange,
+    pub terms: DrawTermsBody,
+}
+
+impl DrawChangeBody {
+    fn of(change: &TermsChange) -> Self {
+        let what = match change.what {
+            Term::Price => words::DrawChange::Price,
+            Term::Limit => words::DrawChange::PerCustomerLimit,
+            Term::PayWithin => words::DrawChange::PayWithinSeconds,
+            Term::Shipping => words::DrawChange::Shipping,
+        };
+        Self { at: rfc3339::format(change.at), what, terms: DrawTermsBody::of(&change.terms) }
+    }
+}
+
+/// `at_freeze + added - withdrawn = to_the_draw + to_others + free`
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DrawUnits)]
+pub struct UnitsBody {
+    /// Free when the list was fixed.
+    pub at_freeze: u64,
+    /// Put in by staff since.
+    pub added: u64,
+    /// Taken out or written off by staff while they were free.
+    pub withdrawn: u64,
+    /// Held or bought by places of the draw. Scrapped units stay here.
+    pub to_the_draw: u64,
+    /// The same for later entries and direct orders.
+    pub to_others: u64,
+    /// The rest, also after the closing.
+    pub free: u64,
+    /// Withdrawn, given to others or free at the closing, while an entry of the draw would have fitted.
+    pub past_entrants: u64,
+}
+
+/// How many of the places that had their turn have each fate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DrawFates)]
+pub struct FatesBody {
+    /// With an unpaid order.
+    pub holding: u32,
+    /// After shipping or a handover, a place stays here.
+    pub paid: u32,
+    /// The order expired, or its payment failed.
+    pub unpaid: u32,
+    /// The buyer gave up the place, canceled the order, or erased the account.
+    pub left: u32,
+    /// The buyer had reached the limit.
+    pub over_limit: u32,
+    /// Passed, without losing the place.
+    pub waiting: u32,
+    /// Staff or a setting took the turn, or any of the units.
+    pub removed_by_shop: u32,
+}
+
+/// A page of the places that have had their turn.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DrawPlaces)]
+pub struct PlacesBody {
+    /// Always `list`.
+    #[schema(example = "list")]
+    pub object: Cow<'static, str>,
+    /// The places, from the first.
+    pub data: Vec<PlaceBody>,
+    /// The `cursor` of the next page; `null` on the last.
+    #[schema(example = json!(null))]
+    pub next_cursor: Option<String>,
+    /// That of the outcome which this page is of.
+    pub revision: u64,
+}
+
+/// One place of a draw.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = DrawPlace)]
+pub struct PlaceBody {
+    /// 0 is served first.
+    pub place: u32,
+    /// The units that it was served, or else those that it asked for.
+    pub quantity: u32,
+    pub fate: words::Fate,
+}

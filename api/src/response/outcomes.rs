@@ -1,0 +1,115 @@
+//! The outcomes of draws, signed. Each costs a read of all its places, so a node computes it at most
+//! once a second, however many ask.
+//!
+//! The first reader of a newer revision waits for the rest of that second. So a lone reader is never
+//! behind, and a crowd is served from memory meanwhile.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use firstcome_api_types::outcome::{OutcomeBody, canonical};
+use firstcome_domain::draw::outcome::{DrawOutcome, DrawPlace, Fate};
+use firstcome_domain::draw::{Draw, tree};
+use firstcome_domain::{Revision, SaleId, View as _};
+use firstcome_secrets::fairness::{FairnessKeys, Statement};
+use firstcome_storage::query::ReadView;
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep_until};
+
+const PERIOD: Duration = Duration::from_secs(1);
+/// More than the variants of one sale. A place takes two bytes.
+const DRAWS_MAX: usize = 256;
+/// Places that are read at a time.
+const PAGE_ROWS: u32 = 1_000;
+
+/// An outcome with its places, all of one revision.
+pub(crate) struct SignedOutcome {
+    pub(crate) body: OutcomeBody,
+    /// The quantity and the fate of each.
+    pub(crate) places: Vec<(u8, Fate)>,
+    /// The revision of the rows that it was read from.
+    pub(crate) read_at: Revision,
+    made: Instant,
+}
+
+impl SignedOutcome {
+    /// `None` if the line has no outcome.
+    pub(crate) fn read(view: &ReadView, keys: &FairnessKeys, sale: SaleId) -> Option<Self> {
+        let (row, root) = (view.get::<DrawOutcome>(sale)?, view.get::<Draw>(sale)?.root?);
+        let (made, reached) = (Instant::now(), row.reached());
+        let page = |first: u32| {
+            view.rows::<DrawPlace>((sale, first), PAGE_ROWS.min(reached - first) as usize)
+        };
+        let rows = (0..reached).step_by(PAGE_ROWS as usize).flat_map(page);
+        let (leaves, places): (Vec<_>, Vec<_>) = rows
+            .map(|it| {
+                let leaf = tree::place_leaf(it.place, it.quantity, it.fate.as_str());
+                (leaf, (u8::try_from(it.quantity).unwrap_or(u8::MAX), it.fate))
+            })
+            .unzip();
+        let mut body = OutcomeBody::of(&row, &tree::root_of(&leaves));
+        let json = canonical(serde_json::to_value(&body).ok()?);
+        body.signature = hex::encode(keys.sign(&Statement::Outcome { root, json }));
+        Some(Self { body, places, read_at: view.applied().revision.unwrap_or_default(), made })
+    }
+}
+
+/// The outcomes that a node has computed last.
+#[derive(Default)]
+pub(crate) struct Outcomes(Mutex<BTreeMap<SaleId, Arc<Slot>>>);
+
+#[derive(Default)]
+struct Slot {
+    last: Mutex<Option<Arc<SignedOutcome>>>,
+    /// When the last computation began. It is locked by the reader who makes the next.
+    began: tokio::sync::Mutex<Option<Instant>>,
+}
+
+impl Outcomes {
+    /// An outcome whose revision `is_wanted`, or one that is computed anew. If it `may_lag`, also one
+    /// of the last second while another reader waits for the next.
+    pub(crate) async fn get(
+        &self,
+        sale: SaleId,
+        is_wanted: impl Fn(u64) -> bool,
+        may_lag: bool,
+        compute: impl FnOnce() -> Option<SignedOutcome> + Send + 'static,
+    ) -> Option<Arc<SignedOutcome>> {
+        let slot = self.slot(sale);
+        let kept = |lags: bool| {
+            let last = slot.last.lock().clone();
+            last.filter(|it| is_wanted(it.body.revision) || (lags && it.made.elapsed() < PERIOD))
+        };
+        if let Some(outcome) =
+            kept(false).or_else(|| kept(may_lag && slot.began.try_lock().is_err()))
+        {
+            return Some(outcome);
+        }
+        let mut began = slot.began.lock().await;
+        if let Some(outcome) = kept(false) {
+            return Some(outcome);
+        }
+        if let Some(last) = *began {
+            sleep_until(last + PERIOD).await;
+        }
+        *began = Some(Instant::now());
+        let slot = Arc::clone(&slot);
+        // It is kept even if this reader has gone by then.
+        let computed = tokio::task::spawn_blocking(move || {
+            let outcome = compute().map(Arc::new);
+            slot.last.lock().clone_from(&outcome);
+            outcome
+        });
+        computed.await.ok()?
+    }
+
+    fn slot(&self, sale: SaleId) -> Arc<Slot> {
+        let mut slots = self.0.lock();
+        if slots.len() >= DRAWS_MAX && !slots.contains_key(&sale) {
+            // Ids are in the order of time.
+            slots.pop_first();
+        }
+        Arc::clone(slots.entry(sale).or_default())
+    }
+}

@@ -1,0 +1,147 @@
+//! Staff: the entries in the line of a sale.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use firstcome_api_types::op;
+use firstcome_api_types::waitlist::{EntryRemoval, LineEntryBody};
+use firstcome_domain::command::WaitlistRemove;
+use firstcome_domain::draw::Draw;
+use firstcome_domain::id::WaitlistEntryId;
+use firstcome_domain::sale::Sale;
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::waitlist::WaitlistEntry;
+use firstcome_domain::{Action, Permission, SaleId, View as _};
+use firstcome_storage::query::{Direction, ReadView};
+
+use super::export::{EXPORT, PAGE_ROWS, cut_off, file};
+use super::order_search::id_of;
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, Spec, parameter};
+use crate::pipeline::call::{Call, PageRequest};
+use crate::problem::{Code, Problem};
+use crate::request::fields::Fields;
+use crate::request::paging::ListName;
+use crate::request::sheet::{optional, text};
+use crate::response::success::ApiResponse;
+use crate::route::routes::Routes;
+use crate::route::shop::catalogue::missing;
+use crate::route::shop::waitlist::removal_reason;
+
+const LIST: Spec = Spec {
+    operation: op::list_sale_entries::OPERATION,
+    tag: "waitlists",
+    summary: "Lists the entries in the line of a sale and its variants, newest first by default. Ended ones are kept for 30 days.",
+    permission: Permission::OrdersRead,
+    budget: Budget::Admin,
+    query: &[parameter("customer_id", Form::Id("customer"), "Only the entries of this customer.")],
+    sortable: true,
+    ..Spec::GET
+};
+
+const FILE: Spec = Spec {
+    operation: op::export_waitlist_entries::OPERATION,
+    summary: "Returns the entries in the line of a sale as a CSV file, oldest first.",
+    query: &[parameter("sale_id", Form::Id("sale"), "The sale, or one of its variants. Required.")],
+    codes: &[Code::NotFound],
+    ..EXPORT
+};
+
+const REMOVE: Spec = Spec {
+    operation: op::remove_waitlist_entry::OPERATION,
+    tag: "waitlists",
+    summary: "Ends a place in line, and mails its owner the reason. The outcome of a draw shows it as `removed_by_shop`.",
+    permission: Permission::OrdersAct,
+    budget: Budget::Admin,
+    codes: &[Code::NotWaiting],
+    ..Spec::POST
+};
+
+const COLUMNS: [&str; 11] = [
+    "entry_id",
+    "sale_id",
+    "customer_id",
+    "status",
+    "quantity",
+    "place",
+    "order_id",
+    "reason",
+    "removal_reason",
+    "created_at",
+    "ticket",
+];
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&LIST, list).with(&FILE, export).with(&REMOVE, remove)
+}
+
+/// The lines of a sale: its own, or those of its variants.
+async fn lines_of(call: &Call, sale: SaleId) -> Result<Vec<PoolId>, Problem> {
+    let sale = call.read(|view| view.get::<Sale>(sale)).await?.value;
+    Ok(sale.ok_or_else(|| missing("sale"))?.lines().map(PoolId::Sale).collect())
+}
+
+fn show(view: &ReadView, entries: &[Arc<WaitlistEntry>]) -> Vec<LineEntryBody> {
+    let mut shuffles = BTreeMap::new();
+    let shown = entries.iter().map(|entry| {
+        let place = entry.lot.and_then(|lot| {
+            let PoolId::Sale(sale) = entry.pool else { return None };
+            let shuffle = shuffles.entry(sale).or_insert_with(|| view.get::<Draw>(sale)?.shuffle());
+            Some(shuffle.as_ref()?.place_of(lot.index))
+        });
+        LineEntryBody::of(entry, place, removal_reason(view, entry))
+    });
+    shown.collect()
+}
+
+async fn list(call: Call) -> Result<ApiResponse, Problem> {
+    let (lines, customer) = (lines_of(&call, call.id()?).await?, id_of(&call, "customer_id")?);
+    let list = ListName::new("line").filter("sale", Some(&call.path_id));
+    let PageRequest { list, direction, after, limit } = call.page_of(list, &["customer_id"])?;
+    let read = call.read_applied(|view| {
+        let page = view.line_entries(&lines, customer, direction, after, limit);
+        (show(view, &page.items), page.next)
+    })?;
+    call.page(&list, &read.value.0, read.value.1.as_ref(), read.revision)
+}
+
+async fn export(call: Call) -> Result<ApiResponse, Problem> {
+    let required = || Problem::field("/query/sale_id", "required", "is required");
+    let lines = lines_of(&call, id_of(&call, "sale_id")?.ok_or_else(required)?).await?;
+    file(call, COLUMNS.to_vec(), move |call, until, after, sheet| {
+        let read = call.read_applied(|view| {
+            let page = view.line_entries(&lines, None, Direction::Ascending, after, PAGE_ROWS);
+            (show(view, &page.items), page.next)
+        });
+        let (entries, next) = read.map_err(|problem| cut_off(&problem))?.value;
+        for it in entries.iter().filter(|it| it.ticket <= until.get()) {
+            sheet.line([
+                text(&it.id),
+                text(&it.sale_id),
+                text(&it.customer_id),
+                text(&it.status),
+                text(&it.quantity),
+                optional(it.place),
+                optional(it.order_id.as_ref()),
+                optional(it.reason.as_ref()),
+                optional(it.removal_reason.as_ref()),
+                text(&it.created_at),
+                text(&it.ticket),
+            ])?;
+        }
+        Ok(next.filter(|next| next.ticket <= until))
+    })
+    .await
+}
+
+async fn remove(call: Call) -> Result<ApiResponse, Problem> {
+    let (id, EntryRemoval { reason }): (WaitlistEntryId, _) = (call.id()?, call.json()?);
+    let mut fields = Fields::default();
+    let removal = WaitlistRemove { id, reason: fields.tidy("/reason", &reason, false) };
+    fields.finish_with(removal.check(), "reason")?;
+    let reply = call.propose(Action::WaitlistRemove(removal)).await?;
+    let read = call.read_current(|view| show(view, &[view.get::<WaitlistEntry>(id)?]).pop());
+    let shown = read.await.ok().and_then(|read| read.value);
+    call.wrote(&shown.ok_or_else(Problem::outcome_unknown)?, &reply)
+}

@@ -1,0 +1,100 @@
+//! Public reads of the outcome of a draw.
+
+use std::sync::Arc;
+
+use firstcome_api_types::op;
+use firstcome_api_types::outcome::{PlaceBody, PlacesBody};
+use firstcome_domain::View as _;
+use firstcome_domain::draw::outcome::DrawOutcome;
+use firstcome_domain::sale::Disclosure;
+
+use super::draw::{DRAW, LIMIT, draw_of, page_of, read_sale};
+use crate::openapi::spec::{CURSOR, Form, Spec, parameter};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::query::Consistency;
+use crate::response::outcomes::SignedOutcome;
+use crate::response::success::ApiResponse;
+use crate::route::routes::Routes;
+
+const OUTCOME: Spec = Spec {
+    operation: op::get_draw_outcome::OPERATION,
+    summary: "Returns what became of the units and places of a draw, signed. In a crowd it may be a second old, unless the request names a consistency or a `Min-Revision`.",
+    codes: &[Code::FeatureUnavailable, Code::VariantRequired, Code::NotDisclosed],
+    ..DRAW
+};
+
+const PLACES: Spec = Spec {
+    operation: op::list_draw_places::OPERATION,
+    summary: "Lists the fate of each place that has had its turn, from the first. It names nobody.",
+    query: &[
+        LIMIT,
+        CURSOR,
+        parameter(
+            "revision",
+            Form::Whole(0, u64::MAX),
+            "That of the outcome which you have read: the page is of it too, if the node still has it.",
+        ),
+    ],
+    codes: &[
+        Code::FeatureUnavailable,
+        Code::VariantRequired,
+        Code::NotDisclosed,
+        Code::CursorInvalid,
+    ],
+    ..DRAW
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&OUTCOME, outcome).with(&PLACES, places)
+}
+
+async fn outcome(call: Call) -> Result<ApiResponse, Problem> {
+    let outcome = signed(&call, None).await?;
+    call.shown(&outcome.body, outcome.read_at)
+}
+
+async fn places(call: Call) -> Result<ApiResponse, Problem> {
+    let (list, wanted) = page_of(&call, "draw places")?;
+    let outcome = signed(&call, call.query.typed("revision", "a revision")?).await?;
+    let rows = outcome.places.iter().skip(wanted.start as usize);
+    let data = wanted.clone().zip(rows).map(|(place, (quantity, fate))| PlaceBody {
+        place,
+        quantity: (*quantity).into(),
+        fate: fate.as_str().into(),
+    });
+    let next = (wanted.end < outcome.body.reached).then_some(u64::from(wanted.end));
+    let page = PlacesBody {
+        object: "list".into(),
+        data: data.collect(),
+        next_cursor: next.and_then(|next| list.cursor(&call.app.keys, &next)),
+        revision: outcome.body.revision,
+    };
+    call.shown(&page, outcome.read_at)
+}
+
+/// The outcome of the sale in the path: as it is now, or at the revision that is `named`.
+async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, Problem> {
+    let read = read_sale(call, |view, sale| {
+        let draw = draw_of(view, &sale)?;
+        let row = view.get::<DrawOutcome>(sale.id).filter(|_| draw.randomness.is_some());
+        let row = row.ok_or_else(|| {
+            let detail = "It has not been drawn, or was drawn before the shop kept outcomes.";
+            Problem::new(Code::NotFound).detail(detail)
+        })?;
+        if sale.disclosure != Disclosure::Exact && !sale.closed {
+            return Err(Problem::new(Code::NotDisclosed));
+        }
+        Ok(row)
+    });
+    let row = read.await?.value;
+    let may_lag = call.query.consistency()? != Some(Consistency::Linearizable)
+        && !call.headers.contains_key("min-revision");
+    let (app, ring, sale) = (Arc::clone(&call.app), call.ring()?, row.sale);
+    let compute =
+        move || app.node.read(|view| SignedOutcome::read(view, &ring.own.fairness, sale)).ok()?;
+    let is_wanted = |revision| revision >= row.revision.get() || Some(revision) == named;
+    let outcome = call.app.outcomes.get(sale, is_wanted, may_lag, compute).await;
+    outcome.ok_or_else(|| Problem::new(Code::NotReady))
+}

@@ -1,0 +1,217 @@
+//! The fate of each place, from its entry to the end of its order.
+
+use std::collections::BTreeMap;
+
+use super::row::{DrawOutcome, DrawPlace, EarlyFate, Fate, RemovedAhead};
+use crate::draft::Draft;
+use crate::draw::row::{Draw, Lot};
+use crate::kernel::feature::Feature;
+use crate::kernel::id::{OrderId, SaleId, UserId};
+use crate::kernel::row::REVISIONS;
+use crate::order::row::{EndReason, Line, Order, Status, UnpaidOrders};
+use crate::seeded::draws as seeded;
+use crate::stock::row::PoolId;
+use crate::view::View;
+use crate::waitlist::row::{EntryEnd, WaitlistEntry};
+
+/// Whether the cursor moves for this many units: an entry that it has not reached fits them, or would
+/// if staff had not removed it.
+pub(crate) fn has_fitting<V: View>(draft: &mut Draft<'_, V>, draw: &Draw, units: u8) -> bool {
+    let fits = |least: u32| least <= units.into() && draw.cursor < draw.entries;
+    draw.has_fitting(units) || least_removed(draft, draw.sale).is_some_and(fits)
+}
+
+/// The smallest quantity among the entries that staff removed ahead of the cursor.
+pub(crate) fn least_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId) -> Option<u32> {
+    let removed = draft.has(Feature::DrawOutcomes).then(|| draft.get::<RemovedAhead>(sale))??;
+    removed.entries.keys().next().copied()
+}
+
+/// Whether staff removed the entry with this lot before its turn.
+pub(crate) fn is_removed<V: View>(draft: &mut Draft<'_, V>, sale: SaleId, lot: Lot) -> bool {
+    draft.get::<EarlyFate>((sale, lot.index)).is_some_and(|it| it.fate == Fate::RemovedByShop)
+}
+
+/// Gives the place at the cursor its first fate. Answers whether the draw has an outcome.
+pub(crate) fn reach<V: View>(
+    draft: &mut Draft<'_, V>,
+    draw: &Draw,
+    index: u32,
+    entry: Option<&WaitlistEntry>,
+) -> bool {
+    let sale = draw.sale;
+    if DrawOutcome::of(draft, sale).is_none() {
+        return false;
+    }
+    let early = draft.get::<EarlyFate>((sale, index));
+    draft.delete::<EarlyFate>((sale, index));
+    let is_hindered = early.as_ref().is_some_and(|it| it.fate == Fate::Waiting);
+    let (quantity, fate) = match (entry.filter(|it| it.is_waiting()), early) {
+        (Some(entry), _) if is_hindered && !entry.is_ready() => {
+            (entry.quantity, Fate::RemovedByShop)
+        }
+        (Some(entry), _) => (entry.quantity, Fate::Waiting),
+        (None, Some(early)) => {
+            if early.fate == Fate::RemovedByShop {
+                count_removed(draft, &early, -1);
+            }
+            (early.quantity, early.fate)
+        }
+        (None, None) => (entry.map_or(0, |it| it.quantity), Fate::Left),
+    };
+    store(draft, DrawPlace { sale, place: draw.cursor, quantity, fate, is_hindered });
+    true
+}
+
+/// The place of an entry that the cursor has reached, if its draw has an outcome.
+pub(crate) fn of_entry<V: View>(
+    draft: &mut Draft<'_, V>,
+    entry: &WaitlistEntry,
+) -> Option<DrawPlace> {
+    get(draft, entry.pool, entry.lot?.passed_at)
+}
+
+/// An entry ends without an order.
+pub(crate) fn end_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, why: EntryEnd) {
+    let fate = match why {
+        EntryEnd::SaleClosed => return,
+        EntryEnd::ByCustomer | EntryEnd::Bought if !draft.is_staff_act_on(entry.customer) => {
+            Fate::Left
+        }
+        EntryEnd::LimitReached => Fate::OverLimit,
+        EntryEnd::ByCustomer
+        | EntryEnd::Bought
+        | EntryEnd::UserBlocked
+        | EntryEnd::AlreadyHolding
+        | EntryEnd::TooManyPendingOrders
+        | EntryEnd::NotOrderable
+        | EntryEnd::RemovedByShop => Fate::RemovedByShop,
+    };
+    note(draft, entry, fate);
+}
+
+/// Staff have ordered another variant for an entrant, who is passed over while that is unpaid.
+pub(crate) fn hinder_entry<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry) {
+    note(draft, entry, if entry.is_unreached() { Fate::Waiting } else { Fate::RemovedByShop });
+}
+
+/// An entry that has kept its place asks for fewer units.
+pub(crate) fn lower<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, quantity: u32) {
+    if let Some(place) = of_entry(draft, entry) {
+        store(draft, DrawPlace { quantity, ..place });
+    }
+}
+
+/// A line of a new order holds its units.
+pub(crate) fn hold<V: View>(draft: &mut Draft<'_, V>, line: &Line) {
+    if let Some(place) = of_line(draft, line) {
+        let (quantity, fate) = (line.quantity, Fate::Holding);
+        store(draft, DrawPlace { quantity, fate, is_hindered: false, ..place });
+    }
+}
+
+/// A line is paid for, or loses units.
+pub(crate) fn settle<V: View>(draft: &mut Draft<'_, V>, line: &Line, fate: Fate) {
+    if let Some(place) = of_line(draft, line) {
+        advance(draft, place, fate);
+    }
+}
+
+/// An order gives units of a line back. Once it is shipped, that changes no fate.
+pub(crate) fn release<V: View>(draft: &mut Draft<'_, V>, order: &Order, line: &Line) {
+    let fate = match order.reason {
+        _ if !order.is_unshipped() => return,
+        Some(EndReason::ByCustomer) => Fate::Left,
+        Some(EndReason::Unpaid | EndReason::PaymentRefused)
+            if !draft.is_staff_act_on(order.customer) =>
+        {
+            Fate::Unpaid
+        }
+        Some(_) | None => seeded::removed_winner(),
+    };
+    settle(draft, line, fate);
+}
+
+/// Staff keep a winner from paying.
+pub(crate) fn hinder_order<V: View>(draft: &mut Draft<'_, V>, order: &Order) {
+    for line in order.lines.iter().filter(|_| order.status == Status::PaymentPending) {
+        if let Some(place) = of_line(draft, line) {
+            draft.put(DrawPlace { is_hindered: true, ..place });
+        }
+    }
+}
+
+/// A customer is blocked, and cannot pay what they have won.
+pub(crate) fn hinder_customer<V: View>(draft: &mut Draft<'_, V>, customer: UserId) {
+    let first = (customer, REVISIONS.0, OrderId::new(0));
+    let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
+    let stored = draft.base().scan::<UnpaidOrders>(first, last, usize::MAX);
+    let written = draft.written::<Order>().map(|(_, it)| it).filter(|it| it.customer == customer);
+    let ids: Vec<_> = stored.into_iter().map(|key| key.2).chain(written.map(|it| it.id)).collect();
+    for id in ids {
+        if let Some(order) = draft.get::<Order>(id) {
+            hinder_order(draft, &order);
+        }
+    }
+}
+
+fn of_line<V: View>(draft: &mut Draft<'_, V>, line: &Line) -> Option<DrawPlace> {
+    get(draft, line.pool, line.extra.draw_place)
+}
+
+fn get<V: View>(draft: &mut Draft<'_, V>, pool: PoolId, place: Option<u32>) -> Option<DrawPlace> {
+    let (PoolId::Sale(sale), Some(place)) = (pool, place) else { return None };
+    draft.get::<DrawPlace>((sale, place)).map(|row| *row)
+}
+
+/// Records what happens to an entry: at its place, or for when the cursor gets there.
+fn note<V: View>(draft: &mut Draft<'_, V>, entry: &WaitlistEntry, fate: Fate) {
+    let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return };
+    let is_collecting = draft.get::<Draw>(sale).is_some_and(|draw| draw.root.is_none());
+    if let Some(place) = of_entry(draft, entry) {
+        advance(draft, place, fate);
+    } else if (is_collecting && draft.has(Feature::DrawOutcomes))
+        || DrawOutcome::of(draft, sale).is_some()
+    {
+        let early = draft.put(EarlyFate { sale, index: lot.index, quantity: entry.quantity, fate });
+        if fate == Fate::RemovedByShop {
+            count_removed(draft, &early, 1);
+        }
+    }
+}
+
+fn count_removed<V: View>(draft: &mut Draft<'_, V>, early: &EarlyFate, change: i32) {
+    let sale = early.sale;
+    let row = draft.get::<RemovedAhead>(sale);
+    let mut entries = row.map_or_else(BTreeMap::new, |row| row.entries.clone());
+    let count = entries.entry(early.quantity).or_default();
+    *count = count.saturating_add_signed(change);
+    entries.retain(|_, count| *count > 0);
+    if entries.is_empty() {
+        draft.delete::<RemovedAhead>(sale);
+    } else {
+        draft.put(RemovedAhead { sale, entries });
+    }
+}
+
+/// Gives a place its next fate. Only a new order makes up for what the shop has taken.
+fn advance<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace, fate: Fate) {
+    let is_by_shop = place.is_hindered && matches!(fate, Fate::Unpaid | Fate::OverLimit);
+    if place.fate != Fate::RemovedByShop {
+        store(
+            draft,
+            DrawPlace { fate: if is_by_shop { Fate::RemovedByShop } else { fate }, ..place },
+        );
+    }
+}
+
+fn store<V: View>(draft: &mut Draft<'_, V>, place: DrawPlace) {
+    let Some(mut outcome) = DrawOutcome::of(draft, place.sale) else { return };
+    let before = draft.get::<DrawPlace>((place.sale, place.place)).map(|it| it.fate);
+    for (fate, count) in Fate::ALL.into_iter().zip(&mut outcome.fates) {
+        let (comes, goes) = (fate == place.fate, Some(fate) == before);
+        *count = count.saturating_add(comes.into()).saturating_sub(goes.into());
+    }
+    draft.put(place);
+    outcome.store(draft);
+}

@@ -1,0 +1,67 @@
+//! What buyers would see of a command: staff are warned before an intervention.
+//!
+//! The command is decided on one node's rows, and the decision is thrown away. So the warning follows
+//! from the rules themselves, and no route has to know which of its uses count.
+
+use std::collections::BTreeSet;
+
+use super::row::{DrawOutcome, DrawPlace, EarlyFate, Fate, OutcomeState};
+use crate::change::Change;
+use crate::command::Command;
+use crate::decide::decide;
+use crate::draft::Draft;
+use crate::kernel::id::SaleId;
+use crate::kernel::value::Stamp;
+use crate::registry::Declared;
+use crate::stock::row::PoolId;
+use crate::user::row::{User, UserStatus};
+use crate::view::View;
+use crate::waitlist::queue;
+
+const REMOVED: &str = Fate::RemovedByShop.as_str();
+
+/// The interventions that a command would add, at once or at somebody's turn: each line with the field
+/// of its outcome that would grow.
+pub fn interventions(
+    view: &impl View,
+    command: &Command,
+    stamp: Stamp,
+) -> BTreeSet<(SaleId, &'static str)> {
+    let changes = decide(view, command, stamp).record(|_| Vec::new()).changes;
+    let mut found = BTreeSet::new();
+    for (before, now) in written::<DrawOutcome>(&changes) {
+        let grows = |count: fn(&DrawOutcome) -> u64| before.map_or(0, count) < count(now);
+        // Calling off takes many log entries.
+        let undoes_orders = grows(|it| (it.state == OutcomeState::CalledOff).into())
+            && (now.count(Fate::Holding), now.count(Fate::Paid)) != (0, 0);
+        let fields = [
+            (REMOVED, undoes_orders || grows(|it| it.count(Fate::RemovedByShop).into())),
+            ("past_entrants", grows(|it| it.units.past_entrants)),
+            ("changes", before.map_or(0, |it| it.changes.len()) < now.changes.len()),
+        ];
+        found.extend(fields.into_iter().filter(|it| it.1).map(|it| (now.sale, it.0)));
+    }
+    let hindered = written::<DrawPlace>(&changes)
+        .filter(|(before, now)| now.is_hindered && !before.is_some_and(|it| it.is_hindered));
+    found.extend(hindered.map(|(_, place)| (place.sale, REMOVED)));
+    let early = written::<EarlyFate>(&changes).filter(|(_, now)| now.fate != Fate::Left);
+    found.extend(early.map(|(_, early)| (early.sale, REMOVED)));
+    for (before, user) in written::<User>(&changes) {
+        if user.status == UserStatus::Blocked && before.is_none_or(User::is_active) {
+            for entry in queue::own(&mut Draft::new(view, stamp), user.id) {
+                if let (PoolId::Sale(sale), Some(_)) = (entry.pool, entry.lot) {
+                    found.insert((sale, REMOVED));
+                }
+            }
+        }
+    }
+    found
+}
+
+/// The rows of a kind that were written, as they were and as they are.
+fn written<R: Declared>(changes: &[Change]) -> impl Iterator<Item = (Option<&R>, &R)> {
+    changes.iter().filter_map(|change| {
+        let before = change.before.as_ref().and_then(R::from_any).map(|row| &**row);
+        Some((before, &**R::from_any(change.after.as_ref()?)?))
+    })
+}

@@ -1,0 +1,65 @@
+//! Changes of the terms while entrants wait, whichever rule made them.
+
+use super::row::{DrawOutcome, DrawTerms, LISTED_MAX, OutcomeState, Term, TermsChange};
+use crate::draft::Draft;
+use crate::draw::row::Draw;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::{SaleId, WaitlistEntryId};
+use crate::kernel::row::REVISIONS;
+use crate::sale::row::Sale;
+use crate::settings::row::Settings;
+use crate::shop::row::Shop;
+use crate::stock::row::PoolId;
+use crate::view::View;
+use crate::waitlist::queue;
+use crate::waitlist::row::WaitingByTicket;
+
+/// Lists what this decision has changed for the entrants of frozen draws.
+pub(crate) fn follow<V: View>(draft: &mut Draft<'_, V>) {
+    if draft.changes() == 0 || !draft.has(Feature::DrawOutcomes) {
+        return;
+    }
+    let has_new_shipping = draft.written::<Shop>().any(|(before, now)| {
+        before.map_or(&[][..], |it| &it.profile.shipping) != now.profile.shipping
+    });
+    let sales = draft.written::<Sale>().map(|(_, sale)| sale);
+    let sales = sales.filter(|sale| sale.extra.admission.draw.is_some());
+    let mut pools: Vec<_> = sales.map(|sale| PoolId::Sale(sale.id)).collect();
+    if has_new_shipping || draft.has_written::<Settings>(()) {
+        pools = queue::pools(draft);
+    }
+    for pool in pools {
+        if let PoolId::Sale(sale) = pool {
+            compare(draft, sale, has_new_shipping);
+        }
+    }
+}
+
+fn compare<V: View>(draft: &mut Draft<'_, V>, id: SaleId, has_new_shipping: bool) {
+    let outcome = DrawOutcome::of(draft, id).filter(|it| it.state == OutcomeState::Serving);
+    let Some((mut outcome, sale)) = outcome.zip(draft.get::<Sale>(id)) else { return };
+    let before = outcome.changes.last().map_or(outcome.terms, |change| change.terms);
+    let (at, terms) = (draft.now(), DrawTerms::of(draft, &sale));
+    let compared = [
+        (Term::Price, before.price != terms.price),
+        (Term::Limit, before.per_customer_limit != terms.per_customer_limit),
+        (Term::PayWithin, before.pay_within_ms != terms.pay_within_ms),
+        (Term::Shipping, has_new_shipping),
+    ];
+    let listed = outcome.changes.len();
+    let changed = compared.into_iter().filter(|it| it.1).take(LISTED_MAX.saturating_sub(listed));
+    outcome.changes.extend(changed.map(|(what, _)| TermsChange { at, what, terms }));
+    if outcome.changes.len() > listed && had_entrants(draft.base(), id) {
+        outcome.store(draft);
+    }
+}
+
+/// Whether an entry of the draw waited before this decision, which may have served it on the new terms.
+fn had_entrants(view: &impl View, sale: SaleId) -> bool {
+    let (pool, draw) = (PoolId::Sale(sale), view.get::<Draw>(sale));
+    let last = (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
+    let first =
+        |rank| view.scan::<WaitingByTicket>((pool, rank, WaitlistEntryId::new(0)), last, 1).pop();
+    first(REVISIONS.1).is_some()
+        || first(REVISIONS.0).zip(draw).is_some_and(|(key, draw)| draw.has_passed(key.1))
+}

@@ -1,0 +1,144 @@
+//! The units of a draw, from its freeze to its closing and beyond.
+
+use super::places;
+use super::row::{DrawOutcome, DrawTerms, DrawsPastEntrants, LISTED_MAX, OutcomeState, Units};
+use crate::draft::Draft;
+use crate::draw::row::Draw;
+use crate::kernel::feature::Feature;
+use crate::kernel::id::SaleId;
+use crate::kernel::row::REVISIONS;
+use crate::order::row::Line;
+use crate::sale::row::{Sale, SalesByProduct};
+use crate::stock::row::{Bucket, Movement, Pool, PoolId, Reason};
+use crate::view::View;
+use crate::waitlist::heads;
+
+/// Whose units move.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(crate) enum Party {
+    #[default]
+    Shop,
+    /// A place of the draw.
+    Draw,
+    /// Any other buyer.
+    Other,
+}
+
+impl Party {
+    pub(crate) const fn of(line: &Line) -> Self {
+        if line.extra.draw_place.is_some() { Self::Draw } else { Self::Other }
+    }
+}
+
+/// Begins the outcome of a line whose list is being frozen.
+pub(crate) fn begin<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
+    if !draft.has(Feature::DrawOutcomes) {
+        return;
+    }
+    let (first, last) = ((sale.product, SaleId::new(0)), (sale.product, SaleId::new(u128::MAX)));
+    let stored = draft.base().scan::<DrawsPastEntrants>(first, last, LISTED_MAX);
+    let written = draft.written::<DrawOutcome>().map(|(_, it)| it);
+    let written = written.filter(|it| it.product == sale.product && it.units.past_entrants > 0);
+    let mut earlier_draws: Vec<_> =
+        stored.into_iter().map(|key| key.1).chain(written.map(|it| it.sale)).collect();
+    earlier_draws.sort_unstable();
+    earlier_draws.dedup();
+    earlier_draws.truncate(LISTED_MAX);
+    let pool = draft.get::<Pool>(PoolId::Sale(sale.id));
+    let outcome = DrawOutcome {
+        sale: sale.id,
+        product: sale.product,
+        state: state_of(sale),
+        revision: draft.stamp().revision,
+        terms: DrawTerms::of(draft, sale),
+        changes: Vec::new(),
+        earlier_draws,
+        units: Units { at_freeze: pool.map_or(0, |it| it.balances.available), ..Units::default() },
+        fates: [0; 7],
+    };
+    draft.put(outcome);
+}
+
+/// Counts a movement that is about to change a pool.
+pub(crate) fn count<V: View>(
+    draft: &mut Draft<'_, V>,
+    pool: &Pool,
+    movement: Movement,
+    party: Party,
+) {
+    let Movement { from, to, quantity, reason } = movement;
+    let is_counted = [from, to].contains(&Bucket::Available) && reason != Reason::Leftover;
+    let (PoolId::Sale(id), true) = (pool.id, is_counted) else { return };
+    let Some(sale) = draft.get::<Sale>(id).filter(|it| it.extra.admission.draw.is_some()) else {
+        return;
+    };
+    let Some(mut outcome) = DrawOutcome::of(draft, id) else { return };
+    let is_taken = from == Bucket::Available;
+    if is_taken && (party == Party::Shop || (party == Party::Other && reason == Reason::Hold)) {
+        pass(draft, &mut outcome, (&sale, pool), quantity);
+    }
+    // A closed sale fetches units from its product, where its own free ones went.
+    let own = if sale.closed && reason == Reason::Allot { outcome.units.free() } else { 0 };
+    let Units { added, withdrawn, to_the_draw, to_others, .. } = &mut outcome.units;
+    match (party, is_taken) {
+        (Party::Shop, false) => *added = added.saturating_add(quantity.saturating_sub(own)),
+        (Party::Shop, true) => *withdrawn = withdrawn.saturating_add(quantity),
+        (Party::Draw, false) => *to_the_draw = to_the_draw.saturating_sub(quantity),
+        (Party::Draw, true) => *to_the_draw = to_the_draw.saturating_add(quantity),
+        (Party::Other, false) => *to_others = to_others.saturating_sub(quantity),
+        (Party::Other, true) => *to_others = to_others.saturating_add(quantity),
+    }
+    outcome.store(draft);
+}
+
+/// A sale is closed or called off. Its line has not been ended yet.
+pub(crate) fn close<V: View>(draft: &mut Draft<'_, V>, sale: &Sale, pool: &Pool) {
+    let outcome = DrawOutcome::of(draft, sale.id).filter(|it| it.state != state_of(sale));
+    if let Some(mut outcome) = outcome {
+        pass(draft, &mut outcome, (sale, pool), pool.balances.available);
+        DrawOutcome { state: state_of(sale), ..outcome }.store(draft);
+    }
+}
+
+const fn state_of(sale: &Sale) -> OutcomeState {
+    match (sale.extra.called_off_at, sale.closed) {
+        (Some(_), _) => OutcomeState::CalledOff,
+        (None, true) => OutcomeState::Closed,
+        (None, false) => OutcomeState::Serving,
+    }
+}
+
+/// Free units leave the draw. They go past its entrants if one of them could be served.
+fn pass<V: View>(
+    draft: &mut Draft<'_, V>,
+    outcome: &mut DrawOutcome,
+    (sale, pool): (&Sale, &Pool),
+    quantity: u64,
+) {
+    let Some(draw) = draft.get::<Draw>(sale.id) else { return };
+    let fits = heads::size_max(draft, pool, Some(sale));
+    let is_wanted = outcome.state == OutcomeState::Serving
+        && (places::has_fitting(draft, &draw, fits)
+            || heads::each(draft, pool.id, fits).any(|head| draw.has_passed(head.rank)));
+    if is_wanted {
+        if outcome.units.past_entrants == 0 {
+            tell_later_draws(draft, sale);
+        }
+        outcome.units.past_entrants = outcome.units.past_entrants.saturating_add(quantity);
+    }
+}
+
+/// Names a sale in the draws of its product that opened after it, and have their outcome already.
+fn tell_later_draws<V: View>(draft: &mut Draft<'_, V>, sale: &Sale) {
+    let first = (sale.product, false, REVISIONS.0, SaleId::new(0));
+    let last = (sale.product, true, REVISIONS.1, SaleId::new(u128::MAX));
+    for (.., id) in draft.base().scan::<SalesByProduct>(first, last, LISTED_MAX) {
+        let is_later = |it: &DrawOutcome| {
+            sale.opens_at < it.terms.opens_at && it.earlier_draws.len() < LISTED_MAX
+        };
+        if let Some(mut later) = DrawOutcome::of(draft, id).filter(is_later) {
+            later.earlier_draws.push(sale.id);
+            later.store(draft);
+        }
+    }
+}
