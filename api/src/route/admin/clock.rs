@@ -46,6 +46,8 @@ async fn advance(call: Call) -> Result<ApiResponse, Problem> {
     let by_ms = seconds.saturating_mul(1_000);
     let wanted = call.now().plus(by_ms);
     let reply = call.propose(Action::ClockAdvance(ClockAdvance { by_ms })).await?;
+    // The clock has moved already for a repeat.
+    let wanted = if reply.replayed { call.now() } else { wanted };
     // Respond when everything that became due is done, so that the next request sees it.
     let is_pending = || {
         let next_due = call.app.node.read(View::next_due)?;
