@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 
 use firstcome_domain::field::Invalid;
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Millis, Revision};
 use firstcome_i18n::Locale;
 use firstcome_raft::Executed;
@@ -60,6 +62,12 @@ impl Problem {
     pub(crate) fn member(mut self, name: &'static str, value: impl Into<Value>) -> Self {
         self.0.members.push((name, value.into()));
         self
+    }
+
+    /// `feature_unavailable` unless a level has a feature: for reads, which no rule refuses.
+    pub(crate) fn require(level: Level, feature: Feature) -> Result<(), Self> {
+        let unavailable = || Self::new(Code::FeatureUnavailable).member("level", feature.level().0);
+        level.has(feature).then_some(()).ok_or_else(unavailable)
     }
 
     /// The revision that was read or written.

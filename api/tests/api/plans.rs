@@ -3,6 +3,7 @@
 mod line;
 mod messages;
 mod orders;
+mod outcome;
 mod prices;
 
 use std::cell::{Cell, RefCell};
@@ -260,6 +261,14 @@ async fn level_2_keeps_its_rules_and_finalizing_mails_nobody() {
         ann.send("PATCH", &path(&entry, "/v1/waitlist-entries", ""), lower).await,
         shop.patch(PRODUCTS, &lamp, json!({ "cancel_until": shop.site.instant(0) })).await,
         shop.set(json!({ "line_mails": true })).await,
+        shop.act("/v1/admin/waitlist-entries", &entry, "/removals", json!({ "reason": "A bot." }))
+            .await,
+        shop.site.get(&path(&sale, "/v1/sales", "/draw/outcome")).send().await,
+        shop.site
+            .get(&path(&sale, SALES, "/waitlist-entries"))
+            .token(&shop.site.admin())
+            .send()
+            .await,
         shop.site.get("/v1/admin/messages/msg_1").token(&shop.site.admin()).send().await,
     ] {
         assert_eq!(reply.is_problem(409, "feature_unavailable")["level"], 3);

@@ -8,7 +8,12 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use crate::draw::outcome::row::{
+    DrawOutcome, DrawPlace, DrawTerms, EarlyFate, Fate, OutcomeState, RemovedAhead, Term,
+    TermsChange, Units,
+};
 use crate::mailing::Audience;
+use crate::waitlist::row::EntryRemoval;
 
 use crate::api_key::Network;
 use crate::command::*;
@@ -739,4 +744,36 @@ pub fn level_3_actions() -> Vec<Action> {
         Action::ProductCreate(ProductCreate { extra, ..fixture::product(PRODUCT, 114) }),
         Action::WaitlistRemove(WaitlistRemove { id: ENTRY, reason: "a bot".into() }),
     ]
+}
+
+/// The rows that outcomes and removals added at level 3.
+pub fn outcome_rows() -> (DrawOutcome, DrawPlace, EarlyFate, RemovedAhead, EntryRemoval) {
+    let (sale, opens_at, price) = (SALE, Millis::new(140), money(141));
+    let terms = DrawTerms { opens_at, price, per_customer_limit: 2, pay_within_ms: 142 };
+    let changes = [Term::Price, Term::Limit, Term::PayWithin, Term::Shipping];
+    let outcome = DrawOutcome {
+        sale,
+        product: PRODUCT,
+        state: OutcomeState::CalledOff,
+        revision: Revision::new(143),
+        terms,
+        changes: changes.map(|what| TermsChange { at: Millis::new(144), what, terms }).into(),
+        earlier_draws: vec![SALE],
+        units: Units {
+            at_freeze: 9,
+            added: 8,
+            withdrawn: 4,
+            to_the_draw: 3,
+            to_others: 2,
+            past_entrants: 1,
+        },
+        fates: [0, 0, 0, 0, 0, 0, 1],
+    };
+    (
+        outcome,
+        DrawPlace { sale, place: 0, quantity: 3, fate: Fate::RemovedByShop, is_hindered: true },
+        EarlyFate { sale, index: 145, quantity: 4, fate: Fate::Left },
+        RemovedAhead { sale, entries: [(1, 146)].into() },
+        EntryRemoval { entry: ENTRY, reason: "a bot".into() },
+    )
 }

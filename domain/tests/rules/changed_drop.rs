@@ -27,10 +27,10 @@ use crate::told::{Witness, finish_mailings};
 
 /// The sale starts with the first two.
 const SIZES: [u128; 3] = [41, 42, 43];
-const PEOPLE: u8 = 6;
+pub(crate) const PEOPLE: u8 = 6;
 
 #[derive(Clone, Copy, Debug)]
-enum Operation {
+pub(crate) enum Operation {
     Order,
     Join,
     Leave,
@@ -61,7 +61,7 @@ enum Operation {
 }
 
 /// Time that passes first, who or what is picked, a size, a quantity, and what is done.
-type Step = (i64, u8, usize, u32, Operation);
+pub(crate) type Step = (i64, u8, usize, u32, Operation);
 
 fn steps(count: std::ops::Range<usize>, is_open: bool) -> impl Strategy<Value = Vec<Step>> {
     use Operation::*;
@@ -102,7 +102,7 @@ fn steps(count: std::ops::Range<usize>, is_open: bool) -> impl Strategy<Value = 
     prop::collection::vec((wait_ms, 1..=PEOPLE, size, 1..=3_u32, operation), count)
 }
 
-fn shop(has_draw: bool) -> Shop {
+pub(crate) fn shop(has_draw: bool) -> Shop {
     let mut shop = Shop::at_level_3();
     (1..=PEOPLE).for_each(|number| shop.sign_up(number));
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
@@ -123,12 +123,12 @@ fn shop(has_draw: bool) -> Shop {
 }
 
 /// The sale of a size, or the last one while that size is not in the sale.
-fn sale_of_size(memory: &Memory, size: usize) -> SaleId {
+pub(crate) fn sale_of_size(memory: &Memory, size: usize) -> SaleId {
     let sizes = &memory.sale(SALE).unwrap().extra.variants;
     sizes[size.min(sizes.len() - 1)]
 }
 
-fn by_buyer(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, Action)> {
+pub(crate) fn by_buyer(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, Action)> {
     let (memory, (_, pick, size, quantity, operation)) = (&shop.memory, step);
     let (buyer, target) = (customer(pick.into()), PoolId::Sale(sale_of_size(memory, size)));
     let waiting: Vec<_> = memory.all::<WaitlistEntry>().filter(|it| it.is_waiting()).collect();
@@ -151,7 +151,7 @@ fn by_buyer(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, Action)> {
     })
 }
 
-fn about_order(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, Action)> {
+pub(crate) fn about_order(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, Action)> {
     let (memory, (_, pick, size, quantity, operation)) = (&shop.memory, step);
     let is_wanted = |it: &&Order| it.is_unshipped() != matches!(operation, Operation::Reinstate);
     let orders: Vec<_> = memory.orders().filter(is_wanted).collect();
@@ -178,7 +178,7 @@ fn about_order(shop: &Shop, fresh: u128, step: Step) -> Option<(Actor, Action)> 
     })
 }
 
-fn by_staff(shop: &Shop, (_, pick, size, quantity, operation): Step) -> Option<Action> {
+pub(crate) fn by_staff(shop: &Shop, (_, pick, size, quantity, operation): Step) -> Option<Action> {
     let (memory, sale) = (&shop.memory, shop.sale());
     let (own, product) = (sale_of_size(memory, size), ProductId::new(SIZES[size]));
     let price = Some(won(PRICE * i64::from(quantity - 1)));
@@ -238,7 +238,7 @@ fn by_staff(shop: &Shop, (_, pick, size, quantity, operation): Step) -> Option<A
     })
 }
 
-fn by_node(shop: &Shop, (_, _, _, quantity, operation): Step) -> Action {
+pub(crate) fn by_node(shop: &Shop, (_, _, _, quantity, operation): Step) -> Action {
     let mailing = shop.memory.all::<Mailing>().find(|it| it.stage != Stage::Done);
     let id = mailing.map_or(MessageId::new(0), |it| it.id);
     match operation {

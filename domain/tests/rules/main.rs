@@ -19,6 +19,8 @@ mod keyring;
 mod mailings;
 mod model;
 mod order_archive;
+mod outcome_histories;
+mod outcomes;
 mod payment_facts;
 mod payments;
 mod people;

@@ -197,6 +197,13 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(FormerSeller { until, seller: Profile::default().seller });
     memory.put(UnitsWait { sale: SALE, until });
     memory.put(KeptUse { sale: SALE, holder: [1; 16], uses: 1 });
+    let (outcome, place, early, removed, removal) =
+        firstcome_domain::testing::samples::outcome_rows();
+    memory.put(outcome);
+    memory.put(place);
+    memory.put(early);
+    memory.put(removed);
+    memory.put(removal);
 }
 
 /// Every row of one table.

@@ -945,6 +945,7 @@ fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
         next: (Revision::new(0), 0),
         queued: 1,
     };
+    let (outcome, place, early, removed, removal) = samples::outcome_rows();
     vec![
         record(&mailing),
         record(&Recipient { mailing: id, user: samples::USER, since: Revision::new(1) }),
@@ -953,6 +954,11 @@ fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
         record(&FormerSeller { until, seller: samples::profile().seller }),
         record(&UnitsWait { sale, until }),
         record(&KeptUse { sale, holder: [1; 16], uses: 1 }),
+        record(&outcome),
+        record(&place),
+        record(&early),
+        record(&removed),
+        record(&removal),
     ]
 }
 

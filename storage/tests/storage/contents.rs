@@ -6,6 +6,7 @@ use firstcome_domain::View as _;
 use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::address::row::AddressesWithoutCountry;
 use firstcome_domain::api_key::row::{ApiKeysByEnd, ApiKeysByTicket};
+use firstcome_domain::draw::outcome::row::DrawsPastEntrants;
 use firstcome_domain::draw::row::DrawsAwaited;
 use firstcome_domain::effect::queue::MailByPriority;
 use firstcome_domain::effect::row::{CallsByQueue, EffectsByNext, EffectsByTicket, EffectsFailed};
@@ -204,6 +205,7 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         MailingsUnderWay,
         EntriesByPool,
         ExchangedOrdersByPool,
+        DrawsPastEntrants,
     )
 }
 

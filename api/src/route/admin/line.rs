@@ -8,6 +8,7 @@ use firstcome_api_types::waitlist::{EntryRemoval, LineEntryBody};
 use firstcome_domain::command::WaitlistRemove;
 use firstcome_domain::draw::Draw;
 use firstcome_domain::id::WaitlistEntryId;
+use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::waitlist::WaitlistEntry;
@@ -36,6 +37,7 @@ const LIST: Spec = Spec {
     budget: Budget::Admin,
     query: &[parameter("customer_id", Form::Id("customer"), "Only the entries of this customer.")],
     sortable: true,
+    codes: &[Code::FeatureUnavailable],
     ..Spec::GET
 };
 
@@ -43,7 +45,7 @@ const FILE: Spec = Spec {
     operation: op::export_waitlist_entries::OPERATION,
     summary: "Returns the entries in the line of a sale as a CSV file, oldest first.",
     query: &[parameter("sale_id", Form::Id("sale"), "The sale, or one of its variants. Required.")],
-    codes: &[Code::NotFound],
+    codes: &[Code::NotFound, Code::FeatureUnavailable],
     ..EXPORT
 };
 
@@ -78,7 +80,8 @@ pub(crate) fn register(routes: Routes) -> Routes {
 
 /// The lines of a sale: its own, or those of its variants.
 async fn lines_of(call: &Call, sale: SaleId) -> Result<Vec<PoolId>, Problem> {
-    let sale = call.read(|view| view.get::<Sale>(sale)).await?.value;
+    let (level, sale) = call.read(|view| (view.level(), view.get::<Sale>(sale))).await?.value;
+    Problem::require(level, Feature::DrawOutcomes)?;
     Ok(sale.ok_or_else(|| missing("sale"))?.lines().map(PoolId::Sale).collect())
 }
 

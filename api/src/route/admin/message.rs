@@ -111,11 +111,7 @@ async fn send(call: Call, target: Target) -> Result<ApiResponse, Problem> {
 
 /// What a read has found, if the cluster has messages.
 fn found<T>(view: &ReadView, row: Option<T>) -> Result<T, Problem> {
-    if !view.level().has(Feature::Mailings) {
-        return Err(
-            Problem::new(Code::FeatureUnavailable).member("level", Feature::Mailings.level().0)
-        );
-    }
+    Problem::require(view.level(), Feature::Mailings)?;
     row.ok_or_else(|| Problem::new(Code::NotFound))
 }
 

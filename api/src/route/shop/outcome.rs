@@ -6,6 +6,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::outcome::{PlaceBody, PlacesBody};
 use firstcome_domain::View as _;
 use firstcome_domain::draw::outcome::DrawOutcome;
+use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::sale::Disclosure;
 
 use super::draw::{DRAW, LIMIT, draw_of, page_of, read_sale};
@@ -77,6 +78,7 @@ async fn places(call: Call) -> Result<ApiResponse, Problem> {
 /// The outcome of the sale in the path: as it is now, or at the revision that is `named`.
 async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, Problem> {
     let read = read_sale(call, |view, sale| {
+        Problem::require(view.level(), Feature::DrawOutcomes)?;
         let draw = draw_of(view, &sale)?;
         let row = view.get::<DrawOutcome>(sale.id).filter(|_| draw.randomness.is_some());
         let row = row.ok_or_else(|| {

@@ -4,7 +4,7 @@ use super::*;
 
 const ENTRIES: &str = "/v1/waitlist-entries";
 
-async fn drawn(shop: &Shop, sale: &Value) -> Value {
+pub(super) async fn drawn(shop: &Shop, sale: &Value) -> Value {
     eventually(async || {
         let draw = shop.get(&path(sale, "/v1/sales", "/draw")).await;
         if draw["state"] == "drawn" { Ok(draw) } else { Err(draw.to_string()) }
@@ -155,6 +155,7 @@ async fn withdrawn_codes_let_nobody_in_and_one_unknown_code_withdraws_none() {
         shop.act(SALES, &sale, "/access-code-revocations", json!({ "codes": codes })).await
     };
     is_invalid(&revoke(&[second, "7K3M"]).await, "/codes/1", "not_of_this_sale");
+    is_invalid(&revoke(&vec!["7K3M-Q9XD-2HRT-B8WN"; 10_000]).await, "/codes/0", "not_of_this_sale");
     is_invalid(&revoke(&[]).await, "/codes", "out_of_range");
     assert_eq!(revoke(&[first, &first.to_lowercase()]).await.is(201)["revoked"], 1);
     let order = async |code: &str| {

@@ -51,7 +51,7 @@ pub(crate) fn done() -> Vec<Done> {
 }
 
 pub(crate) fn refusals() -> Vec<Refusal> {
-    vec![Refusal::NotWaiting]
+    vec![Refusal::NotWaiting, Refusal::EntryRemoved]
 }
 
 pub(crate) fn order_events() -> Vec<OrderEvent> {
@@ -79,6 +79,7 @@ fn add_optional_fields(all: &mut Values) {
         is_called_off: true,
         kept_quantity: 2,
         is_from_exchange: true,
+        draw_place: Some(147),
         ..LineExtra::default()
     };
     add(all, "orders.plans", &order);
@@ -89,6 +90,8 @@ fn add_optional_fields(all: &mut Values) {
     add(all, "sales.plans", &sale);
     let entry = WaitlistEntry { status: EntryStatus::PassedOver, ..waitlist_entry() };
     add(all, "waitlist_entries.passed_over", &entry);
+    let reason = Some(EntryEnd::RemovedByShop);
+    add(all, "waitlist_entries.removed", &WaitlistEntry { reason, ..entry });
 }
 
 fn add_mails(all: &mut Values) {
@@ -126,6 +129,13 @@ pub(crate) fn all() -> Values {
     add_row(all, &FormerSeller { until: Millis::new(135), seller: profile().seller });
     add_row(all, &UnitsWait { sale: SALE, until: Millis::new(136) });
     add_row(all, &KeptUse { sale: SALE, holder: [8; 16], uses: 137 });
+    let (outcome, place, early, removed, removal) = outcome_rows();
+    add_row(all, &outcome);
+    add_row(all, &place);
+    add_row(all, &early);
+    add_row(all, &removed);
+    add_row(all, &removal);
+
     add_optional_fields(all);
     add_mails(all);
     let changed = |what| Event::OrderChanged { order: ORDER, status: Status::Paid, what };
