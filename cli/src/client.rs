@@ -9,10 +9,12 @@
 //! - `http::proof`: the nodes that a session holds for; `http::outage`: nodes without a leader
 //! - `http::failure`: why a node cannot be reached
 //! - `url`: pasted URLs and tokens; `tls`: certificates for https
+//! - `intervention`: the warning before a write that the outcome of a draw would show
 //! - `save`: downloads to files
 //! - `show`: prints a response; `list`: pagination
 
 mod http;
+mod intervention;
 mod list;
 mod problem;
 mod remote;

@@ -211,6 +211,7 @@ impl Cli {
     /// Runs the command.
     pub(crate) fn run(self) -> anyhow::Result<Exit> {
         let (json, format) = (self.json, self.format());
+        crate::output::FORMAT.get_or_init(|| format);
         match self.command {
             Command::Init(args) => init::run(args, format),
             Command::Serve(args) => serve::run(&args, json),

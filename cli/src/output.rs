@@ -5,6 +5,7 @@ mod cell;
 mod escape;
 
 use std::io::{self, IsTerminal as _, Write as _};
+use std::sync::OnceLock;
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
@@ -16,7 +17,7 @@ use serde_json::{Value, json};
 pub(crate) use self::cell::{Cell, cells};
 pub(crate) use self::escape::escape;
 use self::escape::{LineBuffer, escape_line};
-use crate::exit::Exit;
+use crate::exit::{Exit, ExitError};
 
 /// How results are printed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,6 +34,13 @@ impl Format {
     pub(crate) const fn is_json(self) -> bool {
         matches!(self, Self::Json)
     }
+}
+
+/// That of this process, for what prints from below a command.
+pub(crate) static FORMAT: OnceLock<Format> = OnceLock::new();
+
+pub(crate) fn is_json() -> bool {
+    FORMAT.get() == Some(&Format::Json)
 }
 
 /// Writes to stdout. Exits without a message if the reader is gone (`| head`).
@@ -104,6 +112,14 @@ pub(crate) fn note(text: &str) {
 pub(crate) fn remark(format: Format, text: &str) {
     if !format.is_json() {
         note(&format!("note: {text}"));
+    }
+}
+
+/// Fails if the user at the terminal does not agree.
+pub(crate) fn confirm(question: &str) -> anyhow::Result<()> {
+    match ask(&format!("{question} [y/N] "))?.to_lowercase().as_str() {
+        "y" | "yes" => Ok(()),
+        _ => Err(ExitError::new(Exit::Refused, "canceled: nothing was changed").into()),
     }
 }
 

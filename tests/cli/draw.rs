@@ -70,7 +70,7 @@ impl Example {
 
 /// Returns all that the command printed.
 #[track_caller]
-fn exits(directory: &Path, exit: i32, arguments: &str) -> String {
+pub(crate) fn exits(directory: &Path, exit: i32, arguments: &str) -> String {
     let output = verify(directory, arguments);
     let printed = stdout(&output) + &stderr(&output);
     assert_eq!(code(&output), exit, "{arguments}: {printed}");
@@ -78,7 +78,7 @@ fn exits(directory: &Path, exit: i32, arguments: &str) -> String {
 }
 
 #[track_caller]
-fn report(directory: &Path, exit: i32, arguments: &str) -> Value {
+pub(crate) fn report(directory: &Path, exit: i32, arguments: &str) -> Value {
     serde_json::from_str(&exits(directory, exit, &format!("{arguments} --json"))).expect("JSON")
 }
 

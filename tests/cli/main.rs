@@ -11,6 +11,7 @@ mod catalogue;
 mod command_line;
 mod deploy;
 mod draw;
+mod draw_outcome;
 mod encryption;
 mod fault_build;
 mod faults;

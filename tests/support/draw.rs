@@ -44,7 +44,13 @@ impl DrawShop {
         serde_json::from_str(&printed).expect("JSON")
     }
 
-    /// The same for its `id`.
+    /// The same without `--json`, whatever comes of it.
+    pub(crate) fn run(&self, line: &str) -> Output {
+        let line = format!("{line} --url http://{}", self.address);
+        run(self.data.path(), &line.split(' ').collect::<Vec<_>>())
+    }
+
+    /// Runs a command line, and returns its `id`.
     #[track_caller]
     pub(crate) fn id(&self, line: &str) -> String {
         self.json(line)["id"].as_str().expect("an id").to_owned()

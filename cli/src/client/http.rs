@@ -32,6 +32,7 @@ use tokio::sync::Mutex;
 use tokio_rustls::rustls::ClientConfig;
 
 use self::failure::{is_certificate_rejected, unreachable};
+use super::intervention::{self, Interventions};
 use super::problem::refusal;
 use super::tls::ClientTls;
 use super::url::node_url;
@@ -58,6 +59,7 @@ pub(crate) struct Client {
     /// Instead of the token, which is then only for outages.
     session: Option<Mutex<StoredSession>>,
     limit: Duration,
+    interventions: Interventions,
 }
 
 /// A response.
@@ -135,7 +137,15 @@ impl Client {
         let is_encrypted = nodes.iter().any(|node| node.starts_with("https://"));
         let connector = connector(tls.config(is_encrypted)?);
         let pool = Pool::builder(TokioExecutor::new()).build(connector);
-        Ok(Self { pool, nodes, current: AtomicUsize::new(0), token, session: None, limit })
+        Ok(Self {
+            pool,
+            nodes,
+            current: AtomicUsize::new(0),
+            token,
+            session: None,
+            limit,
+            interventions: Interventions::Allow,
+        })
     }
 
     /// Whether it asks as the user of a session.
@@ -151,6 +161,11 @@ impl Client {
     /// The same client of a session, with a token of the master key for outages.
     pub(super) fn with_outage_token(self, token: Option<String>) -> Self {
         Self { token, ..self }
+    }
+
+    /// The same client, which does this about interventions in a draw.
+    pub(super) fn with_interventions(self, interventions: Interventions) -> Self {
+        Self { interventions, ..self }
     }
 
     /// The user of its session.
@@ -202,12 +217,24 @@ impl Client {
     /// Sends a request and returns any response. Without a response it fails: with exit code 1 if
     /// nothing was changed, with 2 if the request may have been executed.
     pub(crate) async fn send(&self, request: impl Into<Call>) -> anyhow::Result<Response> {
-        let request = keyed(request);
+        let mut request = keyed(request);
+        request.refuses_interventions =
+            self.interventions != Interventions::Allow && request.operation.is_staff_write();
+        let response = self.send_renewing(&request).await?;
+        if self.interventions != Interventions::Ask || !response.has_code(Code::DrawIntervention) {
+            return Ok(response);
+        }
+        intervention::confirm(&response.parse()?)?;
+        self.send_renewing(&Call { refuses_interventions: false, ..request }).await
+    }
+
+    /// Sends a request, and again with a new access token if that of its session has expired.
+    async fn send_renewing(&self, request: &Call) -> anyhow::Result<Response> {
         let Some(session) = &self.session else {
-            return self.send_as(&request, self.token.as_deref(), None).await;
+            return self.send_as(request, self.token.as_deref(), None).await;
         };
         let mut stored = session.lock().await;
-        let mut response = self.send_in(&request, &stored).await?;
+        let mut response = self.send_in(request, &stored).await?;
         // What another process has kept may have expired as well.
         for _ in 0..2 {
             // A wrong password in the body says nothing about the token, and each try is counted.
@@ -216,10 +243,10 @@ impl Client {
                 break;
             }
             self.renew(&mut stored).await?;
-            response = self.send_in(&request, &stored).await?;
+            response = self.send_in(request, &stored).await?;
         }
-        match self.outage_token(&request, &response) {
-            Some(token) => self.send_as(&request, Some(token), Some(&stored)).await,
+        match self.outage_token(request, &response) {
+            Some(token) => self.send_as(request, Some(token), Some(&stored)).await,
             None => Ok(Response { by_session: true, ..response }),
         }
     }

@@ -11,6 +11,7 @@ use firstcome_secrets::keys::Keys;
 
 use super::http::Client;
 use super::http::proof::named_by_login;
+use super::intervention::Interventions;
 use super::tls::ClientTls;
 use super::url::access_token;
 use crate::credentials::{self, fresh_user, parse_role};
@@ -49,6 +50,10 @@ pub(crate) struct Endpoint {
         value_parser = parse::span
     )]
     timeout: Duration,
+    /// What to do if buyers would see the command as an intervention in a draw.
+    #[arg(long, env = "FIRSTCOME_INTERVENTIONS", default_value = "ask", value_name = "WHAT")]
+    #[arg(global = true, hide_short_help = true)]
+    interventions: Interventions,
 }
 
 /// Which node, and as which user.
@@ -111,7 +116,8 @@ impl Endpoint {
 
     fn client_with(&self, token: Option<String>) -> anyhow::Result<Client> {
         let token = token.map(|typed| access_token(&typed)).transpose()?;
-        Client::trusting(&self.tls, &self.url, token, self.timeout)
+        let client = Client::trusting(&self.tls, &self.url, token, self.timeout)?;
+        Ok(client.with_interventions(self.interventions))
     }
 }
 

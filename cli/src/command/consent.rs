@@ -2,7 +2,6 @@
 
 use std::io::{self, IsTerminal as _};
 
-use crate::exit::{Exit, ExitError};
 use crate::output;
 
 #[derive(clap::Args)]
@@ -21,9 +20,6 @@ impl Consent {
         if self.yes || !io::stdin().is_terminal() {
             return Ok(());
         }
-        match output::ask(&format!("{question} [y/N] "))?.to_lowercase().as_str() {
-            "y" | "yes" => Ok(()),
-            _ => Err(ExitError::new(Exit::Refused, "canceled: nothing was changed").into()),
-        }
+        output::confirm(question)
     }
 }

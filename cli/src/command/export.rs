@@ -1,4 +1,4 @@
-//! `firstcome export ...`: orders, products and stock movements as CSV files.
+//! `firstcome export ...`: orders, products, lines and stock movements as CSV files.
 
 use std::path::PathBuf;
 
@@ -53,6 +53,12 @@ enum Verb {
     },
     /// All products with their general stock.
     Products,
+    /// The entries in the line of a sale, with their places in its draw.
+    Entries {
+        /// Sale id (sal_...).
+        #[arg(long, value_parser = parse::id)]
+        sale: String,
+    },
     /// All stock movements.
     Ledger,
 }
@@ -71,6 +77,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 .filter("reason", reason.as_ref())
         }
         Verb::Products => op::export_products(),
+        Verb::Entries { sale } => op::export_waitlist_entries().query("sale_id", sale),
         Verb::Ledger => op::export_ledger(),
     };
     if let Some(file) = &args.output {

@@ -16,6 +16,7 @@ use firstcome_api_types::sale::{
 };
 use firstcome_api_types::stock::StockChange;
 use firstcome_api_types::variant::options_text;
+use firstcome_api_types::waitlist::{EntryRemoval, LineEntryBody};
 use firstcome_domain::Role;
 use serde_json::Value;
 
@@ -47,7 +48,7 @@ Examples:
   firstcome sale allot sal_... --delta 100 --reason \"second batch\"
 
 In a sale over variants, each variant has a sale id of its own, which `firstcome sale show` lists.
-Orders, waitlist entries, draw, restock and allot take that one.")]
+Orders, waitlist entries, draw, outcome, restock and allot take that one.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -86,6 +87,32 @@ enum Verb {
         /// Sale id (sal_...); in a sale over variants, that of the variant.
         #[arg(value_parser = parse::id)]
         id: String,
+    },
+    /// Show what buyers see of a draw: what became of its units and places.
+    Outcome {
+        /// Sale id (sal_...); in a sale over variants, that of the variant.
+        #[arg(value_parser = parse::id)]
+        id: String,
+    },
+    /// List the entries in the line, newest first; `firstcome export entries` writes them all.
+    Entries {
+        /// Sale id (sal_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+        /// Only those of this customer (usr_...).
+        #[arg(long, value_parser = parse::id)]
+        customer: Option<String>,
+        #[command(flatten)]
+        paging: Paging,
+    },
+    /// Remove an entry from its line, and mail its owner why.
+    RemoveEntry {
+        /// Entry id (wle_...).
+        #[arg(value_parser = parse::id)]
+        id: String,
+        /// Why, 1 to 200 characters; its owner sees it.
+        #[arg(long)]
+        reason: String,
     },
     /// Show how far the line of each variant has moved.
     Line {
@@ -220,6 +247,15 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         Verb::Update(change) => change.run(&client, format).await,
         Verb::Draw { id } => show(&client, op::get_draw(&id), format, object).await,
+        Verb::Outcome { id } => show(&client, op::get_draw_outcome(&id), format, object).await,
+        Verb::Entries { id, customer, paging } => {
+            let request = op::list_sale_entries(&id).filter("customer_id", customer);
+            show(&client, request.page(paging.limit, paging.cursor), format, entries).await
+        }
+        Verb::RemoveEntry { id, reason } => {
+            let request = op::remove_waitlist_entry(&id, &EntryRemoval { reason });
+            show(&client, request, format, object).await
+        }
         Verb::Line { id } => show(&client, op::get_line(&id), format, lines).await,
         Verb::AccessCodes { id, count, uses, key } => {
             let request = op::create_access_codes(&id, &NewAccessCodes { count, uses });
@@ -273,6 +309,12 @@ fn lines(line: &Value) -> String {
     object_with_table(line, "lines", &headers, |it: &LineStateBody| {
         let available = it.stock.numbers.map(|units| units.available);
         cells![it.sale_id, it.draw, it.entries, it.cursor, it.waiting, available]
+    })
+}
+
+fn entries(page: &List<LineEntryBody>) -> String {
+    page_table(page, &["ID", "SALE", "CUSTOMER", "QUANTITY", "PLACE", "STATUS", "REASON"], |it| {
+        cells![it.id, it.sale_id, it.customer_id, it.quantity, it.place, it.status, it.reason]
     })
 }
 

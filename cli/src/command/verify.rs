@@ -4,7 +4,7 @@
 //!
 //! - `draw`: its arguments and its steps
 //! - `source`, `files`: a shop or saved files; `document`, `leaves`: what they hold
-//! - `check`: the checks; `report`, `order`: what is printed and written
+//! - `check`, `outcome`: the checks; `report`, `order`: what is printed and written
 
 mod check;
 mod document;
@@ -12,6 +12,7 @@ mod draw;
 mod files;
 mod leaves;
 mod order;
+mod outcome;
 mod report;
 mod source;
 
@@ -58,7 +59,7 @@ enum Verb {
         #[arg(long, value_name = "DIR", default_value = "data")]
         data_dir: PathBuf,
     },
-    /// Recompute the draw of a sale, and find your entry in it.
+    /// Recompute the draw of a sale, and see what became of its units and of your entry.
     Draw(Box<draw::Args>),
 }
 

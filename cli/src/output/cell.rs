@@ -34,7 +34,7 @@ displayed!(words::StockAccount, words::StockReason, words::ReconciliationDiffere
 displayed!(words::Role, words::UserStatus, words::SessionKind, words::MemberRole);
 displayed!(words::EffectKind, words::EffectSubject, words::EffectState, words::BreakerState);
 displayed!(words::WaitlistEntryStatus, words::WishlistItemState, words::WebhookDisabler);
-displayed!(words::ClusterKeyState, words::MasterKeyState);
+displayed!(words::ClusterKeyState, words::MasterKeyState, words::WaitlistEntryEnd);
 
 impl Cell for MoneyBody {
     fn cell(&self) -> String {

@@ -11,9 +11,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::document::{Announced, Document, Receipt};
 use super::leaves;
-use super::report::{Check, Placed, Report, Verdict};
-
-type Finding = Result<String, String>;
+use super::outcome::{Outcome, Reported};
+use super::report::{Check, Finding, Placed, Report, Verdict};
 
 /// What the user brings, for all lines of a sale.
 pub(super) struct Evidence {
@@ -24,7 +23,12 @@ pub(super) struct Evidence {
 }
 
 /// Checks all that the state of a draw allows.
-pub(super) fn check(draw: &Document, list: &[Hash], evidence: &Evidence) -> Report {
+pub(super) fn check(
+    draw: &Document,
+    list: &[Hash],
+    reported: &Reported,
+    evidence: &Evidence,
+) -> Report {
     let mut checks = Vec::new();
     let mut add = |name, finding| checks.push(Check::new(name, finding));
     if let Some((root, signature)) = &draw.root {
@@ -56,18 +60,27 @@ pub(super) fn check(draw: &Document, list: &[Hash], evidence: &Evidence) -> Repo
         add("receipt", honoured(receipt, draw, list, shuffle.as_ref()));
     }
 
+    for (name, finding) in reported.iter().flat_map(|outcome| outcome.check(draw)) {
+        add(name, finding);
+    }
     let result = match (checks.iter().all(|check| check.ok), &shuffle) {
         (false, _) => Verdict::Failed,
         (true, None) => Verdict::NotDrawn,
         (true, Some(_)) => Verdict::Verified,
     };
     let verified = shuffle.filter(|_| result == Verdict::Verified);
-    let placed = |receipt: &Receipt| Placed {
-        id: receipt.entry.to_string(),
-        index: receipt.index,
-        place: verified.as_ref().map(|shuffle| shuffle.place_of(receipt.index)),
+    let outcome = reported.as_ref().ok().filter(|_| result == Verdict::Verified);
+    let placed = |receipt: &Receipt| {
+        let place = verified.as_ref().map(|shuffle| shuffle.place_of(receipt.index));
+        let fate = outcome.zip(place).and_then(|(outcome, place)| outcome.fate(place));
+        Placed { id: receipt.entry.to_string(), index: receipt.index, place, fate }
     };
     Report {
+        closed_before_draw: draw.json["closed_before_draw"] == true,
+        outcome: outcome.map(|it| it.json.clone()),
+        summary: outcome.map(Outcome::summary).or_else(|| reported.as_ref().err().cloned()),
+        interventions: outcome.map(|it| it.body.interventions()),
+        intervention_details: outcome.map(Outcome::interventions).unwrap_or_default(),
         sale_id: draw.sale.to_string(),
         result,
         state: draw.state.as_str(),
@@ -89,7 +102,7 @@ fn whole_list(draw: &Document, root: &Hash, list: &[Hash]) -> Finding {
     if found != entries as usize {
         return Err(format!("The list has {found} entries, but the draw says {entries}."));
     }
-    if leaves::root(list) != *root {
+    if tree::root_of(list) != *root {
         return Err("The list does not give the root: entries were added, changed or moved.".into());
     }
     Ok("The list gives the root.".into())
@@ -249,7 +262,8 @@ fn warnings(draw: &Document, evidence: &Evidence) -> Vec<String> {
     let mut warnings: Vec<_> = draw.earlier_openings.iter().map(put_off).collect();
     let Announced::Beacon { chain, round } = &draw.announced else {
         warnings.push(
-            "Local randomness trusts the shop, which knew it before the list was fixed.".into(),
+            "Local randomness trusts the shop, which could pick the winner by adding entries."
+                .into(),
         );
         return warnings;
     };

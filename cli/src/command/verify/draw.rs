@@ -27,8 +27,9 @@ Examples:
   firstcome verify draw https://shop.example/sales/sal_... --earlier before --save after
   firstcome verify draw after --order order.csv
 
-Exit codes: 0 verified, 65 does not verify, 75 not drawn yet, 74 a file cannot be read or written,
-69 the shop cannot be reached, 1 the shop shows no such draw.")]
+Exit codes: 0 verified, 65 does not verify, 75 not drawn, 74 a file cannot be read or written,
+69 the shop cannot be reached, 1 the shop shows no such draw.
+With --strict, an intervention is 65, and no outcome is 75.")]
 pub(super) struct Args {
     /// The address of the sale's page or of its API, its id (with --url), a directory that --save
     /// wrote, or a draw document.
@@ -43,12 +44,15 @@ pub(super) struct Args {
     /// have changed. May be repeated.
     #[arg(long, value_name = "FILE")]
     earlier: Vec<PathBuf>,
-    /// Keep draw.json and leaves.txt in this directory, to check them without the shop.
+    /// Keep the draw, its list and its outcome in this directory, to check them without the shop.
     #[arg(long, value_name = "DIR")]
     save: Option<PathBuf>,
     /// Write the whole order as CSV, if it verifies.
     #[arg(long, value_name = "FILE")]
     order: Option<PathBuf>,
+    /// Fail unless the shop has signed an outcome without any intervention.
+    #[arg(long)]
+    strict: bool,
     /// Trust the drand chain with this public key, besides quicknet. Do not take it from the shop.
     #[arg(long, value_name = "HEX", value_parser = beacon_key)]
     beacon_key: Option<[u8; BEACON_KEY_BYTES]>,
@@ -77,14 +81,19 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
     if let Some(directory) = &args.save {
         files::save_lists(directory, &documents, &lists)?;
     }
+    let outcomes = source.outcomes(&documents).await?;
+    if let Some(directory) = &args.save {
+        files::save_outcomes(directory, &documents, &outcomes)?;
+    }
 
     let evidence = Evidence {
         receipts,
         earlier: earlier.into_iter().flatten().collect(),
         beacon_key: args.beacon_key.map(Vec::from),
     };
-    let draws = documents.iter().zip(&lists);
-    let reports: Vec<_> = draws.map(|(draw, leaves)| check(draw, leaves, &evidence)).collect();
+    let draws = documents.iter().zip(&lists).zip(&outcomes);
+    let reports: Vec<_> =
+        draws.map(|((draw, leaves), outcome)| check(draw, leaves, outcome, &evidence)).collect();
     let verdict = Verdict::of(&reports);
     match &args.order {
         Some(file) if verdict == Verdict::Verified => order::write(file, &documents, &lists)?,
@@ -92,7 +101,7 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
         None => {}
     }
     report::print(&reports, format);
-    Ok(verdict.exit())
+    Ok(verdict.exit(&reports, args.strict))
 }
 
 /// Refuses a file that is about none of the draws: passing over it would look like having checked it.

@@ -1,21 +1,31 @@
-//! Saved draws: `draw.json` and `leaves.txt` in a directory, or in a subdirectory for each variant.
+//! Saved draws: `draw.json`, `leaves.txt`, `outcome.json` and `places.csv` in a directory, or in a
+//! subdirectory for each variant.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, BufWriter, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use firstcome_api_types::outcome::{OutcomeBody, PlaceBody};
+use firstcome_api_types::words::Fate;
 use firstcome_domain::draw::tree::Hash;
 use firstcome_input::text;
+use serde::Deserialize as _;
 use serde_json::Value;
 use tempfile::NamedTempFile;
 
 use super::document::{Document, Receipt};
-use super::leaves::Reader;
+use super::leaves::{LEAVES_MAX, Reader};
+use super::outcome::{Outcome, Reported};
 use crate::exit::{Exit, ExitError};
 
 const DOCUMENT: &str = "draw.json";
 pub(super) const LEAVES: &str = "leaves.txt";
+const OUTCOME: &str = "outcome.json";
+const PLACES: &str = "places.csv";
+const PLACES_HEAD: &str = "place,quantity,fate";
+/// A line of that file in UTF-16, with room for quotes.
+const PLACE_BYTES_MAX: usize = 80;
 const JSON_BYTES_MAX: usize = 1 << 20;
 /// Of a list that has to be decoded in one piece: 5 million leaves in UTF-16.
 const ENCODED_BYTES_MAX: u64 = 640 << 20;
@@ -61,6 +71,33 @@ pub(super) fn receipt(file: &Path) -> anyhow::Result<Receipt> {
     })
 }
 
+/// The outcome that was saved beside a draw document with this many entries.
+pub(super) fn outcome(document: &Path, entries: u32) -> anyhow::Result<Reported> {
+    let [file, list] = [OUTCOME, PLACES].map(|name| document.with_file_name(name));
+    if !file.exists() {
+        return Ok(Err(format!("There is no {OUTCOME} beside the draw.")));
+    }
+    let json = json(&file)?;
+    let body = OutcomeBody::deserialize(&json);
+    let body = body.map_err(|why| unreadable(&file, &format!("not an outcome: {why}")))?;
+    let bytes_max = JSON_BYTES_MAX + PLACE_BYTES_MAX * (entries as usize).min(LEAVES_MAX);
+    let text = text::read_file(&list, bytes_max).with_context(|| cannot_read(&list))?;
+    let place = |line: &str| {
+        let mut cells = line.split([',', ';', '\t']).map(|it| it.trim().trim_matches('"'));
+        let (place, quantity) = (cells.next()?.parse().ok()?, cells.next()?.parse().ok()?);
+        Some(PlaceBody {
+            place,
+            quantity,
+            fate: cells.next().filter(|it| Fate::WORDS.contains(it))?.into(),
+        })
+    };
+    let mut lines = (1..).zip(text.split(['\n', '\r']).filter(|it| !it.trim().is_empty()));
+    let wrong = |row: u64| unreadable(&list, &format!("row {row} is not {PLACES_HEAD}"));
+    lines.next().filter(|(_, head)| head.contains("fate")).ok_or_else(|| wrong(1))?;
+    let places = lines.map(|(row, line)| place(line).ok_or_else(|| wrong(row)));
+    Ok(Ok(Outcome { json, body, places: places.collect::<anyhow::Result<_>>()? }))
+}
+
 /// Streams a list that is plain ASCII. One that was saved in another encoding is decoded first.
 pub(super) fn leaves(file: &Path, leaves_max: usize) -> anyhow::Result<Vec<Hash>> {
     let read = || -> io::Result<Vec<Hash>> {
@@ -88,7 +125,13 @@ pub(super) fn leaves(file: &Path, leaves_max: usize) -> anyhow::Result<Vec<Hash>
 pub(super) fn save_documents(directory: &Path, documents: &[Document]) -> anyhow::Result<()> {
     let files: Vec<_> = folders(directory, documents).map(|it| it.join(DOCUMENT)).collect();
     for (file, document) in files.iter().zip(documents) {
-        if file.exists() && json(file).ok().as_ref() != Some(&document.json) {
+        // A later release may have added fields.
+        let is_same = |saved: Value| {
+            let is_kept = |(name, value): (&String, &Value)| document.json[name] == *value;
+            saved["root"] == document.json["root"]
+                && saved.as_object().is_some_and(|it| it.iter().all(is_kept))
+        };
+        if file.exists() && !json(file).is_ok_and(is_same) {
             let message = format!(
                 "{} differs from the draw as it is now, and is kept: save to another directory, \
                  and compare the two with --earlier",
@@ -115,6 +158,34 @@ pub(super) fn save_lists(
                 leaves.iter().try_for_each(|leaf| writeln!(out, "{}", hex::encode(leaf)))
             })?;
         }
+    }
+    Ok(())
+}
+
+/// An outcome moves on, so one that is there already is kept, under a numbered name.
+pub(super) fn save_outcomes(
+    directory: &Path,
+    documents: &[Document],
+    outcomes: &[Reported],
+) -> anyhow::Result<()> {
+    for (folder, outcome) in folders(directory, documents).zip(outcomes) {
+        let Ok(Outcome { json: new, places, .. }) = outcome else { continue };
+        let file = folder.join(OUTCOME);
+        if file.exists() && json(&file).ok().as_ref() != Some(new) {
+            let old = |number: u32, name: &str| folder.join(format!("{number}-{name}"));
+            let number = (1..u32::MAX).find(|it| !old(*it, OUTCOME).exists()).unwrap_or(0);
+            for name in [OUTCOME, PLACES].into_iter().filter(|it| folder.join(it).exists()) {
+                fs::rename(folder.join(name), old(number, name))
+                    .with_context(|| format!("cannot write {}", old(number, name).display()))?;
+            }
+        }
+        write_whole(&folder.join(PLACES), |out| {
+            writeln!(out, "{PLACES_HEAD}")?;
+            places
+                .iter()
+                .try_for_each(|it| writeln!(out, "{},{},{}", it.place, it.quantity, it.fate))
+        })?;
+        write_whole(&file, |out| writeln!(out, "{new:#}"))?;
     }
     Ok(())
 }

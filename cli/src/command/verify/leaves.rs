@@ -3,7 +3,6 @@
 use std::io;
 
 use firstcome_domain::draw::tree::{Hash, leaf_hash, node_hash};
-use sha2::{Digest as _, Sha256};
 
 /// Leaves of all lines together, which take 32 bytes each: four times the longest waitlist.
 pub(super) const LEAVES_MAX: usize = 20_000_000;
@@ -67,18 +66,6 @@ impl Reader {
 fn too_long() -> io::Error {
     let why = format!("it is too long: the limit is {LEAVES_MAX} leaves in a sale");
     io::Error::new(io::ErrorKind::FileTooLarge, why)
-}
-
-/// The Merkle tree hash, straight from its definition.
-pub(super) fn root(leaves: &[Hash]) -> Hash {
-    match leaves {
-        [] => Sha256::digest([]).into(),
-        [leaf] => leaf_hash(leaf),
-        _ => {
-            let (left, right) = leaves.split_at(1 << (leaves.len() - 1).ilog2());
-            node_hash(&root(left), &root(right))
-        }
-    }
 }
 
 /// The root that an inclusion proof leads to; `None` if its length does not fit the index.

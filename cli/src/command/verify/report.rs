@@ -1,10 +1,15 @@
 //! What the checks of a draw found, in words and as JSON.
 
+use firstcome_api_types::words::Fate;
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
+use super::outcome::{count, own_place};
 use crate::exit::Exit;
 use crate::output::{self, Format};
+
+/// A sentence on what holds, or on what does not.
+pub(super) type Finding = Result<String, String>;
 
 /// From best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
@@ -29,6 +34,13 @@ pub(super) struct Report {
     pub(super) randomness: Option<String>,
     pub(super) seed: Option<String>,
     pub(super) checks: Vec<Check>,
+    pub(super) closed_before_draw: bool,
+    /// As the shop signed it; `None` unless the line is verified, as are its interventions.
+    pub(super) outcome: Option<Value>,
+    /// The outcome in words, or why there is none.
+    pub(super) summary: Option<String>,
+    pub(super) interventions: Option<u64>,
+    pub(super) intervention_details: Vec<String>,
     pub(super) receipts: Vec<Placed>,
     /// What has to be taken on trust.
     pub(super) warnings: Vec<String>,
@@ -48,6 +60,8 @@ pub(super) struct Placed {
     pub(super) index: u32,
     /// `None` unless its line is verified.
     pub(super) place: Option<u32>,
+    /// `None` without an outcome, and before its turn.
+    pub(super) fate: Option<Fate>,
 }
 
 impl Verdict {
@@ -56,26 +70,33 @@ impl Verdict {
         reports.iter().map(|report| report.result).max().unwrap_or(Self::Failed)
     }
 
-    pub(super) const fn exit(self) -> Exit {
-        match self {
-            Self::Verified => Exit::Done,
-            Self::NotDrawn => Exit::Temporary,
-            Self::Failed => Exit::Corrupt,
+    /// If it `is_strict`, only a draw with an outcome and no intervention passes.
+    pub(super) fn exit(self, reports: &[Report], is_strict: bool) -> Exit {
+        match (self, is_strict.then(|| interventions(reports))) {
+            (Self::Failed, _) | (_, Some(Some(1..))) => Exit::Corrupt,
+            (Self::NotDrawn, _) | (_, Some(None)) => Exit::Temporary,
+            (Self::Verified, _) => Exit::Done,
         }
     }
 }
 
 impl Check {
-    /// From a sentence on what holds, or on what does not.
-    pub(super) fn new(name: &'static str, finding: Result<String, String>) -> Self {
+    pub(super) fn new(name: &'static str, finding: Finding) -> Self {
         Self { name, ok: finding.is_ok(), detail: finding.unwrap_or_else(|wrong| wrong) }
     }
 }
 
+/// Those of all lines; `None` if one has no outcome and the others have no intervention.
+fn interventions(reports: &[Report]) -> Option<u64> {
+    let known = reports.iter().filter_map(|it| it.interventions).fold(0, u64::saturating_add);
+    (known > 0 || reports.iter().all(|it| it.interventions.is_some())).then_some(known)
+}
+
 pub(super) fn print(reports: &[Report], format: Format) {
-    let verdict = Verdict::of(reports);
+    let (verdict, interventions) = (Verdict::of(reports), interventions(reports));
     if format.is_json() {
-        output::json(&json!({"object": "draw_verification", "result": verdict, "draws": reports}));
+        output::json(&json!({"object": "draw_verification", "result": verdict,
+            "interventions": interventions, "draws": reports}));
         return;
     }
     for report in reports {
@@ -83,9 +104,29 @@ pub(super) fn print(reports: &[Report], format: Format) {
     }
     output::line(match verdict {
         Verdict::Verified => "Verified: the order follows from the signed list and the randomness.",
+        Verdict::NotDrawn if reports.iter().any(|it| it.closed_before_draw) => {
+            "NEVER DRAWN. The shop closed the sale before its draw, and nobody was served."
+        }
         Verdict::NotDrawn => "Not drawn yet. Nothing is wrong so far; check again after the draw.",
         Verdict::Failed => "DOES NOT VERIFY. Keep the files (--save) and your receipt as evidence.",
     });
+    match interventions {
+        Some(0) => output::line("The shop's signed outcome shows no intervention."),
+        Some(number) => output::line(&format!(
+            "But the shop's signed outcome shows {}:",
+            count(number, "INTERVENTION", "INTERVENTIONS")
+        )),
+        None if verdict == Verdict::Verified => {
+            output::line("There is no outcome, so nothing shows who was served.")
+        }
+        None => {}
+    }
+    for report in reports {
+        let line = if reports.len() > 1 { format!("{}: ", report.sale_id) } else { String::new() };
+        for detail in &report.intervention_details {
+            output::line(&format!("  - {line}{detail}"));
+        }
+    }
 }
 
 fn text(report: &Report) -> String {
@@ -105,12 +146,21 @@ fn text(report: &Report) -> String {
     for warning in &report.warnings {
         text.push_str(&format!("  WARNING  {warning}\n"));
     }
-    for Placed { id, place, .. } in &report.receipts {
+    text.extend(
+        report.summary.iter().filter(|_| report.seed.is_some()).map(|it| format!("{it}\n")),
+    );
+    for Placed { id, place, fate, .. } in &report.receipts {
         if let Some(place) = place {
             let number = u64::from(*place) + 1;
             text.push_str(&format!(
                 "Entry {id} came number {number} of {entries} (place {place}).\n"
             ));
+            if report.outcome.is_some() {
+                let fate = own_place(fate.as_ref());
+                text.push_str(&format!(
+                    "The outcome says that {fate}. If that is not so, keep it (--save).\n"
+                ));
+            }
         }
     }
     text

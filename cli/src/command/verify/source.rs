@@ -7,6 +7,7 @@ use anyhow::Context as _;
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::operation;
+use firstcome_api_types::outcome::OutcomeBody;
 use firstcome_domain::SaleId;
 use firstcome_domain::draw::tree::Hash;
 use firstcome_input::{blank, code};
@@ -14,12 +15,16 @@ use firstcome_input::{blank, code};
 use super::document::Document;
 use super::files;
 use super::leaves::{LEAVES_MAX, Reader};
+use super::outcome::{Outcome, Reported};
 use crate::client::{Client, Remote, Response};
 use crate::exit::{Exit, ExitError};
 
 /// A cache or a follower may still have a list from before the freeze. These are the waits after a
 /// short one, before it counts against the shop.
 const RETRY_PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
+
+/// How often an outcome is read whose revision moves meanwhile.
+const OUTCOME_ATTEMPTS: usize = 5;
 
 pub(super) enum Source {
     Shop(Box<Client>, SaleId),
@@ -71,6 +76,21 @@ impl Source {
             lists.push(leaves);
         }
         Ok(lists)
+    }
+
+    /// The outcome of each of these documents.
+    pub(super) async fn outcomes(&self, documents: &[Document]) -> anyhow::Result<Vec<Reported>> {
+        let mut outcomes = Vec::new();
+        for (at, document) in documents.iter().enumerate() {
+            outcomes.push(match self {
+                _ if document.randomness.is_none() => Err("It is not drawn.".into()),
+                Self::Shop(client, _) => fetch_outcome(client, document)
+                    .await
+                    .unwrap_or_else(|why| Err(format!("The outcome cannot be read: {why:.300}"))),
+                Self::Files(pairs) => files::outcome(&pairs[at].0, document.entries)?,
+            });
+        }
+        Ok(outcomes)
     }
 }
 
@@ -149,6 +169,41 @@ async fn fetch_list(
             _ => return Ok(leaves),
         }
     }
+}
+
+async fn fetch_outcome(client: &Client, draw: &Document) -> anyhow::Result<Reported> {
+    let sale = draw.sale.to_string();
+    'attempts: for _ in 0..OUTCOME_ATTEMPTS {
+        let response = client.send(op::get_draw_outcome(&sale)).await?;
+        if response.status == http::StatusCode::NOT_FOUND
+            || response.has_code(Code::FeatureUnavailable)
+        {
+            return Ok(Err("The shop has published no outcome for this draw.".into()));
+        }
+        if response.has_code(Code::NotDisclosed) {
+            return Ok(Err(
+                "The shop hides its stock, and so the outcome, until the sale closes.".into()
+            ));
+        }
+        let body: OutcomeBody = response.parse_success()?.ok_or_else(|| response.refusal())?;
+        let (mut places, mut cursor) = (Vec::new(), None);
+        loop {
+            let request = op::list_draw_places(&sale).query("revision", body.revision);
+            let page = client.get(request.filter("cursor", cursor)).await?;
+            if page.revision != body.revision {
+                continue 'attempts;
+            }
+            cursor = page.next_cursor.filter(|_| !page.data.is_empty());
+            places.extend(page.data);
+            if cursor.is_none() || places.len() > draw.entries as usize {
+                return Ok(Ok(Outcome { json: response.body, body, places }));
+            }
+        }
+    }
+    Ok(
+        Err("The outcome kept changing while it was read. Check again when the rush is over."
+            .into()),
+    )
 }
 
 fn unreadable(sale: SaleId, why: &str) -> ExitError {

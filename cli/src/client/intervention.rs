@@ -1,0 +1,41 @@
+//! Says before a write that buyers will see it as an intervention in a draw.
+
+use std::io::{self, IsTerminal as _};
+
+use firstcome_api_types::problem::ProblemBody;
+
+use crate::output;
+
+/// What a command does if it would be an intervention.
+#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Interventions {
+    /// Say so, and ask at a terminal. Otherwise go ahead.
+    Ask,
+    /// Go ahead without a word.
+    Allow,
+    /// Change nothing, and exit with 1.
+    Refuse,
+}
+
+/// Fails if the user at the terminal does not go ahead. With `--json`, stderr is for errors alone.
+pub(super) fn confirm(problem: &ProblemBody) -> anyhow::Result<()> {
+    if output::is_json() {
+        return Ok(());
+    }
+    let shown = problem.causes.iter().map(|cause| match cause.as_str() {
+        "removed_by_shop" => "a place that the shop removed, now or at its turn",
+        "past_entrants" => "units that went past people who were waiting",
+        "changes" => "a change of terms while people were waiting",
+        other => other,
+    });
+    output::note(&format!(
+        "warning: this is an intervention in the draw of {}. Its public outcome will show {}.",
+        problem.sale_id.as_deref().unwrap_or_default(),
+        shown.collect::<Vec<_>>().join(", and ")
+    ));
+    if io::stdin().is_terminal() && io::stderr().is_terminal() {
+        output::confirm("Go ahead?")
+    } else {
+        Ok(())
+    }
+}

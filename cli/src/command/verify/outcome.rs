@@ -1,0 +1,172 @@
+//! The outcome of a draw: its checks, and what it says in plain words.
+
+use firstcome_api_types::outcome::{DrawChangeBody, OutcomeBody, PlaceBody, canonical};
+use firstcome_api_types::rfc3339;
+use firstcome_api_types::words::{DrawChange, Fate, OutcomeState};
+use firstcome_domain::draw::tree;
+use firstcome_domain::kernel::currency::format_price;
+use firstcome_secrets::fairness::Statement;
+use serde_json::Value;
+
+use super::document::Document;
+use super::report::Finding;
+
+/// What a shop says became of a draw.
+pub(super) struct Outcome {
+    /// As it came.
+    pub(super) json: Value,
+    pub(super) body: OutcomeBody,
+    pub(super) places: Vec<PlaceBody>,
+}
+
+/// An outcome, or a sentence on why there is none.
+pub(super) type Reported = Result<Outcome, String>;
+
+impl Outcome {
+    /// Its checks, by name.
+    pub(super) fn check(&self, draw: &Document) -> [(&'static str, Finding); 3] {
+        [
+            ("outcome_signature", self.signed(draw)),
+            ("places", self.listed(draw)),
+            ("sums", self.summed()),
+        ]
+    }
+
+    fn signed(&self, draw: &Document) -> Finding {
+        let (root, _) = draw.root.unwrap_or(([0; 32], [0; 64]));
+        let statement = Statement::Outcome { root, json: canonical(self.json.clone()) };
+        let signature = hex::decode(&self.body.signature).unwrap_or_default();
+        if self.body.sale_id != draw.sale.to_string()
+            || !statement.is_signed(&draw.public_key, &signature)
+        {
+            Err("The shop's signature is not for this outcome of this list.".into())
+        } else if rfc3339::parse(&self.body.terms.opens_at) != Some(draw.opens_at) {
+            Err("The outcome names another opening than the draw.".into())
+        } else {
+            Ok(format!("The shop signed the outcome, at revision {}.", self.body.revision))
+        }
+    }
+
+    fn listed(&self, draw: &Document) -> Finding {
+        let (places, reached) = (self.places.iter(), self.body.reached);
+        if reached > draw.entries || !places.clone().map(|it| it.place).eq(0..reached) {
+            return Err(format!("The places are not the first {reached} of the list."));
+        }
+        let leaves: Vec<_> =
+            places.map(|it| tree::place_leaf(it.place, it.quantity, it.fate.as_str())).collect();
+        if hex::encode(tree::root_of(&leaves)) != self.body.places_root {
+            return Err(
+                "The places do not give their root: a fate or a quantity was changed.".into()
+            );
+        }
+        Ok("The places give their root.".into())
+    }
+
+    fn summed(&self) -> Finding {
+        let (units, places) = (self.body.units, &self.places);
+        let counted = |word: &&str| {
+            let count = places.iter().filter(|it| it.fate.as_str() == *word).count();
+            (self.json["fates"][*word] == count).then_some(count)
+        };
+        if Fate::WORDS.iter().map(counted).sum::<Option<usize>>() != Some(places.len()) {
+            return Err("The fates do not count the places.".into());
+        }
+        let sum = |parts: &[u64]| parts.iter().copied().map(u128::from).sum::<u128>();
+        let came = sum(&[units.at_freeze, units.added]);
+        let went = sum(&[units.withdrawn, units.to_the_draw, units.to_others, units.free]);
+        let quantity = |it: &PlaceBody| u64::from(it.quantity);
+        let held = places.iter().filter(|it| it.fate == Fate::Holding).map(quantity).sum();
+        if came != went || !(held..=places.iter().map(quantity).sum()).contains(&units.to_the_draw)
+        {
+            return Err("The units do not add up.".into());
+        }
+        Ok("The fates and the units add up.".into())
+    }
+
+    /// What became of the units, and of the places.
+    pub(super) fn summary(&self) -> String {
+        let OutcomeBody { units, fates, reached, state, .. } = &self.body;
+        let mut text = format!(
+            "{}: {} went to the first {}.",
+            count(units.at_freeze.saturating_add(units.added), "unit", "units"),
+            units.to_the_draw,
+            count(*reached, "place", "places")
+        );
+        let people = |number: u32, what: &str| {
+            (number.into(), format!("{} {what}.", count(number, "person", "people")))
+        };
+        let free = if *state == OutcomeState::Serving { "still free" } else { "left over" };
+        let parts = [
+            (units.to_others, format!("{} went to other buyers.", units.to_others)),
+            (units.withdrawn, format!("The shop took {} out of the sale.", units.withdrawn)),
+            (units.free, format!("{} {free}.", count(units.free, "is", "are"))),
+            people(fates.holding, "can still pay"),
+            people(fates.unpaid, "did not pay"),
+            people(fates.left, "gave up their place"),
+            people(fates.over_limit, "had reached the limit"),
+            people(fates.waiting, "could not be served at their turn"),
+            (fates.removed_by_shop.into(), format!("The shop removed {}.", fates.removed_by_shop)),
+            (u64::from(*state == OutcomeState::CalledOff), "The sale was called off.".into()),
+        ];
+        text.extend(parts.into_iter().filter(|it| it.0 > 0).map(|it| format!(" {}", it.1)));
+        text
+    }
+
+    /// A sentence for each kind of intervention, and for each change.
+    pub(super) fn interventions(&self) -> Vec<String> {
+        let OutcomeBody { units, fates, changes, earlier_draws, .. } = &self.body;
+        let removed = (fates.removed_by_shop > 0).then(|| {
+            let places = count(fates.removed_by_shop, "place", "places");
+            format!("The shop removed {places}: it blocked, erased, canceled or refunded.")
+        });
+        let past = (units.past_entrants > 0).then(|| {
+            let units = count(units.past_entrants, "unit", "units");
+            format!("{units} went past entrants who were waiting: withdrawn, sold to others, or left free at the closing.")
+        });
+        let earlier = earlier_draws.iter().map(|sale| {
+            format!("In an earlier draw of this product, {sale}, units went past entrants.")
+        });
+        removed.into_iter().chain(past).chain(changes.iter().map(change)).chain(earlier).collect()
+    }
+
+    /// The fate of a place; `None` if it has not had its turn.
+    pub(super) fn fate(&self, place: u32) -> Option<Fate> {
+        self.places.get(place as usize).map(|it| it.fate.clone())
+    }
+}
+
+/// What the shop says of a buyer's own place.
+pub(super) fn own_place(fate: Option<&Fate>) -> &str {
+    match fate {
+        None => "it has not had its turn",
+        Some(Fate::Holding) => "it won, and its order is not paid yet",
+        Some(Fate::Paid) => "it won, and was paid for",
+        Some(Fate::Unpaid) => "it won, but its order was not paid",
+        Some(Fate::Left) => "you gave it up",
+        Some(Fate::OverLimit) => "you had reached the limit",
+        Some(Fate::Waiting) => "it wanted more than was free, or you had another unpaid order",
+        Some(Fate::RemovedByShop) => "the shop REMOVED it",
+        Some(Fate::Other(word)) => word,
+    }
+}
+
+fn change(DrawChangeBody { at, what, terms }: &DrawChangeBody) -> String {
+    let what = match what {
+        DrawChange::Price => {
+            format!("the price to {}", format_price(terms.price.amount, &terms.price.currency))
+        }
+        DrawChange::PerCustomerLimit => format!("the limit to {}", terms.per_customer_limit),
+        DrawChange::PayWithinSeconds => {
+            format!("the time to pay to {} s", terms.pay_within_seconds)
+        }
+        DrawChange::Shipping => "its shipping rules".into(),
+        DrawChange::Other(word) => word.clone(),
+    };
+    format!("At {at}, while entrants were waiting, the shop changed {what}.")
+}
+
+/// A number with the word that fits it.
+pub(super) fn count(number: impl Into<u64>, one: &str, more: &str) -> String {
+    let number = number.into();
+    format!("{number} {}", if number == 1 { one } else { more })
+}

@@ -1,0 +1,185 @@
+//! `verify draw` names each way past the entrants of a draw, and staff are warned before they take it.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::draw::{exits, report};
+use crate::support::draw::DrawShop;
+use crate::support::process::{code, stderr, stdout};
+
+/// A drawn sale of one unit with four entrants.
+struct Drop<'s> {
+    shop: &'s DrawShop,
+    sale: String,
+}
+
+impl<'s> Drop<'s> {
+    fn entered(shop: &'s DrawShop, sale: String, is_paused: bool) -> Self {
+        for buyer in 1..=4 {
+            let receipt = shop.enter(&sale, buyer);
+            shop.keep(&format!("{}.json", receipt["id"].as_str().unwrap()), &receipt);
+        }
+        if is_paused {
+            shop.id(&format!("sale pause {sale}"));
+        }
+        shop.open();
+        shop.wait_until(&sale, "drawn");
+        Self { shop, sale }
+    }
+
+    fn new(shop: &'s DrawShop, is_paused: bool) -> Self {
+        Self::entered(shop, shop.sale("local"), is_paused)
+    }
+
+    /// A field of the entry at a place.
+    fn at(&self, place: u32, field: &str) -> String {
+        let entries = self.shop.json(&format!("sale entries {}", self.sale));
+        let entry = entries["data"].as_array().unwrap().iter().find(|it| it["place"] == place);
+        entry.unwrap()[field].as_str().unwrap().to_owned()
+    }
+
+    #[track_caller]
+    fn staff(&self, line: &str, warning: Option<&str>) {
+        let output = self.shop.run(&line.replace("SALE", &self.sale));
+        let said = stderr(&output);
+        assert_eq!(code(&output), 0, "{line}: {said}");
+        assert!(
+            warning.map_or(!said.contains("intervention"), |it| said.contains(it)),
+            "{line}: {said}"
+        );
+    }
+
+    /// It still verifies, but not strictly. Returns what the first place reads.
+    #[track_caller]
+    fn shows(&self, interventions: u64, named: &str) -> String {
+        let (home, page) = (self.shop.home(), self.shop.page(&self.sale));
+        let printed = exits(home, 0, &format!("{page} --receipt {}.json", self.at(0, "id")));
+        assert!(printed.split_once("Verified").unwrap().1.contains(named), "{printed}");
+        let strict =
+            report(home, if interventions > 0 { 65 } else { 0 }, &format!("{page} --strict"));
+        assert_eq!(
+            (&strict["result"], &strict["interventions"]),
+            (&json!("verified"), &json!(interventions))
+        );
+        printed
+    }
+}
+
+#[test]
+fn blocking_the_leaders_and_canceling_winners_are_named() {
+    let shop = DrawShop::start();
+    let drop = Drop::new(&shop, false);
+    assert!(drop.shows(0, "no intervention").contains("1 unit: 1 went to the first 1 place."));
+    let refused = shop
+        .run(&format!("order cancel --staff {} --interventions refuse", drop.at(0, "order_id")));
+    assert!(code(&refused) == 1 && stderr(&refused).contains("draw_intervention"));
+    for place in 0..3 {
+        drop.staff(
+            &format!("order cancel --staff {}", drop.at(place, "order_id")),
+            Some("the shop removed"),
+        );
+    }
+    assert!(drop.shows(3, "The shop removed 3 places").contains("1 went to the first 4 places."));
+
+    let drop = Drop::new(&shop, true);
+    let leaders = [0, 1].map(|place| drop.at(place, "customer_id"));
+    for user in &leaders {
+        drop.staff(&format!("customer block {user}"), Some("now or at its turn"));
+    }
+    drop.staff(
+        &format!("sale remove-entry {} --reason bot", drop.at(2, "id")),
+        Some("the shop removed"),
+    );
+    drop.staff("sale resume SALE --interventions allow", None);
+    for user in &leaders {
+        drop.staff(&format!("customer unblock {user}"), None);
+    }
+    let printed = drop.shows(3, "3 INTERVENTIONS");
+    assert!(
+        printed.contains("came number 1 of 4") && printed.contains("the shop REMOVED it"),
+        "{printed}"
+    );
+    assert_eq!(
+        stdout(&shop.run(&format!("export entries --sale {}", drop.sale))).lines().count(),
+        5
+    );
+}
+
+#[test]
+fn units_that_are_taken_out_a_second_draw_and_a_higher_price_are_named() {
+    let shop = DrawShop::start();
+    let drop = Drop::new(&shop, true);
+    drop.staff("sale allot SALE --delta -1 --reason friend", Some("went past people"));
+    assert!(
+        drop.shows(1, "1 unit went past entrants").contains("The shop took 1 out of the sale.")
+    );
+
+    let first = Drop::new(&shop, true);
+    first.staff("sale close SALE", Some("went past people"));
+    first.shows(1, "left free at the closing");
+    let product = shop.json(&format!("sale show {}", first.sale))["product_id"].clone();
+    let again = format!(
+        "--product {} --title Again --units 1 --opens-at +1h --opening draw",
+        product.as_str().unwrap()
+    );
+    let second = Drop::entered(&shop, shop.id(&format!("sale create {again}")), true);
+    second.shows(1, &format!("In an earlier draw of this product, {}", first.sale));
+    second.staff("sale update SALE --price 900EUR", Some("a change of terms"));
+    second.shows(2, "changed the price to 900");
+}
+
+#[test]
+fn a_sale_that_was_closed_before_its_draw_says_so_and_no_outcome_is_not_strictly_verified() {
+    let shop = DrawShop::start();
+    let sale = shop.sale("local");
+    shop.enter(&sale, 1);
+    shop.id(&format!("sale close {sale}"));
+    let printed = exits(shop.home(), 75, &shop.page(&sale));
+    assert!(
+        printed.contains("closed the sale before its draw") && !printed.contains("again"),
+        "{printed}"
+    );
+
+    let drop = Drop::new(&shop, false);
+    drop.staff("sale update SALE --disclosure hidden", None);
+    let page = shop.page(&drop.sale);
+    assert!(exits(shop.home(), 0, &page).contains("until the sale closes"));
+    assert_eq!(report(shop.home(), 75, &format!("{page} --strict"))["interventions"], Value::Null);
+}
+
+#[test]
+fn a_saved_outcome_verifies_without_the_shop_until_anything_in_it_is_changed() {
+    let shop = DrawShop::start();
+    let (drop, home) = (Drop::new(&shop, false), shop.home());
+    let save = format!("{} --save kept", shop.page(&drop.sale));
+    exits(home, 0, &save);
+    drop.staff(&format!("order cancel --staff {}", drop.at(0, "order_id")), Some("intervention"));
+    exits(home, 0, &save);
+    assert!(fs::read_to_string(home.join("kept/1-places.csv")).unwrap().contains("0,1,holding"));
+    assert_eq!(report(home, 0, "kept")["interventions"], 1);
+
+    for (file, from, to, exit, said) in [
+        (
+            "outcome.json",
+            "\"removed_by_shop\": 1",
+            "\"removed_by_shop\": 0",
+            65,
+            "fates do not count",
+        ),
+        ("outcome.json", "\"at_freeze\": 1", "\"at_freeze\": 2", 65, "units do not add up"),
+        ("outcome.json", "\"serving\"", "\"closed\"", 65, "signature is not for this outcome"),
+        ("outcome.json", "{", "{\"new\": 1,", 65, "signature is not for this outcome"),
+        ("outcome.json", "\"units\"", "\"unit\"", 74, "outcome.json"),
+        ("places.csv", "removed_by_shop", "unpaid", 65, "do not give their root"),
+        ("places.csv", "1,1,holding\n", "", 65, "not the first 2"),
+        ("places.csv", "0,1,", "0,one,", 74, "row 2"),
+    ] {
+        let file = home.join("kept").join(file);
+        let right = fs::read_to_string(&file).unwrap();
+        fs::write(&file, right.replacen(from, to, 1)).unwrap();
+        let printed = exits(home, exit, "kept");
+        assert!(printed.contains(said) && !printed.contains("went to"), "{from}: {printed}");
+        fs::write(&file, right).unwrap();
+    }
+}
