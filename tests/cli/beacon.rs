@@ -4,9 +4,9 @@ use serde_json::{Value, json};
 use time::OffsetDateTime;
 
 use crate::support::beacon::{Beacon, Relay};
-use crate::support::cluster::{Cluster, until};
+use crate::support::cluster::{Cluster, free_ports, until};
 use crate::support::http::{Request, Response};
-use crate::support::process::{OWN, code, run, stderr};
+use crate::support::process::{OWN, Running, code, firstcome, ok, run, stderr};
 
 /// Sends a request until it is decided.
 fn send(request: Request<'_>, address: &str) -> Response {
@@ -144,6 +144,56 @@ fn a_draw_waits_for_its_own_round_whatever_relays_send_and_whoever_leads() {
     assert_eq!(draw["randomness"], published["randomness"]);
     assert_eq!(alarm(&cluster, survivor), None);
     assert_eq!(beacon.early_requests(), 0);
+}
+
+#[test]
+fn a_round_comes_over_https_only_from_a_relay_whose_certificate_is_trusted() {
+    let (here, beacon) = (tempfile::tempdir().unwrap(), Beacon::new());
+    let here = here.path();
+    let (relay, authority) = beacon.https_relay("127.0.0.1");
+    let (misnamed, other_authority) = beacon.https_relay("relay.example");
+    let address = format!("127.0.0.1:{}", free_ports(1)[0]);
+    let start = |trusted: &str| {
+        std::fs::write(here.join("trusted.pem"), trusted).unwrap();
+        let line = ["serve", "--listen", &address, "--set=log.format=json", "--test-clock"];
+        let mut serve = firstcome(here, &line);
+        serve.args(beacon.arguments(&[relay.clone(), misnamed.clone()]));
+        serve.env("SSL_CERT_FILE", here.join("trusted.pem")).env_remove("SSL_CERT_DIR");
+        let log = std::fs::File::create(here.join("log")).unwrap();
+        let node = Running(serve.stderr(log).spawn().unwrap());
+        until("it is ready", || {
+            Request::get("/readyz").send(&address).ok().filter(|answer| answer.status == 200)
+        });
+        node
+    };
+    let ask = |line: &str| -> Value {
+        serde_json::from_str(&ok(here, &format!("{line} --json --url http://{address}"))).unwrap()
+    };
+    let id = |line: &str| ask(line)["id"].as_str().unwrap().to_owned();
+
+    let node = start(&other_authority);
+    let lamp = id("product create --name Lamp --price 9EUR --stock 1 --no-shipping");
+    let opening = "--opens-at +1h --opening draw --randomness beacon";
+    let sale = id(&format!("sale create --product {lamp} --title Drop --units 1 {opening}"));
+    ask(&format!("waitlist join --sale {sale} --subject usr_{:026}", 1));
+    beacon.advance(3660);
+    ask("clock advance 61m");
+    for refused in [&relay, &misnamed] {
+        until(&format!("the log says why {refused} is refused"), || {
+            let log = std::fs::read_to_string(here.join("log")).unwrap();
+            log.lines().any(|it| it.contains(refused) && it.contains("certificate")).then_some(())
+        });
+    }
+    let path = format!("/v1/sales/{sale}/draw");
+    assert_eq!(send(Request::get(&path), &address).text("state"), "frozen");
+    drop(node);
+
+    let _node = start(&authority);
+    let draw = until("the sale is drawn", || {
+        Some(send(Request::get(&path), &address).body).filter(|draw| draw["state"] == "drawn")
+    });
+    let published = beacon.round(draw["round"].as_u64().unwrap());
+    assert_eq!(draw["beacon_signature"], published["signature"]);
 }
 
 #[test]

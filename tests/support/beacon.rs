@@ -1,14 +1,19 @@
 //! A drand chain with a key of its own, and relays on loopback that follow drand's HTTP API.
 
-use std::io::{self, BufRead as _, BufReader, Write as _};
+use std::io::{self, BufRead as _, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use blst::min_sig::{SecretKey, Signature};
+use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
+use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
+use tokio_rustls::rustls::{ServerConfig, ServerConnection, StreamOwned, crypto};
+
+use crate::support::certs::pem;
 
 const TAG: &[u8] = b"BLS_SIG_BLS12381G1_XMD:SHA-256_SSWU_RO_NUL_";
 
@@ -51,17 +56,33 @@ impl Beacon {
 
     /// Starts a relay; returns its URL.
     pub(crate) fn relay(self: &Arc<Self>, relay: Relay) -> String {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-        let url = format!("http://{}", listener.local_addr().expect("its address"));
         let beacon = Arc::clone(self);
-        std::thread::spawn(move || {
-            for stream in listener.incoming().flatten() {
-                let beacon = Arc::clone(&beacon);
-                // An error means that the client has left.
-                std::thread::spawn(move || drop(beacon.serve(relay, &stream)));
-            }
+        listen("http", move |stream| beacon.serve(relay, stream))
+    }
+
+    /// Starts an honest relay that speaks HTTPS, with a certificate for this name from an authority
+    /// of its own. Returns its URL, and the authority's certificate as PEM.
+    pub(crate) fn https_relay(self: &Arc<Self>, name: &str) -> (String, String) {
+        let [authority_key, key] = [(); 2].map(|()| KeyPair::generate().expect("a key"));
+        let mut authority = CertificateParams::default();
+        authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        authority.distinguished_name.push(DnType::CommonName, "Test authority");
+        let root = authority.self_signed(&authority_key).expect("a certificate");
+        let own = CertificateParams::new([name.to_owned()]).expect("a name");
+        let own = own.signed_by(&key, &Issuer::new(authority, authority_key)).expect("one more");
+        let key = PrivatePkcs8KeyDer::from(key.serialize_der());
+        let config =
+            ServerConfig::builder_with_provider(crypto::aws_lc_rs::default_provider().into())
+                .with_safe_default_protocol_versions()
+                .and_then(|it| {
+                    it.with_no_client_auth().with_single_cert(vec![own.into()], key.into())
+                });
+        let (beacon, config) = (Arc::clone(self), Arc::new(config.expect("a configuration")));
+        let url = listen("https", move |stream| {
+            let tls = ServerConnection::new(Arc::clone(&config)).map_err(io::Error::other)?;
+            beacon.serve(Relay::Honest, StreamOwned::new(tls, stream))
         });
-        url
+        (url, pem("CERTIFICATE", root.der()))
     }
 
     /// The arguments of `serve` for this chain and these relays.
@@ -107,8 +128,8 @@ impl Beacon {
         self.key.sign(&Sha256::digest(round.to_be_bytes()), TAG, &[])
     }
 
-    fn serve(&self, relay: Relay, mut stream: &TcpStream) -> io::Result<()> {
-        let lines = BufReader::new(stream).lines().map_while(Result::ok);
+    fn serve(&self, relay: Relay, mut stream: impl Read + Write) -> io::Result<()> {
+        let lines = BufReader::new(&mut stream).lines().map_while(Result::ok);
         let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
         if relay == Relay::Silent {
             return io::copy(&mut stream, &mut io::sink()).map(drop);
@@ -118,8 +139,10 @@ impl Beacon {
         let (status, body) = found.map_or(("404 Not Found", String::new()), |it| ("200 OK", it));
         let head =
             format!("HTTP/1.1 {status}\r\nconnection: close\r\ncontent-type: application/json");
-        stream
-            .write_all(format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len()).as_bytes())
+        stream.write_all(
+            format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len()).as_bytes(),
+        )?;
+        stream.flush()
     }
 
     fn get(&self, relay: Relay, path: &str) -> Option<String> {
@@ -151,6 +174,23 @@ impl Beacon {
             "schemeID": "bls-unchained-g1-rfc9380", "metadata": { "beaconID": "test" },
         })
     }
+}
+
+/// Serves each connection to a free port on a thread of its own; returns the URL.
+fn listen(
+    scheme: &str,
+    serve: impl Fn(TcpStream) -> io::Result<()> + Clone + Send + 'static,
+) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!("{scheme}://{}", listener.local_addr().expect("its address"));
+    std::thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let serve = serve.clone();
+            // An error means that the client has left.
+            std::thread::spawn(move || drop(serve(stream)));
+        }
+    });
+    url
 }
 
 fn body(round: u64, signature: &[u8]) -> Value {
