@@ -72,7 +72,7 @@ async function learnPlace({ cluster }, { page, locale, token }) {
 async function checkDraw({ line }, { page, locale, entry, receipt }) {
   await page.goto(`/places/${entry.id}/check`);
   await page.waitForSelector("[data-verdict=passed]");
-  assert.equal(await page.locator("[data-result=passed]").count(), 7);
+  assert.equal(await page.locator("[data-result=passed]").count(), 10);
   assert.match(await page.innerText("[data-found]"), new RegExp(`\\b${entry.draw.place + 1}\\b`));
   await record(page, "draw-check", locale);
 

@@ -1,11 +1,12 @@
 //! The shop and the console in chromium, on three nodes of the fault build. The steps are in `main.js`,
-//! `preorder.js`, `draw.js` and `plans.js`.
+//! `preorder.js`, `draw.js`, `outcome.js` and `plans.js`.
 
 #[path = "../support/mod.rs"]
 mod support;
 
 use std::path::Path;
 
+use crate::support::beacon::{Beacon, Relay};
 use crate::support::process::{OWN, code, program, stderr, stdout};
 
 /// What `run.sh` ends with if chromium, npm or a package is missing.
@@ -27,14 +28,25 @@ fn a_buyer_enters_a_draw_gets_their_turn_and_checks_it() {
 }
 
 #[test]
+fn waiting_rooms_witness_a_beacon_draw_and_its_page_names_interventions() {
+    let beacon = Beacon::new();
+    run_with("outcome", &beacon.arguments(&[beacon.relay(Relay::Honest)]));
+}
+
+#[test]
 fn open_pages_follow_a_change_of_plans() {
     run("plans");
 }
 
 fn run(name: &str) {
+    run_with(name, &[]);
+}
+
+fn run_with(name: &str, more: &[String]) {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/browser/run.sh");
     let kept = Path::new(env!("CARGO_TARGET_TMPDIR"));
-    let ran = program(script, kept, &[name, OWN, "screenshots"]).output().expect("it starts");
+    let ran =
+        program(script, kept, &[name, OWN, "screenshots"]).args(more).output().expect("it starts");
     let printed = stdout(&ran) + &stderr(&ran);
     assert_ne!(code(&ran), UNAVAILABLE, "install chromium, nodejs and npm: {printed}");
     assert_eq!(code(&ran), 0, "{printed}");

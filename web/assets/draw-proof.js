@@ -4,8 +4,14 @@
 /**
  * @typedef {{ sale_id: string, state: string, opens_at: string, entries: number, public_key: string,
  *   root: string | null, signature: string | null, commitment: string | null, beacon: Beacon | null,
- *   round: number | null, beacon_signature: string | null, randomness: string | null }} Draw
+ *   round: number | null, beacon_signature: string | null, randomness: string | null,
+ *   closed_before_draw?: boolean }} Draw
  */
+/**
+ * @typedef {{ sale_id: string, revision: number, terms: { opens_at: string }, units: Record<string, number>,
+ *   reached: number, fates: Record<string, number>, places_root: string, signature: string }} Outcome
+ */
+/** @typedef {{ place: number, quantity: number, fate: string }} Place */
 /** @typedef {{ index: number, leaf: string, salt: string, signature: string, place?: number | null, path?: string[] | null }} Lot */
 /** @typedef {{ id: string, sale_id: string, draw: Lot }} Receipt */
 /** @typedef {ArrayLike<number>} Bytes */
@@ -70,6 +76,58 @@ export function isRoundRight({ beacon, opens_at, round }) {
   if (!beacon) return false;
   const since = Math.max(0, Date.parse(opens_at) + BEACON_DELAY_MS - 1000 * beacon.genesis_time);
   return round === 1 + Math.ceil(since / (1000 * beacon.period));
+}
+
+/**
+ * JSON without white space, and with the members of each object sorted by name.
+ * @type {(value: unknown) => string}
+ */
+function canonical(value) {
+  if (Array.isArray(value)) return `[${value.map(canonical)}]`;
+  if (typeof value !== "object" || !value) return JSON.stringify(value);
+  const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
+  return `{${members.map(([name, inner]) => `${JSON.stringify(name)}:${canonical(inner)}`)}}`;
+}
+
+/**
+ * Whether a draw still has each value of a document that was saved after its freeze.
+ * @type {(draw: Draw, saved: Draw) => boolean}
+ */
+export const isUnchanged = (draw, saved) =>
+  Object.entries(saved).every(([name, value]) => {
+    const mayMove = value === null || name === "state" || (name === "closed_before_draw" && !value);
+    return mayMove || canonical(value) === canonical(Reflect.get(draw, name));
+  });
+
+/** @param {number[]} counts */
+const sum = (counts) => counts.reduce((total, count) => total + count, 0);
+
+/**
+ * Whether the shop signed this outcome for this draw, and its sums are right.
+ * @type {(draw: Draw, outcome: Outcome) => Promise<boolean>}
+ */
+export async function isOutcomeSigned(draw, { signature, ...signed }) {
+  if (!(await isSigned(draw, signature, [ascii("firstcome.draw.outcome.v1"), fromHex(draw.root), ascii(canonical(signed))]))) return false;
+  const { sale_id, terms, reached, fates, units } = signed;
+  const isOfDraw = sale_id === draw.sale_id && terms?.opens_at === draw.opens_at && reached <= draw.entries;
+  const areCounts = [reached, ...Object.values(fates ?? [NaN]), ...Object.values(units ?? [NaN])].every((it) => Number.isInteger(it) && it >= 0);
+  if (!isOfDraw || !areCounts || sum(Object.values(fates)) !== reached) return false;
+  return units.at_freeze + units.added - units.withdrawn === units.to_the_draw + units.to_others + units.free;
+}
+
+/**
+ * Whether these are the places of an outcome, and it counts them right.
+ * @type {(outcome: Outcome, places: Place[]) => Promise<boolean>}
+ */
+export async function arePlacesRight({ reached, fates, units, places_root }, places) {
+  if (places.length !== reached || places.some((it, at) => it?.place !== at)) return false;
+  /** @param {Place} it */
+  const hash = async (it) => sha256([0], await sha256(bigEndian(it.place, 4), bigEndian(it.quantity, 4), ascii(it.fate)));
+  const blocks = [];
+  for (let at = 0; at < reached; at += BLOCK) blocks.push(await fold(await Promise.all(places.slice(at, at + BLOCK).map(hash))));
+  const isCounted = Object.entries(fates).every(([fate, count]) => places.filter((it) => it.fate === fate).length === count);
+  const [least, most] = [places.filter((it) => it.fate === "holding"), places].map((some) => sum(some.map((it) => it.quantity)));
+  return toHex(await fold(blocks)) === places_root && isCounted && least <= units.to_the_draw && units.to_the_draw <= most;
 }
 
 /**

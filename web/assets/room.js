@@ -1,6 +1,7 @@
 // The waiting room. It follows the one response that a whole sale shares and any cache may keep, and
 // asks for the buyer's own page only when the draw has happened or their turn may have come.
 
+import { witness } from "./draw-witness.js";
 import { nextInterval, rest } from "./polling.js";
 
 /** @typedef {{ available?: number, held?: number, level?: string, state?: string, revision: number }} Stock */
@@ -129,6 +130,7 @@ async function step(entry, answer) {
   // A cache may still have a line from before this page.
   if (!line || line.stock.revision < revision()) return;
   show(entry, state, line);
+  witness(entry, line.draw !== "collecting");
   if (!isDue(entry, state, line)) return;
   // Everybody sees the draw, and the end of the sale, at the same instant.
   const isCrowd = "undrawn" in entry || state === "closed";
@@ -149,4 +151,5 @@ async function follow() {
   }
 }
 
+witness(all("[data-follow]")[0]?.dataset);
 follow();

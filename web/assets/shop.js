@@ -29,6 +29,7 @@ async function setClock() {
   const { now } = await answer.json();
   ahead = Date.parse(now) - (sent + Date.now()) / 2;
   isClockSet = true;
+  document.documentElement.dataset.ahead = ahead;
 }
 
 const keepClock = () => setClock().catch(() => pause(1000 + Math.random() * 2000).then(keepClock));

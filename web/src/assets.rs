@@ -13,7 +13,7 @@ use crate::favicon;
 
 const STYLE: &str = "text/css; charset=utf-8";
 const SCRIPT: &str = "text/javascript; charset=utf-8";
-const FILES: [(&str, &str, &str); 13] = [
+const FILES: [(&str, &str, &str); 14] = [
     ("shop.css", STYLE, include_str!("../assets/shop.css")),
     ("shop.js", SCRIPT, include_str!("../assets/shop.js")),
     ("product.js", SCRIPT, include_str!("../assets/product.js")),
@@ -21,6 +21,7 @@ const FILES: [(&str, &str, &str); 13] = [
     ("room.js", SCRIPT, include_str!("../assets/room.js")),
     ("draw-check.js", SCRIPT, include_str!("../assets/draw-check.js")),
     ("draw-proof.js", SCRIPT, include_str!("../assets/draw-proof.js")),
+    ("draw-witness.js", SCRIPT, include_str!("../assets/draw-witness.js")),
     ("checkout.js", SCRIPT, include_str!("../assets/checkout.js")),
     ("console.css", STYLE, include_str!("../assets/console.css")),
     ("profile.js", SCRIPT, include_str!("../assets/profile.js")),

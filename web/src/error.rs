@@ -18,6 +18,8 @@ pub(super) enum PageError {
     /// The visit was shed.
     Busy,
     Refused(Box<Problem>),
+    /// Staff have to be warned first. It is no refusal, so that no form takes it for a wrong input.
+    Intervention(Box<Problem>),
 }
 
 impl PageError {

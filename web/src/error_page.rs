@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
-use crate::{form, retry_form, store, url};
+use crate::{console, form, retry_form, store, url};
 
 impl PageError {
     /// The error page.
@@ -24,6 +24,7 @@ impl PageError {
                 let here = if v.method() == Method::POST { v.next() } else { v.uri().to_string() };
                 return Page::Redirect(url::login(&here));
             }
+            Self::Intervention(problem) => return console::warning(v, &problem),
             Self::NotFound => {
                 return simple(
                     v,

@@ -24,6 +24,7 @@ mod layout;
 mod markdown;
 mod multipart;
 mod order_lines;
+mod outcome;
 mod page;
 mod page_cache;
 mod problem;

@@ -33,6 +33,8 @@ static LONG_FORMS: Semaphore = Semaphore::const_new(64);
 
 /// The field of a form that has an access code.
 pub(super) const ACCESS_CODE: &str = "access_code";
+/// The query parameter of a form with which staff go ahead after the warning of an intervention.
+pub(super) const INTERVENE: &str = "intervene";
 
 /// A request for a page.
 pub(super) struct Visit {

@@ -11,6 +11,7 @@ mod console_shop;
 mod forms;
 mod guesses;
 mod orders;
+mod outcome;
 mod pictures;
 mod plans;
 mod priority;
@@ -119,7 +120,14 @@ impl<'s> Browser<'s> {
         let hidden = form.split("<input type=\"hidden\" name=\"").skip(1).map(|input| {
             let (name, rest) = input.split_once('"').unwrap();
             let value = rest.split_once("value=\"").unwrap().1.split('"').next().unwrap();
-            (name.to_owned(), value.replace("&quot;", "\"").replace("&amp;", "&"))
+            (
+                name.to_owned(),
+                value
+                    .replace("&quot;", "\"")
+                    .replace("&lt;", "<")
+                    .replace("&gt;", ">")
+                    .replace("&amp;", "&"),
+            )
         });
         let entered = entered.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let mut text = form_urlencoded::Serializer::new(String::new());

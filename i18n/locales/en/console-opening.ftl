@@ -32,9 +32,9 @@ console-codes-download = Download as CSV
 
 word-opening-mode = How it opens
 word-opening-mode-first_come = First come, first served
-word-opening-mode-beacon = Draw, with drand
+word-opening-mode-beacon = Draw, with drand (recommended)
 word-opening-mode-local = Draw, with local randomness
-word-hint-opening-mode = A draw gives the same chance to all who enter before the opening. drand is a public source of randomness, which the nodes fetch over the internet. With local randomness, buyers have to trust the shop.
+word-hint-opening-mode = A draw shuffles all who enter before the opening. For a real sale choose drand, a public source of randomness that the nodes fetch over the internet. With local randomness you could pick the winner by adding entries, and buyers are told so.
 word-opening-entries_open_at = Entries open at
 word-hint-opening-entries_open_at = Only for a draw. Empty: at once.
 word-admit_per_second = Turns per second
@@ -65,3 +65,37 @@ word-line-root = Root of the list
 word-line-round = drand round
 word-line-commitment = Commitment
 word-line-randomness = Randomness
+word-line-beacon = Draw, with drand
+word-line-local = Draw, with local randomness
+
+console-line-outcome = The outcome, as buyers see it:
+console-line-local = This draw uses local randomness. Buyers are told that you could pick the winner by adding entries. A draw with drand avoids that.
+
+console-entries-title = People in line
+console-entries-search = Customer id or e-mail address
+console-entries-export = Download as CSV
+console-entries-remove = Remove
+console-entries-remove-note = The entry ends for good, and its owner is mailed your reason (up to 200 characters).
+
+word-entry-place = Place in the draw
+word-entry-by_customer = Left
+word-entry-bought = Bought directly
+word-entry-sale_closed = Sale closed
+word-entry-user_blocked = Blocked at their turn
+word-entry-already_holding = Had another unpaid order
+word-entry-too_many_pending_orders = Too many unpaid orders
+word-entry-limit_reached = Over the limit
+word-entry-not_orderable = Could not be ordered
+word-entry-removed_by_shop = Removed by the shop
+
+## The warning before an intervention
+
+console-intervention-title = Buyers will see this
+console-intervention-intro = Nothing has changed yet. If you go ahead, the draw's public page will say this, at once or when a buyer's turn comes:
+console-intervention-hint = There can be good reasons, such as removing bots. The page names nobody, but what it says cannot be taken back.
+console-intervention-go-ahead = Go ahead
+console-intervention-back = Leave it as it is
+word-intervention-removed_by_shop = It removed entrants, or took back their units.
+word-intervention-past_entrants = It withheld units from entrants who were waiting.
+word-intervention-changes = It changed the price, the limit, the time to pay or the shipping rules.
+word-intervention-earlier_draws = It withheld units in an earlier draw of this product.

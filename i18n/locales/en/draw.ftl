@@ -61,6 +61,11 @@ room-ended = Your turn came, but no order could be made
 room-ended-holding = You had another unpaid order in this sale.
 room-ended-pending = You had too many unpaid orders.
 room-ended-other = Please contact the shop. You have not been charged.
+room-removed-title = You lost your place
+room-removed = The shop removed your entry.
+room-removed-reason = Its reason:
+room-blocked = The shop had blocked your account when your turn came, so you were passed over.
+room-not-orderable = Your turn came, but the shop did not accept an order for your entry. You have not been charged.
 room-leave-draw = Leave the draw
 room-leave-line = Leave the line
 room-leave-final = You cannot get this place back.
@@ -77,13 +82,13 @@ room-account-ahead-at-most = At most { $count } ahead of you
 
 ## Checking a draw
 
-check-intro = The shop fixes the list of entries first. Then one random number decides the order. Your browser can redo the arithmetic, so you need not take the shop's word for it.
-check-choose = Each size or version has its own draw. Choose one:
+check-intro = The shop fixes the list of entries first. Then one random number decides the order, which your browser recomputes. Who was served is the shop's own signed statement.
+check-choose = Each size or version has its own draw. Choose one to check it:
 check-needs-script = The checks need JavaScript. Without it, use the command below.
 check-needs-crypto = This browser offers no cryptography here (WebCrypto needs HTTPS), so nothing was checked. Use the command below.
 check-unreachable = The data of the draw could not be loaded. Reload the page to try again.
 check-early = The draw has not happened yet. Come back after the opening to check the rest.
-check-all-passed = Every check on this page passed.
+check-all-passed = The order and the signatures check out.
 check-some-passed = No check failed, but some were not run.
 check-some-failed = A check failed. Keep your receipt and the files below, and ask the shop to explain.
 check-passed = Passed
@@ -121,9 +126,9 @@ check-limit-beacon = That the beacon really made this signature: browsers cannot
 check-limit-compare = You can also compare the signature under “{ $section }” with { $link }.
 check-limit-drand = round { $round } at drand
 check-limit-other-chain = This shop's beacon is not drand's public quicknet. Ask the shop who runs it.
-check-limit-witness = That the list was fixed before the beacon's round. Only somebody who saved it in those seconds can prove that.
-check-limit-local = This draw trusts the shop. The shop made the random number itself, so it could know it in advance.
-check-limit-people = That every entry belongs to a different person.
+check-limit-witness = That the list was fixed before the beacon's round, unless your waiting room was open then and saved it.
+check-limit-local = This draw trusts the shop. It made the random number itself, so it could pick the winner by adding entries.
+check-limit-people = That every entry belongs to a different person, and none to the shop.
 check-limit-script = Its own script, which comes from the shop. For an independent check, run this command:
 check-data-heading = The numbers
 check-data-root = Fingerprint of the list (Merkle root)
@@ -133,3 +138,101 @@ check-data-randomness = Random number
 check-data-key = Public key of the shop
 check-file-draw = The draw (JSON)
 check-file-leaves = All entries (text)
+check-file-outcome = The outcome (JSON)
+check-no-outcome = No check failed, but there is no outcome to check: it kept changing, or did not load. Reload the page to try again.
+check-outcome = The shop signed the outcome, and its numbers add up
+check-outcome-how = So it cannot deny what it says about the units.
+check-places = The outcome accounts for every place that had its turn
+check-places-how = The list of those places gives the fingerprint and the counts that were signed.
+check-witness = The draw is the one that this browser saved
+check-witness-before = Your waiting room saved the signed list before the beacon's round, by this device's clock. With an honest beacon, nobody could know the order then.
+check-witness-after = Your waiting room saved the signed list, but not before the random number existed. That can only show later changes.
+check-kept-draw = The draw as this browser saved it (JSON)
+check-kept-receipt = Your receipt as this browser saved it (JSON)
+check-limit-outcome = That the outcome is true. It is the shop's signed statement, so compare your place with what happened to you. “Left” includes what was done with a token that the shop issued for a buyer.
+
+## The outcome of a draw
+
+outcome-closed-before-draw = The shop closed this sale before its draw. Nobody was drawn, and nobody will be.
+outcome-undisclosed = The shop does not disclose the outcome until the sale closes. Until then, nobody can see whether it intervened.
+outcome-missing = This draw has no outcome: it was made before the shop published them. The order can be checked, but not who was served.
+outcome-unit-count = { $count ->
+    [one] 1 unit
+   *[other] { $number } units
+}
+outcome-units = { $count ->
+    [0] { $units }: no place has had its turn.
+    [one] { $units }: { $served } went to the first place.
+   *[other] { $units }: { $served } went to the first { $number } places.
+}
+outcome-holding = { $count ->
+    [one] 1 person has yet to pay.
+   *[other] { $number } people have yet to pay.
+}
+outcome-unpaid = { $count ->
+    [one] 1 person did not pay.
+   *[other] { $number } people did not pay.
+}
+outcome-left = { $count ->
+    [one] 1 person left.
+   *[other] { $number } people left.
+}
+outcome-over-limit = { $count ->
+    [one] 1 person was over the limit.
+   *[other] { $number } people were over the limit.
+}
+outcome-waiting = { $count ->
+    [one] 1 person
+   *[other] { $number } people
+} could not be served yet and kept their place.
+outcome-removed = The shop removed { $number }.
+outcome-added = { $count ->
+    [one] 1 of the units was
+   *[other] { $number } of the units were
+} added after the opening.
+outcome-withdrawn = The shop took out { $count ->
+    [one] 1 unit
+   *[other] { $number } units
+}.
+outcome-to-others = { $count ->
+    [one] 1 unit
+   *[other] { $number } units
+} went to buyers outside the draw.
+outcome-free = { $count ->
+    [one] 1 unit is
+   *[other] { $number } units are
+} unsold.
+outcome-serving = The sale is still going on.
+outcome-closed = The sale is closed.
+outcome-called-off = The sale was called off.
+
+intervention-heading = The shop intervened in this draw
+intervention-mark = Intervention
+intervention-none = The shop reports no intervention.
+intervention-removed = It removed { $count ->
+    [one] 1 entrant
+   *[other] { $number } entrants
+}, or took back their units.
+intervention-passed = It withheld { $count ->
+    [one] 1 unit
+   *[other] { $number } units
+} from entrants who were waiting.
+intervention-price = It changed the price: { $values }.
+intervention-limit = It changed the limit per customer: { $values }.
+intervention-time = It changed the time to pay: { $values }.
+intervention-shipping = It changed the shipping rules.
+intervention-earlier = It withheld units in { $count ->
+    [one] an earlier draw
+   *[other] { $number } earlier draws
+} of this product:
+intervention-earlier-link = draw { $number }
+
+# The script puts the buyer's place where the # is.
+word-fate-holding = Your place, number #, has an order that is not paid yet.
+word-fate-paid = Your place, number #, was served and has paid.
+word-fate-unpaid = Your place, number #, was served, but its order was not paid.
+word-fate-left = The shop says that you gave up your place, number #.
+word-fate-over_limit = Your place, number #, was passed over: you had reached the limit per customer.
+word-fate-waiting = Your place, number #, was passed over: you wanted more than was free, or had another unpaid order.
+word-fate-removed_by_shop = The shop removed your place, number #, or took back its units.
+word-fate-unreached = Your place, number #, has not had its turn.

@@ -32,9 +32,9 @@ console-codes-download = CSV로 내려받기
 
 word-opening-mode = 판매 방식
 word-opening-mode-first_come = 선착순
-word-opening-mode-beacon = 추첨 (drand 난수)
+word-opening-mode-beacon = 추첨 (drand 난수, 권장)
 word-opening-mode-local = 추첨 (자체 난수)
-word-hint-opening-mode = 추첨에서는 시작 전에 응모한 모두가 같은 기회를 얻습니다. drand는 노드가 인터넷으로 받아 오는 공개 난수입니다. 자체 난수를 쓰면 구매자는 쇼핑몰을 믿어야 합니다.
+word-hint-opening-mode = 추첨은 시작 전에 응모한 모두의 순서를 무작위로 정합니다. 실제 판매에는 노드가 인터넷으로 받아 오는 공개 난수인 drand를 선택하세요. 자체 난수를 쓰면 쇼핑몰이 응모를 추가해 당첨자를 고를 수 있으며, 구매자에게도 그렇게 안내됩니다.
 word-opening-entries_open_at = 응모 시작 시각
 word-hint-opening-entries_open_at = 추첨에만 적용됩니다. 비워 두면 바로 응모를 받습니다.
 word-admit_per_second = 초당 입장 인원
@@ -65,3 +65,37 @@ word-line-root = 명단의 루트 해시
 word-line-round = drand 라운드
 word-line-commitment = 난수 커밋값
 word-line-randomness = 난수
+word-line-beacon = 추첨 (drand 난수)
+word-line-local = 추첨 (자체 난수)
+
+console-line-outcome = 구매자에게 보이는 판매 결과:
+console-line-local = 이 추첨은 자체 난수를 씁니다. 쇼핑몰이 응모를 추가해 당첨자를 고를 수 있다고 구매자에게 안내됩니다. drand 추첨에는 이런 문제가 없습니다.
+
+console-entries-title = 대기 명단
+console-entries-search = 고객 ID 또는 이메일 주소
+console-entries-export = CSV로 내려받기
+console-entries-remove = 제외
+console-entries-remove-note = 되돌릴 수 없으며, 신청자에게 사유(200자 이내)가 메일로 전달됩니다.
+
+word-entry-place = 추첨 순번
+word-entry-by_customer = 포기
+word-entry-bought = 직접 구매
+word-entry-sale_closed = 판매 종료
+word-entry-user_blocked = 차례 때 차단 상태
+word-entry-already_holding = 다른 미결제 주문 있음
+word-entry-too_many_pending_orders = 미결제 주문 과다
+word-entry-limit_reached = 구매 한도 초과
+word-entry-not_orderable = 주문 불가
+word-entry-removed_by_shop = 판매자가 제외
+
+## The warning before an intervention
+
+console-intervention-title = 구매자에게 공개됩니다
+console-intervention-intro = 아직 아무것도 바뀌지 않았습니다. 계속하면 지금 또는 해당 응모자의 차례가 되었을 때 추첨의 공개 페이지에 다음과 같이 표시됩니다.
+console-intervention-hint = 봇 제외처럼 정당한 이유가 있을 수 있습니다. 개인은 드러나지 않지만 표시된 내용은 되돌릴 수 없습니다.
+console-intervention-go-ahead = 계속 진행
+console-intervention-back = 그대로 두기
+word-intervention-removed_by_shop = 응모자를 제외하거나 배정을 취소했습니다.
+word-intervention-past_entrants = 기다리는 응모자가 있는데도 재고를 배정하지 않았습니다.
+word-intervention-changes = 가격, 구매 한도, 결제 기한 또는 배송 조건을 바꿨습니다.
+word-intervention-earlier_draws = 이 상품의 이전 추첨에서 재고를 배정하지 않았습니다.

@@ -61,6 +61,11 @@ room-ended = 차례가 되었지만 주문을 만들지 못했습니다
 room-ended-holding = 이 판매에 결제하지 않은 다른 주문이 있었습니다.
 room-ended-pending = 결제하지 않은 주문이 너무 많았습니다.
 room-ended-other = 판매자에게 문의해 주세요. 결제된 금액은 없습니다.
+room-removed-title = 순번을 잃었습니다
+room-removed = 판매자가 내 신청을 제외했습니다.
+room-removed-reason = 사유:
+room-blocked = 차례가 되었을 때 판매자가 계정을 차단한 상태여서 순번을 건너뛰었습니다.
+room-not-orderable = 차례가 되었지만 판매자가 주문을 받지 않았습니다. 결제된 금액은 없습니다.
 room-leave-draw = 응모 취소
 room-leave-line = 대기 취소
 room-leave-final = 취소한 순번은 되돌릴 수 없습니다.
@@ -77,13 +82,13 @@ room-account-ahead-at-most = 최대 { $count }명이 앞에 있습니다
 
 ## Checking a draw
 
-check-intro = 판매자가 응모 명단을 먼저 확정하고, 그다음 난수 하나로 순서가 정해집니다. 이 계산을 브라우저에서 직접 다시 해 볼 수 있으므로 판매자의 말에만 의존하지 않아도 됩니다.
-check-choose = 사이즈와 옵션마다 따로 추첨합니다. 하나를 선택해 주세요.
+check-intro = 판매자가 응모 명단을 먼저 확정하고, 그다음 난수 하나로 순서가 정해집니다. 순서는 브라우저가 다시 계산합니다. 누구에게 판매했는지는 판매자가 서명해 밝힌 내용입니다.
+check-choose = 사이즈와 옵션마다 따로 추첨합니다. 검증할 항목을 선택해 주세요.
 check-needs-script = 검증하려면 JavaScript가 필요합니다. 사용할 수 없다면 아래 명령을 이용해 주세요.
 check-needs-crypto = 이 브라우저에서 암호 기능을 쓸 수 없어(WebCrypto에는 HTTPS가 필요합니다) 아무것도 검증하지 못했습니다. 아래 명령을 이용해 주세요.
 check-unreachable = 추첨 데이터를 불러오지 못했습니다. 페이지를 새로 고쳐 주세요.
 check-early = 아직 추첨 전입니다. 나머지 항목은 판매 시작 후에 검증할 수 있습니다.
-check-all-passed = 이 페이지의 모든 검증을 통과했습니다.
+check-all-passed = 추첨 순서와 서명에 이상이 없습니다.
 check-some-passed = 실패한 항목은 없지만 검증하지 않은 항목이 있습니다.
 check-some-failed = 검증에 실패한 항목이 있습니다. 응모 확인증과 아래 파일을 보관하고 판매자에게 설명을 요청하세요.
 check-passed = 통과
@@ -121,9 +126,9 @@ check-limit-beacon = 비콘이 실제로 이 서명을 만들었는지 여부. �
 check-limit-compare = ‘{ $section }’에 있는 서명을 { $link }와 직접 비교해 볼 수도 있습니다.
 check-limit-drand = drand의 { $round } 라운드
 check-limit-other-chain = 이 쇼핑몰의 비콘은 drand의 공개 quicknet이 아닙니다. 누가 운영하는지 판매자에게 문의하세요.
-check-limit-witness = 명단이 비콘 라운드 전에 확정되었는지 여부. 그 몇 초 사이에 명단을 저장해 둔 사람만 증명할 수 있습니다.
-check-limit-local = 이 추첨은 판매자에 대한 신뢰를 전제로 합니다. 판매자가 난수를 직접 만들었으므로 미리 알 수 있었습니다.
-check-limit-people = 모든 응모가 서로 다른 사람의 것인지 여부.
+check-limit-witness = 명단이 비콘 라운드 전에 확정되었는지 여부. 그때 대기 페이지를 열어 두어 명단이 저장된 경우에만 확인할 수 있습니다.
+check-limit-local = 이 추첨은 판매자에 대한 신뢰를 전제로 합니다. 판매자가 난수를 직접 만들었으므로 응모를 추가해 당첨자를 고를 수 있었습니다.
+check-limit-people = 모든 응모가 서로 다른 사람의 것이며 판매자의 응모는 없는지 여부.
 check-limit-script = 판매자가 제공하는 이 페이지의 스크립트 자체. 독립적으로 검증하려면 다음 명령을 실행하세요.
 check-data-heading = 검증 데이터
 check-data-root = 명단의 해시값 (머클 루트)
@@ -133,3 +138,61 @@ check-data-randomness = 난수
 check-data-key = 판매자의 공개 키
 check-file-draw = 추첨 정보 (JSON)
 check-file-leaves = 전체 응모 명단 (텍스트)
+check-file-outcome = 판매 결과 (JSON)
+check-no-outcome = 실패한 항목은 없지만 판매 결과가 계속 바뀌거나 불러올 수 없어 검증하지 못했습니다. 페이지를 새로 고쳐 주세요.
+check-outcome = 판매자가 결과에 서명했고 합계가 맞습니다
+check-outcome-how = 따라서 재고에 대해 밝힌 내용을 부인할 수 없습니다.
+check-places = 차례가 된 모든 순번이 결과에 있습니다
+check-places-how = 순번 목록으로 계산한 해시값과 인원이 서명된 값과 같습니다.
+check-witness = 이 브라우저가 저장한 추첨과 같습니다
+check-witness-before = 이 기기의 시계 기준으로 비콘 라운드 전에 대기 페이지가 서명된 명단을 저장했습니다. 비콘이 정직하다면 그때는 누구도 순서를 알 수 없었습니다.
+check-witness-after = 대기 페이지가 서명된 명단을 저장했지만 난수가 이미 정해진 뒤였습니다. 그 이후의 변경만 확인할 수 있습니다.
+check-kept-draw = 이 브라우저가 저장한 추첨 정보 (JSON)
+check-kept-receipt = 이 브라우저가 저장한 응모 확인증 (JSON)
+check-limit-outcome = 결과가 사실인지 여부. 결과는 판매자가 서명해 밝힌 내용이므로 내 순번의 결과를 실제로 겪은 일과 비교해 보세요. ‘포기’에는 판매자가 구매자용으로 발급한 토큰으로 한 일도 포함됩니다.
+
+## The outcome of a draw
+
+outcome-closed-before-draw = 판매자가 추첨 전에 판매를 종료했습니다. 추첨은 하지 않았으며 앞으로도 하지 않습니다.
+outcome-undisclosed = 판매자가 판매 종료 전까지 결과를 공개하지 않습니다. 그때까지는 판매자의 개입 여부를 알 수 없습니다.
+outcome-missing = 결과를 공개하기 전에 진행된 추첨이어서 판매 결과가 없습니다. 순서는 검증할 수 있지만 누구에게 판매했는지는 알 수 없습니다.
+outcome-unit-count = 총 { $number }개
+outcome-units = { $count ->
+    [0] { $units }이며, 차례가 된 순번은 없습니다.
+   *[other] { $units } 중 { $served }개가 { $number }번까지의 순번에 돌아갔습니다.
+}
+outcome-holding = { $number }명은 결제 대기 중입니다.
+outcome-unpaid = { $number }명은 결제하지 않았습니다.
+outcome-left = { $number }명은 포기했습니다.
+outcome-over-limit = { $number }명은 구매 한도를 넘었습니다.
+outcome-waiting = { $number }명은 아직 배정받지 못해 순번을 유지했습니다.
+outcome-removed = { $number }명은 판매자가 제외했습니다.
+outcome-added = 전체 수량 중 { $number }개는 판매 시작 후에 추가되었습니다.
+outcome-withdrawn = { $number }개는 판매자가 회수했습니다.
+outcome-to-others = { $number }개는 추첨에 응모하지 않은 구매자에게 돌아갔습니다.
+outcome-free = { $number }개는 팔리지 않았습니다.
+outcome-serving = 판매는 아직 진행 중입니다.
+outcome-closed = 판매는 종료되었습니다.
+outcome-called-off = 판매는 취소되었습니다.
+
+intervention-heading = 판매자가 이 추첨에 개입했습니다
+intervention-mark = 개입 있음
+intervention-none = 판매자가 밝힌 개입은 없습니다.
+intervention-removed = 응모자 { $number }명을 제외하거나 배정을 취소했습니다.
+intervention-passed = 기다리는 응모자가 있는데도 { $number }개를 배정하지 않았습니다.
+intervention-price = 가격을 바꿨습니다: { $values }
+intervention-limit = 1인당 구매 한도를 바꿨습니다: { $values }
+intervention-time = 결제 기한을 바꿨습니다: { $values }
+intervention-shipping = 배송 조건을 바꿨습니다.
+intervention-earlier = 이 상품의 이전 추첨 { $number }건에서 재고를 배정하지 않았습니다:
+intervention-earlier-link = 추첨 { $number }
+
+# The script puts the buyer's place where the # is.
+word-fate-holding = 내 순번(#번)은 주문이 만들어져 결제를 기다리고 있습니다.
+word-fate-paid = 내 순번(#번)은 배정을 받아 결제했습니다.
+word-fate-unpaid = 내 순번(#번)은 배정을 받았지만 결제하지 않았습니다.
+word-fate-left = 판매자에 따르면 내 순번(#번)은 본인이 포기했습니다.
+word-fate-over_limit = 내 순번(#번)은 구매 한도에 도달해 건너뛰었습니다.
+word-fate-waiting = 내 순번(#번)은 신청 수량이 재고보다 많거나 결제하지 않은 다른 주문이 있어 건너뛰었습니다.
+word-fate-removed_by_shop = 판매자가 내 순번(#번)을 제외하거나 배정을 취소했습니다.
+word-fate-unreached = 내 순번(#번)은 차례가 오지 않았습니다.

@@ -33,7 +33,7 @@ pub(super) fn forms(v: &Visit) -> Markup {
 }
 
 /// It posts, because an export of addresses is written to the audit log.
-fn export_form(what: &str, fields: &Markup, label: &str) -> Markup {
+pub(super) fn export_form(what: &str, fields: &Markup, label: &str) -> Markup {
     html! {
         form method="post" action={ "/console/exports/" (what) } data-download {
             (form::hidden("next", "/console/files"))
@@ -86,6 +86,7 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
             ("labels.csv", op::export_orders().query("status", "paid").query("addresses", true))
         }
         "products" => ("products.csv", op::export_products()),
+        "line" => ("line.csv", op::export_waitlist_entries()),
         "ledger" => ("ledger.csv", op::export_ledger()),
         _ => return Err(PageError::NotFound),
     };

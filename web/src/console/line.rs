@@ -1,7 +1,7 @@
 //! The draw and the line of a sale, as part of its live view.
 //!
 //! The page is loaded every second, and each variant has a draw of its own. So one request reads all
-//! lines, and a second one the draw of the variant that `?variant=` names, or of the first.
+//! lines, and two more the draw and the outcome of the variant that `?variant=` names, or of the first.
 
 use firstcome_api_types::draw::{DrawBody, LineStateBody};
 use firstcome_api_types::op;
@@ -13,6 +13,7 @@ use maud::{Markup, html};
 
 use super::{cell, table};
 use crate::format::time;
+use crate::outcome::{Outcome, interventions};
 use crate::url;
 use crate::visit::Visit;
 use crate::words::word;
@@ -21,7 +22,7 @@ use crate::words::word;
 pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
     let opening = &sale.opening;
     html! {
-        @if let Some(randomness) = &opening.randomness { span { (word(v, format!("opening.mode.{randomness}"))) } }
+        @if let Some(randomness) = &opening.randomness { span { (word(v, format!("line.{randomness}"))) } }
         @if let Some(at) = &opening.entries_open_at { span { (word(v, "opening.entries_open_at")) ": " (time(v, at)) } }
         @if let Some(pace) = sale.admit_per_second { span { (word(v, "admit_per_second")) ": " (pace) } }
         @if sale.access == SaleAccess::Code { span { (word(v, "access.code")) } }
@@ -42,6 +43,10 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
         Some(line) => v.send(op::get_draw(&line.sale_id).local()).await.ok(),
         None => None,
     };
+    let outcome = match &draw {
+        Some(draw) => Outcome::of(v, draw).await.ok(),
+        None => None,
+    };
     html! {
         h2 { (text!(v, "console-line-draw-title")) }
         @match (sale.variants.is_empty(), chosen) {
@@ -49,7 +54,7 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
             (true, Some(only)) => { (figures(v, only)) }
             (false, Some(_)) => { (rows(v, sale, &lines)) }
         }
-        @if let Some(draw) = &draw { (proof(v, sale, draw)) }
+        @if let Some(draw) = &draw { (proof(v, sale, draw, outcome)) }
     }
 }
 
@@ -79,7 +84,7 @@ fn rows(v: &Visit, sale: &SaleBody, lines: &[LineStateBody]) -> Markup {
 }
 
 /// What a draw has published so far.
-fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody) -> Markup {
+fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) -> Markup {
     let facts = [
         ("line.round", draw.round.map(|round| round.to_string())),
         ("line.commitment", draw.commitment.clone()),
@@ -88,7 +93,13 @@ fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody) -> Markup {
     ];
     html! {
         @if let Some(name) = variant_name(sale, &draw.sale_id) { h3 { (text!(v, "console-line-of-variant", variant = name)) } }
-        @if let Some(round) = draw.round.filter(|_| draw.state == DrawState::Frozen) {
+        @if let Some(outcome) = outcome.filter(|it| !matches!(it, Outcome::Early)) {
+            p.hint { (text!(v, "console-line-outcome")) }
+            (interventions(v, std::slice::from_ref(&outcome)))
+            p { (outcome.summary(v)) }
+        }
+        @if draw.round.is_none() { p.waiting { (text!(v, "console-line-local")) } }
+        @if let Some(round) = draw.round.filter(|_| draw.state == DrawState::Frozen && !draw.closed_before_draw) {
             p.waiting { (text!(v, "console-line-awaits-beacon", round = round.to_string())) }
         }
         dl.pairs { @for (name, value) in facts { @if let Some(value) = value {

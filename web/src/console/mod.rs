@@ -18,11 +18,13 @@ mod consequence;
 mod decimal;
 mod delivery;
 mod edit;
+mod entries;
 mod exchange;
 mod export;
 mod field;
 mod history;
 mod import;
+mod intervention;
 mod ledger;
 mod line;
 mod local_time;
@@ -56,6 +58,7 @@ use http::{Method, StatusCode};
 use maud::{Markup, html};
 use serde::de::DeserializeOwned;
 
+pub(crate) use self::intervention::warning;
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
@@ -74,6 +77,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["sales", "new"]) => new_sale::show(v).await,
         (true, ["sales"]) => new_sale::submit(v).await,
         (false, ["sales", id]) => sale::show(v, id).await,
+        (false, ["sales", id, "entries"]) => entries::list(v, id).await,
         (false, ["sales", id, "totals"]) => totals::show(v, id).await,
         (true, ["sales", id, "access-codes"]) => access_codes::submit(v, id).await,
         (_, [kind @ ("sales" | "products"), id, "messages"]) => {

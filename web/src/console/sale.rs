@@ -71,6 +71,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
                 a href={ "/console/products/" (sale.product_id) } { (word(v, "product_id")) }
                 (stock::links(v, id, sale.variants.is_empty()))
                 @if draft.is_none() { a href=(url::page_of(id)) { (text!(v, "console-sale-as-buyers-see-it")) } }
+                @if sale.waitlist { a href={ (v.path()) "/entries" } { (text!(v, "console-entries-title")) } }
                 a href={ "/console/files?sale_id=" (id) } { (text!(v, "console-export-title")) }
             }
             p.facts.hint {

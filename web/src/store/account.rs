@@ -11,7 +11,7 @@ use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-use super::{address_form, buy, load, shipping, terms, waitlist};
+use super::{address_form, buy, load, room, shipping, terms, waitlist};
 use crate::error::PageError;
 use crate::form::problem_alert;
 use crate::format::address_lines;
@@ -125,6 +125,7 @@ fn waitlist_row(
             (None, None) if place.status == WaitlistEntryStatus::Waiting => span { (text!(v, "room-account-entered")) },
             (None, None) => span.hint { (text!(v, "account-waitlist-over")) },
         }
+        (room::removal(v, place).unwrap_or_default())
         @if place.status == WaitlistEntryStatus::Waiting && !is_called_off {
             form method="post" action={ "/places/" (place.id) "/removal" } {
                 button.quiet { (text!(v, "account-leave")) }

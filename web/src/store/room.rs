@@ -16,6 +16,7 @@ use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
+pub(super) use self::ended::removal;
 use self::entry::Entry;
 pub(super) use self::entry::{receipt, receipt_of};
 use super::product::gallery;

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use firstcome_api_types::auth::RefreshRequest;
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
-use firstcome_api_types::operation::{Call, Document, JSON, Request};
+use firstcome_api_types::operation::{Call, Document, JSON, Request, Verb};
 use firstcome_api_types::session::{LoginBody, TokensBody};
 use firstcome_client::{Client, decode, encode};
 use firstcome_http::BrowserTokens;
@@ -17,7 +17,7 @@ use tower::ServiceExt as _;
 
 use crate::error::PageError;
 use crate::problem::Problem;
-use crate::visit::{Visit, refusal};
+use crate::visit::{INTERVENE, Visit, refusal};
 
 /// The API as one visitor calls it.
 struct Api<'v> {
@@ -195,6 +195,11 @@ impl Visit {
     /// Sends a call to the router of this node.
     async fn open(&self, call: &Call, token: Option<&str>) -> Result<Response, PageError> {
         let priority = self.priority.ok_or(PageError::Busy)?;
+        let asks_first = self.home() == "/console"
+            && call.operation.verb != Verb::Get
+            && self.query_param(INTERVENE).is_none();
+        let asking = asks_first.then(|| Call { refuses_interventions: true, ..call.clone() });
+        let call = asking.as_ref().unwrap_or(call);
         let mut request = encode(call, "", token).map_err(|_| PageError::NotFound)?.map(Body::from);
         let headers = request.headers_mut();
         headers.extend(self.locale.tag().parse().map(|tag| (header::ACCEPT_LANGUAGE, tag)));
@@ -215,6 +220,9 @@ impl Visit {
             let response = collect(response).await?;
             let body = decode(response.body()).map_err(|why| Api::unreadable(false, why))?;
             let mut problem = Problem { body, retry_after };
+            if problem.code == Code::DrawIntervention {
+                return Err(PageError::Intervention(Box::new(problem)));
+            }
             refusal::reword(self, &mut problem, response.body());
             // The errors of a file are about its lines, and the import page explains them.
             if call.media() == JSON {

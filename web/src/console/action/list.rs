@@ -74,6 +74,14 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
             required: &[Field("reason", Text)],
             ..labelled(op::call_off_sale::OPERATION, text!(locale, "plans-call-off"))
         },
+        ["waitlist-entries", _, "removals"] => Action {
+            note: Some(text!(locale, "console-entries-remove-note")),
+            required: &[Field("reason", Text)],
+            ..labelled(
+                op::remove_waitlist_entry::OPERATION,
+                text!(locale, "console-entries-remove"),
+            )
+        },
         ["orders", _, "exchanges"] => Action {
             note: Some(text!(locale, "plans-exchange-note")),
             required: &[Field("from", Given), Field("to", Given), Field("quantity", Number)],

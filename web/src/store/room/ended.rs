@@ -1,7 +1,8 @@
 //! An entry that no longer waits: its turn, or why it had none.
 
 use firstcome_api_types::op;
-use firstcome_api_types::words::{OrderStatus, SaleState, WaitlistEntryEnd};
+use firstcome_api_types::waitlist::WaitlistEntryBody;
+use firstcome_api_types::words::{OrderEnd, OrderStatus, SaleState, WaitlistEntryEnd};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -26,11 +27,28 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
     Ok((title, content))
 }
 
+/// That the shop ended an entry, and why. `None` if it did not.
+pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<Markup> {
+    let text = match entry.reason.as_ref()? {
+        WaitlistEntryEnd::RemovedByShop => text!(v, "room-removed"),
+        WaitlistEntryEnd::UserBlocked => text!(v, "room-blocked"),
+        WaitlistEntryEnd::NotOrderable => text!(v, "room-not-orderable"),
+        _ => return None,
+    };
+    Some(html! { p.refused.removal {
+        (text) @if let Some(reason) = &entry.removal_reason { " " (text!(v, "room-removed-reason")) " " q { (reason) } }
+    } })
+}
+
 async fn turn(v: &Visit, id: &str) -> Result<(String, Markup), PageError> {
     let order = v.send(op::get_order(id)).await?;
     if order.status != OrderStatus::PaymentPending {
-        let link =
-            html! { p { a.button.big href=(url::order(id)) { (text!(v, "account-your-order")) } } };
+        let link = html! {
+            @if order.status == OrderStatus::Canceled && order.reason == Some(OrderEnd::ByStaff) {
+                p.refused { (text!(v, "order-canceled-by-staff")) }
+            }
+            p { a.button.big href=(url::order(id)) { (text!(v, "account-your-order")) } }
+        };
         return Ok((text!(v, "room-served"), link));
     }
     let content = html! {
@@ -42,7 +60,9 @@ async fn turn(v: &Visit, id: &str) -> Result<(String, Markup), PageError> {
 
 fn without_order(v: &Visit, entry: &Entry) -> (String, Markup) {
     let refused = |why: String| (text!(v, "room-ended"), Some(why));
+    let removal = removal(v, &entry.body);
     let (title, detail) = match &entry.body.reason {
+        _ if removal.is_some() => (text!(v, "room-removed-title"), None),
         Some(WaitlistEntryEnd::ByCustomer) => {
             let is_early = entry.sale.opening.is_draw() && entry.sale.state == SaleState::Scheduled;
             (text!(v, "room-left"), is_early.then(|| text!(v, "room-left-early")))
@@ -60,6 +80,7 @@ fn without_order(v: &Visit, entry: &Entry) -> (String, Markup) {
         Some(_) => refused(text!(v, "room-ended-other")),
     };
     let content = html! {
+        (removal.unwrap_or_default())
         @if let Some(detail) = detail { p { (detail) } }
         p { a.button.big href=(entry.sale_page()) { (text!(v, "draw-to-sale")) } }
     };

@@ -7,7 +7,7 @@ use firstcome_api_types::words::{DrawRandomness, DrawState, SaleState};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::entry::Entry;
+use super::entry::{Entry, receipt_of};
 use super::standing;
 use crate::error::PageError;
 use crate::form::{self, hidden};
@@ -29,7 +29,8 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
     let has_beacon = entry.sale.opening.randomness == Some(DrawRandomness::Beacon);
     let is_frozen = if is_undrawn { !is_collecting } else { line.draw == Some(DrawState::Frozen) };
     let content = html! {
-        div data-follow=(path) data-line=(entry.line)
+        div data-follow=(path) data-line=(entry.line) data-opens-at=(entry.sale.opens_at)
+            data-receipt=[receipt_of(&entry.body).filter(|_| is_undrawn)]
             data-undrawn[is_undrawn] data-poll=(polling::seconds(v, &entry.sale)) data-place=[place] {
             h1 { (title) }
             @if entry.body.on_offer {

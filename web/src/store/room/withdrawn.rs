@@ -5,7 +5,7 @@ use firstcome_api_types::words::WaitlistEntryStatus;
 use firstcome_i18n::text;
 use maud::html;
 
-use super::{REFRESH_SECONDS, draw_links, waiting};
+use super::{REFRESH_SECONDS, draw_links, removal, waiting};
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
 use crate::store::waitlist;
@@ -22,6 +22,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         section #room.notice {
             @if let Some(name) = &entry.name { p.subject { (name) " × " (entry.quantity) } }
             h1 { (title) }
+            (removal(v, &entry).unwrap_or_default())
             @if is_waiting {
                 p.waiting { (text!(v, "plans-not-on-offer")) }
                 (waitlist::lower_form(v, &entry, &url::place(id)))

@@ -1,0 +1,435 @@
+//! The outcome of a draw without script: staff are warned, go ahead, and buyers read what they did.
+
+use firstcome_api::{ApiOptions, RateLimits};
+use firstcome_domain::Role;
+use firstcome_domain::kernel::version::Level;
+use serde_json::{Value, json};
+
+use super::Browser;
+use super::console::{read, staff};
+use super::orders::{shop, staff as act};
+use crate::site::{Site, path};
+
+const NONE: &str = "The shop reports no intervention.";
+const REMOVES: &str = "It removed entrants, or took back their units.";
+const WITHHOLDS: &str = "It withheld units from entrants who were waiting.";
+const CHANGES: &str = "It changed the price, the limit, the time to pay or the shipping rules.";
+
+/// A sale that four buyers have entered. It is paused, so nobody is served before the test says so.
+struct Draw<'s> {
+    site: &'s Site,
+    sale: Value,
+    /// The numbers of the buyers with their entries; by place, once it is drawn.
+    entrants: Vec<(u128, Value)>,
+    staff: Browser<'s>,
+    console: String,
+}
+
+impl<'s> Draw<'s> {
+    async fn entered(site: &'s Site, product: &Value, mut more: Value) -> Self {
+        more["opens_at"] = site.instant(60_000).into();
+        more["opening"] = json!({ "mode": "draw", "randomness": "local" });
+        let sale = site.sale_of(product, more).await;
+        let mut entrants = Vec::new();
+        for user in 1..=4 {
+            let enter = site.post(&path(&sale, "/v1/sales", "/waitlist-entries"));
+            let enter = enter.token(&site.customer(user)).key(sale["id"].as_str().unwrap());
+            entrants.push((user, enter.json(&json!({ "quantity": 1 })).send().await.is(201)));
+        }
+        let console = path(&sale, "/console/sales", "");
+        let mut draw = Self { site, sale, entrants, staff: staff(site, Role::Admin), console };
+        draw.press("pauses", &[]).await;
+        draw
+    }
+
+    async fn open(mut self) -> Self {
+        advance(self.site, 61).await;
+        Browser::new(self.site).open_until(&self.page(), "Random number").await;
+        for (user, entry) in &mut self.entrants {
+            let ask = self.site.get(&path(entry, "/v1/waitlist-entries", ""));
+            *entry = ask.token(&self.site.customer(*user)).send().await.is(200);
+        }
+        self.entrants.sort_by_key(|(_, entry)| entry["draw"]["place"].as_u64().unwrap());
+        self
+    }
+
+    /// Of one unit.
+    async fn drawn(site: &'s Site) -> Self {
+        Self::entered(site, &site.product("Lamp", 5).await, json!({ "units": 1 }))
+            .await
+            .open()
+            .await
+    }
+
+    fn page(&self) -> String {
+        path(&self.sale, "/sales", "/draw")
+    }
+
+    async fn line(&self) -> Value {
+        read(self.site, &path(&self.sale, "/v1/admin/sales", "/waitlist-entries")).await
+    }
+
+    /// Sends a form of the sale's page.
+    async fn press(&mut self, step: &str, entered: &[(&str, &str)]) {
+        let action = format!("{}/{step}", self.console);
+        self.staff.open_until(&self.console, &format!("action=\"{action}\"")).await;
+        self.staff.submit(&action, entered).await;
+    }
+
+    /// Previews an edit and saves it.
+    async fn edit(&mut self, page: &str, entered: &[(&str, &str)]) {
+        self.staff.open(page).await;
+        self.staff.submit(page, entered).await;
+        self.staff.submit(page, &[]).await;
+    }
+
+    /// Reads the warning, and goes ahead with the same key and version.
+    async fn go_ahead(&mut self, cause: &str) {
+        assert_eq!(self.staff.status, 409, "{}", self.staff.page);
+        for text in ["Buyers will see this", cause, "/draw\""] {
+            self.staff.shows(text);
+        }
+        self.staff.submit(&format!("{}?intervene=true", self.staff.path), &[]).await;
+        assert_eq!(self.staff.status, 200, "{}", self.staff.page);
+    }
+
+    /// Waits for the turn of a place, and returns the console's page of its order.
+    async fn order_of(&mut self, place: usize) -> String {
+        let mut buyer = self.room(place, "It is your turn").await;
+        buyer.open(&buyer.after("class=\"button big\" href=\"")).await;
+        format!("/console{}", buyer.path)
+    }
+
+    async fn on_order(&mut self, order: &str, step: &str, entered: &[(&str, &str)]) {
+        self.staff.open(order).await;
+        self.staff.submit(&format!("{order}/{step}"), entered).await;
+    }
+
+    async fn room(&self, place: usize, text: &str) -> Browser<'s> {
+        let (user, entry) = &self.entrants[place];
+        let mut buyer = Browser::of_customer(self.site, *user);
+        buyer.open_until(&path(entry, "/places", ""), text).await;
+        buyer
+    }
+
+    /// Waits until anybody reads this on the check page, and staff on the sale's.
+    async fn says(&mut self, text: &str) -> Browser<'s> {
+        self.staff.open_until(&self.console, text).await;
+        let mut anybody = Browser::new(self.site);
+        anybody.open_until(&self.page(), text).await;
+        anybody
+    }
+}
+
+fn owner<'l>(line: &'l Value, entry: &Value) -> &'l str {
+    let found = line["data"].as_array().unwrap().iter().find(|it| it["id"] == entry["id"]);
+    found.unwrap()["customer_id"].as_str().unwrap()
+}
+
+async fn advance(site: &Site, seconds: i64) {
+    let ask = site.post("/v1/admin/test-clock/advances").token(&site.admin());
+    assert!(ask.json(&json!({ "seconds": seconds })).send().await.status < 300);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_honest_draw_has_no_intervention_and_no_warning() {
+    let site = shop().await;
+    let more = json!({ "units": 1, "pay_within_seconds": 300 });
+    let mut draw = Draw::entered(&site, &site.product("Lamp", 5).await, more).await.open().await;
+    draw.says("1 unit: no place has had its turn.").await;
+    let mut leaver = draw.room(1, "Yes, give up my place").await;
+    leaver.submit(&format!("{}/removal", leaver.path), &[]).await;
+    draw.press("resumptions", &[]).await;
+    draw.order_of(0).await;
+    advance(&site, 400).await;
+    let order = draw.order_of(2).await;
+    draw.on_order(&order, "settlements", &[]).await;
+    draw.press("allotments", &[("delta", "1")]).await;
+    assert_eq!(draw.staff.status, 200);
+    let page = draw
+        .says(
+            "2 units: 2 went to the first 4 places. 1 person has yet to pay. 1 person did not pay. \
+             1 person left. 1 of the units was added after the opening.",
+        )
+        .await;
+    page.shows(NONE);
+    page.lacks("id=\"interventions\"");
+    page.shows("pick the winner by adding entries");
+    draw.staff.shows("Buyers are told that you could pick the winner");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn blocking_the_leaders_for_their_turn_is_named() {
+    let site = shop().await;
+    let mut draw = Draw::drawn(&site).await;
+    let line = draw.line().await;
+    let users: Vec<_> = draw.entrants[..3]
+        .iter()
+        .map(|(_, entry)| format!("/console/users/{}/edit", owner(&line, entry)))
+        .collect();
+    for user in &users {
+        draw.edit(user, &[("blocked", "true")]).await;
+        draw.go_ahead(REMOVES).await;
+    }
+    draw.press("resumptions", &[]).await;
+    if draw.staff.status == 409 {
+        draw.go_ahead(REMOVES).await;
+    }
+    draw.order_of(3).await;
+    for user in &users {
+        draw.edit(user, &[("blocked", "false")]).await;
+        assert_eq!(draw.staff.status, 200);
+    }
+    let page = draw.says("It removed 3 entrants").await;
+    page.shows(
+        "1 unit: 1 went to the first 4 places. 1 person has yet to pay. The shop removed 3.",
+    );
+    page.lacks(NONE);
+    let mut first = draw.room(0, "The shop had blocked your account").await;
+    for page in [format!("{}/check", first.path), "/account".to_owned()] {
+        first.open(&page).await;
+        first.shows("The shop had blocked your account");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn canceling_or_refunding_each_winner_is_named() {
+    let site = shop().await;
+    let mut draw = Draw::drawn(&site).await;
+    draw.press("resumptions", &[]).await;
+    for (place, step) in ["cancellations", "cancellations", "refunds"].into_iter().enumerate() {
+        let order = draw.order_of(place).await;
+        if place > 0 {
+            draw.on_order(&order, "settlements", &[]).await;
+        }
+        draw.on_order(&order, step, &[("restock", "true")]).await;
+        if place > 0 {
+            // How much goes back is asked first.
+            draw.staff.submit(&format!("{order}/{step}"), &[]).await;
+        }
+        draw.go_ahead(REMOVES).await;
+    }
+    draw.order_of(3).await;
+    draw.says("It removed 3 entrants").await;
+    draw.room(0, "class=\"refused\"").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn taking_the_units_out_is_named() {
+    let site = shop().await;
+    let mut draw = Draw::drawn(&site).await;
+    draw.press("allotments", &[("delta", "-1")]).await;
+    let again = draw.staff.form(&format!("{}?intervene=true", draw.staff.path), &[]);
+    draw.says(NONE).await;
+    for _double_click in 0..2 {
+        draw.staff.path = format!("{}/allotments?intervene=true", draw.console);
+        draw.staff.request(Some(again.clone())).await;
+        assert_eq!(draw.staff.status, 200, "{}", draw.staff.page);
+    }
+    let page = draw.says("It withheld 1 unit from entrants who were waiting.").await;
+    page.shows("The shop took out 1 unit.");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn closing_the_sale_and_making_it_again_is_named_in_both() {
+    let site = shop().await;
+    let product = site.product("Lamp", 1).await;
+    let mut first = Draw::entered(&site, &product, json!({ "units": 1 })).await.open().await;
+    first.press("closures", &[]).await;
+    first.go_ahead(WITHHOLDS).await;
+    first.says("It withheld 1 unit").await.shows("1 unit is unsold. The sale is closed.");
+    let mut second = Draw::entered(&site, &product, json!({ "units": 1 })).await.open().await;
+    let page = second.says("It withheld units in an earlier draw of this product").await;
+    page.shows(&format!("href=\"{}\"", first.page()));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_raised_price_is_named_also_after_it_is_lowered_again() {
+    let site = shop().await;
+    let mut draw = Draw::drawn(&site).await;
+    let edit = format!("{}/edit", draw.console);
+    for change in [
+        ("price", "900000KRW"),
+        ("price", "15000KRW"),
+        ("per_customer_limit", "7"),
+        ("pay_within_seconds", "60"),
+    ] {
+        draw.edit(&edit, &[change]).await;
+        draw.go_ahead(CHANGES).await;
+    }
+    let page = draw.says("It changed the time to pay: ").await;
+    page.shows("It changed the price: ₩15,000 → ₩900,000 → ₩15,000.");
+    page.shows("It changed the limit per customer: 1 → 7.");
+    draw.edit(&edit, &[("title", "Autumn")]).await;
+    assert_eq!(draw.staff.status, 200);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_setting_that_changes_the_terms_is_named() {
+    let site = shop().await;
+    let mut draw = Draw::drawn(&site).await;
+    draw.edit("/console/settings", &[("pay_within_seconds", "7200")]).await;
+    draw.go_ahead(CHANGES).await;
+    draw.says("It changed the time to pay: ").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn calling_the_sale_off_is_named() {
+    let site = shop().await;
+    let mut draw = Draw::drawn(&site).await;
+    draw.press("resumptions", &[]).await;
+    draw.order_of(0).await;
+    let page = format!("{}/cancellations", draw.console);
+    draw.staff.open(&page).await;
+    draw.staff.submit(&page, &[("reason", "The workshop burned down.")]).await;
+    draw.go_ahead(REMOVES).await;
+    draw.says("It removed 1 entrant,").await.shows("The sale was called off.");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_exchange_is_named_on_the_page_of_all_sizes() {
+    let site = shop().await;
+    let parent = site.product("Runner", 0).await;
+    let mut sizes = Vec::new();
+    for label in ["41", "42"] {
+        let size = json!({ "parent_id": parent["id"], "options": { "Size": label }, "stock": 5 });
+        sizes.push(json!({ "product_id": act(&site, "/products", size).await["id"], "units": 1 }));
+    }
+    let sale = json!({
+        "product_id": parent["id"], "title": "Drop", "variants": sizes,
+        "opens_at": site.instant(60_000), "opening": { "mode": "draw", "randomness": "local" },
+    });
+    let sale = act(&site, "/sales", sale).await;
+    let line = sale["variants"][1]["sale_id"].as_str().unwrap();
+    let enter = site.post(&format!("/v1/sales/{line}/waitlist-entries")).token(&site.customer(1));
+    let entry = enter.key("k").json(&json!({ "quantity": 1 })).send().await.is(201);
+    let console = format!("{}?variant={line}", path(&sale, "/console/sales", ""));
+    let (entrants, staff) = (vec![(1, entry)], staff(&site, Role::Admin));
+    let mut draw = Draw { site: &site, sale: sale.clone(), entrants, staff, console };
+    advance(&site, 61).await;
+    let exchange = format!("{}/exchanges", draw.order_of(0).await);
+    draw.says(NONE).await;
+    draw.staff.open(&format!("{exchange}?from={line}")).await;
+    let to = sizes[0]["product_id"].as_str().unwrap();
+    draw.staff.submit(&exchange, &[("to", to), ("quantity", "1")]).await;
+    draw.go_ahead(REMOVES).await;
+    let page = draw.says("It removed 1 entrant,").await;
+    assert!(page.page.find("id=\"interventions\"") < page.page.find("Size: 41"));
+    assert_eq!(page.page.matches(">Intervention<").count(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn staff_find_export_and_remove_an_entry_and_its_owner_reads_why() {
+    let site = shop().await;
+    let mut draw = Draw::drawn(&site).await;
+    let (list, entry) = (format!("{}/entries", draw.console), draw.entrants[0].1.clone());
+    let line = draw.line().await;
+    let customer = owner(&line, &entry);
+    draw.staff.open(&draw.console).await;
+    draw.staff.shows(&format!("href=\"{list}\""));
+    for (search, found) in [("", 4), ("nobody@example.com", 0), ("<usr>", 0), (customer, 1)] {
+        draw.staff
+            .open(&format!("{list}?q={}", search.replace('<', "%3C").replace('>', "%3E")))
+            .await;
+        assert_eq!(
+            (draw.staff.status, draw.staff.page.matches("/removals\"").count()),
+            (200, found)
+        );
+    }
+    let removal = path(&entry, "/console/waitlist-entries", "/removals");
+    draw.staff.submit(&removal, &[("reason", &"x".repeat(201))]).await;
+    draw.staff.shows("data-field=\"reason\"");
+    draw.staff.submit(&removal, &[("reason", "A \"bot\" <b>")]).await;
+    draw.go_ahead(REMOVES).await;
+    assert_eq!(draw.staff.path, format!("{list}?q={customer}"));
+    let escaped = "<q>A &quot;bot&quot; &lt;b&gt;</q>";
+    draw.staff.shows(escaped);
+    draw.staff.submit("/console/exports/line", &[]).await;
+    assert_eq!(draw.staff.page.matches("\nwle_").count(), 4, "{}", draw.staff.page);
+
+    let mut owner = draw.room(0, "The shop removed your entry.").await;
+    for page in [owner.path.clone(), format!("{}/check", owner.path), "/account".to_owned()] {
+        owner.open(&page).await;
+        owner.shows(escaped);
+    }
+    owner.open(&list).await;
+    assert_eq!(owner.status, 403);
+    draw.press("resumptions", &[]).await;
+    if draw.staff.status == 409 {
+        draw.go_ahead(REMOVES).await;
+    }
+    draw.says("It removed 1 entrant,").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_long_line_has_pages_and_is_searched_by_e_mail_address() {
+    let site = shop().await;
+    let product = site.product("Lamp", 1).await;
+    let mut draw = Draw::entered(&site, &product, json!({ "units": 1 })).await;
+    draw.press("resumptions", &[]).await;
+    for user in 5..=51 {
+        let enter = site.post(&path(&draw.sale, "/v1/sales", "/waitlist-entries")).key("k");
+        enter.token(&site.customer(user)).json(&json!({ "quantity": 1 })).send().await.is(201);
+    }
+    let mut kim = Browser::new(&site);
+    kim.sign_up("kim@example.com").await;
+    let (mut staff, list) = (draw.staff, format!("{}/entries", draw.console));
+    let enter = site.post(&path(&draw.sale, "/v1/sales", "/waitlist-entries")).key("k");
+    let enter = enter.token(&kim.cookies["__Host-fc_at"]).json(&json!({ "quantity": 1 }));
+    let entry = enter.send().await.is(201);
+    staff.open(&list).await;
+    staff.open(&staff.after("rel=\"next\" href=\"")).await;
+    assert_eq!(staff.page.matches("/removals\"").count(), 2);
+    staff.open(&format!("{list}?q=kim@example.com")).await;
+    assert_eq!(staff.page.matches("/removals\"").count(), 1);
+    staff.shows(entry["id"].as_str().unwrap());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_draw_without_an_outcome_says_why() {
+    let site = shop().await;
+    let product = site.product("Lamp", 5).await;
+    let mut closed = Draw::entered(&site, &product, json!({ "units": 1 })).await;
+    act(&site, &path(&closed.sale, "/sales", "/closures"), json!({})).await;
+    closed.says("The shop closed this sale before its draw.").await.lacks(NONE);
+
+    let more = json!({ "units": 1, "disclosure": "hidden" });
+    let mut hidden = Draw::entered(&site, &product, more).await.open().await;
+    let mut anybody = Browser::new(&site);
+    anybody.open_until(&hidden.page(), "does not disclose the outcome").await;
+    anybody.lacks(NONE);
+    hidden.press("closures", &[]).await;
+    hidden.go_ahead(WITHHOLDS).await;
+    hidden.says("It withheld 1 unit").await;
+
+    let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
+    let old = Site::start_at(Level::SECOND, options).await;
+    let mut draw = Draw::drawn(&old).await;
+    draw.says("This draw has no outcome").await.lacks(NONE);
+    assert_eq!(read(&old, &path(&draw.sale, "/v1/sales", "/draw")).await["state"], "drawn");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_page_of_a_hundred_sizes_stays_within_the_rate_limit() {
+    let limits = RateLimits { loopback: true, ..RateLimits::default() };
+    let options = ApiOptions { limits, test_clock: true, ..ApiOptions::default() };
+    let site = Site::start_with(options).await;
+    let (parent, mut variants) = (site.product("Runner", 0).await, Vec::new());
+    for label in 0..100 {
+        let options = json!({ "Size": label.to_string() });
+        let size = json!({ "parent_id": parent["id"], "options": options, "stock": 1 });
+        let create = site.post("/v1/admin/products").key(&format!("size-{label}"));
+        let size = create.token(&site.token((1 << 72) + label, Role::Admin)).json(&size);
+        variants.push(json!({ "product_id": size.send().await.is(201)["id"], "units": 1 }));
+        tokio::time::sleep(std::time::Duration::from_millis(25)).await;
+    }
+    let sale = json!({
+        "product_id": parent["id"], "title": "Drop", "variants": variants,
+        "opens_at": site.instant(60_000), "opening": { "mode": "draw", "randomness": "local" },
+    });
+    let sale = act(&site, "/sales", sale).await;
+    advance(&site, 61).await;
+    let mut anybody = Browser::new(&site);
+    anybody.open_until(&path(&sale, "/sales", "/draw"), NONE).await;
+    assert_eq!(anybody.page.matches("no place has had its turn").count(), 100);
+}

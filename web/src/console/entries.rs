@@ -1,0 +1,60 @@
+//! Everybody in the line of a sale: a list to search, to export, and to remove entries from.
+
+use firstcome_api_types::op;
+use firstcome_api_types::variant::options_text;
+use firstcome_api_types::words::WaitlistEntryStatus;
+use firstcome_domain::Feature;
+use firstcome_i18n::text;
+use firstcome_input::code;
+use maud::html;
+
+use super::{action, cell, export, link, more, or_dash, table, titled};
+use crate::error::{PageError, or_nothing};
+use crate::form;
+use crate::format::{number, time};
+use crate::page::Page;
+use crate::visit::Visit;
+use crate::words::{badge, word};
+
+/// In the order of entering. `?q=` is a customer's id or e-mail address.
+pub(super) async fn list(v: &Visit, id: &str) -> Result<Page, PageError> {
+    let mut customer = v.query_param("q");
+    if let Some(email) = customer.as_ref().filter(|it| it.contains('@')) {
+        let users = or_nothing(v.send(op::list_users().query("email", email)).await)?;
+        customer = users.data.into_iter().next().map(|it| it.id).or(customer);
+    }
+    let page = v.page(op::list_sale_entries(id), 50, &[]).query("order", "asc");
+    let page = page.filter("customer_id", customer.as_deref().map(code::id));
+    let entries = or_nothing(v.send(page).await)?;
+    let sale = v.send(op::get_sale(id)).await?;
+    let rows = entries.data.iter().map(|it| {
+        let variant = sale.variants.iter().find(|variant| variant.sale_id == it.sale_id);
+        let removal = format!("waitlist-entries/{}/removals", it.id);
+        [
+            link(&it.customer_id),
+            html! { @if let Some(variant) = variant { (options_text(&variant.options)) " × " } (it.quantity) },
+            or_dash(it.place.map(|place| number(v, place.saturating_add(1)))),
+            cell(time(v, &it.created_at)),
+            html! {
+                @if let Some(reason) = &it.reason { (word(v, format!("entry.{reason}"))) } @else { (badge(v, &it.status)) }
+                @if let Some(order) = &it.order_id { " " (link(order)) }
+                @if let Some(reason) = &it.removal_reason { ": " q { (reason) } }
+            },
+            html! { @if it.status == WaitlistEntryStatus::Waiting && v.shop.level.has(Feature::DrawOutcomes) {
+                (action::button_with(v, &removal, &v.uri().to_string(), &html! {}))
+            } @else { "–" } },
+        ]
+    });
+    let label = text!(v, "console-entries-search");
+    let body = html! {
+        p.hint { a href={ "/console/sales/" (id) } { (sale.title) } }
+        form.search role="search" {
+            input type="search" name="q" value=[v.query_param("q")] aria-label=(label) placeholder=(label);
+            button.quiet { (text!(v, "common-search")) }
+        }
+        (export::export_form("line", &form::hidden("sale_id", id), &text!(v, "console-entries-export")))
+        (table(v, ["customer", "quantity", "entry.place", "created", "status", "action"], rows))
+        (more(v, &entries, &v.query_string(&["q"])))
+    };
+    Ok(titled(&text!(v, "console-entries-title"), &body))
+}

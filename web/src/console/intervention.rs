@@ -1,0 +1,39 @@
+//! Warns staff before they intervene in a draw.
+//!
+//! No form knows what an intervention is. Each write of the console asks the API to refuse one, and
+//! that refusal becomes this page. Its button sends the same form, with the same key, without asking.
+
+use firstcome_i18n::text;
+use maud::html;
+
+use super::pictures;
+use crate::page::{HtmlPage, Page};
+use crate::problem::Problem;
+use crate::visit::{INTERVENE, Visit};
+use crate::words::word;
+use crate::{form, url};
+
+/// The warning, with the form of this request in hidden fields. A password must never be in a page.
+pub(crate) fn warning(v: &Visit, problem: &Problem) -> Page {
+    let title = text!(v, "console-intervention-title");
+    let entered = v.form().iter().filter(|(name, _)| !name.ends_with("password"));
+    let body = html! {
+        h1 { (title) }
+        div.refused role="alert" data-code=(problem.code) {
+            p { (text!(v, "console-intervention-intro")) }
+            p { strong { (text!(v, "intervention-heading")) } }
+            ul.errors { @for cause in &problem.causes { li { (word(v, format!("intervention.{cause}"))) } } }
+        }
+        p { (text!(v, "console-intervention-hint")) }
+        @if let Some(id) = &problem.sale_id {
+            p { a href={ (url::page_of(id)) "/draw" } { (text!(v, "console-line-check")) } }
+        }
+        // The shop's profile can be longer than a form without files may be.
+        form.steps method="post" action={ (v.path()) "?" (INTERVENE) "=true" } enctype=(pictures::ENCODING) {
+            @for (name, value) in entered { (form::hidden(name, value)) }
+            button { (text!(v, "console-intervention-go-ahead")) }
+            a.button.quiet href=(v.next()) { (text!(v, "console-intervention-back")) }
+        }
+    };
+    Page::Html(HtmlPage { status: problem.status_code(), ..HtmlPage::new(title, body) })
+}
