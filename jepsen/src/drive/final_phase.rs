@@ -14,10 +14,11 @@ use serde_json::{Value, json};
 use crate::drive::admin_client::AdminClient;
 use crate::drive::client_loop::{ClientLoop, LiveRun};
 use crate::drive::provider::Provider;
-use crate::drive::workload::Sale;
+use crate::drive::workload::{Route, Sale};
 use crate::record::dump::Dump;
 use crate::record::invocation::{self, Customer, Reply};
 use crate::record::json_file::write_json;
+use crate::record::outcome;
 use crate::record::rows::{edit_row, event_row, ledger_row, order_row, product_row, wait_row};
 use crate::record::run_event::SOLD_OUT_PHASE;
 use crate::seed::Seed;
@@ -26,6 +27,8 @@ use crate::seed::Seed;
 const PAYMENTS_LIMIT: Duration = Duration::from_mins(5);
 /// Time limit of the sell-out; a working cluster needs a fraction of it.
 const SELL_OUT_LIMIT: Duration = Duration::from_mins(5);
+/// How often a node is asked for a final outcome, or for its places.
+const READS_MAX: usize = 5;
 /// The payments of which some money has to go back.
 const OWED: &str = "/v1/admin/payments?attention=owed";
 
@@ -84,6 +87,28 @@ pub fn sell_out(
     }
     live.record_event(SOLD_OUT_PHASE, Value::Null);
     Ok(())
+}
+
+/// Reads the outcome of every draw, and its places, from every node. Nobody has read one for more than a
+/// second, so no node has it cached.
+pub fn read_outcomes(live: &LiveRun, sales: &[Sale]) {
+    let mut client_loop = ClientLoop::new(live, Seed::new(1), None);
+    let level = client_loop.until_known(&outcome::level(&live.staff)).number("level");
+    if level < Some(outcome::FIRST_LEVEL) {
+        return;
+    }
+    for node in 0..live.nodes.len() {
+        let mut read = |invocation| {
+            let mut replies =
+                (0..READS_MAX).map(|_| client_loop.invoke(&invocation, Route::Node(node)));
+            replies.find(Reply::is_known)?.number("revision")
+        };
+        for sale in sales {
+            if let Some(revision) = read(outcome::read(&sale.id)) {
+                read(outcome::places(&sale.id, revision));
+            }
+        }
+    }
 }
 
 /// Heals the provider and lets all payments come to rest. Meanwhile staff retry the failed refunds of

@@ -128,7 +128,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     if is_left_out {
         let (workload, nemesis) = (plan.workload.name(), plan.nemesis.name());
         metadata.missing.push(format!("{workload} does not run under {nemesis}"));
-    } else if plan.workload == Kind::Variants || (plan.workload == Kind::Draw && is_upgrade) {
+    } else if matches!(plan.workload, Kind::Variants | Kind::Draw) {
         cluster.has_test_clock = true;
     }
     write_json(&dir.join("test.json"), &metadata)?;
@@ -226,6 +226,9 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     } else if recovered {
         if let Err(error) = final_phase::sell_out(&live, &mut admin, &workload.sales(), &fresh) {
             live.record_event("sell_out_failed", json!(format!("{error:#}")));
+        }
+        if plan.workload == Kind::Draw {
+            final_phase::read_outcomes(&live, &workload.sales());
         }
         if let Err(error) = check_serves(&cluster, &mut admin, &name_of(&dir), "sell-out") {
             live.record_event(UNEXPECTED, json!({"what": format!("after the sell-out {error:#}")}));

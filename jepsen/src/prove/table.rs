@@ -222,6 +222,7 @@ pub const ROWS: &[Row] = &[
     live("draw_drops_entry", "draw", "kill", "draw"),
     live("draw_takes_late_entry", "draw", "kill", "draw"),
     live("draw_thrown_again", "draw", "kill", "draw"),
+    live("removed_winner_unpaid", "draw", "kill", "draw"),
     Row { bug: CANARY, layer: Layer::L4, catcher: Catcher::Recorded },
     live(SILENT_NEMESIS, "flash_sale", "kill", "coverage"),
 ];

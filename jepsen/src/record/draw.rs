@@ -85,6 +85,8 @@ pub struct Draw {
     pub commitment: Option<String>,
     /// What decides the order.
     pub randomness: Option<String>,
+    /// The shop's key.
+    pub public_key: Option<String>,
 }
 
 /// The answer to [`enter`].

@@ -38,6 +38,7 @@ pub mod call_off;
 pub mod draw;
 pub mod edn;
 pub mod json_file;
+pub mod outcome;
 pub mod timestamp;
 pub mod variants;
 pub mod waitlist;

@@ -34,7 +34,7 @@ pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
     (
         "A fair draw",
         "A draw has one root and one order, its list has everybody who entered in time and nobody \
-         else, and nobody is served out of turn.",
+         else, nobody is served out of turn, and its signed outcome says what happened.",
         &["draw"],
     ),
     (
@@ -123,7 +123,10 @@ pub(super) fn meaning(checker: &str) -> &'static str {
         "limit" => {
             "No customer is over the limit of a sale over variants, and none is refused below it."
         }
-        "draw" => "Every read shows the list and the order that the entries and the secret give.",
+        "draw" => {
+            "Every read shows the list and the order that the entries and the secret give, and every \
+             outcome equals a recount from the orders."
+        }
         "line" => "Units that come back go to those in line, first come, first served.",
         "restore" => "A backup or a surviving disk has what was acknowledged up to its revision.",
         "closed_shop" => {
@@ -164,7 +167,7 @@ pub fn unit(checker: &str) -> &'static str {
         "call_off" => "orders and people",
         "closed_shop" => "attempts to buy",
         "limit" => "orders and refusals",
-        "draw" => "reads, entries and orders",
+        "draw" => "reads, entries, orders and outcomes",
         "line" => "customers who were served",
         "log_scan" => "log lines",
         "coverage" => "decisions",

@@ -46,15 +46,22 @@ impl KilledInDraw {
     /// missed.
     fn aim(&self, client: &mut HttpClient, api: SocketAddr, until: Instant) -> Option<String> {
         let mut get = |path: &str| client.send(api, &Request::get(path, "")).ok()?.body;
+        let wall_ms = || i64::try_from(run_metadata::unix_ms().ok()?).ok();
+        let now_ms = timestamp::unix_ms(get("/v1/time")?["now"].as_str()?)?;
+        // The test clock is ahead by whole seconds.
+        let ahead_ms = (now_ms - wall_ms()? + 500).div_euclid(1_000) * 1_000;
         let sales = get("/v1/sales?state=scheduled&consistency=local")?;
         let opening = |sale: &Value| {
             Some((timestamp::unix_ms(sale["opens_at"].as_str()?)?, sale["id"].as_str()?.to_owned()))
         };
         let (opens_ms, sale) = sales["data"].as_array()?.iter().filter_map(opening).min()?;
+        if opens_ms - now_ms > i64::try_from(AIM_LIMIT.as_millis()).ok()? {
+            return None;
+        }
         let path = format!("{}?consistency=local", draw::read(&sale).request.path);
         while Instant::now() < until {
             let read = Draw::deserialize(get(&path)?).ok()?;
-            let left_ms = opens_ms - i64::try_from(run_metadata::unix_ms().ok()?).ok()?;
+            let left_ms = opens_ms - ahead_ms - wall_ms()?;
             let is_there = match self.step.as_str() {
                 "collect" => read.state == State::Collecting && left_ms > ALERT_MS,
                 "freeze" => read.state == State::Collecting && left_ms <= FREEZE_MS,

@@ -84,7 +84,7 @@ pub enum Kind {
     Waitlist,
     /// Order every size of a sale at once, through several nodes; settle, cancel, wait or walk away.
     Variants,
-    /// Enter draws, leave, come back or come late, and order past the line; `kill` aims at each step.
+    /// Enter draws, leave or come late, and read the outcomes while staff intervene; `kill` aims at each step.
     Draw,
     /// Buy a sale out, pay or wait in line, and have it called off; `kill` aims at the call-off.
     CallOff,

@@ -222,6 +222,7 @@ impl Evidence {
                 || f == CALL_OFF
                 || account::covers(f)
                 || crate::record::draw::covers(f)
+                || crate::record::outcome::covers(f)
                 || payment::covers(f)
                 || variants::covers(f)
                 || waitlist::covers(f)

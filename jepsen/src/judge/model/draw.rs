@@ -1,6 +1,13 @@
-//! The arithmetic of a draw, as `docs/sell/fairness.md` states it: leaves, root, seed and shuffle.
+//! The arithmetic of a draw, as `docs/sell/fairness.md` states it: leaves, root, seed and shuffle, and
+//! the signed bytes of its outcome.
 
+use std::collections::BTreeMap;
+
+use aws_lc_rs::signature::{ED25519, UnparsedPublicKey};
+use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
+
+use crate::record::outcome::Place;
 
 /// The SHA-256 of these parts, one after another.
 pub fn hash(parts: &[&[u8]]) -> [u8; 32] {
@@ -36,4 +43,39 @@ fn shuffle(mut index: u64, entries: u64, seed: &[u8]) -> u64 {
         }
     }
     index
+}
+
+/// The hash that commits an outcome to its places.
+pub fn places_root(places: &[Place]) -> [u8; 32] {
+    let leaf = |(place, (quantity, fate)): (u32, &Place)| {
+        hash(&[&place.to_be_bytes(), &quantity.to_be_bytes(), fate.name().as_bytes()]).to_vec()
+    };
+    root(&(0..).zip(places).map(leaf).collect::<Vec<_>>())
+}
+
+/// The bytes that the shop signs for an outcome of the list with this root.
+pub fn signed(root: &[u8], outcome: &Value) -> Vec<u8> {
+    let mut members = outcome.as_object().cloned().unwrap_or_default();
+    members.remove("signature");
+    [b"firstcome.draw.outcome.v1", root, canonical(&members.into()).as_bytes()].concat()
+}
+
+/// Whether this is the key's Ed25519 signature of a message.
+pub fn verifies(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
+    UnparsedPublicKey::new(&ED25519, key).verify(message, signature).is_ok()
+}
+
+/// JSON without white space, and with members sorted by name.
+fn canonical(value: &Value) -> String {
+    match value {
+        Value::Array(items) => {
+            format!("[{}]", items.iter().map(canonical).collect::<Vec<_>>().join(","))
+        }
+        Value::Object(members) => {
+            let sorted = members.iter().collect::<BTreeMap<_, _>>().into_iter();
+            let members = sorted.map(|(name, it)| format!("{}:{}", json!(name), canonical(it)));
+            format!("{{{}}}", members.collect::<Vec<_>>().join(","))
+        }
+        _ => value.to_string(),
+    }
 }

@@ -25,12 +25,12 @@ fn is_false(note: &str, change: impl FnOnce(&mut Evidence)) {
 }
 
 /// The request of this kind that was answered at this revision.
-fn attempt<'a>(run: &'a mut Evidence, f: &str, revision: u64) -> &'a mut Attempt {
+pub(super) fn attempt<'a>(run: &'a mut Evidence, f: &str, revision: u64) -> &'a mut Attempt {
     let is_it = |it: &&mut Attempt| matches!(it.end, End::Ok { rev, .. } if rev == revision);
     run.history.attempts.iter_mut().filter(|it| it.f == f).find(is_it).expect("such a request")
 }
 
-fn answer<'a>(run: &'a mut Evidence, f: &str, revision: u64) -> &'a mut Value {
+pub(super) fn answer<'a>(run: &'a mut Evidence, f: &str, revision: u64) -> &'a mut Value {
     let End::Ok { value, .. } = &mut attempt(run, f, revision).end else { unreachable!() };
     value
 }
@@ -123,7 +123,7 @@ fn free_units_are_sold_out_only_while_the_draw_or_the_line_has_them() {
     assert_eq!(kept.verdict, Verdict::Unknown, "{kept:?}");
 }
 
-fn happens(run: &mut Evidence, f: &str, at_ms: u64, value: Value) {
+pub(super) fn happens(run: &mut Evidence, f: &str, at_ms: u64, value: Value) {
     let event = Event { t: at_ms * 1_000_000, f: f.into(), value, ..Event::default() };
     run.history.faults.push(event);
 }

@@ -12,6 +12,7 @@ mod fixture;
 mod line;
 mod nodes;
 mod once;
+mod outcome;
 mod payments;
 mod refunds;
 mod restore;

@@ -1,6 +1,7 @@
 //! `draw`: sales with a local draw open one after another, so that some collect while others serve.
-//! Customers enter, leave and enter again, join late, try to order past the line, and cancel what they
-//! win. Everybody reads the draws, and at the end every node is asked for each.
+//! Customers enter, leave and enter again, join late, and try to order past the line. Winners pay, cancel
+//! or let the order expire, and staff remove some entries and cancel some winners. Everybody reads the
+//! draws and their outcomes, and at the end every node is asked for each.
 
 mod staff;
 
@@ -12,7 +13,7 @@ use super::in_flight::RetryPolicy;
 use super::sale_workload::{SaleState, SaleWorkload};
 use super::{IDLE, Route, Step, draw as pick};
 use crate::record::invocation::{self, Customer, Invocation, Reply};
-use crate::record::{draw, waitlist};
+use crate::record::{draw, outcome, waitlist};
 use crate::seed::Seed;
 
 /// The newest sales, in which customers take an interest.
@@ -36,6 +37,8 @@ pub(super) struct Draws {
     /// What is to be read at the end.
     unread: VecDeque<FinalRead>,
     must_pause: bool,
+    /// The outcomes whose places are to be read: sale and revision.
+    unlisted: Vec<(String, u64)>,
 }
 
 #[derive(Debug)]
@@ -80,8 +83,15 @@ pub(super) struct Claim {
     customer: Customer,
     sale: String,
     has: Has,
-    /// Whether they will leave, once. A chance at every request would empty the lists of a fast run.
-    is_fickle: bool,
+    plan: Plan,
+}
+
+/// How an entry ends, unless it wins first. A chance at every request would empty the lists of a fast run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Plan {
+    Stay,
+    Leave,
+    BeRemoved,
 }
 
 #[derive(Clone, Debug)]
@@ -89,6 +99,7 @@ enum Has {
     Nothing,
     Entry(String),
     Order(String),
+    Paid(String),
 }
 
 /// What a buyer is waiting for.
@@ -97,9 +108,14 @@ pub(super) enum Pending {
     /// An entry or an order.
     Get(Claim),
     Look(Claim),
+    /// The end of an entry, by its owner or by staff.
     Leave(Claim),
+    /// A payment, after which the order is canceled.
+    Pay(Claim),
     End(Customer),
     Read,
+    /// The outcome of this sale.
+    Outcome(String),
     FinalRead(FinalRead),
 }
 
@@ -112,10 +128,14 @@ impl Draws {
     ) -> Option<(Invocation, Pending)> {
         let (key, buyer) = (state.keys.next(), state.buyers.get_mut(client)?);
         let (claims, seed) = (&mut buyer.memory, &mut buyer.seed);
+        let (staff, has_outcomes) = (&state.config.staff, self.staff.has_outcomes());
+        if let Some((sale, revision)) = self.unlisted.pop() {
+            return Some((outcome::places(&sale, revision), Pending::Read));
+        }
         if let Some(sale) = self.lasting.as_mut().and_then(|it| it.take_turn(now)) {
             let customer = buyer.customers.take(seed)?;
-            let claim = Claim { customer, sale, has: Has::Nothing, is_fickle: seed.below(4) == 0 };
-            return Some(claim.follow_up(seed, &state.config.staff, &key));
+            let claim = Claim::new(customer, sale, seed);
+            return Some(claim.follow_up(seed, (staff, has_outcomes), &key));
         }
         let oldest = self.sales.len().saturating_sub(RECENT);
         let recent = self.sales.get_mut(oldest..)?;
@@ -131,12 +151,16 @@ impl Draws {
             1 => return Some((draw::leaves(&sale.id), Pending::Read)),
             2 => false,
             3..7 if *tried < most => true,
+            7 if has_outcomes && now >= sale.opens => {
+                return Some((outcome::read(&sale.id), Pending::Outcome(sale.id.clone())));
+            }
             _ => {
                 // Those who merely wait come last, and of them the older ones, who may have won.
-                let busy =
-                    claims.iter().position(|it| it.is_fickle || !matches!(it.has, Has::Entry(_)));
+                let is_busy =
+                    |it: &Claim| it.plan == Plan::Leave || !matches!(it.has, Has::Entry(_));
+                let busy = claims.iter().position(is_busy);
                 let claim = claims.remove(busy.or(pick(seed, claims).min(pick(seed, claims)))?);
-                return Some(claim.follow_up(seed, &state.config.staff, &key));
+                return Some(claim.follow_up(seed, (staff, has_outcomes), &key));
             }
         };
         *tried += u64::from(enters);
@@ -146,8 +170,7 @@ impl Draws {
         let (customer, sale) = (buyer.customers.take(seed)?, sale.id.clone());
         let ask = if enters { draw::enter } else { invocation::order };
         let invocation = ask(&customer, &key, &sale, quantity(seed));
-        let claim = Claim { customer, sale, has: Has::Nothing, is_fickle: seed.below(4) == 0 };
-        Some((invocation, Pending::Get(claim)))
+        Some((invocation, Pending::Get(Claim::new(customer, sale, seed))))
     }
 }
 
@@ -157,20 +180,47 @@ fn quantity(seed: &mut Seed) -> u64 {
 }
 
 impl Claim {
-    fn follow_up(self, seed: &mut Seed, staff: &str, key: &str) -> (Invocation, Pending) {
-        let Self { customer, sale, has, is_fickle } = &self;
+    fn new(customer: Customer, sale: String, seed: &mut Seed) -> Self {
+        let plan = match seed.below(8) {
+            0 | 1 => Plan::Leave,
+            2 => Plan::BeRemoved,
+            _ => Plan::Stay,
+        };
+        Self { customer, sale, has: Has::Nothing, plan }
+    }
+
+    fn follow_up(
+        self,
+        seed: &mut Seed,
+        (staff, has_outcomes): (&str, bool),
+        key: &str,
+    ) -> (Invocation, Pending) {
+        let Self { customer, sale, has, plan } = &self;
         match (has, seed.below(8)) {
             (Has::Nothing, _) => {
                 (draw::enter(customer, key, sale, quantity(seed)), Pending::Get(self))
             }
-            (Has::Entry(entry), 0..6) if *is_fickle => {
+            (Has::Entry(entry), 0..6) if *plan == Plan::Leave => {
                 (waitlist::leave(customer, entry), Pending::Leave(self))
             }
+            (Has::Entry(entry), 0..3) if *plan == Plan::BeRemoved && has_outcomes => {
+                (outcome::remove(staff, key, sale, entry), Pending::Leave(self))
+            }
             (Has::Entry(entry), _) => (draw::entry(customer, sale, entry), Pending::Look(self)),
-            (Has::Order(order), 0..2) => {
+            (Has::Order(order), 0) => {
                 (invocation::settle(staff, key, sale, order), Pending::End(self.customer))
             }
-            (Has::Order(order), _) => {
+            (Has::Order(order), 1 | 2) => {
+                let settle = invocation::settle(staff, key, sale, order);
+                (settle, Pending::Pay(Self { has: Has::Paid(order.clone()), ..self }))
+            }
+            // Looks at the draw, and never pays.
+            (Has::Order(_), 3) => (draw::read(sale), Pending::End(self.customer)),
+            (Has::Order(order), 4) | (Has::Paid(order), 0..4) => {
+                let scrap = has_outcomes && matches!(has, Has::Paid(_)) && seed.below(3) == 0;
+                (outcome::cancel(staff, key, sale, order, scrap), Pending::End(self.customer))
+            }
+            (Has::Order(order) | Has::Paid(order), _) => {
                 (invocation::cancel(customer, key, sale, order), Pending::End(self.customer))
             }
         }
@@ -190,7 +240,7 @@ impl SaleWorkload for Draws {
         let policy = match begun.1 {
             // No dump shows the index or the quantity of an entry.
             _ if begun.0.f == draw::ENTER => RetryPolicy::UntilKnown,
-            Pending::Look(_) | Pending::Read => RetryPolicy::Once,
+            Pending::Look(_) | Pending::Read | Pending::Outcome(_) => RetryPolicy::Once,
             _ => RetryPolicy::Limited,
         };
         state.in_flight.begin(client, begun, policy, Route::Home)
@@ -208,6 +258,12 @@ impl SaleWorkload for Draws {
         let has = text("order").map(Has::Order).or_else(|| text("id").map(Has::Entry));
         match (pending, has) {
             (Pending::Read, _) => {}
+            (Pending::Outcome(sale), _) => {
+                self.unlisted.extend(reply.number("revision").map(|revision| (sale, revision)));
+            }
+            (Pending::Pay(claim), _) if reply.text("status") == Some("paid") => {
+                buyer.memory.push(claim);
+            }
             (Pending::FinalRead(read), _) => {
                 let is_drawn = read.is_drawn || reply.text("state") == Some("drawn");
                 self.must_pause = !is_drawn;
@@ -224,12 +280,13 @@ impl SaleWorkload for Draws {
             // The customer of a lost response is retired.
             _ if *reply == Reply::Unknown => {}
             (Pending::Leave(claim), _) if buyer.seed.below(2) == 0 => {
-                buyer.memory.push(Claim { has: Has::Nothing, is_fickle: false, ..claim });
+                buyer.memory.push(Claim { has: Has::Nothing, plan: Plan::Stay, ..claim });
             }
             (
                 Pending::Get(Claim { customer, .. })
                 | Pending::Look(Claim { customer, .. })
                 | Pending::Leave(Claim { customer, .. })
+                | Pending::Pay(Claim { customer, .. })
                 | Pending::End(customer),
                 _,
             ) => buyer.customers.put_back(&mut buyer.seed, customer),

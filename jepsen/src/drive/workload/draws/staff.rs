@@ -1,6 +1,7 @@
 //! What staff do in `draw`: announce sale after sale, and at the end wait until the lines are at rest.
 //!
 //! With the test clock, the first sale is a lasting one: it collects until staff move the clock at the end.
+//! They also move it a few times on the way, so that unpaid orders expire.
 
 use std::time::Duration;
 
@@ -8,14 +9,19 @@ use crate::drive::workload::in_flight::{InFlight, RetryPolicy};
 use crate::drive::workload::sale_workload::{SaleState, SaleWorkload};
 use crate::drive::workload::{IDLE, Route, Sale, Step};
 use crate::record::invocation::{self, NewSale, Reply};
-use crate::record::{draw, timestamp, variants};
+use crate::record::{draw, outcome, timestamp, variants};
 
 /// Time between two sales.
 const GAP: Duration = Duration::from_millis(600);
 /// How long a sale collects: two of them do at any time.
 const COLLECT_MS: u32 = 1_200;
-/// How long the lasting sale collects: longer than a run, and shorter than a hold.
-const LASTING_SECONDS: u32 = 1_200;
+/// The time to pay with the test clock, and one step of that clock: longer than the final phase.
+const HOLD_SECONDS: u32 = 300;
+/// The clock takes a step after every so many sales, and at most so often.
+const STEP_SALES: usize = 7;
+const STEPS_MAX: u32 = 6;
+/// How long the lasting sale collects: longer than all steps and a run.
+const LASTING_SECONDS: u32 = STEPS_MAX * HOLD_SECONDS + 1_200;
 /// The pace of every other sale, so that its line is served over several log entries.
 const PER_SECOND: u64 = 20;
 /// Log time in which a paced line hands out all units of a sale.
@@ -33,6 +39,11 @@ pub(super) struct Staff {
     /// From when on the lines are at rest, in log time.
     rest_ms: Option<i64>,
     has_test_clock: bool,
+    /// How often the clock was moved.
+    steps: u32,
+    level: u64,
+    /// What to ask before the next sale.
+    errand: Option<Asking>,
     lasting: Lasting,
     is_done: bool,
 }
@@ -49,6 +60,8 @@ enum Lasting {
 #[derive(Clone, Copy, Debug)]
 enum Asking {
     Time,
+    Level,
+    Step,
     /// `opens` is `None` for the lasting sale.
     Sale {
         limit: u64,
@@ -67,6 +80,9 @@ impl Default for Staff {
             opens_ms: 0,
             rest_ms: None,
             has_test_clock: false,
+            steps: 0,
+            level: 0,
+            errand: Some(Asking::Level),
             lasting: Lasting::Nothing,
             is_done: false,
         }
@@ -76,6 +92,11 @@ impl Default for Staff {
 impl Staff {
     pub(super) const fn is_done(&self) -> bool {
         self.is_done
+    }
+
+    /// Whether every node knows outcomes and removals.
+    pub(super) const fn has_outcomes(&self) -> bool {
+        self.level >= outcome::FIRST_LEVEL
     }
 
     pub(super) fn next<T: SaleWorkload>(
@@ -93,6 +114,7 @@ impl Staff {
         match (self.time_ms.take(), state.closing) {
             (_, true) if !is_all_read => Step::Wait(IDLE),
             (None, _) if now < self.due => Step::Wait(self.due.saturating_sub(now)),
+            (None, false) if self.errand.is_some() => self.run_errand(state),
             (None, _) => {
                 self.due = now + GAP;
                 let begun = (invocation::time(), Asking::Time);
@@ -108,24 +130,38 @@ impl Staff {
         }
     }
 
+    fn run_errand<T: SaleWorkload>(&mut self, state: &mut SaleState<T>) -> Step {
+        if matches!(self.errand.take(), Some(Asking::Step)) {
+            self.steps += 1;
+            return self.advance(state, HOLD_SECONDS, Asking::Step);
+        }
+        let begun = (outcome::level(&state.config.staff), Asking::Level);
+        self.asking.begin(0, begun, RetryPolicy::Once, Route::Home)
+    }
+
+    /// Sends it once: release 0.2.0 takes longer to repeat this answer than a client waits.
+    fn advance<T: SaleWorkload>(
+        &mut self,
+        state: &mut SaleState<T>,
+        seconds: u32,
+        asking: Asking,
+    ) -> Step {
+        let advance = variants::advance(&state.config.staff, &state.keys.next(), seconds.into());
+        self.asking.begin(0, (advance, asking), RetryPolicy::Once, Route::Home)
+    }
+
     fn end_lasting<T: SaleWorkload>(&mut self, state: &mut SaleState<T>) -> Option<Step> {
-        let invocation = match std::mem::replace(&mut self.lasting, Lasting::Nothing) {
+        let step = match std::mem::replace(&mut self.lasting, Lasting::Nothing) {
             Lasting::Nothing => return None,
             Lasting::Read(sale) => {
                 self.lasting = Lasting::Opening;
-                draw::read(&sale)
+                let begun = (draw::read(&sale), Asking::Ending);
+                self.asking.begin(0, begun, RetryPolicy::UntilKnown, Route::Home)
             }
-            Lasting::Opening => {
-                variants::advance(&state.config.staff, &state.keys.next(), LASTING_SECONDS.into())
-            }
+            Lasting::Opening => self.advance(state, LASTING_SECONDS, Asking::Ending),
         };
         self.time_ms = None;
-        Some(self.asking.begin(
-            0,
-            (invocation, Asking::Ending),
-            RetryPolicy::UntilKnown,
-            Route::Home,
-        ))
+        Some(step)
     }
 
     /// Creates a sale, unless log time stands still.
@@ -148,20 +184,34 @@ impl Staff {
             units,
             limit,
             opens_at: timestamp::rfc3339(opens_ms).ok()?,
-            pay_within_seconds: T::PAY_WITHIN_SECONDS,
+            pay_within_seconds: if self.has_test_clock {
+                HOLD_SECONDS.into()
+            } else {
+                T::PAY_WITHIN_SECONDS
+            },
             waitlist: true,
         };
         let pace = state.sales.all.len().is_multiple_of(2).then_some(PER_SECOND);
         let sale = draw::sale(&state.config.staff, &state.keys.next(), &new, pace);
         let opens = (!lasts).then(|| now + Duration::from_millis(COLLECT_MS.into()));
         let asking = Asking::Sale { limit, opens };
+        let may_step = self.has_test_clock && self.steps < STEPS_MAX;
+        self.errand = if may_step && (state.sales.all.len() + 1).is_multiple_of(STEP_SALES) {
+            Some(Asking::Step)
+        } else {
+            (!self.has_outcomes()).then_some(Asking::Level)
+        };
         Some(self.asking.begin(0, (sale, asking), RetryPolicy::UntilKnown, Route::Home))
     }
 
     /// Takes a reply; returns a new sale, and about when it opens unless it is the lasting one.
     pub(super) fn on_reply(&mut self, reply: &Reply) -> Option<(Sale, Option<Duration>)> {
         let (asking, reply) = self.asking.on_reply(0, reply)?;
+        if matches!(asking, Asking::Ending) && !reply.is_known() {
+            self.lasting = Lasting::Opening;
+        }
         let Asking::Sale { limit, opens } = asking else {
+            self.level = reply.number("level").unwrap_or(0).max(self.level);
             self.time_ms = reply.text("now").and_then(timestamp::unix_ms);
             self.has_test_clock |=
                 matches!(&reply, Reply::Done { value, .. } if value["test_clock"] == true);

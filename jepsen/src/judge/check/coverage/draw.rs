@@ -1,11 +1,15 @@
-//! Draw coverage: did customers enter in every way, were they served, and where did leaders die?
+//! Draw coverage: did customers enter in every way, were they served, did outcomes show what staff
+//! did, and where did leaders die?
 
 use std::collections::BTreeSet;
+
+use serde_json::Value;
 
 use super::{Evidence, Finding, floor};
 use crate::record::draw::{DRAW, ENTER, STEPS};
 use crate::record::history::{Attempt, End};
-use crate::record::run_event::FINALIZED;
+use crate::record::outcome::{FIRST_LEVEL, OUTCOME, PLACES, REMOVE};
+use crate::record::run_event::{FINALIZED, SOLD_OUT_PHASE};
 
 /// Judges the entries of a run with draws.
 pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
@@ -27,7 +31,11 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     floor("entries before an opening", early.len() as u64, 20, finding);
     floor("entries that left and came back", again, 1, finding);
     floor("entries after an opening", late, 1, finding);
-    floor("winners of a draw", served.collect::<BTreeSet<_>>().len() as u64, 10, finding);
+    let won: BTreeSet<&str> = served.filter_map(|row| row.order.as_deref()).collect();
+    floor("winners of a draw", won.len() as u64, 10, finding);
+    if evidence.metadata.feature_level >= FIRST_LEVEL {
+        outcomes(evidence, &won, finding);
+    }
     if evidence.metadata.nemesis == "kill" {
         let faults = &evidence.history.faults;
         let kills = STEPS.map(|step| {
@@ -39,6 +47,41 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     if evidence.metadata.nemesis == "upgrade" {
         lasting(evidence, finding);
     }
+}
+
+/// Outcomes were read after staff had canceled a winner, and at the end from every node.
+fn outcomes(evidence: &Evidence, won: &BTreeSet<&str>, finding: &mut Finding) {
+    let answers = |f: &str| -> Vec<(&Attempt, u64, &Value)> {
+        let attempts = evidence.history.attempts.iter().filter(|it| it.f == f);
+        let answers = attempts.filter_map(|it| match &it.end {
+            End::Ok { value, rev, .. } if value.get("refused").is_none() => Some((it, *rev, value)),
+            _ => None,
+        });
+        answers.collect()
+    };
+    let outcomes = answers(OUTCOME);
+    let is_winner = |it: &Attempt| it.asked["order"].as_str().is_some_and(|it| won.contains(it));
+    let is_shown = |cancel: &Attempt, rev: u64| {
+        let mut own = outcomes.iter().filter(|(read, ..)| read.pool == cancel.pool);
+        own.any(|(.., outcome)| outcome["revision"].as_u64() >= Some(rev))
+    };
+    let mut removed = answers("cancel");
+    removed.retain(|(it, rev, _)| it.asked["by"] == "staff" && is_winner(it) && is_shown(it, *rev));
+    let unpaid = outcomes.iter().filter(|(.., it)| it["fates"]["unpaid"].as_u64() > Some(0));
+    floor("removed winners in an outcome", removed.len() as u64, 1, finding);
+    floor("outcomes with a winner who did not pay", unpaid.count() as u64, 1, finding);
+    floor("entries that staff removed", answers(REMOVE).len() as u64, 1, finding);
+
+    let sold_out = evidence.history.faults.iter().find(|it| it.f == SOLD_OUT_PHASE);
+    let is_final = |it: &&Attempt| sold_out.is_some_and(|event| it.called >= event.t);
+    let wanted = evidence.dumps.iter().map(|dump| dump.pools.len() as u64).sum();
+    for (what, answers) in [("outcomes", &outcomes), ("lists of places", &answers(PLACES))] {
+        let reads = answers.iter().map(|(it, ..)| *it).filter(is_final);
+        let reads: BTreeSet<_> = reads.map(|it| (&it.pool, &it.node)).collect();
+        floor(&format!("{what} read at the end"), reads.len() as u64, wanted, finding);
+    }
+    let (outcomes, removed) = (outcomes.len(), removed.len());
+    finding.note(format!("{outcomes} outcomes were read, with {removed} removed winners"));
 }
 
 /// A draw had entries before the first restart, and was still collecting after the finalization.

@@ -55,7 +55,7 @@ pub(super) fn check(id: &str, sale: &Record<'_>, finding: &mut Finding) -> Optio
 }
 
 /// What is not hex is nothing, and equals no hash.
-fn bytes(text: &str) -> Vec<u8> {
+pub(super) fn bytes(text: &str) -> Vec<u8> {
     hex::decode(text).unwrap_or_default()
 }
 
@@ -67,6 +67,7 @@ fn contradiction(read: &Seen<'_, Draw>, drawn: &Seen<'_, Draw>) -> Option<&'stat
     let differences = [
         ("state", this.state != State::Drawn && read.revision >= drawn.revision),
         ("commitment", this.commitment != that.commitment),
+        ("key", this.public_key != that.public_key),
         ("root", is_frozen && (this.entries, &this.root) != (that.entries, &that.root)),
         ("randomness", this.randomness.as_ref() != randomness),
     ];

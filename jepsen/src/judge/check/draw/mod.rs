@@ -1,12 +1,15 @@
-//! Draws: one root and one order over all reads on all nodes, every acknowledged entry in the list, and
-//! nobody served out of turn.
+//! Draws: one root and one order over all reads on all nodes, every acknowledged entry in the list,
+//! nobody served out of turn, and outcomes that say what happened.
 
 mod list;
+mod outcome;
 mod record;
+mod recount;
 mod turns;
 
 use std::collections::BTreeMap;
 
+use self::recount::Recount;
 use self::turns::Stay;
 use super::holds::Holds;
 use super::{Evidence, Finding, effects};
@@ -16,12 +19,14 @@ use crate::record::draw::State;
 pub fn check(evidence: &Evidence) -> Finding {
     let mut finding = Finding::new("draw");
     let (taken, _) = effects::taken(&evidence.operations, &evidence.variants, &evidence.effects);
-    let holds = Holds::of(evidence);
+    let (holds, sold_out) = (Holds::of(evidence), outcome::sold_out(&evidence.history));
     for (id, sale) in &record::sales(&evidence.history) {
         match (list::check(id, sale, &mut finding), taken.get(*id)) {
             (Some(places), Some(units)) if !evidence.dumps.is_empty() => {
                 let stays = turns::stays(id, sale, evidence, &holds);
                 turns::check((id, sale), (&stays, &places), units, evidence, &mut finding);
+                let recount = Recount::new((id, sale), (&stays, &places), evidence);
+                outcome::check((id, sale), &recount, sold_out, evidence, &mut finding);
             }
             _ => finding.unknown(format!("{id}: no node showed its draw, its list and its line")),
         }

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::record::draw::{DRAW, Draw, ENTER, ENTRY, LEAVES, Receipt, State};
 use crate::record::history::{Attempt, End, History};
+use crate::record::outcome::{OUTCOME, PLACES, Places, REMOVE};
 use crate::record::timestamp;
 
 /// An answer, with its request.
@@ -30,6 +31,13 @@ pub(super) struct Record<'a> {
     pub(super) places: Vec<Seen<'a, (usize, u64)>>,
     /// Requests to enter, of which no attempt was answered.
     pub(super) unanswered: Vec<&'a Attempt>,
+    /// Its outcomes, or the refusals to show one.
+    pub(super) outcomes: Vec<Seen<'a, &'a Value>>,
+    pub(super) pages: Vec<Seen<'a, Places>>,
+    /// The removals that were acknowledged.
+    pub(super) removals: Vec<Seen<'a, &'a Value>>,
+    /// The entries that staff may have removed, and the orders that they may have canceled.
+    pub(super) targets: BTreeSet<&'a str>,
 }
 
 impl Record<'_> {
@@ -45,6 +53,9 @@ pub(super) fn sales(history: &History) -> BTreeMap<&str, Record<'_>> {
     let answered = history.attempts.iter().filter(|it| matches!(it.end, End::Ok { .. }));
     let answered: BTreeSet<_> = answered.map(|it| it.key.as_deref()).collect();
     for attempt in &history.attempts {
+        if let Some(sale) = attempt.pool.as_deref().and_then(|id| sales.get_mut(id)) {
+            sale.targets.extend(target(attempt));
+        }
         match (&attempt.end, attempt.pool.as_deref().and_then(|id| sales.get_mut(id))) {
             (End::Ok { value, rev, .. }, Some(sale)) => _ = take(sale, attempt, *rev, value),
             (End::Info { .. }, Some(sale))
@@ -67,12 +78,22 @@ pub(super) fn sales(history: &History) -> BTreeMap<&str, Record<'_>> {
     sales
 }
 
+/// The entry or order that a request of staff may have ended.
+fn target(attempt: &Attempt) -> Option<&str> {
+    match &attempt.end {
+        End::Fail => None,
+        End::Ok { value, .. } if value.get("refused").is_some() => None,
+        _ if attempt.f == REMOVE => attempt.asked["entry"].as_str(),
+        _ => attempt.asked["order"].as_str().filter(|_| attempt.asked["by"] == "staff"),
+    }
+}
+
 /// Keeps an answer; `None` if it is a refusal, or says nothing about the draw.
 fn take<'a>(
     sale: &mut Record<'a>,
     attempt: &'a Attempt,
     revision: u64,
-    value: &Value,
+    value: &'a Value,
 ) -> Option<()> {
     match attempt.f.as_str() {
         DRAW => sale.reads.push(Seen { attempt, revision, value: Draw::deserialize(value).ok()? }),
@@ -87,6 +108,13 @@ fn take<'a>(
         ENTRY => {
             let value = (usize::deserialize(&value["index"]).ok()?, value["place"].as_u64()?);
             sale.places.push(Seen { attempt, revision, value });
+        }
+        OUTCOME => sale.outcomes.push(Seen { attempt, revision, value }),
+        PLACES => {
+            sale.pages.push(Seen { attempt, revision, value: Places::deserialize(value).ok()? });
+        }
+        REMOVE if value.get("refused").is_none() => {
+            sale.removals.push(Seen { attempt, revision, value });
         }
         _ => return None,
     }

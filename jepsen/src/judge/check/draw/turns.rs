@@ -15,11 +15,11 @@ use crate::record::timestamp;
 /// A time in line. An entry that leaves and enters again has two.
 #[derive(Debug)]
 pub(super) struct Stay<'a> {
-    joined: &'a WaitRow,
+    pub(super) joined: &'a WaitRow,
     /// Its end, and where that is among the events of the line.
-    ended: Option<(usize, &'a WaitRow)>,
+    pub(super) ended: Option<(usize, &'a WaitRow)>,
     /// Its quantity, and its index unless it came late; `None` if the answer was lost.
-    known: Option<(u64, Option<usize>)>,
+    pub(super) known: Option<(u64, Option<usize>)>,
     holds: OwnHolds<'a>,
 }
 
