@@ -1,15 +1,16 @@
 #!/usr/bin/env python3
 """Verify a draw, using only what docs/sell/fairness.md says.
 
-Usage: verify_draw.py DRAW.json LEAVES.txt [RECEIPT.json]
-
-Prints {root, places, place} as JSON, or exits 1 with the reason on stderr.
+Prints {root, places, place, interventions, fate} as JSON, or exits 1 with the
+reason on stderr. `place` and `fate` are the receipt's.
 Trusts no beacon but quicknet. Needs `cryptography` and `py_ecc` from PyPI.
 """
 
+import argparse
 import json
 import re
 import sys
+from collections import Counter
 from datetime import UTC, datetime, timedelta
 from hashlib import sha256
 from pathlib import Path
@@ -17,9 +18,6 @@ from typing import Any
 
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
-from py_ecc.bls.g2_primitives import pubkey_to_G1, signature_to_G2, subgroup_check
-from py_ecc.bls.hash_to_curve import hash_to_G1
-from py_ecc.optimized_bls12_381 import G2, is_inf, pairing
 
 Json = dict[str, Any]
 
@@ -31,6 +29,8 @@ QUICKNET: Json = {
     "period": 3,
 }
 TAG = b"BLS_SIG_BLS12381G1_XMD:SHA-256_SSWU_RO_NUL_"
+FATES = "holding paid unpaid left over_limit waiting removed_by_shop".split()
+UNITS = "at_freeze added withdrawn to_the_draw to_others free past_entrants".split()
 
 
 def need(ok: object, reason: str) -> None:
@@ -107,6 +107,11 @@ def check_signature(draw: Json, signature: Any, name: str, *parts: bytes) -> Non
 
 
 def check_beacon(draw: Json, randomness: bytes) -> None:
+    # Importing py_ecc takes longer than checking a local draw.
+    from py_ecc.bls.g2_primitives import pubkey_to_G1, signature_to_G2, subgroup_check
+    from py_ecc.bls.hash_to_curve import hash_to_G1
+    from py_ecc.optimized_bls12_381 import G2, is_inf, pairing
+
     need(all(draw["beacon"][k] == v for k, v in QUICKNET.items()), "not quicknet")
     opens_at = datetime.fromisoformat(draw["opens_at"])
     need(opens_at.tzinfo, "opens_at has no offset")
@@ -183,20 +188,110 @@ def verify(draw: Json, text: str, receipt: Json | None) -> Json:
     return {"root": root.hex(), "places": places, "place": place}
 
 
+def canonical(value: Any) -> str:
+    """RFC 8785, for whole numbers and ASCII text."""
+    if isinstance(value, dict):
+        members = (f"{canonical(k)}:{canonical(value[k])}" for k in sorted(value))
+        return "{" + ",".join(members) + "}"
+    if isinstance(value, list):
+        return "[" + ",".join(map(canonical, value)) + "]"
+    text = json.dumps(value, ensure_ascii=False)
+    need(text.isascii(), f"{text} is not ASCII")
+    need(not isinstance(value, float), f"{text} is not a whole number")
+    return text
+
+
+def signed_outcome(draw: Json, outcome: Json) -> bytes:
+    unsigned = {name: value for name, value in outcome.items() if name != "signature"}
+    root = unhex(draw["root"], 32, "root")
+    return b"firstcome.draw.outcome.v1" + root + canonical(unsigned).encode()
+
+
+def read_places(text: str) -> list[tuple[int, str]]:
+    """The quantity and the fate of each place."""
+    header, *rows = text.splitlines() or [""]
+    need(header == "place,quantity,fate", "the places lack their header")
+    places = []
+    for place, row in enumerate(rows):
+        cells = re.fullmatch(f"{place},([0-9]+),({'|'.join(FATES)})", row)
+        if not cells:
+            raise ValueError(f"{row!r} is not place {place} with a quantity and a fate")
+        places.append((int(cells[1]), cells[2]))
+    return places
+
+
+def count(values: Json, name: str) -> int:
+    return int.from_bytes(be(values[name], 64, name), "big")
+
+
+def check_outcome(draw: Json, outcome: Json, places: list[tuple[int, str]]) -> int:
+    """Steps 7 and 8; returns the number of interventions."""
+    need(outcome["sale_id"] == draw["sale_id"], "the outcome is of another sale")
+    signed = signed_outcome(draw, outcome)
+    check_signature(draw, outcome["signature"], "outcome", signed)
+    opens_at = outcome["terms"]["opens_at"]
+    need(opens_at == draw["opens_at"], "the outcome has another opens_at")
+    reached = count(outcome, "reached")
+    need(reached <= draw["entries"], "reached is more than entries")
+    need(len(places) == reached, f"reached is not {len(places)}, as in the places")
+    leaves = [
+        digest(be(place, 32, "place"), be(quantity, 32, "quantity"), fate.encode())
+        for place, (quantity, fate) in enumerate(places)
+    ]
+    root = unhex(outcome["places_root"], 32, "places_root")
+    need(tree(leaves) == root, "the places do not give places_root")
+
+    fates = Counter(fate for _, fate in places)
+    for fate in FATES:
+        ok = count(outcome["fates"], fate) == fates[fate]
+        need(ok, f"fates.{fate} is not {fates[fate]}, as in the places")
+    units = {name: count(outcome["units"], name) for name in UNITS}
+    stocked = units["at_freeze"] + units["added"] - units["withdrawn"]
+    spent = units["to_the_draw"] + units["to_others"] + units["free"]
+    need(stocked == spent, f"the sale had {stocked} units, and accounts for {spent}")
+    least = sum(quantity for quantity, fate in places if fate == "holding")
+    most = sum(quantity for quantity, _ in places)
+    ok = least <= units["to_the_draw"] <= most
+    need(ok, f"to_the_draw is not between {least} and {most}, as in the places")
+
+    lists = [outcome["changes"], outcome["earlier_draws"]]
+    need(all(type(it) is list for it in lists), "changes or earlier_draws is no list")
+    return fates["removed_by_shop"] + units["past_entrants"] + sum(map(len, lists))
+
+
+def unique(members: list[tuple[str, Any]]) -> Json:
+    """Refuses a repeated name, of which a reader might see the unsigned value."""
+    value = dict(members)
+    need(len(value) == len(members), "a JSON object repeats a name")
+    return value
+
+
 def load(file: str) -> Json:
-    value: Json = json.loads(Path(file).read_bytes())
+    value: Json = json.loads(Path(file).read_bytes(), object_pairs_hook=unique)
     need(isinstance(value, dict), f"{file} is not a JSON object")
     return value
 
 
-def main(args: list[str]) -> None:
+def read_text(file: str) -> str:
+    return Path(file).read_bytes().decode("ascii")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("draw", metavar="DRAW.json")
+    parser.add_argument("leaves", metavar="LEAVES.txt")
+    parser.add_argument("receipt", metavar="RECEIPT.json", nargs="?")
+    parser.add_argument("--outcome", metavar=("OUTCOME.json", "PLACES.csv"), nargs=2)
+    args = parser.parse_args()
     try:
-        need(
-            len(args) in (2, 3),
-            "usage: verify_draw.py DRAW.json LEAVES.txt [RECEIPT.json]",
-        )
-        text = Path(args[1]).read_bytes().decode("ascii")
-        result = verify(load(args[0]), text, load(args[2]) if args[2:] else None)
+        draw, receipt = load(args.draw), load(args.receipt) if args.receipt else None
+        result = verify(draw, read_text(args.leaves), receipt)
+        result |= {"interventions": None, "fate": None}
+        if args.outcome:
+            places = read_places(read_text(args.outcome[1]))
+            result["interventions"] = check_outcome(draw, load(args.outcome[0]), places)
+            if receipt and result["place"] < len(places):
+                result["fate"] = places[result["place"]][1]
     except KeyError as error:
         sys.exit(f"missing field {error}")
     except (OSError, TypeError, ValueError) as error:
@@ -205,4 +300,4 @@ def main(args: list[str]) -> None:
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    main()
