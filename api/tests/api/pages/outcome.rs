@@ -292,8 +292,8 @@ async fn an_exchange_is_named_on_the_page_of_all_sizes() {
     let parent = site.product("Runner", 0).await;
     let mut sizes = Vec::new();
     for label in ["41", "42"] {
-        let size = json!({ "parent_id": parent["id"], "options": { "Size": label }, "stock": 5 });
-        sizes.push(json!({ "product_id": act(&site, "/products", size).await["id"], "units": 1 }));
+        let body = json!({ "parent_id": parent["id"], "options": { "Size": label }, "stock": 5 });
+        sizes.push(json!({ "product_id": act(&site, "/products", body).await["id"], "units": 1 }));
     }
     let sale = json!({
         "product_id": parent["id"], "title": "Drop", "variants": sizes,
@@ -417,10 +417,10 @@ async fn the_page_of_a_hundred_sizes_stays_within_the_rate_limit() {
     let (parent, mut variants) = (site.product("Runner", 0).await, Vec::new());
     for label in 0..100 {
         let options = json!({ "Size": label.to_string() });
-        let size = json!({ "parent_id": parent["id"], "options": options, "stock": 1 });
+        let body = json!({ "parent_id": parent["id"], "options": options, "stock": 1 });
         let create = site.post("/v1/admin/products").key(&format!("size-{label}"));
-        let size = create.token(&site.token((1 << 72) + label, Role::Admin)).json(&size);
-        variants.push(json!({ "product_id": size.send().await.is(201)["id"], "units": 1 }));
+        let create = create.token(&site.token((1 << 72) + label, Role::Admin)).json(&body);
+        variants.push(json!({ "product_id": create.send().await.is(201)["id"], "units": 1 }));
         tokio::time::sleep(std::time::Duration::from_millis(25)).await;
     }
     let sale = json!({
