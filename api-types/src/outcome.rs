@@ -187,7 +187,6 @@ pub struct PlacesBody {
     /// The places, from the first.
     pub data: Vec<PlaceBody>,
     /// The `cursor` of the next page; `null` on the last.
-    #[schema(example = json!(null))]
     pub next_cursor: Option<String>,
     /// That of the outcome which this page is of.
     pub revision: u64,

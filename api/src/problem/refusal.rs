@@ -506,6 +506,8 @@ mod tests {
             "payment_declined",
             "provider_unavailable",
             "test_clock_off",
+            "draw_intervention",
+            "not_disclosed",
         ];
         let all = one_of_each();
         let mut codes: Vec<&str> = all.iter().map(|(_, code, ..)| *code).chain(ours).collect();

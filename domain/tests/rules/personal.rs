@@ -71,6 +71,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("shop", "time_zone", "public"),
     ("shop", "url", "public"),
     ("stock", "note", "why staff moved stock"),
+    ("waitlist", "reason", "what staff tell an entrant whom they remove"),
     ("webhook", "code", "one of our codes"),
     ("webhook", "events", "names of events"),
     ("webhook", "url", "where the shop's own server is"),

@@ -159,7 +159,7 @@ async fn staff_list_and_export_the_line_and_remove_an_entry_with_a_reason() {
     };
     is_invalid(&export("").await, "/query/sale_id", "required");
     let file = export(&format!("?sale_id={}", sale["id"].as_str().unwrap())).await;
-    let file = String::from_utf8(file.body).unwrap();
+    let file = String::from_utf8(crate::files::whole(&file)).unwrap();
     assert!(file.starts_with("entry_id,sale_id,customer_id,status,quantity,place,"), "{file}");
     assert!(
         file.lines().count() == 4 && file.contains(&format!("removed_by_shop,'{reason}")),
