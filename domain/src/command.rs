@@ -8,6 +8,7 @@
 pub use crate::access_code::command::{AccessCodesAdd, AccessCodesRevoke};
 pub use crate::address::command::{AddressAdd, AddressRemove, AddressUpdate, CountriesFill};
 pub use crate::api_key::command::{ApiKeyCreate, ApiKeyRevoke};
+pub use crate::audit::command::OrdersReveal;
 pub use crate::audit::command::{
     AddressExport, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal, UserReveal,
 };
@@ -17,6 +18,7 @@ pub use crate::draw::command::DrawThrow;
 pub use crate::effect::command::{Attempt, EffectReport, MailResend};
 pub use crate::email_code::command::{EmailCodeConfirm, EmailCodeRequest};
 pub use crate::extension::command::{ExtensionTarget, OrderExtend, OutageEnd};
+pub use crate::image::command::ImageShrink;
 pub use crate::image::command::{ImageAdd, ImageChunkPut, ImageRemove};
 use crate::journal::receipt::ReceiptKey;
 pub use crate::kernel::actor::{Actor, Permission, Role, Scopes};
@@ -63,6 +65,7 @@ pub use crate::session::command::{
 };
 pub use crate::settings::command::{SettingsExtraUpdate, SettingsUpdate};
 pub use crate::shop::command::ShopUpdate;
+pub use crate::sign_in::command::{SignIn, SignInCode, SignInConfirm, SignInRequest};
 pub use crate::stock::command::{Adjustment, StockAdjust};
 pub use crate::sweep::Tick;
 pub use crate::test_clock::command::ClockAdvance;
@@ -320,6 +323,11 @@ macro_rules! list_commands {
     217 OrderExchange,
     218 SettingsExtraUpdate,
     219 WaitlistRemove,
+    220 SignInRequest,
+    221 SignIn,
+    222 SignInConfirm,
+    223 OrdersReveal,
+    224 ImageShrink,
     $($more)*
     } };
 }

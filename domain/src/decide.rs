@@ -31,6 +31,7 @@ use crate::seeded::receipts as seeded;
 use crate::session::rules as session;
 use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
+use crate::takings::rules as takings;
 use crate::user::rules as user;
 use crate::view::View;
 use crate::waitlist::promotion;
@@ -349,6 +350,7 @@ fn end<V: View>(
     terms::follow(&mut draft);
     notices::follow(&mut draft);
     calls::follow(&mut draft);
+    takings::follow(&mut draft);
     checks::ledger_explains_accounts(&draft);
     checks::orders_move_forward(&draft);
     checks::publish_stock(&mut draft);

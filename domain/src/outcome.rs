@@ -464,6 +464,8 @@ pub enum Refusal {
     NotWaiting,
     /// Staff have removed the customer's entry from this draw. From level 3 on.
     EntryRemoved,
+    /// The setting `code_login` is off. From level 3 on.
+    CodeLoginOff,
 }
 
 impl Refusal {
@@ -559,6 +561,7 @@ impl Refusal {
             Self::ImageInUse { .. } => "image_in_use",
             Self::NotWaiting => "not_waiting",
             Self::EntryRemoved => "entry_removed",
+            Self::CodeLoginOff => "code_login_off",
             Self::WaitlistOff => "waitlist_off",
             Self::AlreadyWaiting { .. } => "already_waiting",
             Self::NotSoldOut => "not_sold_out",

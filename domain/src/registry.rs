@@ -22,6 +22,7 @@ use crate::effect::row::{CallsByQueue, Effect, EffectsByNext, EffectsByTicket, E
 use crate::email_code::row::{EmailCode, EmailCodesByEnd};
 use crate::extension::row::Extension;
 use crate::image::row::{Image, ImageChunk, ImageUpload, ImagesByTicket, ProductsByImage};
+use crate::image::row::{ImagesBySmall, SmallImage};
 use crate::journal::row::{Journal, LedgerByPool, ReceiptsByScope, Retention};
 use crate::kernel::key::{Key, KeyPart};
 use crate::kernel::row::{Due, IndexDef, IndexRow, IndexRows, LiveRows, Row, TableId};
@@ -52,6 +53,7 @@ use crate::shop::FormerSeller;
 use crate::shop::row::Shop;
 use crate::shop::terms::Terms;
 use crate::stock::row::{Pool, Usage};
+use crate::takings::row::Takings;
 use crate::test_clock::row::TestClock;
 use crate::throttle::row::{LoginFailures, LoginFailuresByEnd};
 use crate::user::row::{
@@ -132,6 +134,7 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<EntriesByPool>(),
     IndexDef::of::<ExchangedOrdersByPool>(),
     IndexDef::of::<DrawsPastEntrants>(),
+    IndexDef::of::<ImagesBySmall>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]
@@ -268,7 +271,7 @@ rows! {
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawOutcome, DrawPlace, EarlyFate,
-    RemovedAhead, EntryRemoval
+    RemovedAhead, EntryRemoval, Takings, SmallImage
 }
 #[cfg(feature = "next")]
 rows! {
@@ -278,7 +281,7 @@ rows! {
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawOutcome, DrawPlace, EarlyFate,
-    RemovedAhead, EntryRemoval, OrderNote
+    RemovedAhead, EntryRemoval, Takings, SmallImage, OrderNote
 }
 
 /// Lists the kinds of rows that have due times.

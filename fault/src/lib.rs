@@ -168,6 +168,8 @@ named! {
         DrawThrownAgain = "draw_thrown_again",
         /// The outcome of a draw says that a winner whom staff removed did not pay.
         RemovedWinnerUnpaid = "removed_winner_unpaid",
+        /// A sign-in code is not used up by its login.
+        SignInCodeReused = "sign_in_code_reused",
     }
 }
 

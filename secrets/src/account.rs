@@ -17,7 +17,7 @@ use crate::seal::{AccountField, DataKey, SealError};
 /// What others may know of a person: sealed as one value.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Profile {
-    /// The name that the user entered.
+    /// The name that the user entered. Like the number, it is empty until they do.
     pub name: String,
     /// Their phone number.
     pub phone: String,
@@ -130,7 +130,7 @@ impl<'u> UnlockedAccount<'u> {
         serde_json::from_slice(&plain).map_err(|_| SealError::Failed)
     }
 
-    /// The hash of the password.
+    /// The hash of the password; empty while the account has none.
     pub fn password(&self) -> Result<String, SealError> {
         self.text(AccountField::Password, &self.account.password)
     }

@@ -15,6 +15,22 @@ pub struct OrderReveal {
     pub reason: Sealed,
 }
 
+/// `POST /v1/admin/order-reveals`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrdersReveal {
+    /// 1..=100 orders.
+    pub ids: Vec<OrderId>,
+    /// Why, sealed for [`OrdersReveal::target`]. The setting `show_customers` makes it optional.
+    pub reason: Option<Sealed>,
+}
+
+impl OrdersReveal {
+    /// What the audit log says that it was about.
+    pub fn target(&self) -> String {
+        self.ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
+    }
+}
+
 /// `POST /v1/admin/users/{id}/reveals`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UserReveal {
@@ -93,4 +109,5 @@ pub struct ClusterChange {
 impl Versioned for AddressExport {}
 impl Versioned for ClusterChange {}
 impl Versioned for OrderReveal {}
+impl Versioned for OrdersReveal {}
 impl Versioned for UserReveal {}

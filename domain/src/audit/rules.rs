@@ -1,5 +1,6 @@
 //! Adding to the audit log.
 
+use super::command::OrdersReveal;
 use super::command::{
     AddressExport, AutomaticChange, ClusterChange, ClusterRequest, OrderReveal, UserReveal,
 };
@@ -7,12 +8,15 @@ use super::row::{AuditEntry, AuditHead};
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::{SEALED_BYTES_MAX, Sealed};
+use crate::kernel::version::Level;
 use crate::order::row::Order;
 use crate::order_archive::row::ArchivedOrder;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{Needs, is_staff};
 use crate::rule::Rule;
+use crate::settings::row::SettingsExtra;
 use crate::user::row::User;
 use crate::view::View;
 
@@ -32,6 +36,27 @@ impl Rule for OrderReveal {
         }
         let order = draft.get::<Order>(self.id).ok_or(Refusal::NotFound(Kind::Order))?;
         Ok(Done::Order(order))
+    }
+}
+
+impl Rule for OrdersReveal {
+    const SINCE: Level = Feature::SellersDay.level();
+
+    fn needs(&self) -> Needs {
+        Needs::Staff(Permission::PiiReveal)
+    }
+
+    fn reason(&self) -> Option<&Sealed> {
+        self.reason.as_ref()
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
+        field::check().range("/order_ids", self.ids.len(), 1..=100).refuse()?;
+        let is_shown = draft.get::<SettingsExtra>(()).is_some_and(|it| it.show_customers);
+        self.reason
+            .as_ref()
+            .map_or_else(|| field::require(is_shown, "/reason", "required"), require_reason)?;
+        Ok(Done::Noted(self.target()))
     }
 }
 

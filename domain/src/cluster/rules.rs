@@ -43,7 +43,7 @@ impl Rule for FeatureLevelRaise {
             let mut settings = draft.settings();
             settings.limit_by.mailbox = true;
             draft.put_unstamped(settings);
-            draft.put(SettingsExtra { line_mails: true });
+            draft.put(SettingsExtra { line_mails: true, code_login: true, show_customers: true });
         }
         Ok(Done::FeatureLevel(self.to))
     }

@@ -115,6 +115,8 @@ pub enum Notice {
     Mailing(MailingMail),
     /// Their place in line ended without an order, at its turn or by staff. From level 3 on.
     PlaceEnded(WaitlistEntryId),
+    /// Somebody asked for a sign-in code, which their account does not take. From level 3 on.
+    UsePassword,
 }
 
 /// What a customer is told of an order, other than its next status.

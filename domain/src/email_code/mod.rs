@@ -1,4 +1,4 @@
-//! E-mail verification codes: a person proves that an address is theirs, to sign up, to reset a
+//! E-mail verification codes: a person proves that an address is theirs, to sign up or in, to reset a
 //! password, or to move their account to it.
 //!
 //! A code is compared by its MAC, so the log never has it. Wrong tries are counted in the log: there

@@ -30,10 +30,12 @@ pub enum CodePurpose {
     PasswordReset,
     /// A new address for an account: six digits. From level 2 on.
     EmailChange,
+    /// [Signing in](crate::sign_in): eight digits. From level 3 on.
+    SignIn,
 }
 
 impl CodePurpose {
-    /// Every purpose.
+    /// Every purpose whose rows are found by the address.
     pub const ALL: [Self; 3] = [Self::SignUp, Self::PasswordReset, Self::EmailChange];
 }
 
@@ -81,6 +83,7 @@ impl EmailCode {
             CodePurpose::SignUp => 0,
             CodePurpose::PasswordReset => 1,
             CodePurpose::EmailChange => 2,
+            CodePurpose::SignIn => 3,
         };
         (place, email.0)
     }

@@ -12,6 +12,7 @@ use crate::effect::row::{Effect, Mail, Notice};
 use crate::effect::rules as effect;
 use crate::field;
 use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
 use crate::kernel::value::{EmailIndex, Millis, RowStamp, SEALED_BYTES_MAX, Sealed};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
@@ -27,6 +28,7 @@ impl Rule for EmailCodeRequest {
         match self.purpose {
             CodePurpose::SignUp | CodePurpose::PasswordReset => Level::FIRST,
             CodePurpose::EmailChange => Level::SECOND,
+            CodePurpose::SignIn => Feature::CodeLogin.level(),
         }
     }
 
@@ -39,8 +41,9 @@ impl Rule for EmailCodeRequest {
     }
 
     fn decide<V: View>(&self, draft: &mut Draft<'_, V>, _: Actor) -> Result<Done, Refusal> {
-        // That code takes a password: see `EmailChangeRequest`.
-        field::require(self.purpose != CodePurpose::EmailChange, "/purpose", "invalid")?;
+        // The others have commands of their own.
+        let is_plain = matches!(self.purpose, CodePurpose::SignUp | CodePurpose::PasswordReset);
+        field::require(is_plain, "/purpose", "invalid")?;
         request(draft, self)
     }
 }
@@ -63,6 +66,15 @@ pub(crate) fn request<V: View>(
     draft: &mut Draft<'_, V>,
     command: &EmailCodeRequest,
 ) -> Result<Done, Refusal> {
+    request_for(draft, command, command.email)
+}
+
+/// The same, where the account is found by another hash than the row of the code.
+pub(crate) fn request_for<V: View>(
+    draft: &mut Draft<'_, V>,
+    command: &EmailCodeRequest,
+    account: EmailIndex,
+) -> Result<Done, Refusal> {
     field::require(command.letter.0.len() <= SEALED_BYTES_MAX, "", "too_long")?;
     let now = draft.now();
     let before = draft.get::<EmailCode>(EmailCode::key_of((command.purpose, command.email)));
@@ -70,9 +82,10 @@ pub(crate) fn request<V: View>(
     if draft.get::<Effect>(command.effect).is_some() {
         return Err(Refusal::IdInUse);
     }
-    let owner = by_email(draft.base(), command.email).and_then(|id| draft.get::<User>(id));
+    let owner = by_email(draft.base(), account).and_then(|id| draft.get::<User>(id));
     let is_sent = match command.purpose {
         CodePurpose::SignUp | CodePurpose::EmailChange => owner.is_none(),
+        CodePurpose::SignIn => owner.as_deref().is_none_or(User::takes_codes),
         CodePurpose::PasswordReset => match &owner {
             Some(user) => user.is_active(),
             None => return Ok(Done::Accepted),
@@ -95,8 +108,16 @@ pub(crate) fn request<V: View>(
     if is_sent {
         let letter = Mail::Letter { sealed: command.letter.clone(), expires_at };
         effect::mail(draft, command.effect, letter);
-    } else if let Some(user) = owner.filter(|_| command.purpose != CodePurpose::PasswordReset) {
-        effect::notify(draft, user.id, Notice::AlreadyRegistered);
+    } else if let Some(user) = owner {
+        match command.purpose {
+            CodePurpose::SignUp | CodePurpose::EmailChange => {
+                effect::notify(draft, user.id, Notice::AlreadyRegistered)
+            }
+            CodePurpose::SignIn if user.is_active() => {
+                effect::notify(draft, user.id, Notice::UsePassword)
+            }
+            CodePurpose::SignIn | CodePurpose::PasswordReset => {}
+        }
     }
     Ok(Done::Accepted)
 }

@@ -28,6 +28,15 @@ pub struct ImageAdd {
     pub height: u32,
 }
 
+/// The same with `small_of`: the new picture is the small size of another.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ImageShrink {
+    /// The full size.
+    pub id: ImageId,
+    /// The small one.
+    pub small: ImageAdd,
+}
+
 /// `DELETE /v1/admin/images/{id}`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ImageRemove {
@@ -37,4 +46,5 @@ pub struct ImageRemove {
 
 impl Versioned for ImageChunkPut {}
 impl Versioned for ImageAdd {}
+impl Versioned for ImageShrink {}
 impl Versioned for ImageRemove {}

@@ -13,4 +13,4 @@ pub(crate) mod rules;
 pub use row::{
     CHUNK_BYTES, ChunkBytes, IMAGE_BYTES_MAX, Image, ImageChunk, ImageFormat, ImageUpload,
 };
-pub use rules::is_in_use;
+pub use rules::{full_sizes, is_in_use};

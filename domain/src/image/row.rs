@@ -99,6 +99,8 @@ indexes! {
     ImagesByTicket(1113, "images_by_ticket", IndexKind::Stored): (Revision, ImageId);
     /// The products that show a picture, without their variants.
     ProductsByImage(1114, "products_by_image", IndexKind::Stored): (ImageId, ProductId);
+    /// The pictures of which one is the small size.
+    ImagesBySmall(1124, "images_by_small", IndexKind::Stored): (ImageId, ImageId);
 }
 
 impl Versioned for Image {}
@@ -137,5 +139,30 @@ impl Row for ImageUpload {
 
     fn key(&self) -> ImageId {
         self.image
+    }
+}
+
+/// The small size of a picture, which is a picture itself.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SmallImage {
+    /// The full size.
+    pub image: ImageId,
+    /// The small one.
+    pub small: ImageId,
+}
+
+impl Versioned for SmallImage {}
+
+impl Row for SmallImage {
+    const TABLE: TableId = TableId(123);
+    const NAME: &'static str = "small_images";
+    type Key = ImageId;
+
+    fn key(&self) -> ImageId {
+        self.image
+    }
+
+    fn index(&self, rows: &mut IndexRows) {
+        rows.add::<ImagesBySmall>((self.small, self.image));
     }
 }

@@ -1,10 +1,13 @@
 //! Adding and removing pictures.
 
+use super::command::ImageShrink;
 use super::command::{ImageAdd, ImageChunkPut, ImageRemove};
 use super::row::{CHUNK_BYTES, IMAGE_BYTES_MAX, Image, ImageChunk, ImageUpload, ProductsByImage};
+use super::row::{ImagesBySmall, SmallImage};
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{ImageId, ProductId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
@@ -69,6 +72,28 @@ impl Rule for ImageAdd {
     }
 }
 
+/// The first small size of a picture stays, because caches keep it for good.
+impl Rule for ImageShrink {
+    const SINCE: Level = Feature::ShopWindow.level();
+
+    fn needs(&self) -> Needs {
+        self.small.needs()
+    }
+
+    fn decide<V: View>(&self, draft: &mut Draft<'_, V>, actor: Actor) -> Result<Done, Refusal> {
+        let full = draft.get::<Image>(self.id).ok_or(Refusal::NotFound(Kind::Image))?;
+        field::require(self.small.bytes < full.bytes, "/query/small_of", "not_smaller")?;
+        if let Some(known) =
+            draft.get::<SmallImage>(self.id).and_then(|it| draft.get::<Image>(it.small))
+        {
+            return Ok(Done::Image(*known));
+        }
+        let done = self.small.decide(draft, actor)?;
+        draft.put(SmallImage { image: self.id, small: self.small.id });
+        Ok(done)
+    }
+}
+
 impl Rule for ImageRemove {
     const SINCE: Level = Level::SECOND;
 
@@ -82,12 +107,29 @@ impl Rule for ImageRemove {
         if is_in_use(draft.base(), self.id) {
             return Err(Refusal::ImageInUse { product: shown_by(draft.base(), self.id) });
         }
-        for number in image.chunks() {
-            draft.delete::<ImageChunk>((self.id, number));
+        delete(draft, &image);
+        if let Some(small) =
+            draft.get::<SmallImage>(self.id).and_then(|it| draft.get::<Image>(it.small))
+        {
+            draft.delete::<SmallImage>(self.id);
+            if full_sizes(draft.base(), small.id) == 1 && !is_shown(draft.base(), small.id) {
+                delete(draft, &small);
+            }
         }
-        draft.delete::<Image>(self.id);
         Ok(Done::Image(image))
     }
+}
+
+fn delete<V: View>(draft: &mut Draft<'_, V>, image: &Image) {
+    for number in image.chunks() {
+        draft.delete::<ImageChunk>((image.id, number));
+    }
+    draft.delete::<Image>(image.id);
+}
+
+/// Of how many pictures this is the small size, counted up to two.
+pub fn full_sizes(view: &impl View, id: ImageId) -> usize {
+    view.scan::<ImagesBySmall>((id, ImageId::new(0)), (id, ImageId::new(u128::MAX)), 2).len()
 }
 
 fn is_complete(upload: &ImageUpload, image: &Image) -> bool {
@@ -95,8 +137,12 @@ fn is_complete(upload: &ImageUpload, image: &Image) -> bool {
     stored == image.bytes && upload.chunks.iter().map(|(number, _)| *number).eq(image.chunks())
 }
 
-/// Whether a product shows the picture, or it is the shop's logo.
+/// Whether a product shows the picture, or it is the shop's logo or a small size.
 pub fn is_in_use(view: &impl View, id: ImageId) -> bool {
+    is_shown(view, id) || full_sizes(view, id) > 0
+}
+
+fn is_shown(view: &impl View, id: ImageId) -> bool {
     view.shop().profile.logo == Some(id) || shown_by(view, id).is_some()
 }
 

@@ -47,10 +47,20 @@ features! {
     /// An order keeps its return window, and its receipt the seller. A shipment without a parcel
     /// reaches a final status.
     TrueRecords,
-    /// A new cluster counts mailboxes, and sends the mails of `line_mails`.
+    /// A new cluster counts mailboxes, and has `line_mails`, `code_login` and `show_customers` on.
     NewClusterDefaults,
     /// A draw keeps its outcome from its freeze on, and staff can remove an entry from a line.
     DrawOutcomes,
+    /// Customers sign in with a code from a mail, and need no password.
+    CodeLogin,
+    /// The shipping fee has the tax rates of its goods, a shipping rule may have its own, and a refund
+    /// of units has theirs.
+    ExactTax,
+    /// Takings are summed by time, and staff reveal the customers of a page of orders at once.
+    SellersDay,
+    /// A picture may have a small size, staff sort variants, and the profile has an introduction and
+    /// payment instructions.
+    ShopWindow,
     ;
 }
 

@@ -69,7 +69,7 @@ impl Rule for OrderAddressSet {
     }
 }
 
-/// Gives an unpaid order the fee of its new address. A paid order keeps its total: only staff may send
+/// Gives an unpaid order the fee and the tax of its new address. A paid order keeps both: only staff may send
 /// it where the fee is another.
 fn follow_fee<V: View>(
     draft: &mut Draft<'_, V>,
@@ -80,6 +80,12 @@ fn follow_fee<V: View>(
     let (subtotal, currency) = (order.subtotal(), order.currency);
     let fee = new.fee(draft, Money { amount: subtotal, currency })?;
     let total = fee.added_to(subtotal)?;
+    if order.status == Status::PaymentPending && draft.has(Feature::ExactTax) {
+        let rate = new.tax(draft);
+        order.lines.iter_mut().for_each(|line| line.follow_shipping_tax(rate));
+        order.extra.shipping.tax_basis_points = fee.tax_basis_points;
+        order.extra.is_fee_split = fee.amount > 0;
+    }
     if total == order.total {
         return Ok(());
     }

@@ -38,6 +38,11 @@ impl Destination {
         Ok(Some(Self { sealed, country }))
     }
 
+    /// The tax rate of everything that is shipped there, if its shipping rule has one.
+    pub(super) fn tax<V: View>(&self, draft: &mut Draft<'_, V>) -> Option<u16> {
+        draft.get::<Shop>(())?.profile.shipping_tax_of(self.country?)
+    }
+
     /// What a parcel with goods of this value costs, or why it cannot be sent there.
     pub(crate) fn fee<V: View>(
         &self,

@@ -20,6 +20,7 @@ pub(crate) mod refund;
 pub(crate) mod reinstate;
 pub(crate) mod returns;
 pub mod row;
+pub mod tax;
 pub(crate) mod timer;
 pub(crate) mod unpaid;
 

@@ -7,6 +7,8 @@ use super::row::{Line, Order, OrderExtra, ShippingFee, Source, Status};
 use crate::access_code::uses;
 use crate::draft::Draft;
 use crate::draw::outcome::places;
+use crate::effect::row::Notice;
+use crate::effect::rules::notify_customer;
 use crate::journal::event::{Event, EventLine};
 use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId};
@@ -16,6 +18,7 @@ use crate::kernel::version::Level;
 use crate::payment::row::Payment;
 use crate::person::limit as person;
 use crate::sale::row::Sale;
+use crate::shop::row::Shop;
 use crate::stock::movements::{Cause, shift};
 use crate::stock::row::{PoolId, Reason, Usage};
 use crate::view::View;
@@ -66,6 +69,7 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
     let position = u16::try_from(placed).ok().filter(|_| draft.level() >= Level::SECOND);
     let return_window_ms =
         draft.has(Feature::TrueRecords).then(|| draft.settings().return_window_ms);
+    let is_fee_split = shipping.amount > 0 && draft.has(Feature::ExactTax);
     let order = draft.put(Order {
         id,
         customer,
@@ -91,10 +95,19 @@ pub(super) fn place<V: View>(draft: &mut Draft<'_, V>, placement: Placement) -> 
             shipping,
             access_code,
             return_window_ms,
+            is_fee_split,
             ..OrderExtra::default()
         },
     });
-    pay_if_free(draft, order)
+    let order = pay_if_free(draft, order);
+    // Who pays by transfer needs the instructions at their bank. The mail of a turn has them already.
+    let (status, is_direct) = (order.status, source != Source::Waitlist);
+    let has_instructions = |shop: Arc<Shop>| shop.profile.payment_instructions.is_some();
+    if is_direct && status == Status::PaymentPending && draft.get(()).is_some_and(has_instructions)
+    {
+        notify_customer(draft, customer, Notice::Order { order: id, status });
+    }
+    order
 }
 
 /// Holds the units of a line, and counts them for the customer.

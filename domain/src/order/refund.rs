@@ -240,6 +240,7 @@ impl PartialRefund {
         let Self { units, amount, movement, reason, note } = self;
         let lines = order.lines.iter().zip(&units).filter(|(_, quantity)| **quantity > 0);
         let lines: Vec<_> = lines.map(|(line, quantity)| EventLine::of(line, *quantity)).collect();
+        let gross = order.gross_of(units.iter().copied(), needless_fee(order, &units) > 0);
         release(draft, order, &units, movement);
         state::grant(
             draft,
@@ -254,8 +255,12 @@ impl PartialRefund {
             let what = OrderEvent::UnitsRefunded(lines);
             draft.publish(Event::OrderChanged { order: order.id, status: order.status, what });
         }
-        if let Some(refund) = order.payment.extra.refunds.last().filter(|_| amount > 0) {
-            notify_of_change(draft, order, OrderNotice::Refund(refund.id));
+        if let Some(id) = order.payment.extra.refunds.last().map(|it| it.id).filter(|_| amount > 0)
+        {
+            if units.iter().any(|it| *it > 0) && draft.has(Feature::ExactTax) {
+                order.payment.extra.refunded_units.push((id, gross));
+            }
+            notify_of_change(draft, order, OrderNotice::Refund(id));
         }
     }
 }

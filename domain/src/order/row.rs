@@ -154,6 +154,8 @@ optional_fields! {
         pub is_from_exchange: bool,
         /// The place that won it, in a draw that has an outcome.
         pub draw_place: Option<u32>,
+        /// Its own tax rate, while it has that of a shipping rule.
+        pub own_tax_basis_points: Option<u16>,
     }
 }
 
@@ -308,6 +310,8 @@ optional_fields! {
         pub exchanged: Vec<(PoolId, u32)>,
         /// Its lines as they were paid for, once an exchange has changed them.
         pub paid_lines: Vec<Line>,
+        /// Its shipping fee has the tax rates of the goods that ship, unless they are free.
+        pub is_fee_split: bool,
         /// When something was last noted on it.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,

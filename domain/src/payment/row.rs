@@ -1,9 +1,12 @@
 //! The one payment of an order; it lives in the order's row.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::facts::{Dispute, DisputeStatus, RefundEntry, RefundStatus, Review, Unpayable};
 use crate::kernel::extra::optional_fields;
+use crate::kernel::id::RefundId;
 use crate::kernel::value::{Currency, Revision, Sealed};
 
 /// Where a payment stands.
@@ -167,6 +170,8 @@ optional_fields! {
         /// staff have granted anything, refunds made at the provider are part of it. Zero again when
         /// the order has ended and all of the capture has to go back.
         pub granted: i64,
+        /// The price of the units that a refund was for, by tax rate. From level 3 on.
+        pub refunded_units: Vec<(RefundId, BTreeMap<u16, i64>)>,
     }
 }
 
@@ -313,6 +318,11 @@ impl Payment {
         captures.find(|(_, it)| it.provider_ref == provider_ref).map(|(position, _)| position)
     }
 
+    /// All money that was taken, late and duplicate payments included.
+    pub fn captured(&self) -> i64 {
+        self.captures.iter().map(|capture| capture.amount).fold(0, i64::saturating_add)
+    }
+
     /// The money that has to go back and is not confirmed back. What a lost dispute took is not owed.
     pub fn owed(&self) -> i64 {
         let owed = (0u32..).zip(&self.captures).map(|(position, _)| self.owed_of(position));
@@ -364,7 +374,7 @@ impl Payment {
         refunds.map(|refund| refund.amount).fold(0, i64::saturating_add)
     }
 
-    fn charged_back(&self, capture: u32) -> i64 {
+    pub(crate) fn charged_back(&self, capture: u32) -> i64 {
         let dispute = self.extra.dispute.as_ref();
         let lost = dispute.filter(|(of, it)| *of == capture && it.status == DisputeStatus::Lost);
         lost.map_or(0, |(_, dispute)| dispute.amount)

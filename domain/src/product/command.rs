@@ -77,6 +77,8 @@ optional_fields! {
         pub options: Option<Options>,
         /// New end of cancellations by buyers; `Some(None)` removes it. From level 3 on.
         pub cancel_until: Option<Option<Millis>>,
+        /// Of a parent: all its variants, in a new order. From level 3 on.
+        pub variants: Option<Vec<ProductId>>,
     }
 }
 
@@ -113,6 +115,7 @@ impl ProductUpdate {
         set(&mut extra.images, &changes.images);
         set(&mut extra.tax_basis_points, &changes.tax_basis_points);
         set(&mut extra.options, &changes.options);
+        set(&mut extra.variants, &changes.variants);
         set(&mut extra.cancel_until, &changes.cancel_until);
         extra.has_own_price |= extra.parent.is_some() && self.price.is_some();
     }

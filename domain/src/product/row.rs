@@ -57,7 +57,7 @@ optional_fields! {
         pub images: Vec<ProductImage>,
         /// Its tax rate, in place of the shop's.
         pub tax_basis_points: Option<u16>,
-        /// Of a parent: its variants, oldest first.
+        /// Of a parent: its variants, oldest first unless staff have sorted them.
         pub variants: Vec<ProductId>,
         /// Of a variant: the product that it copies its name, text, pictures and flags from.
         pub parent: Option<ProductId>,

@@ -38,6 +38,7 @@ impl Rule for ProductUpdate {
             self.extra != ProductChanges::default()
                 || self.price.is_some_and(|price| price.amount == 0),
         )
+        .max(Feature::ShopWindow.level_if(self.extra.variants.is_some()))
         .max(Feature::CancellationTerms.level_if(self.extra.cancel_until.is_some()))
     }
 
@@ -113,6 +114,9 @@ fn update<V: View>(draft: &mut Draft<'_, V>, command: &ProductUpdate) -> Result<
     publish(draft, &product, ProductEvent::Updated);
     variant_rules::follow(draft, &product, ProductEvent::Updated);
     corrections::follow_prices(draft);
+    if changes.variants.is_some() {
+        corrections::follow_order(draft, &product);
+    }
     Ok(done(draft, &product))
 }
 

@@ -92,7 +92,12 @@ pub(super) fn require_own_fields<V: View>(
     product: &Product,
     command: &ProductUpdate,
 ) -> Result<(), Refusal> {
-    let ProductChanges { options, .. } = &command.extra;
+    let ProductChanges { options, variants, .. } = &command.extra;
+    let has_each = |sorted: &Vec<ProductId>| {
+        sorted.len() == product.extra.variants.len()
+            && product.extra.variants.iter().all(|id| sorted.contains(id))
+    };
+    field::require(variants.as_ref().is_none_or(has_each), "/variants", "not_its_variants")?;
     let Some(parent) = product.extra.parent else {
         return field::require(options.is_none(), "/options", "needs_parent");
     };

@@ -46,6 +46,20 @@ pub(crate) fn follow_prices<V: View>(draft: &mut Draft<'_, V>) {
     }
 }
 
+/// Sorts the variants in the sales of a product as the product has them.
+pub(crate) fn follow_order<V: View>(draft: &mut Draft<'_, V>, product: &Product) {
+    let first = (product.id, false, REVISIONS.0, SaleId::new(0));
+    let last = (product.id, false, REVISIONS.1, SaleId::new(u128::MAX));
+    for (.., id) in draft.base().scan::<SalesByProduct>(first, last, usize::MAX) {
+        let Some(sale) = draft.get::<Sale>(id).filter(|sale| !sale.closed) else { continue };
+        let mut variants = variant::rows(draft, &sale);
+        variants.sort_by_key(|own| product.extra.variants.iter().position(|it| *it == own.product));
+        let mut sale = Arc::unwrap_or_clone(sale);
+        sale.extra.variants = variants.iter().map(|own| own.id).collect();
+        store_and_publish(draft, sale, SaleEvent::Updated);
+    }
+}
+
 impl SaleVariantAdd {
     /// Its invalid fields.
     pub fn check(&self) -> Errors {

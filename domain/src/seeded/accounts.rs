@@ -30,3 +30,8 @@ pub(crate) fn at_reset(close_sessions: impl FnOnce()) {
         close_sessions();
     }
 }
+
+/// [`Bug::SignInCodeReused`]: whether a code is still good after its login.
+pub(crate) fn keeps_code() -> bool {
+    armed(Bug::SignInCodeReused)
+}

@@ -45,7 +45,11 @@ pub(super) fn end<V: View>(draft: &mut Draft<'_, V>, id: SessionId, user: UserId
 
 /// The sessions of a user of one kind, oldest first. Nothing that is done ahead of a command changes
 /// sessions, so the rows before the decision tell.
-fn open_of<V: View>(draft: &Draft<'_, V>, user: UserId, kind: SessionKind) -> Vec<SessionId> {
+pub(crate) fn open_of<V: View>(
+    draft: &Draft<'_, V>,
+    user: UserId,
+    kind: SessionKind,
+) -> Vec<SessionId> {
     let first = (user, REVISIONS.0, SessionId::new(0));
     let last = (user, REVISIONS.1, SessionId::new(u128::MAX));
     let (rows, most) = (draft.base(), kind.most().saturating_mul(2));

@@ -23,7 +23,7 @@ const ISSUED_MAX: usize = 100;
 /// How a session came to be.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum SessionKind {
-    /// With a password; renewed by its refresh token.
+    /// With a password or a sign-in code; renewed by its refresh token.
     Login,
     /// By a shop's server, for one access token.
     Issued,

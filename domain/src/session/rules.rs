@@ -1,5 +1,7 @@
 //! How sessions are opened, renewed, closed, and used.
 
+use std::sync::Arc;
+
 use super::closing::{end, make_room};
 use super::command::{SessionClose, SessionIssue, SessionOpen, SessionOpenWithCode, SessionRotate};
 use super::row::{Session, SessionKind, rotation_grace_ms};
@@ -134,7 +136,6 @@ fn open<V: View>(
 ) -> Result<Done, Refusal> {
     let fits = command.rehashed.as_ref().is_none_or(|hash| hash.0.len() <= SEALED_BYTES_MAX);
     field::require(fits, "", "too_long")?;
-    let now = draft.now();
     let user = draft.get::<User>(command.user).filter(|user| user.is_active());
     let user = user.ok_or(Refusal::LoginRefused)?;
     let account = user.account.as_ref();
@@ -143,31 +144,36 @@ fn open<V: View>(
     throttle::require_no_wait(draft, account.email_index, command.device)?;
     require_fresh(draft, command.id)?;
     let user = second_factor::log_in(draft, &user, code)?;
-    make_room(draft, command.user, SessionKind::Login);
     throttle::clear(draft, account.email_index, command.device);
     if let Some(password) = &command.rehashed {
         let account = Some(Account { password: password.clone(), ..account.clone() });
         draft.put(User { account, ..(*user).clone() });
     }
-    let settings = draft.settings();
-    let session = draft.put(Session {
-        id: command.id,
-        user: command.user,
+    Ok(Done::Session(log_in(draft, &user, command.id, command.refresh_key)))
+}
+
+/// Opens a session for a user who has shown who they are.
+pub(crate) fn log_in<V: View>(
+    draft: &mut Draft<'_, V>,
+    user: &User,
+    id: SessionId,
+    refresh_key: u32,
+) -> Arc<Session> {
+    make_room(draft, user.id, SessionKind::Login);
+    let (now, settings) = (draft.now(), draft.settings());
+    draft.publish(Event::Session { session: id, user: user.id, what: SessionEvent::Opened });
+    draft.put(Session {
+        id,
+        user: user.id,
         kind: SessionKind::Login,
         epoch: user.token_epoch,
-        refresh_key: command.refresh_key,
+        refresh_key,
         generation: 0,
         rotated_at: now,
         idle_until: now.plus(settings.refresh_idle_ms),
         expires_at: now.plus(settings.refresh_absolute_ms),
         row: RowStamp::default(), // The draft sets it.
-    });
-    draft.publish(Event::Session {
-        session: command.id,
-        user: command.user,
-        what: SessionEvent::Opened,
-    });
-    Ok(Done::Session(session))
+    })
 }
 
 /// Renews a session. The token before the last one gives the same successor for a while, because

@@ -188,6 +188,10 @@ optional_fields! {
     pub struct SettingsExtra {
         /// Whether people in line get a mail when they have entered a draw, and when all is sold.
         pub line_mails: bool,
+        /// Whether customers can sign in with a code.
+        pub code_login: bool,
+        /// Whether staff see the customers of orders without giving a reason.
+        pub show_customers: bool,
     }
 }
 

@@ -14,6 +14,8 @@ pub const URL_CHARS_MAX: usize = 200;
 pub const NAME_CHARS_MAX: usize = 100;
 /// Characters of each of the seller's details.
 pub const SELLER_CHARS_MAX: usize = 500;
+/// Characters of its introduction, and of its payment instructions.
+pub const TEXT_CHARS_MAX: usize = 1_000;
 /// Characters of each legal page.
 pub const PAGE_CHARS_MAX: usize = 50_000;
 /// Shipping rules: at most.
@@ -55,8 +57,15 @@ optional_fields! {
         pub pages: Pages,
         /// Where it delivers, and for how much. Without rules, delivery is free everywhere.
         pub shipping: Vec<ShippingRule>,
-        /// The tax rate of shipping, and of products without their own.
+        /// The tax rate of products without their own.
         pub tax_basis_points: Option<u16>,
+        /// For each shipping rule, the rate of all that it ships, if it has one; empty if none has. From
+        /// level 3 on, as are the next.
+        pub shipping_tax: Vec<Option<u16>>,
+        /// A few lines for the front page.
+        pub intro: Option<String>,
+        /// How to pay by transfer.
+        pub payment_instructions: Option<String>,
     }
 }
 
@@ -113,7 +122,16 @@ impl ShippingRule {
 impl Profile {
     /// The rule that names a country, or else the one for the rest of the world.
     pub fn shipping_rule(&self, country: CountryCode) -> Option<&ShippingRule> {
-        let naming = |entry| self.shipping.iter().find(|rule| rule.countries.contains(&entry));
+        self.shipping.get(self.rule_of(country)?)
+    }
+
+    /// The tax rate of everything that is shipped to a country, if its rule has one.
+    pub fn shipping_tax_of(&self, country: CountryCode) -> Option<u16> {
+        *self.shipping_tax.get(self.rule_of(country)?)?
+    }
+
+    fn rule_of(&self, country: CountryCode) -> Option<usize> {
+        let naming = |entry| self.shipping.iter().position(|rule| rule.countries.contains(&entry));
         naming(Some(country)).or_else(|| naming(None))
     }
 }

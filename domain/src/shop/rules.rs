@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::command::ShopUpdate;
 use super::former::FormerSeller;
+use super::row::TEXT_CHARS_MAX;
 use super::row::{
     NAME_CHARS_MAX, PAGE_CHARS_MAX, Profile, RULE_COUNTRIES_MAX, SELLER_CHARS_MAX,
     SHIPPING_RULES_MAX, Shop, URL_CHARS_MAX,
@@ -14,7 +15,9 @@ use crate::field::{self, Errors};
 use crate::image::Image;
 use crate::journal::event::Event;
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::Money;
+use crate::kernel::value::TAX_BASIS_POINTS_MAX;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, may};
@@ -22,7 +25,13 @@ use crate::rule::Rule;
 use crate::view::View;
 
 impl Rule for ShopUpdate {
-    const SINCE: Level = Level::SECOND;
+    fn since(&self) -> Level {
+        let Profile { shipping_tax, intro, payment_instructions, .. } = &self.profile;
+        let has_texts = intro.is_some() || payment_instructions.is_some();
+        Level::SECOND
+            .max(Feature::ExactTax.level_if(!shipping_tax.is_empty()))
+            .max(Feature::ShopWindow.level_if(has_texts))
+    }
 
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::SettingsWrite)
@@ -67,6 +76,13 @@ impl Profile {
             .line("/seller/phone", seller.phone.as_deref(), SELLER_CHARS_MAX)
             .text("/seller/address", seller.address.as_deref(), SELLER_CHARS_MAX, true)
             .text("/seller/registration", seller.registration.as_deref(), SELLER_CHARS_MAX, true)
+            .text("/intro", self.intro.as_deref(), TEXT_CHARS_MAX, true)
+            .text(
+                "/payment_instructions",
+                self.payment_instructions.as_deref(),
+                TEXT_CHARS_MAX,
+                true,
+            )
             .text("/pages/terms", pages.terms.as_deref(), PAGE_CHARS_MAX, true)
             .text("/pages/privacy", pages.privacy.as_deref(), PAGE_CHARS_MAX, true)
             .text("/pages/returns", pages.returns.as_deref(), PAGE_CHARS_MAX, true);
@@ -75,13 +91,24 @@ impl Profile {
             errors = errors.price(&format!("/shipping/{at}/fee"), Some(rule.fee));
             errors = errors.price(&format!("/shipping/{at}/free_from"), free_from);
         }
+        for (at, rate) in self.shipping_tax.iter().enumerate() {
+            errors = errors.range(
+                &format!("/shipping/{at}/tax_basis_points"),
+                *rate,
+                0..=TAX_BASIS_POINTS_MAX,
+            );
+        }
         errors.tax_rate(self.tax_basis_points)
     }
 }
 
 /// Each country has one rule, and all fees are in one currency: the shop's, if it has one.
 fn require_shipping(profile: &Profile, errors: &Errors) -> Result<(), Refusal> {
-    field::require(profile.shipping.len() <= SHIPPING_RULES_MAX, "/shipping", "too_long")?;
+    field::require(
+        profile.shipping.len().max(profile.shipping_tax.len()) <= SHIPPING_RULES_MAX,
+        "/shipping",
+        "too_long",
+    )?;
     let currency = profile.currency.or(profile.shipping.first().map(|rule| rule.fee.currency));
     let mut named = BTreeSet::new();
     for (at, rule) in profile.shipping.iter().enumerate() {

@@ -12,7 +12,9 @@ use crate::draw::outcome::row::{
     DrawOutcome, DrawPlace, DrawTerms, EarlyFate, Fate, OutcomeState, RemovedAhead, Term,
     TermsChange, Units,
 };
+use crate::image::row::{ImageFormat, SmallImage};
 use crate::mailing::Audience;
+use crate::takings::{Sums, Takings};
 use crate::waitlist::row::EntryRemoval;
 
 use crate::api_key::Network;
@@ -550,6 +552,7 @@ fn shop_actions() -> Vec<Action> {
             price: None,
             waitlist: None,
             extra: ProductChanges {
+                variants: None,
                 is_final_sale: Some(false),
                 ships_from: Some(ships_from),
                 sku: Some(Some("RUN-42".into())),
@@ -653,6 +656,7 @@ pub fn profile() -> Profile {
             free_from: Some(85),
         }],
         tax_basis_points: Some(1900),
+        ..Profile::default()
     }
 }
 
@@ -727,6 +731,7 @@ pub fn level_3_actions() -> Vec<Action> {
     let update = SettingsUpdate { if_version: 1, settings: Settings::for_new_cluster() };
     let extra = ProductExtra { cancel_until, ..ProductExtra::default() };
     let lines = vec![RequestedLine { target, quantity: 2 }];
+    let code = SignInCode { mailbox: [1; 16], mac: [2; 32] };
     vec![
         Action::AccessCodesRevoke(AccessCodesRevoke { sale: SALE, hashes: vec![[8; 16]] }),
         Action::MessageSend(MessageSend { id, target, to: Audience::All, subject, text }),
@@ -739,10 +744,37 @@ pub fn level_3_actions() -> Vec<Action> {
         Action::OrderExchange(OrderExchange { id: ORDER, from: target, to, quantity: 4 }),
         Action::SettingsExtraUpdate(SettingsExtraUpdate {
             update,
-            extra: SettingsExtra { line_mails: true },
+            extra: SettingsExtra { line_mails: true, code_login: true, show_customers: true },
         }),
         Action::ProductCreate(ProductCreate { extra, ..fixture::product(PRODUCT, 114) }),
         Action::WaitlistRemove(WaitlistRemove { id: ENTRY, reason: "a bot".into() }),
+        Action::SignInRequest(SignInRequest {
+            email: EmailIndex([3; 32]),
+            code,
+            effect: EffectId::new(150),
+            letter: Sealed(vec![4; 40]),
+        }),
+        Action::SignIn(SignIn {
+            code,
+            session: SessionId::new(151),
+            refresh_key: 2,
+            user: USER,
+            data_key: Sealed(vec![5; 66]),
+            account: account(),
+            terms_version: Some(3),
+        }),
+        Action::SignInConfirm(SignInConfirm { code }),
+        Action::OrdersReveal(OrdersReveal { ids: vec![ORDER], reason: Some(Sealed(vec![6; 40])) }),
+        Action::ImageShrink(ImageShrink {
+            id: ImageId::new(152),
+            small: ImageAdd {
+                id: ImageId::new(153),
+                format: ImageFormat::Webp,
+                bytes: 154,
+                width: 155,
+                height: 156,
+            },
+        }),
     ]
 }
 
@@ -776,4 +808,11 @@ pub fn outcome_rows() -> (DrawOutcome, DrawPlace, EarlyFate, RemovedAhead, Entry
         RemovedAhead { sale, entries: [(1, 146)].into() },
         EntryRemoval { entry: ENTRY, reason: "a bot".into() },
     )
+}
+
+/// The rows that the seller's day and small pictures added at level 3.
+pub fn shop_rows() -> (Takings, SmallImage) {
+    let sums = vec![(money(0).currency, true, Sums { orders: 157, paid: 158, refunded: 159 })];
+    let small = SmallImage { image: ImageId::new(160), small: ImageId::new(161) };
+    (Takings { from: Millis::new(900_000), sums }, small)
 }

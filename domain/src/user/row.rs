@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::kernel::actor::Role;
 use crate::kernel::extra::optional_fields;
+use crate::kernel::id::SessionId;
 use crate::kernel::id::UserId;
 use crate::kernel::identity::Digest;
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
@@ -34,7 +35,7 @@ pub struct Account {
     pub profile: Sealed,
     /// The hash of the password.
     pub password: Sealed,
-    /// Counts passwords from 1.
+    /// Counts passwords from 1; 0 while it has none.
     pub password_version: u32,
     /// What mails to the user are written in.
     pub language: Language,
@@ -78,6 +79,8 @@ optional_fields! {
         pub mailbox: Option<Digest>,
         /// The identity claim of the token with which they last ordered or entered a line.
         pub claim: Option<Digest>,
+        /// Their last logins that a sign-in code opened. From level 3 on.
+        pub code_sessions: Vec<SessionId>,
     }
 }
 
@@ -106,6 +109,16 @@ impl User {
     /// Whether they have an account that was made without the hash of its mailbox.
     pub const fn lacks_mailbox(&self) -> bool {
         self.account.is_some() && self.extra.mailbox.is_none()
+    }
+
+    /// Whether they have an account with a password.
+    pub fn has_password(&self) -> bool {
+        self.account.as_ref().is_some_and(|account| account.password_version > 0)
+    }
+
+    /// Whether a sign-in code is enough for them.
+    pub fn takes_codes(&self) -> bool {
+        self.is_active() && self.role == Role::Customer && self.second_factor().is_none()
     }
 
     /// Whether they may act.

@@ -141,8 +141,7 @@ fn sign_up<V: View>(draft: &mut Draft<'_, V>, command: &UserSignUp) -> Result<Do
     }
     require_new(draft, command.id, &command.account)?;
     let terms_version = command.terms_version;
-    let are_known = terms_version.is_none_or(|version| draft.get::<Terms>(version).is_some());
-    field::require(are_known, "/terms_version", "unknown_terms")?;
+    require_terms(draft, terms_version)?;
     if let Some(first) = &command.address {
         address::add(draft, command.id, first)?;
     }
@@ -165,6 +164,14 @@ fn bootstrap<V: View>(draft: &mut Draft<'_, V>, command: &AdminBootstrap) -> Res
     Ok(create(draft, user, &command.data_key, &command.account))
 }
 
+pub(crate) fn require_terms<V: View>(
+    draft: &mut Draft<'_, V>,
+    version: Option<u64>,
+) -> Result<(), Refusal> {
+    let are_known = version.is_none_or(|version| draft.get::<Terms>(version).is_some());
+    field::require(are_known, "/terms_version", "unknown_terms")
+}
+
 fn require_new<V: View>(
     draft: &mut Draft<'_, V>,
     id: UserId,
@@ -185,13 +192,21 @@ fn create<V: View>(
     data_key: &Sealed,
     account: &Account,
 ) -> Done {
+    Done::User(insert(draft, user, data_key, Account { password_version: 1, ..account.clone() }).id)
+}
+
+pub(crate) fn insert<V: View>(
+    draft: &mut Draft<'_, V>,
+    user: User,
+    data_key: &Sealed,
+    account: Account,
+) -> Arc<User> {
     // No other account can move to this address now. Level 1 has no such codes.
     email_code::revoke(draft, (CodePurpose::EmailChange, account.email_index));
     let data_key = Some(data_key.clone());
-    let account = Some(Account { password_version: 1, ..account.clone() });
-    let id = draft.put(User { data_key, account, ..user }).id;
-    draft.publish(Event::User { user: id, what: UserEvent::SignedUp });
-    Done::User(id)
+    let user = draft.put(User { data_key, account: Some(account), ..user });
+    draft.publish(Event::User { user: user.id, what: UserEvent::SignedUp });
+    user
 }
 
 fn update<V: View>(
@@ -285,6 +300,7 @@ fn manage<V: View>(
     // Staff log in with a password, so they need an account.
     let is_staff = role != Role::Customer;
     field::require(!is_staff || user.account.is_some(), "/role", "account_required")?;
+    field::require(!is_staff || user.has_password(), "/role", "password_required")?;
     let status = match command.blocked {
         Some(true) => UserStatus::Blocked,
         Some(false) => UserStatus::Active,
@@ -306,6 +322,9 @@ fn manage<V: View>(
     if lacks_factor && role > user.role {
         // Logins from before the mandate keep the role that they had, and gain none.
         session::close_all(draft, command.id, None);
+    }
+    if is_staff {
+        session::close_logins(draft, command.id, |it| user.extra.code_sessions.contains(&it.id));
     }
     if role != user.role {
         draft.publish(Event::User { user: command.id, what: UserEvent::RoleChanged });
@@ -406,7 +425,7 @@ pub(crate) fn with_account<V: View>(
     Ok((user, account))
 }
 
-fn require_fits(data_key: &Sealed, account: &Account) -> Result<(), Refusal> {
+pub(crate) fn require_fits(data_key: &Sealed, account: &Account) -> Result<(), Refusal> {
     let Account { email, profile, password, .. } = account;
     [data_key, email, profile, password].into_iter().try_for_each(require_sealed)
 }

@@ -217,7 +217,7 @@ fn mails_about_entering_follow_the_entries_and_end_with_the_freeze() {
     let enters = |shop: &mut Shop, id| shop.done(customer(id), enter(id, S, 1, Pass::default()));
     enters(&mut shop, 1);
     assert_eq!(finish_and_deliver(&mut shop), [], "an upgraded cluster has no line mails");
-    shop.memory.put(SettingsExtra { line_mails: true });
+    shop.memory.put(SettingsExtra { line_mails: true, ..SettingsExtra::default() });
     enters(&mut shop, 2);
     enters(&mut shop, 3);
     assert_eq!(outbox(&shop).len(), 0, "an entry queues no mail itself");
@@ -233,7 +233,7 @@ fn mails_about_entering_follow_the_entries_and_end_with_the_freeze() {
 #[test]
 fn those_who_wait_hear_once_that_all_units_are_paid_for() {
     let mut shop = crowd(2, 5);
-    shop.memory.put(SettingsExtra { line_mails: true });
+    shop.memory.put(SettingsExtra { line_mails: true, ..SettingsExtra::default() });
     shop.pay(1);
     assert_eq!(finish_and_deliver(&mut shop), []);
     shop.pay(2);

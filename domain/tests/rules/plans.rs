@@ -130,7 +130,7 @@ impl Run {
                     ..self.memory.settings()
                 };
                 let update = SettingsUpdate { if_version: settings.row.version, settings };
-                let extra = SettingsExtra { line_mails };
+                let extra = SettingsExtra { line_mails, ..SettingsExtra::default() };
                 (ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }))
             }
             // The model undoes all orders at once, and the rules leave those of this log entry to a step.

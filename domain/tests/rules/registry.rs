@@ -204,6 +204,9 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(early);
     memory.put(removed);
     memory.put(removal);
+    let (takings, small) = firstcome_domain::testing::samples::shop_rows();
+    memory.put(takings);
+    memory.put(small);
 }
 
 /// Every row of one table.

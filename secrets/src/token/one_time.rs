@@ -1,4 +1,4 @@
-//! One-time secrets: six digits that are typed, and 256 bits that travel in a link or a body.
+//! One-time secrets: digits that are typed, and 256 bits that travel in a link or a body.
 //!
 //! The state holds neither: of a code a MAC, because a million codes are soon tried through, and of
 //! a long secret its SHA-256.
@@ -14,10 +14,7 @@ use zeroize::Zeroizing;
 
 use crate::keys::{KeyError, Mac, feed, random_key};
 
-const CODES: u32 = 1_000_000;
-const CODE_CHARS: usize = 6;
-
-/// Six digits.
+/// Six digits, or eight for signing in.
 pub struct OneTimeCode(Zeroizing<String>);
 
 impl fmt::Debug for OneTimeCode {
@@ -27,20 +24,24 @@ impl fmt::Debug for OneTimeCode {
 }
 
 impl OneTimeCode {
-    /// Draws a code: each of the million is as likely as any other.
-    pub fn draw() -> Result<Self, KeyError> {
+    /// Draws a code: each is as likely as any other.
+    pub fn draw(digits: u8) -> Result<Self, KeyError> {
         loop {
             let drawn = rand::rngs::SysRng.try_next_u32().map_err(|_| KeyError::Random)?;
-            if let Some(code) = code_of(drawn) {
-                return Ok(Self(Zeroizing::new(format!("{code:06}"))));
+            if let Some(code) = code_of(drawn, digits) {
+                return Ok(Self(Zeroizing::new(format!(
+                    "{code:0width$}",
+                    width = usize::from(digits)
+                ))));
             }
         }
     }
 
-    /// A code as it was typed: six digits, with any blanks and hyphens.
-    pub fn parse(typed: &str) -> Option<Self> {
+    /// A code as it was typed: so many digits, with any blanks and hyphens.
+    pub fn parse(typed: &str, digits: u8) -> Option<Self> {
         let typed = Zeroizing::new(firstcome_input::code::ungrouped(typed));
-        let is_code = typed.len() == CODE_CHARS && typed.bytes().all(|byte| byte.is_ascii_digit());
+        let is_code =
+            typed.len() == usize::from(digits) && typed.bytes().all(|byte| byte.is_ascii_digit());
         is_code.then_some(Self(typed))
     }
 
@@ -60,8 +61,9 @@ impl OneTimeCode {
 }
 
 /// The code of 32 random bits; `None` for the few at the top that would favour low codes.
-fn code_of(drawn: u32) -> Option<u32> {
-    (drawn < u32::MAX - u32::MAX % CODES).then_some(drawn % CODES)
+fn code_of(drawn: u32, digits: u8) -> Option<u32> {
+    let codes = 10_u32.pow(digits.into());
+    (drawn < u32::MAX - u32::MAX % codes).then_some(drawn % codes)
 }
 
 /// 256 random bits as base64url.
@@ -86,10 +88,10 @@ mod tests {
     #[test]
     fn code_uses_full_range() {
         const DRAWS: u32 = 100_000;
-        let mut at_place = [[0_u32; 10]; CODE_CHARS];
+        let mut at_place = [[0_u32; 10]; 6];
         for _ in 0..DRAWS {
-            let code = OneTimeCode::draw().unwrap();
-            assert_eq!(code.as_str().len(), CODE_CHARS);
+            let code = OneTimeCode::draw(6).unwrap();
+            assert_eq!(code.as_str().len(), 6);
             for (place, digit) in code.as_str().chars().enumerate() {
                 at_place[place][usize::try_from(digit.to_digit(10).unwrap()).unwrap()] += 1;
             }
@@ -105,11 +107,11 @@ mod tests {
     #[test]
     fn every_code_has_as_many_numbers() {
         // 4294 whole rounds of the million; what is left of the 32 bits is drawn again.
-        assert_eq!(code_of(0), Some(0));
-        assert_eq!(code_of(999_999), Some(999_999));
-        assert_eq!(code_of(4_293_999_999), Some(999_999));
+        assert_eq!(code_of(0, 6), Some(0));
+        assert_eq!(code_of(999_999, 6), Some(999_999));
+        assert_eq!(code_of(4_293_999_999, 6), Some(999_999));
         for left_over in [4_294_000_000, u32::MAX] {
-            assert_eq!(code_of(left_over), None);
+            assert_eq!(code_of(left_over, 6), None);
         }
     }
 
@@ -118,18 +120,18 @@ mod tests {
         for (typed, code) in
             [("000000", "000000"), (" 123 456\n", "123456"), ("\u{ff11}23-456", "123456")]
         {
-            assert_eq!(OneTimeCode::parse(typed).unwrap().as_str(), code);
+            assert_eq!(OneTimeCode::parse(typed, 6).unwrap().as_str(), code);
         }
         for typed in ["", "12345", "1234567", "-12345", "12345a", "123\u{663}4"] {
-            assert!(OneTimeCode::parse(typed).is_none(), "{typed:?}");
+            assert!(OneTimeCode::parse(typed, 6).is_none(), "{typed:?}");
         }
-        assert_eq!(format!("{:?}", OneTimeCode::draw().unwrap()), "[redacted]");
+        assert_eq!(format!("{:?}", OneTimeCode::draw(6).unwrap()), "[redacted]");
     }
 
     #[test]
     fn the_mac_of_a_code_differs_by_key_address_purpose_and_code() {
         let of = |key: u8, index: u8, purpose: &str, code: &str| {
-            OneTimeCode::parse(code).unwrap().mac(mac(&[key; 32]), &[index; 32], purpose)
+            OneTimeCode::parse(code, 6).unwrap().mac(mac(&[key; 32]), &[index; 32], purpose)
         };
         let all = [
             of(1, 1, "sign_up", "000000"),

@@ -15,6 +15,7 @@ use firstcome_domain::id::{
     AddressId, ApiKeyId, EffectId, MessageId, OrderId, ProductId, SaleId, SessionId, UserId,
     WaitlistEntryId,
 };
+use firstcome_domain::image::row::ImagesBySmall;
 use firstcome_domain::image::row::{ImagesByTicket, ProductsByImage};
 use firstcome_domain::journal::row::{LedgerByPool, ReceiptsByScope};
 use firstcome_domain::kernel::key::Key;
@@ -206,6 +207,7 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         EntriesByPool,
         ExchangedOrdersByPool,
         DrawsPastEntrants,
+        ImagesBySmall,
     )
 }
 

@@ -46,6 +46,8 @@ pub struct OrderFilter {
     pub pool: Option<PoolId>,
     /// With a line of this product or of one of its variants, in any pool.
     pub product: Option<ProductId>,
+    /// With goods that are shipped, or without.
+    pub has_parcel: Option<bool>,
     /// Placed later than this ticket.
     pub ticket_after: Option<Revision>,
     /// Placed later than this instant of log time.
@@ -60,6 +62,7 @@ impl OrderFilter {
             && self.status.is_none_or(|status| order.status == status)
             && self.pool.is_none_or(|pool| order.lines.iter().any(|line| line.is_from(pool)))
             && self.product.is_none_or(|id| order.lines.iter().any(|line| line.is_of(id)))
+            && self.has_parcel.is_none_or(|wanted| order.needs_shipping() == wanted)
             && self.ticket_after.is_none_or(|ticket| order.ticket.revision > ticket)
             && self.placed_after.is_none_or(|at| order.ticket.now > at)
             && self.placed_before.is_none_or(|at| order.ticket.now < at)

@@ -164,6 +164,7 @@ pub(crate) fn full_order() -> Order {
         ..refund.clone()
     };
     order.payment.extra = PaymentExtra {
+        refunded_units: Vec::new(),
         is_unconfirmed: true,
         refunds: vec![refund, granted],
         dispute: Some((1, dispute())),

@@ -43,7 +43,8 @@ fn mailing(content: Content) -> Mailing {
 }
 
 pub(crate) fn done() -> Vec<Done> {
-    let extra = Arc::new(SettingsExtra { line_mails: true });
+    let extra =
+        Arc::new(SettingsExtra { line_mails: true, code_login: true, show_customers: true });
     vec![
         Done::Message(Arc::new(mailing(Content::Terms))),
         Done::SettingsWithExtra(Box::default(), extra),
@@ -51,7 +52,7 @@ pub(crate) fn done() -> Vec<Done> {
 }
 
 pub(crate) fn refusals() -> Vec<Refusal> {
-    vec![Refusal::NotWaiting, Refusal::EntryRemoved]
+    vec![Refusal::NotWaiting, Refusal::EntryRemoved, Refusal::CodeLoginOff]
 }
 
 pub(crate) fn order_events() -> Vec<OrderEvent> {
@@ -71,6 +72,9 @@ pub(crate) fn order_notices() -> Vec<OrderNotice> {
 fn add_optional_fields(all: &mut Values) {
     let mut order = order();
     order.extra.return_window_ms = Some(126);
+    order.extra.is_fee_split = true;
+    order.payment.extra.refunded_units =
+        vec![(firstcome_domain::id::RefundId::new(162), [(700, 163)].into())];
     order.extra.paid_lines.clone_from(&order.lines);
     order.extra.exchanged = vec![(POOL, 127)];
     order.lines[0].extra = LineExtra {
@@ -80,6 +84,7 @@ fn add_optional_fields(all: &mut Values) {
         kept_quantity: 2,
         is_from_exchange: true,
         draw_place: Some(147),
+        own_tax_basis_points: Some(700),
         ..LineExtra::default()
     };
     add(all, "orders.plans", &order);
@@ -88,6 +93,13 @@ fn add_optional_fields(all: &mut Values) {
     sale.extra.earlier_openings = vec![Millis::new(129)];
     sale.extra.called_off_at = Some(Millis::new(130));
     add(all, "sales.plans", &sale);
+    let mut user = user();
+    user.extra.code_sessions = vec![firstcome_domain::id::SessionId::new(164)];
+    add(all, "users.code_sessions", &user);
+    let mut profile = profile();
+    profile.shipping_tax = vec![Some(0), None];
+    (profile.intro, profile.payment_instructions) = (Some("Hello".into()), Some("IBAN".into()));
+    add(all, "shop.texts", &firstcome_domain::shop::Shop { profile, ..Default::default() });
     let entry = WaitlistEntry { status: EntryStatus::PassedOver, ..waitlist_entry() };
     add(all, "waitlist_entries.passed_over", &entry);
     let reason = Some(EntryEnd::RemovedByShop);
@@ -107,6 +119,7 @@ fn add_mails(all: &mut Values) {
         of_mailing(About::Order(ORDER)),
         of_mailing(About::Entry(ENTRY)),
         Notice::PlaceEnded(ENTRY),
+        Notice::UsePassword,
     ];
     let changes =
         order_notices().into_iter().map(|change| Notice::OrderChanged { order: ORDER, change });
@@ -125,7 +138,7 @@ pub(crate) fn all() -> Values {
     }
     add_row(all, &Recipient { mailing: MESSAGE, user: USER, since: Revision::new(132) });
     add_row(all, &MailingQuota { queued: [(133, 134)].into() });
-    add_row(all, &SettingsExtra { line_mails: true });
+    add_row(all, &SettingsExtra { line_mails: true, code_login: true, show_customers: true });
     add_row(all, &FormerSeller { until: Millis::new(135), seller: profile().seller });
     add_row(all, &UnitsWait { sale: SALE, until: Millis::new(136) });
     add_row(all, &KeptUse { sale: SALE, holder: [8; 16], uses: 137 });
@@ -135,6 +148,8 @@ pub(crate) fn all() -> Values {
     add_row(all, &early);
     add_row(all, &removed);
     add_row(all, &removal);
+    add_row(all, &shop_rows().0);
+    add_row(all, &shop_rows().1);
 
     add_optional_fields(all);
     add_mails(all);

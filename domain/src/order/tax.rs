@@ -1,0 +1,170 @@
+//! The tax that an order's total includes, and the part of it that each refund gives back.
+//!
+//! Both follow from the order as it is. A refund's tax is what it adds to the tax of all refunds so far,
+//! rate by rate, so rounding never gives back more than was charged, or less after the last one.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::mem;
+
+use super::row::{Line, Order};
+use crate::kernel::id::RefundId;
+use crate::payment::facts::RefundStatus;
+
+/// 100 %.
+const WHOLE: i128 = 10_000;
+
+/// Gross amounts by their tax rate, in basis points.
+pub type ByRate = BTreeMap<u16, i64>;
+
+/// The part of an order that has one tax rate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct TaxShare {
+    /// The rate.
+    pub basis_points: u16,
+    /// What the buyer pays for that part.
+    pub gross: i64,
+    /// The tax that this includes, rounded half up.
+    pub tax: i64,
+}
+
+impl Line {
+    /// Gives it the rate of the shipping rule for its new address, or else its own again.
+    pub(super) fn follow_shipping_tax(&mut self, rate: Option<u16>) {
+        let extra = &mut self.extra;
+        let own = extra.own_tax_basis_points.unwrap_or(extra.tax_basis_points);
+        let rate = rate.filter(|_| !extra.no_shipping);
+        (extra.tax_basis_points, extra.own_tax_basis_points) =
+            (rate.unwrap_or(own), rate.map(|_| own));
+    }
+}
+
+impl Order {
+    /// Its total by tax rate, lowest rate first, without the part that has no tax.
+    pub fn tax_shares(&self) -> Vec<TaxShare> {
+        let taxed = self.gross().into_iter().filter(|(rate, gross)| *rate > 0 && *gross > 0);
+        let share = |(basis_points, gross)| TaxShare {
+            basis_points,
+            gross,
+            tax: included_tax(gross, basis_points),
+        };
+        taxed.map(share).collect()
+    }
+
+    /// The tax that its total includes.
+    pub fn tax(&self) -> i64 {
+        tax_of(&self.gross())
+    }
+
+    /// The tax that one of its refunds includes.
+    pub fn refund_tax(&self, refund: RefundId) -> i64 {
+        self.refund_taxes().into_iter().find(|it| it.0 == refund).map_or(0, |it| it.2)
+    }
+
+    /// The tax of the refunds that are confirmed.
+    pub fn refunded_tax(&self) -> i64 {
+        let confirmed =
+            self.refund_taxes().into_iter().filter(|it| it.1 == RefundStatus::Succeeded);
+        confirmed.map(|it| it.2).fold(0, i64::saturating_add)
+    }
+
+    /// The tax that it has brought in and not given back: none if it was never paid.
+    pub fn net_tax(&self) -> i64 {
+        self.paid_at().map_or(0, |_| self.tax().saturating_sub(self.refunded_tax()))
+    }
+
+    /// The price of this many units of each line, and the shipping fee if it `has_fee`.
+    pub(super) fn gross_of(&self, units: impl Iterator<Item = u32>, has_fee: bool) -> ByRate {
+        let prices = self.lines.iter().zip(units);
+        let prices =
+            prices.map(|(line, units)| (line.extra.tax_basis_points, line.price_of(units)));
+        added(if has_fee { self.fee() } else { ByRate::new() }, prices)
+    }
+
+    fn gross(&self) -> ByRate {
+        self.gross_of(self.lines.iter().map(|line| line.quantity), true)
+    }
+
+    fn fee(&self) -> ByRate {
+        let fee = self.extra.shipping;
+        let shipped = |line: &Line| if line.extra.no_shipping { 0 } else { line.quantity };
+        let goods =
+            self.extra.is_fee_split.then(|| self.gross_of(self.lines.iter().map(shipped), false));
+        let goods = goods.filter(|goods| sum(goods) > 0);
+        goods.map_or_else(
+            || [(fee.tax_basis_points, fee.amount)].into(),
+            |it| split(fee.amount, &it),
+        )
+    }
+
+    /// Of each refund of its own payment. Money that never paid for it has no tax.
+    fn refund_taxes(&self) -> Vec<(RefundId, RefundStatus, i64)> {
+        let extra = &self.payment.extra;
+        let refunds = extra.refunds.iter().filter(|it| it.capture == 0 && self.paid_at().is_some());
+        let (mut given, mut failed, mut taxes) = (ByRate::new(), ByRate::new(), Vec::new());
+        for refund in refunds {
+            // A refund that names no units first makes up for those whose refund failed.
+            let named =
+                extra.refunded_units.iter().find(|it| it.0 == refund.id).map(|it| it.1.clone());
+            let named = named.unwrap_or_else(|| mem::take(&mut failed));
+            let mut after = given.clone();
+            for is_named in [true, false] {
+                let at = |amounts: &ByRate, rate| amounts.get(&rate).copied().unwrap_or(0);
+                let left = self.gross().into_iter().map(|(rate, gross)| {
+                    let left = gross.saturating_sub(at(&after, rate));
+                    (rate, if is_named { left.min(at(&named, rate)) } else { left })
+                });
+                let left: ByRate = left.collect();
+                let rest = refund.amount.saturating_sub(sum(&after).saturating_sub(sum(&given)));
+                after = added(after, split(rest.min(sum(&left)), &left));
+            }
+            taxes.push((refund.id, refund.status, tax_of(&after).saturating_sub(tax_of(&given))));
+            if refund.status == RefundStatus::Failed {
+                failed = added(failed, named);
+            } else {
+                given = after;
+            }
+        }
+        taxes
+    }
+}
+
+fn added(mut amounts: ByRate, more: impl IntoIterator<Item = (u16, i64)>) -> ByRate {
+    for (rate, amount) in more {
+        let sum = amounts.entry(rate).or_default();
+        *sum = sum.saturating_add(amount);
+    }
+    amounts
+}
+
+fn sum(amounts: &ByRate) -> i64 {
+    amounts.values().copied().fold(0, i64::saturating_add)
+}
+
+fn tax_of(amounts: &ByRate) -> i64 {
+    amounts.iter().map(|(rate, gross)| included_tax(*gross, *rate)).fold(0, i64::saturating_add)
+}
+
+/// Splits an amount in proportion to weights: by largest remainder, ties to the higher rate.
+fn split(amount: i64, weights: &ByRate) -> ByRate {
+    let total = i128::from(sum(weights));
+    let (mut parts, mut remainders) = (ByRate::new(), Vec::new());
+    for (rate, weight) in weights {
+        let exact = i128::from(amount).saturating_mul((*weight).into());
+        parts
+            .insert(*rate, exact.checked_div(total).and_then(|it| it.try_into().ok()).unwrap_or(0));
+        remainders.push((exact.checked_rem(total), *rate));
+    }
+    remainders.sort_unstable_by_key(|it| Reverse(*it));
+    let missing = amount.saturating_sub(sum(&parts)).try_into().unwrap_or(0);
+    added(parts, remainders.into_iter().take(missing).map(|(_, rate)| (rate, 1)))
+}
+
+/// The tax that an amount includes at a rate, rounded half up.
+pub fn included_tax(gross: i64, basis_points: u16) -> i64 {
+    let rate = i128::from(basis_points);
+    let divisor = WHOLE.saturating_add(rate);
+    let doubled = i128::from(gross).saturating_mul(rate).saturating_mul(2).saturating_add(divisor);
+    let tax = doubled.checked_div(divisor.saturating_mul(2));
+    tax.and_then(|tax| i64::try_from(tax).ok()).unwrap_or(0)
+}

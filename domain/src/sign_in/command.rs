@@ -1,0 +1,70 @@
+//! Commands about sign-in codes.
+
+use serde::{Deserialize, Serialize};
+
+use crate::kernel::id::{EffectId, SessionId, UserId};
+use crate::kernel::identity::Digest;
+use crate::kernel::value::{EmailIndex, Sealed};
+use crate::kernel::version::Versioned;
+use crate::user::row::Account;
+
+/// A code, as it is sent or typed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SignInCode {
+    /// The hash of the mailbox that it goes to.
+    pub mailbox: Digest,
+    /// The MAC of the code and the address.
+    pub mac: [u8; 32],
+}
+
+impl SignInCode {
+    /// What stands for an address in the row of the code.
+    pub fn row_index(mailbox: Digest) -> EmailIndex {
+        let mut index = [0; 32];
+        index.iter_mut().zip(mailbox).for_each(|(to, from)| *to = from);
+        EmailIndex(index)
+    }
+}
+
+/// `POST /v1/auth/sign-in-codes`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SignInRequest {
+    /// Which address.
+    pub email: EmailIndex,
+    /// The new code.
+    pub code: SignInCode,
+    /// Fresh id of the mail.
+    pub effect: EffectId,
+    /// The mail with the code, sealed for that id.
+    pub letter: Sealed,
+}
+
+/// `POST /v1/auth/code-logins`
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SignIn {
+    /// What was typed.
+    pub code: SignInCode,
+    /// Fresh id.
+    pub session: SessionId,
+    /// The number of the key that refresh tokens are made with.
+    pub refresh_key: u32,
+    /// Fresh id, in case the address has no account.
+    pub user: UserId,
+    /// Their own key, in that case.
+    pub data_key: Sealed,
+    /// The account that they get then. Its `email_index` finds the one that they have.
+    pub account: Account,
+    /// The version of the shop's terms that a new account records.
+    pub terms_version: Option<u64>,
+}
+
+/// A customer shows a code for their own address, where others show their password.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SignInConfirm {
+    /// What was typed.
+    pub code: SignInCode,
+}
+
+impl Versioned for SignInRequest {}
+impl Versioned for SignIn {}
+impl Versioned for SignInConfirm {}
