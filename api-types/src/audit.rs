@@ -51,6 +51,42 @@ pub struct OrderRevealBody {
     pub address: Option<DeliveryAddress>,
 }
 
+/// The orders of a page.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OrdersRevealRequest {
+    /// `ord_...`
+    #[schema(min_items = 1, max_items = 100, example = json!(["ord_01JD9XK3VQZ6T8M2N4P5R7S9WA"]))]
+    pub order_ids: Vec<String>,
+    /// For the audit log. Required unless the setting `show_customers` is on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: Option<String>,
+}
+
+/// The customers of some orders.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = OrdersReveal)]
+pub struct OrdersRevealBody {
+    /// Always `orders_reveal`.
+    #[schema(example = "orders_reveal")]
+    pub object: Cow<'static, str>,
+    /// In the order of the request, without orders that are unknown or archived.
+    pub data: Vec<OrderCustomerBody>,
+}
+
+/// The customer of an order. All but the ids is `null` once they are erased.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = OrderCustomer)]
+pub struct OrderCustomerBody {
+    pub order_id: String,
+    pub customer_id: String,
+    /// That of their account, or else the recipient.
+    pub name: Option<String>,
+    pub email: Option<String>,
+    pub address: Option<DeliveryAddress>,
+}
+
 /// The personal data of a user; `null` without an account.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = UserReveal)]

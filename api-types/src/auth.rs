@@ -72,6 +72,20 @@ pub struct RefreshRequest {
     pub refresh_token: String,
 }
 
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CodeLoginRequest {
+    #[schema(min_length = 3, max_length = 254)]
+    pub email: String,
+    /// Eight digits.
+    #[schema(pattern = "^[0-9]{8}$", example = "12345678")]
+    pub code: String,
+    /// The version of the shop's terms that the user accepts; recorded if this makes their account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1)]
+    pub terms_version: Option<u64>,
+}
+
 /// Asks a node to prove that it belongs to the cluster of a session.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

@@ -114,6 +114,7 @@ codes! {
     EntryRemoved "entry_removed" 409 final;
     NotDisclosed "not_disclosed" 409 final;
     DrawIntervention "draw_intervention" 409 final;
+    CodeLoginOff "code_login_off" 409 final;
     NotSoldOut "not_sold_out" 409 final;
     WaitlistFull "waitlist_full" 409 final;
     NotEnoughUnits "not_enough_units" 409 final;

@@ -61,6 +61,7 @@ pub mod product;
 pub mod product_flag;
 pub mod reconciliation;
 pub mod refund;
+pub mod revenue;
 pub mod rfc3339;
 pub mod sale;
 pub mod sale_totals;

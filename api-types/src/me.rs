@@ -28,9 +28,16 @@ patch! {
 
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(example = json!({ "current_password": "correct horse battery", "new_password": "a quiet harbour at dawn" }))]
 pub struct PasswordRequest {
-    #[schema(value_type = String, max_length = 128)]
-    pub current_password: Password,
+    /// Required, unless `sign_in_code` is sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = String, required = false, max_length = 128)]
+    pub current_password: Option<Password>,
+    /// For customers: a code that was mailed to the account's address. It is used up.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "12345678")]
+    pub sign_in_code: Option<String>,
     /// 8 to 128 characters.
     #[schema(value_type = String, min_length = 8, max_length = 128)]
     pub new_password: Password,
@@ -38,12 +45,19 @@ pub struct PasswordRequest {
 
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(example = json!({ "email": "new@example.com", "current_password": "correct horse battery" }))]
 pub struct EmailChangeRequest {
     /// The new address: 3 to 254 bytes.
     #[schema(min_length = 3, max_length = 254)]
     pub email: String,
-    #[schema(value_type = String, max_length = 128)]
-    pub current_password: Password,
+    /// Required, unless `sign_in_code` is sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = String, required = false, max_length = 128)]
+    pub current_password: Option<Password>,
+    /// For customers: a code that was mailed to the account's address. It is used up.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "12345678")]
+    pub sign_in_code: Option<String>,
 }
 
 /// What is kept of a person.

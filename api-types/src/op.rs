@@ -8,8 +8,8 @@ use crate::{
     access_code, address, api_key, audit, auth, certificate, cluster, diagnosis, draw, effect,
     empty, event, extension, file, health, image, import, keyring, ledger, me, membership, message,
     money, operations, order, order_archive, outcome, payment, payment_method, product,
-    reconciliation, refund, sale, sale_totals, second_factor, session, settings, setup, shop,
-    stock, time, upgrade, user, waitlist, webhook, wishlist,
+    reconciliation, refund, revenue, sale, sale_totals, second_factor, session, settings, setup,
+    shop, stock, time, upgrade, user, waitlist, webhook, wishlist,
 };
 
 operations! {
@@ -80,6 +80,8 @@ operations! {
         => session::VerificationBody<'static>;
     sign_up(): Post "/v1/auth/sign-up", auth::SignUpRequest => user::UserBody;
     log_in(): Post "/v1/auth/login", auth::LoginRequest => session::LoginBody;
+    request_sign_in_code(): Post "/v1/auth/sign-in-codes", auth::EmailRequest => empty::EmptyBody;
+    log_in_with_code(): Post "/v1/auth/code-logins", auth::CodeLoginRequest => session::LoginBody;
     refresh_session(): Post "/v1/auth/refresh", auth::RefreshRequest => session::TokensBody;
     log_out(): Post "/v1/auth/logout";
     request_password_reset(): Post "/v1/auth/password-resets", auth::EmailRequest
@@ -124,6 +126,8 @@ operations! {
     verify_archive_files(): Get "/v1/cluster/archive-copies" => List<order_archive::CopiesBody>;
     reveal_order(id): Post "/v1/admin/orders/{id}/reveals", audit::RevealRequest
         => audit::OrderRevealBody;
+    reveal_orders(): Post "/v1/admin/order-reveals", audit::OrdersRevealRequest
+        => audit::OrdersRevealBody;
     reveal_user(id): Post "/v1/admin/users/{id}/reveals", audit::RevealRequest
         => audit::UserRevealBody;
     list_audit_log(): Get "/v1/admin/audit-log" => List<audit::AuditEntryBody>;
@@ -132,6 +136,8 @@ operations! {
     resend_mail(id): Post "/v1/admin/effects/{id}/resends" => effect::ResendBody;
     list_events(): Get "/v1/admin/events" => List<event::EventBody>;
     export_orders(): Get "/v1/admin/exports/orders" as "text/csv";
+    export_parcels(): Get "/v1/admin/exports/parcels" as "text/csv";
+    get_revenue(): Get "/v1/admin/revenue" => revenue::RevenueBody;
     export_products(): Get "/v1/admin/exports/products" as "text/csv";
     export_ledger(): Get "/v1/admin/exports/ledger" as "text/csv";
     export_waitlist_entries(): Get "/v1/admin/exports/waitlist-entries" as "text/csv";

@@ -61,6 +61,10 @@ pub struct OrderBody {
     #[serde(default)]
     #[schema(required = true)]
     pub taxes: Vec<TaxBody>,
+    /// The tax of the refunds that are confirmed.
+    #[serde(default, deserialize_with = "crate::lenient::money")]
+    #[schema(required = true)]
+    pub refunded_tax: MoneyBody,
     /// `subtotal` and `shipping`.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub total: MoneyBody,
@@ -271,6 +275,7 @@ impl OrderBody {
             subtotal: money(order.subtotal()),
             shipping: money(order.extra.shipping.amount),
             tax: money(order.tax()),
+            refunded_tax: money(order.refunded_tax()),
             taxes: taxes.collect(),
             total: money(order.total),
             pay_by: order.pay_by.map(rfc3339::format),

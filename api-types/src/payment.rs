@@ -92,6 +92,10 @@ pub struct RefundBody {
     pub id: String,
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
+    /// The tax that it includes.
+    #[serde(default, deserialize_with = "crate::lenient::money")]
+    #[schema(required = true)]
+    pub tax: MoneyBody,
     /// A refund that has succeeded may still fail, for up to 30 days.
     pub status: words::RefundProgress,
     /// Why the money goes back: what staff wrote, or else `order_canceled`, `order_returned`,
@@ -175,6 +179,7 @@ impl PaymentBody {
         let refund = |refund: &RefundEntry| RefundBody {
             id: refund.id.to_string(),
             amount: money(refund.amount),
+            tax: money(order.refund_tax(refund.id)),
             status: refund.status.as_str().into(),
             reason: refund.note.clone().map_or(refund.reason.as_str().into(), Into::into),
             failure_code: refund.failure_code.clone(),

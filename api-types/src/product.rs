@@ -287,6 +287,9 @@ patch! {
         /// Of a variant: all its options.
         #[schema(example = json!({ "Size": "42" }))]
         pub options: BTreeMap<String, String>,
+        /// Of a parent: the ids of all its variants, in the order in which buyers see them.
+        #[schema(max_items = 100, example = json!(["prd_01JD9XK3VQZ6T8M2N4P5R7S9WA"]))]
+        pub variants: Vec<String>,
         /// Discontinues the product, or makes it available again. Must be the only field.
         pub status: ProductStatus,
     }

@@ -34,6 +34,14 @@ pub struct SaleTotalsBody {
     /// What the shop keeps: `paid` less `refunded`, `owed` and `charged_back`.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub net: MoneyBody,
+    /// The tax that the paid orders include.
+    #[serde(default, deserialize_with = "crate::lenient::money")]
+    #[schema(required = true)]
+    pub tax: MoneyBody,
+    /// The part of it that `refunded` includes.
+    #[serde(default, deserialize_with = "crate::lenient::money")]
+    #[schema(required = true)]
+    pub refunded_tax: MoneyBody,
     /// Orders that were paid through the sandbox.
     pub test_orders: u64,
     /// Whether those are in the sums. In production they are not.

@@ -14,6 +14,7 @@ use crate::words;
 /// The replicated settings that decisions depend on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Settings)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags of the JSON object")]
 pub struct SettingsBody {
     /// Always `settings`.
     #[schema(example = "settings")]
@@ -39,6 +40,14 @@ pub struct SettingsBody {
     #[serde(default)]
     #[schema(required = true)]
     pub line_mails: bool,
+    /// Whether customers can sign in with a code from a mail.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub code_login: bool,
+    /// Whether staff with `pii:reveal` see the customers of orders without giving a reason.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub show_customers: bool,
     /// An outage of the cluster must last longer to give unpaid orders more time.
     pub outage_grace_min_seconds: i64,
     /// Maximum time that one outage gives an unpaid order.
@@ -88,6 +97,8 @@ impl SettingsBody {
             waitlist_cap: settings.waitlist_cap,
             limit_by: limit_by_words(settings.limit_by),
             line_mails: extra.line_mails,
+            code_login: extra.code_login,
+            show_customers: extra.show_customers,
             outage_grace_min_seconds: settings.outage_grace_min_ms / 1000,
             outage_grace_max_seconds: settings.outage_grace_max_ms / 1000,
             ship_after_seconds: settings.ship_after_ms.map(|ms| ms / 1000),
@@ -123,6 +134,8 @@ patch! {
         /// The account always counts.
         pub limit_by: Vec<Identity> as Vec<words::Identity>,
         pub line_mails: bool,
+        pub code_login: bool,
+        pub show_customers: bool,
         pub outage_grace_min_seconds: i64,
         pub outage_grace_max_seconds: i64,
         /// `null`: only staff move the order on.
@@ -147,6 +160,16 @@ patch! {
 }
 
 impl SettingsChange {
+    /// The settings of level 3 with this change, if it names any of them.
+    pub fn extra(&self, old: &SettingsExtra) -> Option<SettingsExtra> {
+        let Self { line_mails, code_login, show_customers, .. } = *self;
+        line_mails.or(code_login).or(show_customers).map(|_| SettingsExtra {
+            line_mails: line_mails.unwrap_or(old.line_mails),
+            code_login: code_login.unwrap_or(old.code_login),
+            show_customers: show_customers.unwrap_or(old.show_customers),
+        })
+    }
+
     pub fn apply(self, settings: &mut Settings) {
         let set = |to: &mut i64, seconds: Option<i64>| {
             if let Some(seconds) = seconds {

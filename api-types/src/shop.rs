@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::{Pages, Seller, ShippingRule, Shop, Terms};
 use firstcome_domain::value::Currency;
 use serde::{Deserialize, Serialize};
@@ -51,8 +52,22 @@ pub struct ShopBody {
     pub terms_version: Option<u64>,
     /// Without rules, delivery is free everywhere.
     pub shipping: Vec<ShippingRuleBody>,
-    /// The tax rate that prices and the shipping fee include: 1900 is 19 %.
+    /// The tax rate that prices include: 1900 is 19 %.
     pub tax_basis_points: Option<u16>,
+    /// A few lines of plain text for the front page.
+    #[schema(example = "Small runs, made in Porto.")]
+    pub intro: Option<String>,
+    /// How to pay by transfer, in plain text. Buyers see it when no provider takes their payment.
+    #[schema(example = "IBAN DE02 1203 0000 0000 2020 51")]
+    pub payment_instructions: Option<String>,
+    /// The setting of that name: whether customers can sign in with a code.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub code_login: bool,
+    /// The setting of that name: whether staff see the customers of orders without giving a reason.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub show_customers: bool,
     /// Also the `ETag`; 0 until the profile is changed.
     pub version: u64,
     /// The log entry that last wrote the profile.
@@ -108,23 +123,34 @@ pub struct ShippingRuleBody {
     /// The subtotal from which on there is no fee.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub free_from: Option<MoneyBody>,
+    /// The tax rate of everything that is shipped to these countries; 0 is an export. Prices stay.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 10_000)]
+    pub tax_basis_points: Option<u16>,
 }
 
 impl ShippingRuleBody {
-    fn of(ShippingRule { countries, fee, free_from }: &ShippingRule) -> Self {
+    fn of(
+        ShippingRule { countries, fee, free_from }: &ShippingRule,
+        tax_basis_points: Option<u16>,
+    ) -> Self {
         let codes = countries.iter().map(|it| it.as_ref().map_or(REST_OF_WORLD, |it| it.as_str()));
         Self {
             countries: codes.map(str::to_owned).collect(),
             fee: MoneyBody::of(fee.amount, fee.currency),
             free_from: free_from.map(|amount| MoneyBody::of(amount, fee.currency)),
+            tax_basis_points,
         }
     }
 }
 
 impl ShopBody {
-    /// Shows the profile.
-    pub fn of(shop: &Shop) -> Self {
+    /// Shows the profile, and the settings that pages need.
+    pub fn of(shop: &Shop, settings: &SettingsExtra) -> Self {
         let profile = &shop.profile;
+        let rule = |(at, rule)| {
+            ShippingRuleBody::of(rule, profile.shipping_tax.get::<usize>(at).copied().flatten())
+        };
 
         let Pages { terms, privacy, returns } = profile.pages.clone();
         Self {
@@ -140,7 +166,11 @@ impl ShopBody {
             seller: SellerBody::of(&profile.seller),
             pages: PagesBody { terms, privacy, returns },
             terms_version: shop.terms_version(),
-            shipping: profile.shipping.iter().map(ShippingRuleBody::of).collect(),
+            shipping: profile.shipping.iter().enumerate().map(rule).collect(),
+            intro: profile.intro.clone(),
+            payment_instructions: profile.payment_instructions.clone(),
+            code_login: settings.code_login,
+            show_customers: settings.show_customers,
             tax_basis_points: profile.tax_basis_points,
             version: shop.row.version,
             revision: shop.row.updated.revision.get(),
@@ -228,6 +258,12 @@ patch! {
         /// All rules; each country may be in one.
         #[schema(max_items = 50)]
         pub shipping: Option<Vec<ShippingRuleBody>>,
+        /// A few lines of plain text for the front page.
+        #[schema(max_length = 1_000, example = "Small runs, made in Porto.")]
+        pub intro: Option<String>,
+        /// How to pay by transfer, in plain text.
+        #[schema(max_length = 1_000, example = "IBAN DE02 1203 0000 0000 2020 51")]
+        pub payment_instructions: Option<String>,
         /// 1900 is 19 %. Orders that exist keep their rate.
         #[schema(maximum = 10_000)]
         pub tax_basis_points: Option<u16>,

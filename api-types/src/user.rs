@@ -10,6 +10,7 @@ use crate::patch::patch;
 use crate::words;
 
 /// The caller. A user without an account, such as a shop's own, has neither address nor name here.
+/// An account that a sign-in code made has no name and no phone number until its owner adds them.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = User)]
 pub struct UserBody {
@@ -28,6 +29,10 @@ pub struct UserBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     pub role: words::Role,
+    /// `false` for an account that a sign-in code made, until its owner sets one.
+    #[serde(default = "crate::product::yes")]
+    #[schema(required = true)]
+    pub has_password: bool,
     /// Whether their logins ask for a code.
     #[serde(default)]
     #[schema(required = true)]
@@ -80,7 +85,7 @@ patch! {
     #[derive(Default, Serialize, Deserialize, ToSchema)]
     #[schema(example = json!({ "role": "support" }))]
     pub struct UserChange {
-        /// Staff need an account.
+        /// Staff need an account with a password.
         pub role: String as words::Role,
         /// `true` blocks the user, `false` unblocks them.
         pub blocked: bool,

@@ -200,7 +200,7 @@ words! {
         SessionReuse "session_reuse", Promoted "promoted", Order "order", Create "create",
         Confirm "confirm", Lookup "lookup", Void "void", Refund "refund",
         SecondFactorChanged "second_factor_changed", SecondFactorGuessed "second_factor_guessed",
-        Mailing "mailing", PlaceEnded "place_ended"
+        Mailing "mailing", PlaceEnded "place_ended", UsePassword "use_password"
     }
     /// Whether there will be another attempt.
     EffectState { Waiting "waiting", Failed "failed" }

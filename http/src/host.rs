@@ -8,6 +8,7 @@ use firstcome_api_types::country::Country;
 use firstcome_domain::Millis;
 use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::row::Shop;
 use futures_util::future::BoxFuture;
 use http::StatusCode;
@@ -54,6 +55,8 @@ pub struct ShopState {
     pub level: Level,
     /// The time to pay, unless a sale has its own.
     pub pay_within_seconds: i64,
+    /// The settings that the profile repeats.
+    pub settings: Arc<SettingsExtra>,
 }
 
 /// What pages need of a node's configuration.

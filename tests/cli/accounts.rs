@@ -28,7 +28,8 @@ fn mailed_code(data: &[PathBuf], email: &str) -> String {
         let mails =
             files.flatten().filter_map(|file| std::fs::read_to_string(file.ok()?.path()).ok());
         let mut ours = mails.filter(|mail| mail.contains(&format!("To: {email}")));
-        let is_code = |line: &&str| line.len() == 6 && line.bytes().all(|b| b.is_ascii_digit());
+        let is_code =
+            |line: &&str| matches!(line.len(), 6 | 8) && line.bytes().all(|b| b.is_ascii_digit());
         ours.find_map(|mail| mail.lines().map(str::trim).find(is_code).map(str::to_owned))
     })
 }
@@ -328,4 +329,23 @@ fn the_e_mail_address_is_changed_with_a_code() {
     ann.types(0, "login --email new@example.com --password-file password.txt");
     let data = ann.types(0, "account export");
     assert!(data.contains(r#""email": "new@example.com""#), "{data}");
+}
+
+#[test]
+fn a_customer_logs_in_with_a_mailed_code() {
+    let cluster = Cluster::start(&[]);
+    let home = tempfile::tempdir().expect("a directory");
+    let url = format!("http://{}", cluster.api(1));
+    let login = |more: &[&str]| {
+        run(
+            home.path(),
+            &[&["login", "--url", &url, "--email", "ann@example.com", "--by-mail"], more].concat(),
+        )
+    };
+    let asked = login(&[]);
+    assert!(stdout(&asked).contains("again with --code"), "{}", stderr(&asked));
+    let data = cluster.directory().join("data");
+    let mailed = mailed_code(&[0, 1, 2].map(|at| data.join(cluster.name(at))), "ann@example.com");
+    let (first, again) = (login(&["--code", &mailed]), login(&["--code", &mailed]));
+    assert_eq!((code(&first), code(&again)), (0, 1), "{}", stderr(&first));
 }

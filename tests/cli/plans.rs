@@ -102,3 +102,29 @@ fn a_withdrawn_code_is_refused() {
     let refused = shop.exits(1, &format!("order create --sale {sale} --access-code {code}"));
     assert!(refused.contains("access_code_invalid"), "{refused}");
 }
+
+#[test]
+fn the_seller_sees_customers_parcels_and_revenue() {
+    let shop = Shop::start();
+    let runner = shop.field("product create --name Runner --price 119EUR --stock 0", "id");
+    let [small, large] = [41, 42].map(|size| {
+        shop.field(
+            &format!("product create --parent {runner} --option Size={size} --stock 3"),
+            "id",
+        )
+    });
+    let sorted = shop.json(&format!("product update {runner} --sort-variants {large},{small}"));
+    assert_eq!(sorted["variants"][0]["id"], large.as_str());
+    assert!(
+        shop.exits(1, &format!("product update {runner} --sort-variants {large}"))
+            .contains("each variant")
+    );
+
+    shop.exits(2, "shop set --currency EUR --shipping *=0EUR@much");
+    shop.exits(0, "shop set --currency EUR --shipping *=0EUR@19");
+    let order = shop.field(&format!("order create --product {small} --address {HOME}"), "id");
+    assert_eq!(shop.json(&format!("order pay {order}"))["tax"]["amount"], 1_900);
+    assert_eq!(shop.json(&format!("order customers {order}"))["data"][0]["name"], "Kim");
+    assert!(shop.exits(0, "export parcels --reason Courier").contains("1 x Runner"));
+    assert!(shop.exits(0, "payment revenue --days 2").contains("119.00"));
+}

@@ -77,15 +77,17 @@ impl ProfileSource {
     /// The profile as this node has it now; the last one, if its rows cannot be read.
     pub(crate) fn current(&self) -> Arc<Profile> {
         let latest = Arc::clone(&self.latest.read());
-        let Some(ShopState { shop, level, pay_within_seconds }) = self.host.shop() else {
+        let Some(ShopState { shop, level, pay_within_seconds, settings }) = self.host.shop() else {
             return latest;
         };
-        let settings = (level, pay_within_seconds);
-        let known = (latest.level, latest.pay_within_seconds);
-        if shop.row.version == latest.details.version && settings == known {
+        let (cluster, shown) = ((level, pay_within_seconds), &latest.details);
+        let is_known = cluster == (latest.level, latest.pay_within_seconds)
+            && (shop.row.version, settings.code_login, settings.show_customers)
+                == (shown.version, shown.code_login, shown.show_customers);
+        if is_known {
             return latest;
         }
-        let new = with_defaults(ShopBody::of(&shop), settings, &self.defaults);
+        let new = with_defaults(ShopBody::of(&shop, &settings), cluster, &self.defaults);
         *self.latest.write() = Arc::clone(&new);
         new
     }

@@ -64,6 +64,8 @@ pub(crate) enum Budget {
     Customer,
     /// Sign-up, login and what comes before them. Passwords are hashed in a pool of their own.
     Auth,
+    /// Sign-in by code, which hashes nothing. It shares the places of `Auth`, but not its rate limits.
+    SignIn,
     /// All staff requests.
     Admin,
     /// Files that staff send: each is in memory while it is worked through.
@@ -76,7 +78,9 @@ impl Budget {
     /// The budget of a request that may come first.
     pub(crate) const fn reserved_if(self, is_first: bool) -> Self {
         match self {
-            Self::PublicRead | Self::Image | Self::Customer | Self::Auth if is_first => {
+            Self::PublicRead | Self::Image | Self::Customer | Self::Auth | Self::SignIn
+                if is_first =>
+            {
                 Self::Reserved
             }
             other => other,
@@ -180,7 +184,7 @@ impl Budgets {
             Budget::Payment => (&self.payment, 500),
             Budget::Callback => (&self.callback, 1000),
             Budget::Customer => (&self.customer, 500),
-            Budget::Auth => (&self.auth, 1000),
+            Budget::Auth | Budget::SignIn => (&self.auth, 1000),
             Budget::Admin => (&self.admin, 1000),
             Budget::Import => (&self.import, 1000),
             Budget::Reserved => (&self.reserved, 3000),

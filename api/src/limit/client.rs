@@ -30,7 +30,7 @@ impl RateLimits {
         let is_stranger = match peer.bare_proxy {
             BareProxy::Yes => true,
             // It may be the shop's own server: only passwords, mails and metrics are kept from it.
-            BareProxy::Maybe => matches!(budget, Budget::Auth | Budget::Unbounded),
+            BareProxy::Maybe => matches!(budget, Budget::Auth | Budget::SignIn | Budget::Unbounded),
             BareProxy::No => false,
         };
         if is_stranger {

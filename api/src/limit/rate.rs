@@ -84,6 +84,8 @@ pub struct RateLimits {
     pub auth_account: Option<Rate>,
     /// Mails with a code or a link, per address.
     pub verification_ip: Option<Rate>,
+    /// Requests for sign-in codes and logins with them, per address.
+    pub sign_in_ip: Option<Rate>,
     /// Wrong access codes, per address.
     pub access_code_ip: Option<Rate>,
     /// The same, per account, also for clients on this machine.
@@ -112,6 +114,7 @@ impl Default for RateLimits {
             auth_ip: Some(Rate::new(10, Duration::from_mins(1))),
             auth_account: Some(Rate::new(5, Duration::from_mins(1))),
             verification_ip: Some(Rate::new(20, Duration::from_hours(1))),
+            sign_in_ip: Some(Rate::new(600, Duration::from_hours(1))),
             access_code_ip: Some(Rate::new(60, Duration::from_mins(10))),
             access_code_account: Some(Rate::new(10, Duration::from_mins(10))),
             loopback: false,
@@ -151,7 +154,7 @@ impl Client {
 /// so tight that a few retries at a busy node would use them up.
 pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
     let is_unavailable = matches!(code, Code::Overloaded | Code::NoQuorum | Code::NotReady);
-    code == Code::AuthBusy || (budget == Budget::Auth && is_unavailable)
+    code == Code::AuthBusy || (matches!(budget, Budget::Auth | Budget::SignIn) && is_unavailable)
 }
 
 /// What one customer has: an IPv4 address, or the first half of an IPv6 address.
@@ -310,6 +313,7 @@ pub(crate) struct Limits {
     auth_ip: Option<Limit>,
     auth_account: Option<Limit>,
     verification_ip: Option<Limit>,
+    sign_in_ip: Option<Limit>,
     pub(super) access_code_ip: Option<Limit>,
     pub(super) access_code_account: Option<Limit>,
 }
@@ -331,6 +335,7 @@ impl Limits {
             auth_ip: limit("auth-ip", limits.auth_ip),
             auth_account: limit("auth-account", limits.auth_account),
             verification_ip: limit("verification-ip", limits.verification_ip),
+            sign_in_ip: limit("sign-in-ip", limits.sign_in_ip),
             access_code_ip: limit("access-code-ip", limits.access_code_ip),
             access_code_account: limit("access-code-account", limits.access_code_account),
         }
@@ -355,6 +360,7 @@ impl Limits {
             Budget::Purchase => &self.purchase_ip,
             Budget::Payment => &self.payment_ip,
             Budget::Auth => &self.auth_ip,
+            Budget::SignIn => &self.sign_in_ip,
             Budget::Unbounded
             | Budget::ClusterStatus
             | Budget::StateHash
@@ -384,6 +390,7 @@ impl Limits {
             | Budget::PublicRead
             | Budget::Image
             | Budget::Callback
+            | Budget::SignIn
             | Budget::Reserved => &None,
         };
         limit.as_ref()

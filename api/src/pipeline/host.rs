@@ -72,6 +72,7 @@ impl Host for NodeHost {
             shop: rows.shop(),
             level: rows.level(),
             pay_within_seconds: rows.settings().pay_within_ms / 1000,
+            settings: rows.get(()).unwrap_or_default(),
         });
         read.ok()
     }

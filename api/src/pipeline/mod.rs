@@ -328,7 +328,7 @@ async fn shed(
 /// it limits only passwords and mails: not those who are logged in, and not the callbacks of payment
 /// providers, which a stranger could otherwise crowd out.
 fn limited_address(route: &Spec, address: ClientAddress) -> Option<IpAddr> {
-    let is_open_to_abuse = matches!(route.budget, Budget::Auth)
+    let is_open_to_abuse = matches!(route.budget, Budget::Auth | Budget::SignIn)
         && !matches!(route.operation.name, "refresh_session" | "log_out");
     (!address.is_shared || is_open_to_abuse).then_some(address.ip)
 }
@@ -537,7 +537,11 @@ fn success(
         headers.insert(header::CACHE_CONTROL, control);
     }
     if answer.immutable_tag.is_some() {
-        let control = HeaderValue::from_static("public, max-age=31536000, immutable");
+        let control = HeaderValue::from_static(if answer.may_change {
+            "public, max-age=3600"
+        } else {
+            "public, max-age=31536000, immutable"
+        });
         headers.insert(header::CACHE_CONTROL, control);
     }
     if let Some(opens_at) = answer.polled_opening {

@@ -179,6 +179,7 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
         }
         Refusal::NotWaiting => new(C::NotWaiting),
         Refusal::EntryRemoved => new(C::EntryRemoved),
+        Refusal::CodeLoginOff => new(C::CodeLoginOff),
         Refusal::NotSoldOut => new(C::NotSoldOut),
         Refusal::WaitlistFull { limit } => new(C::WaitlistFull).member("limit", *limit),
     }
@@ -416,6 +417,7 @@ mod tests {
             "already_waiting", 409, &["waitlist_entry_id"];
         Refusal::NotWaiting => Refusal::NotWaiting, "not_waiting", 409, &[];
         Refusal::EntryRemoved => Refusal::EntryRemoved, "entry_removed", 409, &[];
+        Refusal::CodeLoginOff => Refusal::CodeLoginOff, "code_login_off", 409, &[];
         Refusal::NotSoldOut => Refusal::NotSoldOut, "not_sold_out", 409, &[];
         Refusal::WaitlistFull { .. } => Refusal::WaitlistFull { limit: 20 },
             "waitlist_full", 409, &["limit"];

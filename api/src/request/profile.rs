@@ -16,7 +16,7 @@ use crate::problem::Problem;
 /// The order in which a response lists invalid fields.
 const ORDER: &str = "name url time_zone currency country logo accent_color tax_basis_points seller \
     legal_name address phone registration email pages terms privacy returns shipping countries fee \
-    free_from amount";
+    free_from amount intro payment_instructions";
 
 /// Makes a change to a profile, unless a field is invalid.
 pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Problem> {
@@ -30,6 +30,10 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Pro
     merge(&mut profile.logo, change.logo, |id| fields.image("/logo", &id));
     merge(&mut profile.accent_color, change.accent_color, |text| color(&text, fields));
     merge(&mut profile.tax_basis_points, change.tax_basis_points, Some);
+    merge(&mut profile.intro, change.intro, |it| fields.tidy_if_any("/intro", Some(it), true));
+    merge(&mut profile.payment_instructions, change.payment_instructions, |it| {
+        fields.tidy_if_any("/payment_instructions", Some(it), true)
+    });
     match change.seller {
         Some(Some(change)) => seller(change, &mut profile.seller, fields),
         Some(None) => profile.seller = Seller::default(),
@@ -41,6 +45,10 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Pro
         None => {}
     }
     if let Some(rules) = change.shipping {
+        profile.shipping_tax = rules.iter().flatten().map(|rule| rule.tax_basis_points).collect();
+        if profile.shipping_tax.iter().all(Option::is_none) {
+            profile.shipping_tax.clear();
+        }
         let rules = rules.iter().flatten().enumerate();
         profile.shipping = rules.map(|(at, rule)| shipping(at, rule, fields)).collect();
     }

@@ -12,7 +12,8 @@ pub(crate) fn user_body(keys: &Keys, user: &User) -> Result<UserBody, Problem> {
     let opened = UnlockedAccount::of(keys, user)?;
     let email = opened.as_ref().map(UnlockedAccount::email).transpose()?;
     let profile = opened.as_ref().map(UnlockedAccount::profile).transpose()?;
-    let (name, phone) = profile.map(|profile| (profile.name, profile.phone)).unzip();
+    let given = |text: String| (!text.is_empty()).then_some(text);
+    let (name, phone) = profile.map(|it| (given(it.name), given(it.phone))).unwrap_or_default();
     let external = external_name(keys, user)?;
     let (issuer, external_subject) = external.map(|it| (it.issuer, it.subject)).unzip();
     let stamps = Stamps::of(user);
@@ -22,6 +23,7 @@ pub(crate) fn user_body(keys: &Keys, user: &User) -> Result<UserBody, Problem> {
         email: email.map(|email| email.as_str().to_owned()),
         name,
         phone,
+        has_password: user.has_password(),
         external_subject,
         issuer,
         role: user.role.as_str().into(),

@@ -37,6 +37,8 @@ fn routes() -> Routes {
     let routes = shop::draw::register(routes);
     let routes = shop::outcome::register(routes);
     let routes = admin::line::register(routes);
+    let routes = admin::revenue::register(routes);
+    let routes = account::sign_in::register(routes);
     let routes = admin::access_code::register(routes);
     let routes = admin::message::register(routes);
     let routes = admin::order::register(admin::stock::register(routes));

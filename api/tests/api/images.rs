@@ -138,3 +138,39 @@ async fn level_1_has_no_pictures() {
         ask.send().await.is_problem(409, "feature_unavailable");
     }
 }
+
+#[tokio::test]
+async fn a_small_size_is_served_in_place_of_its_picture_and_goes_with_it() {
+    let site = Site::start().await;
+    let (large, small) = (png(1, 9_000), png(2, 900));
+    let image = upload(&site, &large).send().await.is(201);
+    let (id, url) = (image["id"].as_str().unwrap(), image["url"].as_str().unwrap());
+    let shrink = async |of: &str, file: &[u8]| {
+        let ask = site.post(&format!("{IMAGES}?small_of={of}")).token(&site.operator());
+        ask.raw("image/png", file.into()).send().await
+    };
+    let served = async |file: &[u8], control| {
+        let reply = site.get(&format!("{url}?size=small")).send().await;
+        assert!(reply.body == file && reply.header("cache-control") == Some(control), "{control}");
+    };
+    served(&large, "public, max-age=3600").await;
+    assert_eq!(
+        shrink(id, &large).await.is_problem(422, "validation_failed")["errors"][0]["code"],
+        "not_smaller"
+    );
+    shrink("7", &small).await.is_problem(422, "validation_failed");
+    let stored = shrink(id, &small).await.is(201);
+    assert_eq!(shrink(id, &png(3, 800)).await.is(201), stored, "caches have the first");
+    served(&small, "public, max-age=31536000, immutable").await;
+    assert!(site.get(url).send().await.body == large);
+    assert_eq!(listed(&site, IMAGES).await.len(), 1);
+    site.get(&format!("{url}?size=tiny")).send().await.is_problem(422, "validation_failed");
+
+    let remove = async |id: &str| {
+        site.ask("DELETE", &format!("{IMAGES}/{id}")).token(&site.operator()).send().await.status
+    };
+    assert_eq!(remove(stored["id"].as_str().unwrap()).await, 409);
+    assert!(remove(id).await < 300);
+    site.get(stored["url"].as_str().unwrap()).send().await.is_problem(404, "not_found");
+    shrink(id, &small).await.is_problem(404, "not_found");
+}

@@ -43,6 +43,7 @@ mod restored;
 mod second_factor;
 mod shared_reads;
 mod shop;
+mod sign_in;
 mod staff;
 mod strangers;
 mod streams;

@@ -1,5 +1,6 @@
 //! When plans change: what staff can correct, and what the people concerned are told.
 
+mod desk;
 mod line;
 mod messages;
 mod orders;

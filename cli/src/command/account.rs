@@ -38,6 +38,9 @@ enum Verb {
         /// File with your password; - is standard input. Without it, it is asked for.
         #[arg(long, value_name = "FILE")]
         password_file: Option<PathBuf>,
+        /// In place of the password: a code that `firstcome login --by-mail` has had mailed.
+        #[arg(long, value_name = "CODE", conflicts_with = "password_file")]
+        sign_in_code: Option<String>,
     },
     /// Enter the code; from then on you log in with the new address.
     ConfirmEmail {
@@ -55,16 +58,23 @@ enum Verb {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = args.remote.authenticated_client()?;
     match args.verb {
-        Verb::ChangeEmail { email, password_file } => {
+        Verb::ChangeEmail { email, password_file, sign_in_code } => {
             let next = format!(
                 "check the mail to {email}, then run: firstcome account confirm-email --email \
                  {email} --code CODE\n"
             );
             let send = async |current_password| {
-                let body = EmailChangeRequest { email: email.clone(), current_password };
+                let (email, sign_in_code) = (email.clone(), sign_in_code.clone());
+                let body = EmailChangeRequest { email, current_password, sign_in_code };
                 client.send(op::request_email_change(&body)).await
             };
-            let response = password::read_current(password_file.as_deref())?.send(send).await?;
+            let response = if sign_in_code.is_some() {
+                send(None).await?
+            } else {
+                password::read_current(password_file.as_deref())?
+                    .send(async |it| send(Some(it)).await)
+                    .await?
+            };
             print(&response, format, |_: &Value| next)
         }
         Verb::Export => {

@@ -44,12 +44,21 @@ enum Verb {
         /// zone, the same with an offset, or a duration before now such as -24h.
         #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
         placed_after: Option<String>,
-        /// Add the delivery addresses; who takes them and why goes into the audit log.
+        /// Add addresses, and customers' names and e-mail addresses; who takes them and why goes into the audit log.
         #[arg(long, requires = "reason")]
         addresses: bool,
         /// Why you need the addresses, 1 to 200 characters.
         #[arg(long, requires = "addresses")]
         reason: Option<String>,
+    },
+    /// For a courier: one line for each paid order that waits to be shipped.
+    Parcels {
+        /// Only orders of this sale (sal_...).
+        #[arg(long, value_parser = parse::id)]
+        sale: Option<String>,
+        /// Why you need the addresses, 1 to 200 characters.
+        #[arg(long)]
+        reason: String,
     },
     /// All products with their general stock.
     Products,
@@ -75,6 +84,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
                 .filter("placed_after", placed_after)
                 .filter("addresses", addresses.then_some(true))
                 .filter("reason", reason.as_ref())
+        }
+        Verb::Parcels { sale, reason } => {
+            op::export_parcels().filter("sale_id", sale.as_ref()).query("reason", reason)
         }
         Verb::Products => op::export_products(),
         Verb::Entries { sale } => op::export_waitlist_entries().query("sale_id", sale),

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use firstcome_api_types::auth::LoginRequest;
+use firstcome_api_types::auth::{CodeLoginRequest, EmailRequest};
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use http::header::RETRY_AFTER;
@@ -23,6 +24,7 @@ Examples:
   firstcome login --email ann@example.com                 asks for the password
   firstcome login --email ann@example.com --password-file password.txt
   firstcome login --email ann@example.com --code 123456   with a second factor
+  firstcome login --email ann@example.com --by-mail       with a code from a mail
   pass show shop | firstcome login --email ann@example.com
   firstcome order list                                    as ann@example.com
   firstcome logout
@@ -43,6 +45,10 @@ pub(crate) struct Args {
     /// asked for if there is a terminal.
     #[arg(long)]
     code: Option<String>,
+    /// For customers: have a code mailed instead of giving a password. Without a terminal, run it again
+    /// with --code.
+    #[arg(long, conflicts_with = "password_file")]
+    by_mail: bool,
     /// How long to keep trying while the node is too busy to check the password.
     #[arg(long, default_value = "5m", value_name = parse::DURATION, value_parser = parse::seconds)]
     wait: u64,
@@ -68,7 +74,15 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         }
         Ok(response)
     };
-    let response = password::read_current(args.password_file.as_deref())?.send(send).await?;
+    let response = if args.by_mail {
+        let Some(code) = mailed_code(&client, &email, args.code.clone(), json).await? else {
+            return Ok(Exit::Done);
+        };
+        let body = CodeLoginRequest { email: email.clone(), code, terms_version: None };
+        client.send(op::log_in_with_code(&body)).await?
+    } else {
+        password::read_current(args.password_file.as_deref())?.send(send).await?
+    };
     if !response.status.is_success() {
         let mut refusal = response.refusal();
         if response.has_code(Code::SecondFactorRequired) {
@@ -89,6 +103,28 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         output::line(&format!("logged in as {email} at {}", client.base()));
     }
     Ok(Exit::Done)
+}
+
+/// The code that was given, or else a new one from the mail; `None` if there is no terminal to ask at.
+async fn mailed_code(
+    client: &Client,
+    email: &str,
+    given: Option<String>,
+    json: bool,
+) -> anyhow::Result<Option<String>> {
+    if given.is_some() {
+        return Ok(given);
+    }
+    let sent =
+        client.send_ok(op::request_sign_in_code(&EmailRequest { email: email.to_owned() })).await?;
+    if json {
+        output::json(&sent.body);
+    } else if std::io::stdin().is_terminal() {
+        return Ok(Some(output::ask("Code from the mail: ")?));
+    } else {
+        output::line(&format!("check the mail to {email}, then run this again with --code CODE"));
+    }
+    Ok(None)
 }
 
 /// Forgets the user's earlier logins at other nodes of the cluster. Those of other users stay.

@@ -6,6 +6,7 @@ pub(super) mod place;
 mod refund;
 
 use clap::{ArgGroup, Subcommand};
+use firstcome_api_types::audit::OrdersRevealRequest;
 use firstcome_api_types::audit::RevealRequest;
 use firstcome_api_types::extension::NewExtension;
 use firstcome_api_types::op;
@@ -139,6 +140,15 @@ enum Verb {
         /// Why you need it, 1 to 200 characters.
         #[arg(long)]
         reason: String,
+    },
+    /// Staff: show the customers of up to 100 orders, with one entry in the audit log.
+    Customers {
+        /// Order ids (ord_...).
+        #[arg(required = true, value_parser = parse::id)]
+        ids: Vec<String>,
+        /// Why you need them; required unless the setting `show_customers` is on.
+        #[arg(long)]
+        reason: Option<String>,
     },
     /// Staff: give an unpaid order more time to pay.
     Extend {
@@ -301,6 +311,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::WithdrawReturn { id } => op::withdraw_return(&id_of(&id).await?).call,
         Verb::Settle { id, reference } => {
             op::settle_order(id.as_str(), &PaidOutside { reference }).call
+        }
+        Verb::Customers { ids, reason } => {
+            let request = op::reveal_orders(&OrdersRevealRequest { order_ids: ids, reason });
+            return show(&client, request, format, object).await;
         }
         Verb::Reveal { id, reason } => {
             op::reveal_order(id.as_str(), &RevealRequest { reason }).call

@@ -12,6 +12,7 @@ use firstcome_api_types::payment::{
 };
 use firstcome_api_types::payment_method::MethodsBody;
 use firstcome_api_types::reconciliation::{NewReconciliation, ReconciliationBody};
+use firstcome_api_types::revenue::DayBody;
 use firstcome_domain::Role;
 use serde_json::Value;
 use tokio::time::{sleep, timeout};
@@ -79,6 +80,12 @@ enum Attention {
 
 #[derive(Subcommand)]
 enum Verb {
+    /// Show what the whole shop has taken and given back on each day.
+    Revenue {
+        /// How many days, today included; up to 366.
+        #[arg(long, default_value_t = 30, value_parser = parse::count::<u16>)]
+        days: u16,
+    },
     /// List the payment providers, and whether each can be used now.
     Methods,
     /// Staff: list the payments that need attention.
@@ -161,6 +168,15 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         show(&client, request, format, object).await
     };
     match args.verb {
+        Verb::Revenue { days } => {
+            let table = |revenue: &Value| {
+                let headers = ["DAY", "ORDERS", "PAID", "REFUNDED", "NET"];
+                output::object_with_table(revenue, "days", &headers, |it: &DayBody| {
+                    cells![it.date, it.orders, it.paid, it.refunded, it.net]
+                })
+            };
+            show(&client, op::get_revenue().query("days", days), format, table).await
+        }
         Verb::Methods => show(&client, op::list_payment_methods(), format, methods).await,
         Verb::Show { id } => {
             show(&client, op::get_any_payment(&id.payment_id(&client).await?), format, object).await

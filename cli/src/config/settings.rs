@@ -229,6 +229,7 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "limits.auth_ip" => Rate(limits.auth_ip);
     "limits.auth_account" => Rate(limits.auth_account);
     "limits.verification_ip" => Rate(limits.verification_ip);
+    "limits.sign_in_ip" => Rate(limits.sign_in_ip);
     "limits.access_code_ip" => Rate(limits.access_code_ip);
     "limits.access_code_account" => Rate(limits.access_code_account);
     "limits.loopback" => Flag(limits.loopback);

@@ -28,6 +28,17 @@ mail-sign-up-code-outro =
 
     If you did not want to sign up, you can ignore this mail. Nothing happens without the code.
 
+mail-sign-in-code-subject = Your sign-in code for { $shop }
+mail-sign-in-code-intro = Use this code to sign in at { $shop }:
+# Follows the code.
+mail-sign-in-code-outro =
+    It is valid for 10 minutes. Please keep it to yourself: nobody from { $shop } will ever ask you for it.
+
+    If you did not ask for it, you can ignore this mail. Nothing happens without the code.
+
+mail-use-password-subject = Sign in at { $shop } with your password
+mail-use-password-body = Someone, probably you, asked for a sign-in code at { $shop }. Your account needs more protection than a code gives, so please sign in with your password.
+
 mail-already-registered-subject = You already have an account at { $shop }
 mail-already-registered-body =
     Someone, probably you, tried to sign up at { $shop } with this e-mail address, or to move another account to it. It already has an account, so nothing was changed.

@@ -294,6 +294,8 @@ problem-overloaded-detail = The node is handling too many requests. Retry after 
 
 problem-auth_busy-title = Too many logins
 problem-auth_busy-detail = The node is checking as many passwords as it can. Retry after the time in Retry-After.
+problem-code_login_off-detail = This shop does not send sign-in codes. Sign in with a password.
+problem-code_login_off-title = Sign-in by code is off
 
 problem-no_quorum-title = No quorum
 problem-no_quorum-detail = A majority of nodes cannot be reached. Retry after the time in Retry-After.

@@ -22,6 +22,16 @@ mail-sign-up-code-outro =
 
     가입을 요청하지 않으셨다면 이 메일을 무시하셔도 됩니다. 코드가 없으면 아무 일도 일어나지 않습니다.
 
+mail-sign-in-code-subject = { $shop } 로그인 코드
+mail-sign-in-code-intro = 아래 코드로 { $shop }에 로그인하세요.
+mail-sign-in-code-outro =
+    코드는 10분 동안 유효합니다. 다른 사람에게 알려 주지 마세요. { $shop }에서는 코드를 묻지 않습니다.
+
+    직접 요청하지 않으셨다면 이 메일은 무시하셔도 됩니다. 코드 없이는 아무 일도 일어나지 않습니다.
+
+mail-use-password-subject = { $shop }에는 비밀번호로 로그인해 주세요
+mail-use-password-body = { $shop } 로그인 코드가 요청되었습니다. 이 계정은 보안을 위해 코드로 로그인할 수 없으니 비밀번호로 로그인해 주세요.
+
 mail-already-registered-subject = { $shop } 계정이 이미 있습니다
 mail-already-registered-body =
     { $shop }에서 이 이메일 주소로 가입하거나 다른 계정의 주소를 이 주소로 바꾸려는 요청이 있었습니다. 이미 계정이 있는 주소이므로 아무것도 변경하지 않았습니다.

@@ -291,6 +291,8 @@ problem-overloaded-detail = 처리 중인 요청이 너무 많습니다. Retry-A
 
 problem-auth_busy-title = 로그인 혼잡
 problem-auth_busy-detail = 이 노드가 확인할 비밀번호가 너무 많습니다. Retry-After만큼 기다린 뒤 다시 시도하세요.
+problem-code_login_off-detail = 이 상점은 로그인 코드를 보내지 않습니다. 비밀번호로 로그인해 주세요.
+problem-code_login_off-title = 코드 로그인을 사용할 수 없습니다
 
 problem-no_quorum-title = 과반수 없음
 problem-no_quorum-detail = 과반수 노드에 닿을 수 없습니다. Retry-After만큼 기다리세요.

@@ -42,6 +42,10 @@ pub enum Template {
     SecondFactorChanged,
     /// The right password was entered with many wrong codes.
     SecondFactorGuessed,
+    /// The code that signs in.
+    SignInCode { code: String },
+    /// Somebody asked for such a code, and the account takes none.
+    UsePassword,
 }
 
 impl Template {
@@ -56,6 +60,8 @@ impl Template {
             Self::SessionReuse => "session_reuse",
             Self::SecondFactorChanged => "second_factor_changed",
             Self::SecondFactorGuessed => "second_factor_guessed",
+            Self::SignInCode { .. } => "sign_in_code",
+            Self::UsePassword => "use_password",
         }
     }
 }

@@ -32,6 +32,14 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
             let body = vec![text("mail-sign-up-code-intro"), code, text("mail-sign-up-code-outro")];
             ("mail-sign-up-code-subject", body)
         }
+        Template::SignInCode { code } => {
+            let code = Block::Code(code.clone());
+            let body = vec![text("mail-sign-in-code-intro"), code, text("mail-sign-in-code-outro")];
+            ("mail-sign-in-code-subject", body)
+        }
+        Template::UsePassword => {
+            ("mail-use-password-subject", vec![text("mail-use-password-body")])
+        }
         Template::PasswordReset { token } => {
             let link = shop.reset_link(token);
             let reset = link.map_or_else(|| Block::Code(token.clone()), Block::Link);
@@ -72,11 +80,11 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
 /// The page that a mail ends with, and the label of its button.
 const fn page_of(template: &Template) -> Option<(&'static str, Page)> {
     match template {
-        Template::PasswordReset { .. } => None,
+        Template::PasswordReset { .. } | Template::SignInCode { .. } => None,
         Template::SignUpCode { .. } | Template::EmailChangeCode { .. } | Template::EmailChanged => {
             Some(("mail-link-home", Page::Home))
         }
-        Template::AlreadyRegistered | Template::SessionReuse => {
+        Template::AlreadyRegistered | Template::SessionReuse | Template::UsePassword => {
             Some(("mail-link-login", Page::Login))
         }
         Template::PasswordChanged

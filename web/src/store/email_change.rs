@@ -38,7 +38,8 @@ fn address_page(v: &Visit, problem: Option<&Problem>) -> Page {
 pub(super) async fn request(v: &Visit) -> Result<Page, PageError> {
     let body = EmailChangeRequest {
         email: v.form_value("email").to_owned(),
-        current_password: password(v, "current_password"),
+        current_password: Some(password(v, "current_password")),
+        sign_in_code: None,
     };
     match v.send(op::request_email_change(&body)).await {
         Ok(_) => Ok(code_page(v, None)),

@@ -1,6 +1,8 @@
-//! Six-digit codes, and the sealed letters that carry them.
+//! Codes, and the sealed letters that carry them.
 
+use firstcome_domain::command::SignInCode;
 use firstcome_domain::email_code::{CodePurpose, EmailCode};
+use firstcome_domain::kernel::identity::Digest;
 use firstcome_domain::value::{EmailIndex, Language, Sealed};
 use firstcome_domain::{EffectId, UserId, View as _};
 use firstcome_secrets::account::UnlockedAccount;
@@ -38,9 +40,21 @@ impl CodeScope {
         Ok(Self { purpose: CodePurpose::EmailChange, email, context })
     }
 
+    /// Signing in with this address, of this mailbox.
+    pub(super) fn sign_in(mailbox: Digest, address: &EmailAddress) -> Self {
+        let (email, context) =
+            (SignInCode::row_index(mailbox), format!("sign_in {}", address.as_str()));
+        Self { purpose: CodePurpose::SignIn, email, context }
+    }
+
+    /// A code opens an account by itself, and anybody can have one sent, so it is longer.
+    pub(super) fn digits(&self) -> u8 {
+        if self.purpose == CodePurpose::SignIn { 8 } else { 6 }
+    }
+
     /// A new code, and its MAC.
     pub(super) fn draw(&self, call: &Call) -> Result<(OneTimeCode, [u8; 32]), Problem> {
-        let code = OneTimeCode::draw().map_err(|_| Problem::new(Code::Internal))?;
+        let code = OneTimeCode::draw(self.digits()).map_err(|_| Problem::new(Code::Internal))?;
         let mac = self.mac(&call.ring()?.own.code.active.1, &code);
         Ok((code, mac))
     }

@@ -130,6 +130,7 @@ pub(crate) async fn verify_password(
     if let Some(until) = failures.and_then(|row| row.wait(now)) {
         return Err(Problem::new(Code::LoginThrottled).retry_from(until, now));
     }
+    let opened = opened.filter(|it| it.account.password_version > 0);
     let hash = opened.map(UnlockedAccount::password).transpose()?;
     let verified = call.app.passwords.verify(password, hash).await?;
     let (Some(opened), true) = (opened, verified.ok) else {
@@ -148,11 +149,21 @@ pub(crate) async fn new_password_hash(
     at: &str,
     opened: &UnlockedAccount<'_>,
 ) -> Result<String, Problem> {
+    require_strong(call, &password, at, opened)?;
+    Ok(call.app.passwords.hash(password).await?)
+}
+
+/// Checks a new password for an account.
+pub(super) fn require_strong(
+    call: &Call,
+    password: &Password,
+    at: &str,
+    opened: &UnlockedAccount<'_>,
+) -> Result<(), Problem> {
     let email = opened.email()?;
     let mut fields = Fields::default();
     fields.accept(at, password::check(password.as_ref(), &[email.local(), &shop_name(call)]));
-    fields.finish()?;
-    Ok(call.app.passwords.hash(password).await?)
+    fields.finish()
 }
 
 /// Seals the hash of a password.

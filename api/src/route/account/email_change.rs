@@ -14,7 +14,7 @@ use firstcome_services::mail::Template;
 
 use super::code::{CodeScope, sealed_letter};
 use super::credentials::read_email;
-use super::me::{current, unlock, verify};
+use super::me::{current, unlock, verify_either};
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::Call;
@@ -32,6 +32,7 @@ const REQUEST: Spec = Spec {
     codes: &[
         Code::LoginRefused,
         Code::LoginThrottled,
+        Code::EmailCodeInvalid,
         Code::EmailCodeTooSoon,
         Code::EmailCodeTooMany,
         Code::NotFound,
@@ -60,14 +61,14 @@ pub(crate) fn register(routes: Routes) -> Routes {
 }
 
 async fn request(call: Call) -> Result<ApiResponse, Problem> {
-    let me::EmailChangeRequest { email, current_password } = call.json()?;
+    let me::EmailChangeRequest { email, current_password, sign_in_code } = call.json()?;
     let (address, email) = read_email(&call, &email).await?;
     let user = current(&call).await?;
     let opened = unlock(&call, &user)?;
     if opened.email()?.as_str() == address.as_str() {
         return Err(Problem::field("/email", "unchanged", "the account has this address already"));
     }
-    verify(&call, current_password, &opened).await?;
+    verify_either(&call, (current_password, sign_in_code), &opened).await?;
     call.limit_mail()?;
     let (code, mac) = CodeScope::email_change(email, user.id, &opened)?.draw(&call)?;
     let template = Template::EmailChangeCode { code: code.as_str().to_owned() };
@@ -82,7 +83,7 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     let CodeRequest { email, code } = call.json()?;
     let (address, email) = read_email(&call, &email).await?;
     // Anything but six digits cannot be the code, so it needs no log entry.
-    let code = OneTimeCode::parse(&code).ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
+    let code = OneTimeCode::parse(&code, 6).ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
     let reply = call.propose_change(None, || change(&call, (&address, email), &code)).await?;
     let user = call.decided_user(&reply).await?;
     Ok(call.wrote(&user_body(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))

@@ -12,6 +12,8 @@ use firstcome_domain::user::User;
 use firstcome_domain::{Action, SessionId, UserId, View as _};
 use firstcome_secrets::account::{Profile, UnlockedAccount, seal_profile};
 
+use super::credentials::require_strong;
+use super::sign_in;
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{IfMatch, KeyRule, Spec};
 use crate::pipeline::call::{Call, PageRequest, Read};
@@ -56,6 +58,7 @@ const PASSWORD: Spec = Spec {
     codes: &[
         Code::LoginRefused,
         Code::LoginThrottled,
+        Code::EmailCodeInvalid,
         Code::NotFound,
         Code::VersionMismatch,
         Code::AuthBusy,
@@ -134,7 +137,7 @@ async fn changed(
     let opened = unlock(call, &user)?;
     let old = opened.profile()?;
     let mut fields = Fields::default();
-    let name = fields.text("/name", &change.name.unwrap_or(old.name), 50, false);
+    let name = change.name.map_or(old.name, |sent| fields.text("/name", &sent, 50, false));
     let phone = change.phone.filter(|sent| *sent != old.phone);
     let phone = phone.map_or(old.phone, |sent| fields.phone("/phone", &sent));
     fields.finish()?;
@@ -169,11 +172,37 @@ pub(super) async fn verify(
     })
 }
 
+/// The same with a password or a sign-in code, whichever the request has.
+pub(super) async fn verify_either(
+    call: &Call,
+    sent: (Option<Password>, Option<String>),
+    opened: &UnlockedAccount<'_>,
+) -> Result<(), Problem> {
+    match sent {
+        (Some(password), None) => verify(call, password, opened).await,
+        (None, Some(code)) => sign_in::confirm(call, &opened.email()?, &code).await,
+        (None, None) => Err(Problem::field(
+            "/current_password",
+            "required",
+            "is required, or else sign_in_code",
+        )),
+        (Some(_), Some(_)) => Err(Problem::field(
+            "/sign_in_code",
+            "invalid",
+            "must not be sent with current_password",
+        )),
+    }
+}
+
 async fn change_password(call: Call) -> Result<ApiResponse, Problem> {
-    let PasswordRequest { current_password, new_password } = call.json()?;
+    let PasswordRequest { current_password, sign_in_code, new_password } = call.json()?;
     let user = current(&call).await?;
     let opened = unlock(&call, &user)?;
-    verify(&call, current_password, &opened).await?;
+    if sign_in_code.is_some() {
+        // A weak password must not cost the code.
+        require_strong(&call, &new_password, "/new_password", &opened)?;
+    }
+    verify_either(&call, (current_password, sign_in_code), &opened).await?;
     let hash = new_password_hash(&call, new_password, "/new_password", &opened).await?;
     let ask = PasswordChange {
         password_version: opened.account.password_version,

@@ -11,6 +11,7 @@ mod login;
 pub(crate) mod me;
 pub(crate) mod node_proof;
 pub(crate) mod second_factor;
+pub(crate) mod sign_in;
 mod tokens;
 
 const TAG: &str = "accounts and sessions";

@@ -1,6 +1,10 @@
 //! Staff: personal data with a reason, and the log of what staff did.
 
+use firstcome_api_types::audit::{OrderCustomerBody, OrdersRevealBody, OrdersRevealRequest};
 use firstcome_api_types::op;
+use firstcome_api_types::user::UserBody;
+use firstcome_domain::command::OrdersReveal;
+use firstcome_domain::field;
 use std::sync::Arc;
 
 use firstcome_api_types::address::DeliveryAddress;
@@ -13,7 +17,7 @@ use firstcome_domain::user::{User, UserStatus};
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Action, Done, Outcome, Permission, UserId, View as _};
 use firstcome_raft::Executed;
-use firstcome_secrets::account::UnlockedAccount;
+
 use firstcome_secrets::seal::{DataKey, open_reason, seal_reason};
 use firstcome_services::order_archive;
 
@@ -22,9 +26,11 @@ use crate::openapi::spec::{KeyRule, Spec};
 use crate::pipeline::call::{Call, PageRequest, Read, unexpected};
 use crate::problem::Problem;
 use crate::request::address::open_address;
+use crate::request::fields;
 use crate::request::fields::Fields;
 use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
+use crate::response::user::user_body;
 use crate::route::routes::Routes;
 
 /// The longest reason.
@@ -40,6 +46,12 @@ const REVEAL_ORDER: Spec = Spec {
     budget: Budget::Admin,
     ..Spec::POST
 };
+const REVEAL_ORDERS: Spec = Spec {
+    operation: op::reveal_orders::OPERATION,
+    summary: "Shows the customers of up to 100 orders, with one entry in the audit log.",
+    ..REVEAL_ORDER
+};
+
 const REVEAL_USER: Spec = Spec {
     operation: op::reveal_user::OPERATION,
     tag: "staff: users",
@@ -62,7 +74,11 @@ const LIST: Spec = Spec {
 
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&REVEAL_ORDER, reveal_order).with(&REVEAL_USER, reveal_user).with(&LIST, list)
+    routes
+        .with(&REVEAL_ORDER, reveal_order)
+        .with(&REVEAL_ORDERS, reveal_orders)
+        .with(&REVEAL_USER, reveal_user)
+        .with(&LIST, list)
 }
 
 fn entry_body(call: &Call, entry: &AuditEntry) -> AuditEntryBody {
@@ -128,6 +144,43 @@ async fn reveal_order(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&body, &reply)
 }
 
+async fn reveal_orders(call: Call) -> Result<ApiResponse, Problem> {
+    let OrdersRevealRequest { order_ids, reason } = call.json()?;
+    fields::require(field::check().range("/order_ids", order_ids.len(), 1..=100))?;
+    let ids = order_ids.iter().map(|id| id.parse()).collect::<Result<Vec<_>, _>>();
+    let ids = ids.map_err(|_| Problem::field("/order_ids", "invalid", "must be ids of orders"))?;
+    let mut reveal = OrdersReveal { ids: ids.clone(), reason: None };
+    let seal = |reason: String| sealed_reason(&call, &reveal.target(), &reason, Fields::default());
+    reveal.reason = reason.map(seal).transpose()?;
+    let reply = call.propose(Action::OrdersReveal(reveal)).await?;
+    let read = call.read_current(|rows| {
+        let orders = ids.iter().filter_map(|id| rows.get::<Order>(*id));
+        orders
+            .map(|order| customer_of(&call, &order, rows.get::<User>(order.customer).as_deref()))
+            .collect()
+    });
+    let data: Result<_, _> = read.await.map_err(|problem| problem.executed(Executed::Maybe))?.value;
+    call.wrote(&OrdersRevealBody { object: "orders_reveal".into(), data: data? }, &reply)
+}
+
+/// Who has placed an order, and where it goes.
+pub(super) fn customer_of(
+    call: &Call,
+    order: &Order,
+    user: Option<&User>,
+) -> Result<OrderCustomerBody, Problem> {
+    let shown = user.map(|user| user_body(&call.app.keys, user)).transpose()?;
+    let (name, email) = shown.map(|it| (it.name, it.email)).unwrap_or_default();
+    let address = address_of(call, order, user)?;
+    Ok(OrderCustomerBody {
+        order_id: order.id.to_string(),
+        customer_id: order.customer.to_string(),
+        name: name.or_else(|| address.as_ref().map(|it| it.recipient.clone())),
+        email,
+        address,
+    })
+}
+
 /// The delivery address of an order; none if nothing is shipped, or the customer was erased.
 pub(crate) fn address_of(
     call: &Call,
@@ -145,17 +198,8 @@ async fn reveal_user(call: Call) -> Result<ApiResponse, Problem> {
     let reason = reason(&call, &id.to_string())?;
     let reply = call.propose(Action::UserReveal(UserReveal { id, reason })).await?;
     let user = call.decided_user(&reply).await?;
-    let opened = UnlockedAccount::of(&call.app.keys, &user)?;
-    let email = opened.as_ref().map(UnlockedAccount::email).transpose()?;
-    let profile = opened.as_ref().map(UnlockedAccount::profile).transpose()?;
-    let (name, phone) = profile.map(|profile| (profile.name, profile.phone)).unzip();
-    let body = UserRevealBody {
-        object: "user_reveal".into(),
-        user_id: user.id.to_string(),
-        email: email.map(|email| email.as_str().to_owned()),
-        name,
-        phone,
-    };
+    let UserBody { id: user_id, email, name, phone, .. } = user_body(&call.app.keys, &user)?;
+    let body = UserRevealBody { object: "user_reveal".into(), user_id, email, name, phone };
     call.wrote(&body, &reply)
 }
 

@@ -59,6 +59,7 @@ fn effect_body(effect: &Effect, resendable: bool) -> EffectBody {
                 Notice::PasswordChanged => ("password_changed", None),
                 Notice::SessionReuse => ("session_reuse", None),
                 Notice::SecondFactorChanged => ("second_factor_changed", None),
+                Notice::UsePassword => ("use_password", None),
                 Notice::SecondFactorGuessed => ("second_factor_guessed", None),
                 Notice::Order { order, .. } | Notice::OrderChanged { order, .. } => {
                     ("order", Some(*order))

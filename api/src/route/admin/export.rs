@@ -3,6 +3,7 @@
 //! A file is written page by page while the client reads it, so its size takes no memory. It has the rows
 //! that were there when it was asked for, each as it is when its turn comes.
 
+use firstcome_api_types::audit::OrderCustomerBody;
 use firstcome_api_types::op;
 use std::borrow::Cow;
 use std::io;
@@ -23,10 +24,10 @@ use firstcome_secrets::seal::seal_reason;
 use firstcome_storage::query::{Direction, OrderCursor};
 use futures_util::stream;
 
-use super::audit::{REASON_CHARS_MAX, address_of};
+use super::audit::{REASON_CHARS_MAX, customer_of};
 use super::import::options;
 use super::ledger;
-use super::order_columns::OrderColumns;
+use super::order_columns::{OrderColumns, PARCEL, parcel};
 use super::order_search::{FILTERS, OrderSearch};
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, Parameter, Spec, parameter};
@@ -46,7 +47,7 @@ pub(super) const PAGE_ROWS: usize = 200;
 const ADDRESSES: Parameter = parameter(
     "addresses",
     Form::Flag,
-    "`true` adds the delivery addresses; needs `pii:reveal` and a `reason`.",
+    "`true` adds the delivery addresses, and the customers' names and e-mail addresses; needs `pii:reveal` and a `reason`.",
 );
 const REASON: Parameter = parameter(
     "reason",
@@ -76,6 +77,16 @@ const ORDERS: Spec = Spec {
     query: &ORDER_QUERY,
     ..EXPORT
 };
+const PARCELS: Spec = Spec {
+    operation: op::export_parcels::OPERATION,
+    summary: "Returns the paid orders that wait to be shipped as a CSV file for a courier, with one line for each parcel. It needs `pii:reveal` as well.",
+    query: &[
+        parameter("sale_id", Form::Id("sale"), "Only orders with a line of this sale."),
+        REASON,
+    ],
+    ..EXPORT
+};
+
 const PRODUCTS: Spec = Spec {
     operation: op::export_products::OPERATION,
     summary: "Returns all products with their general stock as a CSV file, oldest first. Variants follow their parent.",
@@ -128,7 +139,11 @@ const LEDGER_COLUMNS: [&str; 12] = [
 
 /// Adds the routes of this file.
 pub(crate) fn register(routes: Routes) -> Routes {
-    routes.with(&ORDERS, orders).with(&PRODUCTS, products).with(&LEDGER, ledger)
+    routes
+        .with(&ORDERS, orders)
+        .with(&PARCELS, parcels)
+        .with(&PRODUCTS, products)
+        .with(&LEDGER, ledger)
 }
 
 /// A file: `page` adds the rows behind a place, up to a revision, and says where to go on.
@@ -178,12 +193,37 @@ async fn orders(call: Call) -> Result<ApiResponse, Problem> {
     } else if call.query.get("reason").is_some() {
         return Err(Problem::field("/query/reason", "invalid", "is only for addresses=true"));
     }
+    order_file(call, search, layout, layout.names(), move |order, customer| {
+        layout.lines(order, customer)
+    })
+    .await
+}
+
+async fn parcels(call: Call) -> Result<ApiResponse, Problem> {
+    let mut search = OrderSearch::of(&call).await?;
+    search.filter.status = Some(Status::Paid);
+    note_addresses(&call, search).await?;
+    let layout = OrderColumns { with_addresses: true, is_for_labels: true };
+    order_file(call, search, layout, PARCEL.to_vec(), |order, customer| {
+        Vec::from_iter(customer.and_then(|it| parcel(order, it.address.as_ref()?)))
+    })
+    .await
+}
+
+/// A file with the `lines` of each order that is found.
+async fn order_file(
+    call: Call,
+    search: OrderSearch,
+    OrderColumns { with_addresses, is_for_labels }: OrderColumns,
+    columns: Vec<&'static str>,
+    lines: impl Fn(&Order, Option<&OrderCustomerBody>) -> Vec<Vec<Cow<'static, str>>> + Send + 'static,
+) -> Result<ApiResponse, Problem> {
     let is_production = call.app.options.production;
     let is_left_out = move |order: &Order| {
         (is_production && order.is_test())
             || (is_for_labels && order.payment.extra.review.is_some())
     };
-    file(call, layout.names(), move |call, until, after: Option<OrderCursor>, sheet| {
+    file(call, columns, move |call, until, after: Option<OrderCursor>, sheet| {
         let read = call.read_applied(|view| {
             let page = search.page(view, Direction::Ascending, after, PAGE_ROWS);
             let orders = page.items.iter().filter(|order| order.ticket.revision <= until);
@@ -195,9 +235,9 @@ async fn orders(call: Call) -> Result<ApiResponse, Problem> {
         });
         let (orders, next) = read.map_err(|problem| cut_off(&problem))?.value;
         for (order, customer) in orders {
-            let address = with_addresses.then(|| address_of(call, &order, customer.as_deref()));
-            let address = address.transpose().map_err(|problem| cut_off(&problem))?.flatten();
-            for cells in layout.lines(&order, address.as_ref()) {
+            let customer = with_addresses.then(|| customer_of(call, &order, customer.as_deref()));
+            let customer = customer.transpose().map_err(|problem| cut_off(&problem))?;
+            for cells in lines(&order, customer.as_ref()) {
                 sheet.line(cells)?;
             }
         }
@@ -216,9 +256,18 @@ async fn note_addresses(call: &Call, search: OrderSearch) -> Result<(), Problem>
     let customer = search.filter.customer.map(|id| ("customer_id", id.to_string()));
     let nobody = search.is_unknown_email.then(|| ("customer_id", "none".to_owned()));
     let number = search.number.map(|number| ("number", number.to_string()));
-    let named =
-        ["status", "sale_id", "product_id", "ticket_after", "placed_after", "placed_before"];
-    let named = named.into_iter().filter_map(|name| Some((name, call.query.get(name)?.to_owned())));
+    let named = [
+        "status",
+        "sale_id",
+        "product_id",
+        "parcel",
+        "ticket_after",
+        "placed_after",
+        "placed_before",
+    ];
+    let status = search.filter.status.map(Status::as_str);
+    let value = |name| call.query.get(name).or(status.filter(|_| name == "status"));
+    let named = named.into_iter().filter_map(|name| Some((name, value(name)?.to_owned())));
     let filters: Vec<_> = named
         .chain(customer)
         .chain(nobody)

@@ -1,6 +1,9 @@
 //! Staff: uploading, listing and removing pictures.
 
 use firstcome_api_types::op;
+use firstcome_domain::command::ImageShrink;
+use firstcome_domain::image::full_sizes;
+use firstcome_domain::kernel::feature::Feature;
 use std::time::Duration;
 
 use firstcome_api_types::image::{self, ImageBody, ListedImageBody};
@@ -10,14 +13,14 @@ use firstcome_domain::image::{
 };
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{Action, Done, ImageId, Outcome, Permission, View as _};
+use firstcome_domain::{Action, Done, ImageId, Outcome, Permission, View};
 use firstcome_storage::query::ReadView;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
 
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{IfMatch, Spec};
+use crate::openapi::spec::{Form, IfMatch, Spec, parameter};
 use crate::pipeline::call::{Call, PageRequest, unexpected};
 use crate::problem::{Code, Problem};
 use crate::request::paging::ListName;
@@ -36,10 +39,15 @@ const UPLOAD: Spec = Spec {
     operation: op::upload_image::OPERATION,
     tag: "staff: products",
     summary: "Stores a picture. The same file gets the same ID, and is stored once.",
+    query: &[parameter(
+        "small_of",
+        Form::Id("image"),
+        "Makes it the small size of this picture, unless that has one. It is not listed.",
+    )],
     permission: Permission::ProductsWrite,
     budget: Budget::Admin,
     body_bytes_max: IMAGE_BYTES_MAX,
-    codes: &[Code::NotReady],
+    codes: &[Code::NotReady, Code::NotFound],
     // A slow line may take a minute for the body alone.
     time_max: Duration::from_secs(90),
     ..Spec::POST
@@ -72,9 +80,16 @@ pub(crate) fn register(routes: Routes) -> Routes {
 
 async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
     let add = picture::recognise(&call.body)?;
+    let full: Option<ImageId> = call.query.typed("small_of", "the id of a picture")?;
+    if full.is_some() {
+        Problem::require(call.read_current(View::level).await?.value, Feature::ShopWindow)?;
+    }
     // The key is for the last command alone, and the file is what a repeat must have in common.
     let key = call.key.take();
-    call.fingerprint.get_or_init(|| Sha256::digest(Key::of(&add.id).as_slice()).into());
+    call.fingerprint.get_or_init(|| {
+        let full = full.map(|id| id.to_string()).unwrap_or_default();
+        Sha256::new_with_prefix(Key::of(&add.id).as_slice()).chain_update(full).finalize().into()
+    });
     if call.read_current(|rows| rows.get::<Image>(add.id)).await?.value.is_none() {
         // Chunks alone are no picture, whatever became of them.
         put_chunks(&call, add.id).await.map_err(|problem| match problem.code() {
@@ -83,7 +98,8 @@ async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
         })?;
     }
     call.key = key;
-    let reply = call.propose(Action::ImageAdd(add)).await?;
+    let shrink = |id| Action::ImageShrink(ImageShrink { id, small: add });
+    let reply = call.propose(full.map_or(Action::ImageAdd(add), shrink)).await?;
     let Outcome::Done(Done::Image(added)) = &reply.outcome else { return Err(unexpected(&reply)) };
     Ok(call.wrote(&ImageBody::of(added), &reply)?.located(image::path(added.id)))
 }
@@ -118,9 +134,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
         call.page_of(ListName::new("images"), &[])?;
     let page = |rows: &ReadView| {
         let page = rows.images(direction, after, limit);
-        let listed = page.items.iter().map(|image| ListedImageBody {
-            image: ImageBody::of(image),
-            in_use: is_in_use(rows, image.id),
+        let listed = page.items.iter().filter(|it| full_sizes(rows, it.id) == 0).map(|image| {
+            ListedImageBody { image: ImageBody::of(image), in_use: is_in_use(rows, image.id) }
         });
         (listed.collect::<Vec<_>>(), page.next)
     };

@@ -23,6 +23,7 @@ pub(crate) mod payment;
 pub(crate) mod product;
 pub(crate) mod reconciliation;
 pub(crate) mod refund;
+pub(crate) mod revenue;
 pub(crate) mod sale;
 pub(crate) mod sale_totals;
 pub(crate) mod second_factor;

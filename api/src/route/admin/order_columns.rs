@@ -3,7 +3,9 @@
 use std::borrow::Cow;
 
 use firstcome_api_types::address::DeliveryAddress;
+use firstcome_api_types::audit::OrderCustomerBody;
 use firstcome_api_types::rfc3339;
+use firstcome_api_types::variant::full_name;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::payment_word;
 use firstcome_domain::kernel::currency::format_price;
@@ -11,7 +13,6 @@ use firstcome_domain::order::{Line, Order};
 use firstcome_domain::payment::{Provider, refunds};
 use firstcome_domain::stock::PoolId;
 
-use super::sale_totals::captured;
 use crate::request::sheet::{optional, text};
 
 type Cell = Cow<'static, str>;
@@ -34,7 +35,7 @@ const ORDER: [&str; 14] = [
 ];
 const ADDRESS: [&str; 8] =
     ["recipient", "phone", "country", "postcode", "region", "city", "line1", "line2"];
-const BOOKKEEPING: [&str; 22] = [
+const BOOKKEEPING: [&str; 24] = [
     "number",
     "test",
     "payment_status",
@@ -57,7 +58,38 @@ const BOOKKEEPING: [&str; 22] = [
     "subtotal",
     "shipping",
     "tax",
+    "refunded_tax",
+    "net_tax",
 ];
+const CUSTOMER: [&str; 2] = ["customer_name", "customer_email"];
+
+/// The courier's file, which comes back with its last two columns filled in.
+pub(super) const PARCEL: [&str; 12] = [
+    "number",
+    "recipient",
+    "phone",
+    "country",
+    "postcode",
+    "region",
+    "city",
+    "line1",
+    "line2",
+    "items",
+    "carrier",
+    "tracking_no",
+];
+
+/// The line of an order in that file; `None` if it has no parcel.
+pub(super) fn parcel(order: &Order, address: &DeliveryAddress) -> Option<Vec<Cell>> {
+    let lines = order.lines.iter().filter(|line| line.units_left() > 0 && !line.extra.no_shipping);
+    let item =
+        |it: &Line| format!("{} x {}", it.units_left(), full_name(&it.name, &it.extra.options));
+    let items = lines.map(item).collect::<Vec<_>>().join("; ");
+    let name = order.number().map_or_else(|| text(&order.id), |number| text(&number));
+    let rest = [text(&items), Cell::default(), Cell::default()];
+    (!items.is_empty())
+        .then(|| [name].into_iter().chain(address_cells(address)).chain(rest).collect())
+}
 
 /// The layout of one export.
 #[derive(Clone, Copy)]
@@ -70,21 +102,32 @@ pub(super) struct OrderColumns {
 impl OrderColumns {
     /// The first line of the file.
     pub(super) fn names(self) -> Vec<&'static str> {
-        let address: &[&str] = if self.with_addresses { &ADDRESS } else { &[] };
-        [ORDER.as_slice(), address, BOOKKEEPING.as_slice()].concat()
+        let [address, customer]: [&[&str]; 2] =
+            if self.with_addresses { [&ADDRESS, &CUSTOMER] } else { [&[], &[]] };
+        [ORDER.as_slice(), address, BOOKKEEPING.as_slice(), customer].concat()
     }
 
     /// The lines of an order.
-    pub(super) fn lines(self, order: &Order, address: Option<&DeliveryAddress>) -> Vec<Vec<Cell>> {
+    pub(super) fn lines(
+        self,
+        order: &Order,
+        customer: Option<&OrderCustomerBody>,
+    ) -> Vec<Vec<Cell>> {
         let quantity =
             |line: &Line| if self.is_for_labels { line.units_left() } else { line.quantity };
         let lines = order.lines.iter().filter(|line| quantity(line) > 0).enumerate();
         let lines = lines.map(|(position, line)| {
             let mut cells = order_cells(order, line, quantity(line)).to_vec();
-            if self.with_addresses {
-                cells.extend(address.map(address_cells).unwrap_or_default());
+            if let Some(customer) = customer {
+                cells.extend(customer.address.as_ref().map(address_cells).unwrap_or_default());
             }
             cells.extend(bookkeeping_cells(order, line, quantity(line), position == 0));
+            cells.extend(
+                customer
+                    .into_iter()
+                    .flat_map(|it| [&it.name, &it.email])
+                    .map(|it| optional(it.as_ref())),
+            );
             cells
         });
         lines.collect()
@@ -150,7 +193,7 @@ fn bookkeeping_cells(
         plain(line.unit_price.amount),
         plain(line.price_of(quantity)),
         once(order.total),
-        once(captured(order)),
+        once(order.payment.captured()),
         once(refunds::refunded(order)),
         once(order.payment.owed()),
         text(&line.extra.refunded_quantity),
@@ -162,5 +205,7 @@ fn bookkeeping_cells(
         once(order.subtotal()),
         once(order.extra.shipping.amount),
         once(order.tax()),
+        once(order.refunded_tax()),
+        once(order.net_tax()),
     ]
 }

@@ -21,7 +21,7 @@ use crate::route::shop::order::{STATUS, status_of};
 const PER_TICKET_MAX: usize = 256;
 
 /// Which orders staff want.
-pub(crate) const FILTERS: [Parameter; 11] = [
+pub(crate) const FILTERS: [Parameter; 12] = [
     parameter("number", Form::Text, "Only the order with this number."),
     parameter(
         "email",
@@ -41,6 +41,11 @@ pub(crate) const FILTERS: [Parameter; 11] = [
         "issuer",
         Form::Text,
         "Whose `external_subject` it is; needed if several are configured.",
+    ),
+    parameter(
+        "parcel",
+        Form::Flag,
+        "Only orders with goods that are shipped, or only those without.",
     ),
     parameter("ticket_after", Form::Whole(0, u64::MAX), "Only orders with a higher ticket."),
     parameter("placed_after", Form::Instant, "Only orders placed later than this instant."),
@@ -71,6 +76,7 @@ impl OrderSearch {
             status: status_of(query)?,
             pool: id_of(call, "sale_id")?.map(PoolId::Sale),
             product: id_of(call, "product_id")?,
+            has_parcel: query.word("parcel", &[("true", true), ("false", false)])?,
             ticket_after: query.typed("ticket_after", "a ticket")?.map(Revision::new),
             placed_after: query.instant("placed_after")?,
             placed_before: query.instant("placed_before")?,

@@ -186,6 +186,10 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         images: body.images.map(|sent| images(sent, &mut fields)),
         tax_basis_points: body.tax_basis_points,
         options: body.options.map(|sent| fields.options("/options", sent.iter())),
+        // The rules refuse a list in which one is missing.
+        variants: body
+            .variants
+            .map(|ids| ids.iter().map(|id| id.parse().unwrap_or(ProductId::new(0))).collect()),
     };
     let url = body.image_url.map(|it| fields.optional_url("/image_url", it, IMAGE_URL_CHARS_MAX));
     let command = ProductUpdate {

@@ -7,6 +7,7 @@
 use firstcome_api_types::message::MessageBody;
 use firstcome_api_types::op;
 use firstcome_domain::mailing::{Content, Mailing};
+use firstcome_domain::order::tax::included_tax;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -54,7 +55,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let sale = sale.ok_or_else(|| Problem::new(Code::NotFound).at(revision))?;
     let includes_test_orders = !call.app.options.production;
     let filter = OrderFilter { pool: Some(pool), ..OrderFilter::default() };
-    let (mut sums, mut orders, mut test_orders) = ([0_i64; 4], 0, 0);
+    let (mut sums, mut orders, mut test_orders) = ([0_i64; 6], 0, 0);
     let (mut orders_left, mut orders_shipped) = (0, 0);
     let mut after = None;
     loop {
@@ -64,7 +65,10 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
             test_orders += u64::from(order.is_test());
             if includes_test_orders || !order.is_test() {
                 orders += 1;
-                for (sum, share) in sums.iter_mut().zip(share_of(order, pool)) {
+                for (sum, share) in sums
+                    .iter_mut()
+                    .zip(share_of(order, pool).into_iter().chain(tax_of(order, pool)))
+                {
                     *sum = sum.saturating_add(share);
                 }
             }
@@ -93,7 +97,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         let entries_left = lines.map(|pool| pool.waiting).sum();
         Some(CallOffBody { orders_left, orders_shipped, entries_left, message })
     })?;
-    let [paid, refunded, owed, charged_back] = sums;
+    let [paid, refunded, owed, charged_back, tax, refunded_tax] = sums;
     let money = |amount| MoneyBody::of(amount, sale.price.currency);
     let body = SaleTotalsBody {
         object: "sale_totals".into(),
@@ -104,6 +108,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         owed: money(owed),
         charged_back: money(charged_back),
         net: money([refunded, owed, charged_back].into_iter().fold(paid, i64::saturating_sub)),
+        tax: money(tax),
+        refunded_tax: money(refunded_tax),
         test_orders,
         includes_test_orders,
         archived_units: archived.value,
@@ -117,20 +123,13 @@ fn was_paid(order: &Order) -> bool {
     !order.payment.captures.is_empty() || order.paid_at().is_some()
 }
 
-/// All money that was taken for an order, late and duplicate payments included.
-pub(super) fn captured(order: &Order) -> i64 {
-    order.payment.captures.iter().map(|capture| capture.amount).fold(0, i64::saturating_add)
-}
-
 /// What was paid, refunded, owed and charged back for the lines of a sale. Money that goes back
 /// counts for refunded units first, and then for what is left of each line.
 fn share_of(order: &Order, pool: PoolId) -> [i64; 4] {
-    let of_pool = |parts: &[i64]| -> i64 {
-        order.lines.iter().zip(parts).filter(|(line, _)| line.is_from(pool)).map(|(_, it)| it).sum()
-    };
+    let of_pool = |parts: &[i64]| of_pool(order, pool, parts);
     // Free lines share a shipping fee equally.
     let weight = |line: &Line| if order.subtotal() == 0 { 1 } else { line.price_of(line.quantity) };
-    let paid = split(captured(order), &order.lines.iter().map(weight).collect::<Vec<_>>());
+    let paid = split(order.payment.captured(), &order.lines.iter().map(weight).collect::<Vec<_>>());
     let (mut of_refunded_units, mut of_kept_units): (Vec<_>, Vec<_>) = order
         .lines
         .iter()
@@ -147,6 +146,29 @@ fn share_of(order: &Order, pool: PoolId) -> [i64; 4] {
     let dispute = order.payment.extra.dispute.as_ref().map(|(_, dispute)| dispute);
     let lost = dispute.filter(|it| it.status == DisputeStatus::Lost).map_or(0, |it| it.amount);
     [of_pool(&paid), back(refunds::refunded(order)), back(order.payment.owed()), back(lost)]
+}
+
+/// The same for the tax that was charged, and refunded.
+fn tax_of(order: &Order, pool: PoolId) -> [i64; 2] {
+    let tax = |line: &Line, units| included_tax(line.price_of(units), line.extra.tax_basis_points);
+    let mut weights: Vec<_> = order.lines.iter().map(|line| tax(line, line.quantity)).collect();
+    if weights.iter().all(|it| *it == 0) {
+        weights.fill(1);
+    }
+    let mut back = order.refunded_tax();
+    let charged = split(order.net_tax() + back, &weights);
+    let parts = order.lines.iter().zip(&charged).map(|(line, charged)| {
+        let refunded = tax(line, line.extra.refunded_quantity).min(*charged);
+        (refunded, charged - refunded)
+    });
+    let (refunded, kept): (Vec<_>, Vec<_>) = parts.unzip();
+    let back = [refunded, kept].map(|mut it| of_pool(order, pool, &take(&mut back, &mut it)));
+    [of_pool(order, pool, &charged), back.into_iter().sum()]
+}
+
+/// The sum of those parts of an order, one for each line, that are of a sale.
+fn of_pool(order: &Order, pool: PoolId, parts: &[i64]) -> i64 {
+    order.lines.iter().zip(parts).filter(|(line, _)| line.is_from(pool)).map(|(_, it)| it).sum()
 }
 
 /// Takes as much of an amount as there is from some balances, in proportion. Returns the parts.

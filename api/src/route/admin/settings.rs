@@ -55,17 +55,15 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     // read them, the decision refuses the command by its version.
     call.app.node.linearize().await?;
     let mut settings = call.app.node.read(View::settings)?;
-    let line_mails = change.line_mails;
+    let extra = call.app.node.read(|rows| rows.get::<SettingsExtra>(()))?;
+    let extra = change.extra(&extra.unwrap_or_default());
     change.apply(&mut settings);
     if let Some(first) = settings.check().0.into_iter().next() {
         return Err(Problem::invalid(first));
     }
     let update = SettingsUpdate { if_version, settings };
-    let action = match line_mails {
-        Some(line_mails) => Action::SettingsExtraUpdate(SettingsExtraUpdate {
-            update,
-            extra: SettingsExtra { line_mails },
-        }),
+    let action = match extra {
+        Some(extra) => Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }),
         None => Action::SettingsUpdate(update),
     };
     let reply = call.propose(action).await?;

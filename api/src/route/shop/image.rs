@@ -1,6 +1,7 @@
 //! Pictures, for anyone.
 
 use firstcome_api_types::op;
+use firstcome_domain::image::row::SmallImage;
 use std::io;
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use futures_util::{StreamExt as _, stream};
 
 use crate::app::App;
 use crate::limit::budget::Budget;
-use crate::openapi::spec::{Reads, Spec};
+use crate::openapi::spec::{Form, Reads, Spec, parameter};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
@@ -28,6 +29,11 @@ const GET: Spec = Spec {
     permission: Permission::Open,
     budget: Budget::Image,
     reads: Reads::Local,
+    query: &[parameter(
+        "size",
+        Form::Words(&["small"]),
+        "`small`: its small size, or else the picture itself, which caches then keep for an hour.",
+    )],
     codes: &[Code::FeatureUnavailable],
     ..Spec::GET
 };
@@ -44,7 +50,11 @@ pub(crate) fn unavailable() -> Problem {
 
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let id: ImageId = call.id()?;
-    let find = |rows: &ReadView| (rows.get::<Image>(id), rows.level());
+    let wants_small = call.query.word("size", &[("small", ())])?.is_some();
+    let find = |rows: &ReadView| {
+        let small = wants_small.then(|| rows.get::<SmallImage>(id)).flatten();
+        (rows.get::<Image>(small.map_or(id, |it| it.small)), rows.level())
+    };
     let mut read = call.read(find).await?;
     if read.value.0.is_none() {
         // Another node may have taken it just now.
@@ -55,12 +65,14 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         (None, level) if level < Level::SECOND => return Err(unavailable()),
         (None, _) => return Err(Problem::new(Code::NotFound).at(read.revision)),
     };
+    // It may still get a small size.
+    let (may_change, id) = (wants_small && image.id == id, image.id);
     let app = Arc::clone(&call.app);
     let chunks = stream::iter(image.chunks()).then(move |at| chunk(Arc::clone(&app), id, at));
     let file =
         ApiResponse::stream(call.route, image.format.media_type(), Body::from_stream(chunks));
     let (stream_bytes, immutable_tag) = (Some(image.bytes), Some(id.to_string()));
-    Ok(ApiResponse { stream_bytes, immutable_tag, ..file }.at(read.revision))
+    Ok(ApiResponse { stream_bytes, immutable_tag, may_change, ..file }.at(read.revision))
 }
 
 /// Reads a chunk when the client is ready for it, so that a slow one holds no whole picture.

@@ -1,11 +1,15 @@
 //! The shop's profile: anyone reads it, and admins change it.
 
+use std::sync::Arc;
+
 use firstcome_api_types::op;
 use firstcome_api_types::shop::{ShopBody, ShopChange, TermsBody};
 use firstcome_domain::command::ShopUpdate;
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::Terms;
 use firstcome_domain::{Action, Done, Outcome, Permission, View};
+use firstcome_storage::query::ReadView;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::Spec;
@@ -50,10 +54,16 @@ fn unavailable() -> Problem {
     Problem::new(Code::FeatureUnavailable).member("level", Level::SECOND.0)
 }
 
+fn extra(rows: &ReadView) -> Arc<SettingsExtra> {
+    rows.get(()).unwrap_or_default()
+}
+
 async fn get(call: Call) -> Result<ApiResponse, Problem> {
-    let read = call.read(|rows| (rows.level() >= Level::SECOND).then(|| rows.shop())).await?;
-    let shop = read.value.ok_or_else(unavailable)?;
-    Ok(call.shown(&ShopBody::of(&shop), read.revision)?.tagged(shop.row.version))
+    let read = call
+        .read(|rows| (rows.level() >= Level::SECOND).then(|| (rows.shop(), extra(rows))))
+        .await?;
+    let (shop, settings) = read.value.ok_or_else(unavailable)?;
+    Ok(call.shown(&ShopBody::of(&shop, &settings), read.revision)?.tagged(shop.row.version))
 }
 
 async fn terms(call: Call) -> Result<ApiResponse, Problem> {
@@ -74,5 +84,6 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     profile::apply(change, &mut profile)?;
     let reply = call.propose(Action::ShopUpdate(ShopUpdate { if_version, profile })).await?;
     let Outcome::Done(Done::Shop(shop)) = &reply.outcome else { return Err(unexpected(&reply)) };
-    Ok(call.wrote(&ShopBody::of(shop), &reply)?.tagged(shop.row.version))
+    let settings = call.app.node.read(extra).unwrap_or_default();
+    Ok(call.wrote(&ShopBody::of(shop, &settings), &reply)?.tagged(shop.row.version))
 }

@@ -71,6 +71,9 @@ pub(super) struct Args {
     /// Of a variant: all its options, such as Size=42.
     #[arg(long = "option", value_name = "NAME=VALUE", value_parser = parse_option)]
     options: Vec<(String, String)>,
+    /// Of a parent: the ids of all its variants in their new order, separated by commas.
+    #[arg(long, value_name = "IDS", value_delimiter = ',', value_parser = parse::id)]
+    sort_variants: Option<Vec<String>>,
 }
 
 impl Args {
@@ -101,6 +104,7 @@ impl Args {
             images: (self.no_images || !images.is_empty()).then_some(images),
             tax_basis_points: self.tax.map(|rate| rate.0),
             options,
+            variants: self.sort_variants,
             status: None,
         };
 

@@ -34,12 +34,12 @@ pub(super) struct Changes {
     /// Returns policy in Markdown.
     #[arg(long, value_name = "FILE")]
     returns: Option<PathBuf>,
-    /// Tax rate that prices and the shipping fee include, such as 19.
+    /// Tax rate that prices include, such as 19.
     #[arg(long, value_name = "PERCENT")]
     tax: Option<TaxRate>,
     /// Shipping fee: AT,FR=9.90, or DE=4.90:200 for none from a subtotal of 200; * is all other
-    /// countries. Repeat it for each rule; they replace the old ones.
-    #[arg(long, value_name = "COUNTRIES=FEE[:FREE_FROM]", value_parser = parse_rule)]
+    /// countries. CH=14.90@0 gives all that goes there a tax rate of 0. Repeat it for each rule; they replace the old ones.
+    #[arg(long, value_name = "COUNTRIES=FEE[:FREE_FROM][@TAX]", value_parser = parse_rule)]
     shipping: Vec<Rule>,
 }
 
@@ -49,6 +49,7 @@ struct Rule {
     countries: Vec<String>,
     fee: Price,
     free_from: Option<Price>,
+    tax: Option<u16>,
 }
 
 impl Changes {
@@ -84,7 +85,12 @@ impl Rule {
     fn or_in(self, currency: Option<&str>) -> Result<ShippingRuleBody, ExitError> {
         let fee = self.fee.or_in(currency)?;
         let free_from = self.free_from.map(|it| it.or_in(Some(&fee.currency))).transpose()?;
-        Ok(ShippingRuleBody { countries: self.countries, fee, free_from })
+        Ok(ShippingRuleBody {
+            countries: self.countries,
+            fee,
+            free_from,
+            tax_basis_points: self.tax,
+        })
     }
 }
 
@@ -121,11 +127,14 @@ fn parse_change(text: &str) -> Result<(String, Value), &'static str> {
 fn parse_rule(text: &str) -> Result<Rule, String> {
     let rule = text.split_once('=').filter(|(countries, _)| !countries.is_empty());
     let (countries, prices) = rule.ok_or("use countries and a fee, for example AT,FR=9.90")?;
+    let (prices, tax) = prices.split_once('@').unwrap_or((prices, ""));
+    let tax = tax.parse::<TaxRate>().map_err(|why| why.to_string())?.0;
     let (fee, free_from) = prices.split_once(':').map_or((prices, None), |it| (it.0, Some(it.1)));
     let price = |text: &str| text.parse::<Price>().map_err(|why| why.to_string());
     Ok(Rule {
         countries: countries.split(',').map(|it| code::capitals(it).into_owned()).collect(),
         fee: price(fee)?,
         free_from: free_from.map(price).transpose()?,
+        tax,
     })
 }

@@ -66,6 +66,7 @@ impl MailWorker {
             Notice::PlaceEnded(entry) => return of_mailing(mailing::Topic::PlaceEnded(entry)),
             Notice::AlreadyRegistered => Template::AlreadyRegistered,
             Notice::PasswordChanged => Template::PasswordChanged,
+            Notice::UsePassword => Template::UsePassword,
             Notice::SessionReuse => Template::SessionReuse,
             Notice::SecondFactorChanged => Template::SecondFactorChanged,
             Notice::SecondFactorGuessed => Template::SecondFactorGuessed,

@@ -29,9 +29,10 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody) -> Markup {
         Some(_) => decimal::price_text(price),
         None => format!("{} {}", decimal::price_text(price), price.currency),
     };
-    let stored = shop.shipping.iter().map(|ShippingRuleBody { countries, fee, free_from }| {
-        [countries.join(", "), price(fee), free_from.as_ref().map(price).unwrap_or_default()]
-    });
+    let stored =
+        shop.shipping.iter().map(|ShippingRuleBody { countries, fee, free_from, .. }| {
+            [countries.join(", "), price(fee), free_from.as_ref().map(price).unwrap_or_default()]
+        });
     let mut rows: Vec<[String; 3]> = match typed(v) {
         Some(typed) => typed.iter().map(|row| row.map(str::to_owned)).collect(),
         None => stored.collect(),
@@ -80,7 +81,12 @@ pub(super) fn entered(
         let codes = codes
             .into_iter()
             .flat_map(|code| if code == EU { rest_of_eu.clone() } else { vec![code] });
-        ShippingRuleBody { countries: codes.map(str::to_owned).collect(), fee, free_from }
+        ShippingRuleBody {
+            countries: codes.map(str::to_owned).collect(),
+            fee,
+            free_from,
+            tax_basis_points: None,
+        }
     });
     Some(rules.collect())
 }

@@ -1,0 +1,44 @@
+//! The shop's revenue by day.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::money::MoneyBody;
+
+/// Money counts on the day on which it came in, and a refund on the day on which it was granted.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Revenue)]
+pub struct RevenueBody {
+    /// Always `revenue`.
+    #[schema(example = "revenue")]
+    pub object: Cow<'static, str>,
+    /// The shop's, in which the days begin.
+    #[schema(example = "Europe/Berlin")]
+    pub time_zone: String,
+    /// Of a shop with orders from before feature level 3: what moved before this is not counted.
+    #[schema(format = DateTime)]
+    pub counted_from: Option<String>,
+    /// Whether play money of the sandbox is in the sums. In production it is not.
+    pub includes_test_orders: bool,
+    /// Each day and currency with any movement, newest first.
+    pub days: Vec<DayBody>,
+}
+
+/// One day in one currency.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = RevenueDay)]
+pub struct DayBody {
+    /// In the shop's time zone.
+    #[schema(format = Date, example = "2026-12-04")]
+    pub date: String,
+    /// Orders that were paid.
+    pub orders: u64,
+    /// All money that was taken.
+    pub paid: MoneyBody,
+    /// Money that went back or has to, also by a lost dispute.
+    pub refunded: MoneyBody,
+    /// `paid` less `refunded`, with tax. It may be below 0.
+    pub net: MoneyBody,
+}

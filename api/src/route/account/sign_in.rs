@@ -1,0 +1,112 @@
+//! Sign-in by code. No response shows whether an address has an account, and no password is hashed.
+
+use firstcome_api_types::auth::{CodeLoginRequest, EmailRequest};
+use firstcome_api_types::empty::EmptyBody;
+use firstcome_api_types::op;
+use firstcome_api_types::session::LoginBody;
+use firstcome_domain::command::{SignIn, SignInCode, SignInConfirm, SignInRequest};
+use firstcome_domain::email_code::row::CODE_LIFE_MS;
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::{Action, Actor, Permission, SessionId, UserId, View};
+use firstcome_secrets::account::{self, Profile};
+use firstcome_secrets::email::EmailAddress;
+use firstcome_secrets::seal::DataKey;
+use firstcome_secrets::token::device;
+use firstcome_secrets::token::one_time::OneTimeCode;
+use firstcome_services::mail::Template;
+use uuid::Uuid;
+
+use super::TAG;
+use super::code::{CodeScope, sealed_letter};
+use super::credentials::read_email;
+use super::tokens::{decided_session, tokens_of};
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{KeyRule, Spec};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::response::success::ApiResponse;
+use crate::route::routes::Routes;
+
+const REQUEST: Spec = Spec {
+    operation: op::request_sign_in_code::OPERATION,
+    tag: TAG,
+    summary: "Mails a code that signs in, whether or not the address has an account. Staff and accounts with a second factor are told by mail to use their password.",
+    permission: Permission::AuthPublic,
+    budget: Budget::SignIn,
+    key: KeyRule::Unused,
+    status: 202,
+    codes: &[Code::EmailCodeTooSoon, Code::EmailCodeTooMany, Code::CodeLoginOff],
+    ..Spec::POST
+};
+
+const LOG_IN: Spec = Spec {
+    operation: op::log_in_with_code::OPERATION,
+    summary: "Uses a code up, makes the account if there is none, and opens a session. For 10 minutes, the same `Idempotency-Key` gets the same session.",
+    key: KeyRule::Accepted,
+    status: 200,
+    codes: &[Code::EmailCodeInvalid, Code::IdInUse],
+    ..REQUEST
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&REQUEST, request).with(&LOG_IN, log_in)
+}
+
+async fn request(call: Call) -> Result<ApiResponse, Problem> {
+    let EmailRequest { email } = call.json()?;
+    let (address, email) = read_email(&call, &email).await?;
+    let mailbox = account::mailbox(&call.ring()?.own, &address);
+    let (code, mac) = CodeScope::sign_in(mailbox, &address).draw(&call)?;
+    let template = Template::SignInCode { code: code.as_str().to_owned() };
+    let (effect, letter) = sealed_letter(&call, &address, call.language(), template)?;
+    let ask = SignInRequest { email, code: SignInCode { mailbox, mac }, effect, letter };
+    let reply = call.propose_as(Actor::Anyone, &email.0, Action::SignInRequest(ask)).await?;
+    call.wrote(&EmptyBody {}, &reply)
+}
+
+async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
+    let CodeLoginRequest { email, code, terms_version } = call.json()?;
+    let (address, email) = read_email(&call, &email).await?;
+    let code = typed(&call, &address, &code).await?;
+    let (keys, ring, user) = (&call.app.keys, call.ring()?, UserId::new(Uuid::now_v7().as_u128()));
+    // Only the log knows whether the account exists.
+    let (key, profile) =
+        (DataKey::draw(keys, user)?, Profile { name: String::new(), phone: String::new() });
+    let ask = SignIn {
+        code,
+        session: SessionId::new(Uuid::now_v7().as_u128()),
+        refresh_key: ring.own.refresh.active.0,
+        user,
+        account: account::seal(keys, &key, (&address, email), &profile, "", call.language())?,
+        data_key: key.wrapped,
+        terms_version,
+    };
+    let reply = call.propose_as(Actor::Anyone, &code.mailbox, Action::SignIn(ask)).await?;
+    if reply.replayed && call.now() > reply.decided.now.plus(CODE_LIFE_MS) {
+        return Err(Problem::new(Code::EmailCodeInvalid));
+    }
+    let tokens = tokens_of(&call, decided_session(&reply)?)?;
+    call.wrote(&LoginBody { tokens, device_token: device::token(&ring.own, email) }, &reply)
+}
+
+/// Uses up a code for the caller's own address, in place of their password.
+pub(super) async fn confirm(
+    call: &Call,
+    address: &EmailAddress,
+    code: &str,
+) -> Result<(), Problem> {
+    let code = typed(call, address, code).await?;
+    call.propose(Action::SignInConfirm(SignInConfirm { code })).await.map(drop)
+}
+
+async fn typed(call: &Call, address: &EmailAddress, code: &str) -> Result<SignInCode, Problem> {
+    let mailbox = account::mailbox(&call.ring()?.own, address);
+    let scope = CodeScope::sign_in(mailbox, address);
+    let Some(code) = OneTimeCode::parse(code, scope.digits()) else {
+        // It cannot be the code, so it needs no log entry.
+        Problem::require(call.app.node.read(View::level)?, Feature::CodeLogin)?;
+        return Err(Problem::new(Code::EmailCodeInvalid));
+    };
+    Ok(SignInCode { mailbox, mac: scope.typed_mac(call, &code).await? })
+}

@@ -1,0 +1,88 @@
+//! Staff: the revenue of the whole shop by day.
+
+use std::collections::BTreeMap;
+
+use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::revenue::{DayBody, RevenueBody};
+use firstcome_api_types::{op, rfc3339};
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::takings::{Sums, Takings};
+use firstcome_domain::{Millis, Permission, View as _, field};
+use firstcome_storage::query::{Direction, OrderFilter, ReadView};
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ToSpan as _};
+
+use crate::limit::budget::Budget;
+use crate::openapi::spec::{Form, Spec, parameter};
+use crate::pipeline::call::Call;
+use crate::problem::{Code, Problem};
+use crate::request::fields;
+use crate::response::success::ApiResponse;
+use crate::route::routes::Routes;
+
+const GET: Spec = Spec {
+    operation: op::get_revenue::OPERATION,
+    tag: "staff: sales",
+    summary: "Returns what the whole shop has taken and given back on each day. It reads no orders.",
+    permission: Permission::PaymentsRead,
+    budget: Budget::Admin,
+    query: &[parameter("days", Form::Whole(1, 366), "How many days, today included; default 30.")],
+    codes: &[Code::FeatureUnavailable],
+    ..Spec::GET
+};
+
+/// Adds the routes of this file.
+pub(crate) fn register(routes: Routes) -> Routes {
+    routes.with(&GET, get)
+}
+
+async fn get(call: Call) -> Result<ApiResponse, Problem> {
+    let days: u16 = call.query.typed("days", "a number from 1 to 366")?.unwrap_or(30);
+    fields::require(field::check().range("/query/days", days, 1..=366))?;
+    let read = call.read(|view| {
+        Problem::require(view.level(), Feature::SellersDay)?;
+        revenue(view, call.now(), days, !call.app.options.production)
+            .ok_or_else(|| Problem::new(Code::Internal))
+    });
+    let read = read.await?;
+    call.shown(&read.value?, read.revision)
+}
+
+fn revenue(
+    view: &ReadView,
+    now: Millis,
+    days: u16,
+    includes_test_orders: bool,
+) -> Option<RevenueBody> {
+    let zone = view.shop().profile.time_zone.as_deref().and_then(|name| TimeZone::get(name).ok());
+    let zone = zone.unwrap_or(TimeZone::UTC);
+    let day_of =
+        |at: Millis| Some(zone.to_datetime(Timestamp::from_millisecond(at.get()).ok()?).date());
+    let first = day_of(now)?.checked_sub((i32::from(days) - 1).days()).ok()?;
+    let from = Millis::new(zone.to_timestamp(first.at(0, 0, 0, 0)).ok()?.as_millisecond());
+    let mut all = BTreeMap::<_, Sums>::new();
+    // A day has up to 100 quarters of an hour.
+    for row in view.rows::<Takings>(from, usize::from(days) * 100) {
+        for (currency, _, sums) in row.sums.iter().filter(|it| includes_test_orders || !it.1) {
+            all.entry((day_of(row.from)?, *currency)).or_default().add(*sums);
+        }
+    }
+    let days = all.into_iter().rev().map(|((date, currency), Sums { orders, paid, refunded })| {
+        let [paid, refunded, net] =
+            [paid, refunded, paid.saturating_sub(refunded)].map(|it| MoneyBody::of(it, currency));
+        DayBody { date: date.to_string(), orders, paid, refunded, net }
+    });
+    // Orders have kept their return window since the same level.
+    let oldest = view.orders(OrderFilter::default(), Direction::Ascending, None, 1).items.pop();
+    let counted_from = oldest.filter(|it| it.extra.return_window_ms.is_none()).map(|_| {
+        rfc3339::format(view.rows::<Takings>(Millis::new(0), 1).pop().map_or(now, |row| row.from))
+    });
+    let time_zone = zone.iana_name().unwrap_or("UTC").to_owned();
+    Some(RevenueBody {
+        object: "revenue".into(),
+        time_zone,
+        counted_from,
+        includes_test_orders,
+        days: days.collect(),
+    })
+}

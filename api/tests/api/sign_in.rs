@@ -1,0 +1,228 @@
+//! Sign-in by code.
+
+use std::time::Duration;
+
+use firstcome_api::{ApiOptions, Rate, RateLimits};
+use firstcome_domain::kernel::version::Level;
+use serde_json::{Value, json};
+
+use crate::accounts::{PASSWORD, access, admin, logged_in, login, manage, post, signed_up};
+use crate::clock::advance;
+use crate::second_factor::{ROOT, patch, set_up};
+use crate::site::{Ask, Reply, Site, written};
+
+const ANN: &str = "ann@example.com";
+
+fn options() -> ApiOptions {
+    ApiOptions { test_clock: true, ..ApiOptions::default() }
+}
+
+async fn ask(site: &Site, email: &str) -> Reply {
+    post(site, "/v1/auth/sign-in-codes", &json!({ "email": email })).send().await
+}
+
+/// Asks for a code a minute from now, and returns the mail that answers.
+async fn mail(site: &Site, email: &str) -> String {
+    advance(site, 61).await;
+    let before = site.mails();
+    assert_eq!(ask(site, email).await.is(202), json!({}));
+    let is_answer =
+        |mail: &str| mail.contains(&format!("To: {email}")) && mail.contains("sign-in code");
+    site.mailed(|mail| {
+        (is_answer(mail) && !before.iter().any(|it| it == mail)).then(|| mail.to_owned())
+    })
+    .await
+}
+
+fn code_in(mail: &str) -> Option<String> {
+    mail.lines()
+        .find(|it| it.len() == 8 && it.bytes().all(|b| b.is_ascii_digit()))
+        .map(str::to_owned)
+}
+
+async fn code(site: &Site, email: &str) -> String {
+    code_in(&mail(site, email).await).unwrap()
+}
+
+fn enter<'s>(site: &'s Site, email: &str, code: &str) -> Ask<'s> {
+    post(site, "/v1/auth/code-logins", &json!({ "email": email, "code": code }))
+}
+
+async fn is_refused(site: &Site, email: &str, code: &str) {
+    enter(site, email, code).send().await.is_problem(400, "code_invalid");
+}
+
+async fn signed_in(site: &Site, email: &str) -> Value {
+    enter(site, email, &code(site, email).await).send().await.is(200)
+}
+
+async fn me(site: &Site, tokens: &Value) -> Reply {
+    site.get("/v1/me").token(access(tokens)).send().await
+}
+
+async fn set_password(site: &Site, tokens: &Value, mut body: Value) -> Reply {
+    body.as_object_mut().unwrap().entry("new_password").or_insert(json!(PASSWORD));
+    site.post("/v1/me/password").token(access(tokens)).json(&body).send().await
+}
+
+#[tokio::test]
+async fn a_code_makes_one_account_and_opens_one_session() {
+    let site = Site::start_with(options()).await;
+    patch(&site, "shop", &json!({ "pages": { "terms": "Be nice." } })).await;
+    let terms = site.get("/v1/shop").send().await.is(200)["terms_version"].take();
+    let code = code(&site, ANN).await;
+    let body = json!({ "email": " Ann@Example.com", "code": format!("{} {}", &code[..4], &code[4..]), "terms_version": terms });
+    let send = async |key| post(&site, "/v1/auth/code-logins", &body).key(key).send().await;
+    let (one, two) = tokio::join!(send("one"), send("two"));
+    let (key, won, lost) = if one.status == 200 { ("one", one, two) } else { ("two", two, one) };
+    lost.is_problem(400, "code_invalid");
+    let (tokens, again) = (won.is(200), send(key).await.is(200));
+    for field in ["user_id", "session_id", "refresh_token"] {
+        assert!(tokens[field].is_string() && tokens[field] == again[field], "{field}");
+    }
+    let user = me(&site, &tokens).await.is(200);
+    let fields =
+        ["email", "name", "phone", "has_password", "terms_version"].map(|name| &user[name]);
+    assert_eq!(json!(fields), json!([ANN, null, null, false, terms]));
+    login(&site, ANN, PASSWORD).send().await.is_problem(401, "login_refused");
+    assert_eq!(signed_in(&site, ANN).await["user_id"], user["id"]);
+
+    let named = site.ask("PATCH", "/v1/me").token(access(&tokens)).header("if-match", "*");
+    let named = named.json(&json!({ "phone": "030-1234567" })).send().await.is(200);
+    assert!(named["name"].is_null() && named["phone"].is_string(), "{named}");
+    advance(&site, 601).await;
+    send(key).await.is_problem(400, "code_invalid");
+    let has = |file: &[u8], text: &str| file.windows(text.len()).any(|it| it == text.as_bytes());
+    for (name, file) in written(site.stop().await.path()) {
+        assert!(!has(&file, &code) && !has(&file, ANN), "{name}");
+    }
+}
+
+#[tokio::test]
+async fn a_code_is_for_one_address_ten_minutes_and_five_tries() {
+    let site = Site::start_with(options()).await;
+    is_refused(&site, ANN, "12345678").await;
+    let first = code(&site, ANN).await;
+    for (email, typed) in [
+        ("ann+1@example.com", first.as_str()),
+        ("bo@example.com", &first),
+        (ANN, "123456"),
+        (ANN, ""),
+    ] {
+        is_refused(&site, email, typed).await;
+    }
+    advance(&site, 600).await;
+    is_refused(&site, ANN, &first).await;
+
+    for (tries, status) in [(4, 200), (5, 400)] {
+        let right = code(&site, ANN).await;
+        for _ in 0..tries {
+            is_refused(&site, ANN, &first).await;
+        }
+        assert_eq!(enter(&site, ANN, &right).send().await.status, status, "after {tries}");
+    }
+    // Using a code resets no count, and a tag is no other mailbox.
+    ask(&site, "ann+2@example.com").await.is_problem(429, "code_too_soon");
+    signed_in(&site, ANN).await;
+    signed_in(&site, ANN).await;
+    advance(&site, 61).await;
+    ask(&site, "ann+3@example.com").await.is_problem(429, "code_too_many");
+    ask(&site, "no address").await.is_problem(422, "validation_failed");
+}
+
+#[tokio::test]
+async fn staff_and_blocked_customers_get_the_same_answer_and_no_session() {
+    let site = Site::start_with(options()).await;
+    let root = admin(&site).await;
+    let told = mail(&site, ROOT).await;
+    assert!(code_in(&told).is_none() && told.contains("with your password"), "{told}");
+
+    // What has changed since the mail counts.
+    let ann = signed_up(&site, ANN).await;
+    for (change, back) in [
+        (json!({ "blocked": true }), json!({ "blocked": false })),
+        (json!({ "role": "support" }), json!({})),
+    ] {
+        let code = code(&site, ANN).await;
+        manage(&site, access(&root), &ann["id"], &change).await.is(200);
+        is_refused(&site, ANN, &code).await;
+        manage(&site, access(&root), &ann["id"], &back).await;
+    }
+    set_up(&site, access(&logged_in(&site, ANN).await)).await;
+    manage(&site, access(&root), &ann["id"], &json!({ "role": "customer" })).await.is(200);
+    assert_eq!(code_in(&mail(&site, ANN).await), None, "she has a second factor");
+}
+
+#[tokio::test]
+async fn a_fresh_code_stands_for_the_password_but_never_opens_the_console() {
+    let site = Site::start_with(options()).await;
+    let (root, ann) = (admin(&site).await, signed_in(&site, ANN).await);
+    let promote = async || {
+        manage(&site, access(&root), &ann["user_id"], &json!({ "role": "operator" })).await
+    };
+    assert_eq!(
+        promote().await.is_problem(422, "validation_failed")["errors"][0]["code"],
+        "password_required"
+    );
+
+    let (own, other) = (code(&site, ANN).await, code(&site, "bo@example.com").await);
+    set_password(&site, &ann, json!({ "sign_in_code": other }))
+        .await
+        .is_problem(400, "code_invalid");
+    for body in [
+        json!({}),
+        json!({ "sign_in_code": own, "current_password": PASSWORD }),
+        json!({ "sign_in_code": own, "new_password": "short" }),
+    ] {
+        set_password(&site, &ann, body).await.is_problem(422, "validation_failed");
+    }
+    assert!(set_password(&site, &ann, json!({ "sign_in_code": own })).await.status < 300);
+    is_refused(&site, ANN, &own).await;
+
+    let (by_password, by_code) = (logged_in(&site, ANN).await, signed_in(&site, ANN).await);
+    let change = json!({ "email": "new@example.com", "sign_in_code": code(&site, ANN).await });
+    let change =
+        async || post(&site, "/v1/me/email-changes", &change).token(access(&by_code)).send().await;
+    change().await.is(202);
+    change().await.is_problem(400, "code_invalid");
+    promote().await.is(200);
+    for tokens in [&ann, &by_code] {
+        assert_eq!(me(&site, tokens).await.status, 401);
+    }
+    assert_eq!(me(&site, &by_password).await.is(200)["has_password"], true);
+}
+
+#[tokio::test]
+async fn an_upgraded_cluster_has_it_off_until_staff_switch_it_on() {
+    let site = Site::start_at(Level::SECOND, options()).await;
+    ask(&site, ANN).await.is_problem(409, "feature_unavailable");
+    enter(&site, ANN, "12345678").send().await.is_problem(409, "feature_unavailable");
+    post(&site, "/v1/cluster/upgrade/finalizations", &json!({})).token(&site.admin()).send().await;
+    ask(&site, ANN).await.is_problem(409, "code_login_off");
+    let settings = patch(&site, "settings", &json!({ "code_login": true })).await;
+    assert_eq!(json!([settings["code_login"], settings["show_customers"]]), json!([true, false]));
+    assert_eq!(site.get("/v1/shop").send().await.is(200)["code_login"], true);
+    let code = code(&site, ANN).await;
+    patch(&site, "settings", &json!({ "code_login": false })).await;
+    is_refused(&site, ANN, &code).await;
+}
+
+#[tokio::test]
+async fn one_ip_address_has_a_limit_of_its_own_for_both_routes() {
+    let hourly = |count| Some(Rate::new(count, Duration::from_hours(1)));
+    let limits = RateLimits {
+        loopback: true,
+        auth_ip: hourly(1),
+        sign_in_ip: hourly(40),
+        ..RateLimits::default()
+    };
+    let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
+    for number in 0..20 {
+        let email = format!("student{number}@example.com");
+        ask(&site, &email).await.is(202);
+        is_refused(&site, &email, "x").await;
+    }
+    ask(&site, ANN).await.is_problem(429, "rate_limited");
+    enter(&site, ANN, "12345678").send().await.is_problem(429, "rate_limited");
+    login(&site, ANN, PASSWORD).send().await.is_problem(401, "login_refused");
+}
