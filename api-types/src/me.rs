@@ -31,7 +31,8 @@ patch! {
 #[schema(example = json!({ "current_password": "correct horse battery", "new_password": "a quiet harbour at dawn" }))]
 pub struct PasswordRequest {
     /// Required, unless `sign_in_code` is sent.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "crate::patch::present")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = String, required = false, max_length = 128)]
     pub current_password: Option<Password>,
     /// For customers: a code that was mailed to the account's address. It is used up.
@@ -51,7 +52,8 @@ pub struct EmailChangeRequest {
     #[schema(min_length = 3, max_length = 254)]
     pub email: String,
     /// Required, unless `sign_in_code` is sent.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "crate::patch::present")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = String, required = false, max_length = 128)]
     pub current_password: Option<Password>,
     /// For customers: a code that was mailed to the account's address. It is used up.

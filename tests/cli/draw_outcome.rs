@@ -18,7 +18,7 @@ impl<'s> Drop<'s> {
     fn entered(shop: &'s DrawShop, sale: String, is_paused: bool) -> Self {
         for buyer in 1..=4 {
             let receipt = shop.enter(&sale, buyer);
-            shop.keep(&format!("{}.json", receipt["id"].as_str().unwrap()), &receipt);
+            shop.keep(&format!("{}.json", receipt["id"].as_str().expect("an id")), &receipt);
         }
         if is_paused {
             shop.id(&format!("sale pause {sale}"));
@@ -35,8 +35,9 @@ impl<'s> Drop<'s> {
     /// A field of the entry at a place.
     fn at(&self, place: u32, field: &str) -> String {
         let entries = self.shop.json(&format!("sale entries {}", self.sale));
-        let entry = entries["data"].as_array().unwrap().iter().find(|it| it["place"] == place);
-        entry.unwrap()[field].as_str().unwrap().to_owned()
+        let entry =
+            entries["data"].as_array().expect("a list").iter().find(|it| it["place"] == place);
+        entry.expect("the place")[field].as_str().expect("a text").to_owned()
     }
 
     #[track_caller]
@@ -55,7 +56,7 @@ impl<'s> Drop<'s> {
     fn shows(&self, interventions: u64, named: &str) -> String {
         let (home, page) = (self.shop.home(), self.shop.page(&self.sale));
         let printed = exits(home, 0, &format!("{page} --receipt {}.json", self.at(0, "id")));
-        assert!(printed.split_once("Verified").unwrap().1.contains(named), "{printed}");
+        assert!(printed.split_once("Verified").expect("a verdict").1.contains(named), "{printed}");
         let strict =
             report(home, if interventions > 0 { 65 } else { 0 }, &format!("{page} --strict"));
         assert_eq!(

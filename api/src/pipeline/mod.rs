@@ -536,13 +536,9 @@ fn success(
         let control = const { HeaderValue::from_static("public, max-age=1") };
         headers.insert(header::CACHE_CONTROL, control);
     }
-    if answer.immutable_tag.is_some() {
-        let control = HeaderValue::from_static(if answer.may_change {
-            "public, max-age=3600"
-        } else {
-            "public, max-age=31536000, immutable"
-        });
-        headers.insert(header::CACHE_CONTROL, control);
+    let for_good = answer.immutable_tag.as_ref().map(|_| "public, max-age=31536000, immutable");
+    if let Some(control) = answer.cache_control.or(for_good) {
+        headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(control));
     }
     if let Some(opens_at) = answer.polled_opening {
         headers.insert(X_POLL_INTERVAL, polling::interval_seconds(app, Some(opens_at)).into());

@@ -31,8 +31,8 @@ pub(crate) struct ApiResponse {
     pub(crate) stream_bytes: Option<u32>,
     /// The `ETag` of what never changes: anyone may keep it for good.
     pub(crate) immutable_tag: Option<String>,
-    /// What has that tag may be replaced by something better: keep it for an hour only.
-    pub(crate) may_change: bool,
+    /// A `Cache-Control` in place of that.
+    pub(crate) cache_control: Option<&'static str>,
     /// The `ETag`, if it was worked out before.
     pub(crate) known_tag: Option<HeaderValue>,
     /// Of what a waiting crowd polls: the opening of its sale.
@@ -92,7 +92,7 @@ impl ApiResponse {
             stream: None,
             stream_bytes: None,
             immutable_tag: None,
-            may_change: false,
+            cache_control: None,
             known_tag: None,
             polled_opening: None,
         }

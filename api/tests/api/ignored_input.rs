@@ -64,6 +64,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
         "url": "https://shop.example", "name": "Lamps", "time_zone": "UTC", "currency": "KRW",
         "country": "KR", "accent_color": "#000000", "logo": logo.send().await.is(201)["id"],
         "seller": { "phone": "1" }, "pages": { "terms": "T" }, "tax_basis_points": 1000,
+        "intro": "Hello", "payment_instructions": "IBAN",
         "shipping": [{ "countries": ["*"], "fee": { "amount": 1, "currency": "KRW" } }],
     });
     patch("/v1/shop", "/v1/admin/shop", &admin, profile).await.1.is(200);

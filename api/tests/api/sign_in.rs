@@ -87,13 +87,16 @@ async fn a_code_makes_one_account_and_opens_one_session() {
     login(&site, ANN, PASSWORD).send().await.is_problem(401, "login_refused");
     assert_eq!(signed_in(&site, ANN).await["user_id"], user["id"]);
 
-    let named = site.ask("PATCH", "/v1/me").token(access(&tokens)).header("if-match", "*");
+    let named = site
+        .ask("PATCH", "/v1/me")
+        .token(access(&tokens))
+        .header("if-match", &format!("\"{}\"", user["version"]));
     let named = named.json(&json!({ "phone": "030-1234567" })).send().await.is(200);
     assert!(named["name"].is_null() && named["phone"].is_string(), "{named}");
     advance(&site, 601).await;
     send(key).await.is_problem(400, "code_invalid");
     let has = |file: &[u8], text: &str| file.windows(text.len()).any(|it| it == text.as_bytes());
-    for (name, file) in written(site.stop().await.path()) {
+    for (name, file) in written(&site.stop().await.path().join("n1")) {
         assert!(!has(&file, &code) && !has(&file, ANN), "{name}");
     }
 }
@@ -202,9 +205,18 @@ async fn an_upgraded_cluster_has_it_off_until_staff_switch_it_on() {
     let settings = patch(&site, "settings", &json!({ "code_login": true })).await;
     assert_eq!(json!([settings["code_login"], settings["show_customers"]]), json!([true, false]));
     assert_eq!(site.get("/v1/shop").send().await.is(200)["code_login"], true);
+    let ann = signed_in(&site, ANN).await;
     let code = code(&site, ANN).await;
     patch(&site, "settings", &json!({ "code_login": false })).await;
     is_refused(&site, ANN, &code).await;
+
+    // Nobody is locked out by that.
+    post(&site, "/v1/auth/password-resets", &json!({ "email": ANN })).send().await.is(202);
+    let link = site.mailed(|mail| mail.contains("rst_").then(|| mail.replace("=\r\n", ""))).await;
+    let token = link.split_whitespace().find(|word| word.starts_with("rst_"));
+    let body = json!({ "reset_token": token, "new_password": PASSWORD });
+    assert_eq!(post(&site, "/v1/auth/password-resets/confirm", &body).send().await.status, 204);
+    assert_eq!(logged_in(&site, ANN).await["user_id"], ann["user_id"]);
 }
 
 #[tokio::test]

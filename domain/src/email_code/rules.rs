@@ -111,10 +111,10 @@ pub(crate) fn request_for<V: View>(
     } else if let Some(user) = owner {
         match command.purpose {
             CodePurpose::SignUp | CodePurpose::EmailChange => {
-                effect::notify(draft, user.id, Notice::AlreadyRegistered)
+                effect::notify(draft, user.id, Notice::AlreadyRegistered);
             }
             CodePurpose::SignIn if user.is_active() => {
-                effect::notify(draft, user.id, Notice::UsePassword)
+                effect::notify(draft, user.id, Notice::UsePassword);
             }
             CodePurpose::SignIn | CodePurpose::PasswordReset => {}
         }

@@ -153,7 +153,9 @@ pub(crate) fn create_at<V: View>(
     });
     let (id, mut lines): (_, Vec<_>) = (command.id, lines.collect());
     let rate = address.as_ref().and_then(|address| address.tax(draft));
-    lines.iter_mut().for_each(|line| line.follow_shipping_tax(rate));
+    for line in &mut lines {
+        line.follow_shipping_tax(rate);
+    }
     let address = address.map(|address| address.sealed);
     let placement = Placement { id, customer, lines, terms, address, source, reinstates: None };
     Ok(Done::Order(place(draft, placement)))

@@ -93,7 +93,7 @@ impl Profile {
         }
         for (at, rate) in self.shipping_tax.iter().enumerate() {
             errors = errors.range(
-                &format!("/shipping/{at}/tax_basis_points"),
+                format!("/shipping/{at}/tax_basis_points"),
                 *rate,
                 0..=TAX_BASIS_POINTS_MAX,
             );

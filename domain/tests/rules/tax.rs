@@ -8,7 +8,6 @@ use firstcome_domain::order::{Order, Status};
 use firstcome_domain::shop::{Profile, ShippingRule};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::takings::Takings;
-use firstcome_domain::testing::memory::Lookups as _;
 use firstcome_domain::value::{CountryCode, Sealed};
 use firstcome_domain::{ProductId, UserId, View as _};
 use proptest::prelude::*;

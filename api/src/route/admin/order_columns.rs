@@ -65,7 +65,7 @@ const CUSTOMER: [&str; 2] = ["customer_name", "customer_email"];
 
 /// The courier's file, which comes back with its last two columns filled in.
 pub(super) const PARCEL: [&str; 12] = [
-    "number",
+    "order_number",
     "recipient",
     "phone",
     "country",

@@ -66,13 +66,14 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         (None, _) => return Err(Problem::new(Code::NotFound).at(read.revision)),
     };
     // It may still get a small size.
-    let (may_change, id) = (wants_small && image.id == id, image.id);
+    let cache_control = (wants_small && image.id == id).then_some("public, max-age=3600");
+    let id = image.id;
     let app = Arc::clone(&call.app);
     let chunks = stream::iter(image.chunks()).then(move |at| chunk(Arc::clone(&app), id, at));
     let file =
         ApiResponse::stream(call.route, image.format.media_type(), Body::from_stream(chunks));
     let (stream_bytes, immutable_tag) = (Some(image.bytes), Some(id.to_string()));
-    Ok(ApiResponse { stream_bytes, immutable_tag, may_change, ..file }.at(read.revision))
+    Ok(ApiResponse { stream_bytes, immutable_tag, cache_control, ..file }.at(read.revision))
 }
 
 /// Reads a chunk when the client is ready for it, so that a slow one holds no whole picture.

@@ -70,11 +70,11 @@ async fn the_door_gets_names_and_the_courier_one_row_for_each_parcel() {
     let file = export(&shop.site, "parcels?reason=Courier", &admin).await;
     assert_eq!(
         file[0],
-        "number,recipient,phone,country,postcode,region,city,line1,line2,items,carrier,tracking_no"
+        "order_number,recipient,phone,country,postcode,region,city,line1,line2,items,carrier,tracking_no"
     );
     assert!(file.len() == 2 && file[1].ends_with(",Sejong 1,,2 x Lamp; 1 x Shade,,"), "{file:?}");
     let filled = format!("{}\r\n{},DHL,123\r\n", file[0], file[1].trim_end_matches(','));
-    assert!(import(&shop.site, "shipments", &filled).await.status < 300);
+    import(&shop.site, "shipments", &filled).await.is(200);
     has(
         &ann.get("/v1/orders", &parcel).await,
         &json!({ "status": "shipping", "tracking_no": "123" }),
@@ -91,7 +91,7 @@ async fn revenue_counts_money_on_the_day_it_moves_in_the_time_zone_of_the_shop()
     ann.buy(&[line_of(&lamp, 1)]).await;
     ann.order(&[line_of(&lamp, 1)]).await;
     next_morning(&shop.site).await;
-    shop.act(ORDERS, &order, "/refunds", json!({ "amount": won(5_000) })).await.is(201);
+    shop.act(ORDERS, &order, "/refunds", json!({ "amount": 5_000 })).await.is(201);
     let days = |first| {
         json!([
             { "date": text(first + 1), "orders": 0, "paid": won(0), "refunded": won(5_000), "net": won(-5_000) },
@@ -154,10 +154,13 @@ async fn the_books_show_the_tax_of_refunds_and_of_exports() {
     let sale = shop.site.sale_of(&lamp, json!({ "units": 5, "per_customer_limit": 5 })).await;
     let order = ann.buy(&[line_of(&sale, 2)]).await;
     shop.act(ORDERS, &order, "/refunds", json!({ "lines": [line_of(&sale, 1)] })).await.is(201);
+    assert_eq!(ann.get("/v1/orders", &order).await["refunded_tax"], won(0), "it is still owed");
+    let sent = json!({ "reason": "By transfer.", "outcome": "refunded" });
+    shop.act("/v1/admin/payments", &order["payment"], "/resolutions", sent).await.is(201);
     let refunded = ann.get("/v1/orders", &order).await;
     has(
         &refunded,
-        &json!({ "tax": won(3_800), "refunded_tax": won(1_900), "refunds": [{ "tax": won(1_900) }] }),
+        &json!({ "tax": won(3_800), "refunded_tax": won(1_900), "payment": { "refunds": [{ "tax": won(1_900) }] } }),
     );
     ann.order(&[line_of(&sale, 1)]).await;
     has(

@@ -117,7 +117,7 @@ pub(super) fn print(reports: &[Report], format: Format) {
             count(number, "INTERVENTION", "INTERVENTIONS")
         )),
         None if verdict == Verdict::Verified => {
-            output::line("There is no outcome, so nothing shows who was served.")
+            output::line("There is no outcome, so nothing shows who was served.");
         }
         None => {}
     }
