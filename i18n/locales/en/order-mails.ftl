@@ -36,7 +36,11 @@ mail-order-link-pay = Pay for your order
 
 mail-order-promoted-subject = It is your turn at { $shop }: order { $order }
 mail-order-promoted = You were in line at { $shop }, and it is your turn. We are holding this for you as order { $order }:
+mail-order-won-subject = You won the draw at { $shop }: order { $order }
+mail-order-won = You won the draw at { $shop }! We are holding this for you as order { $order }:
 mail-order-promoted-pay-by = Please pay by { $time }. After that, the next customer in line gets it.
+mail-order-held = Thank you for your order { $order }! We are holding this for you:
+mail-order-held-pay-by = Please pay by { $time }. After that, the order expires.
 
 mail-order-extended-subject = More time to pay for order { $order } at { $shop }
 mail-order-extended = We are holding order { $order } for you a little longer:
@@ -48,6 +52,7 @@ mail-order-reinstated = Your order { $expired } had expired. We have placed it a
 mail-order-reinstated-pay-by = Please pay by { $time }. If you have already sent the money, do not pay again: we will write when we have recorded it.
 
 mail-order-address-missing = We still need your delivery address. Please add it before you pay.
+mail-order-transfer = To pay by bank transfer, send { $amount } with the reference { $order }:
 # For a free order, instead of the deadline to pay.
 mail-order-address-by = We still need your delivery address. Please add it by { $time }, or the order expires.
 
@@ -57,6 +62,7 @@ mail-order-paid-subject = Your order { $order } at { $shop } is paid
 mail-order-paid = Thank you! We have received your payment for order { $order }.
 mail-order-free-subject = We have received your order { $order } at { $shop }
 mail-order-free = Thank you for your order { $order }! There is nothing to pay.
+mail-order-won-free = You won the draw at { $shop }! Your order is { $order }, and there is nothing to pay.
 mail-order-replaces = It replaces order { $expired }, which had expired.
 mail-order-placed = Ordered on { $time }:
 mail-order-until-shipped = We will write again when it is on its way. Until then, you can change the address or cancel the order.
@@ -138,6 +144,7 @@ mail-order-refund-failed = A refund of { $amount } did not go through. We still 
 mail-order-refund-none = There is nothing left to refund.
 mail-order-refunds-earlier = Earlier refunds for this order come to { $amount }.
 mail-order-refund-shipping = The shipping fee of { $amount } is part of the refund.
+mail-order-refund-tax = This refund includes { $amount } tax.
 mail-order-refunded-items = No longer part of the order:
 mail-order-units-removed = Some items are no longer part of order { $order }. No money goes back for them.
 mail-order-units-removed-subject = A change to your order { $order } at { $shop }

@@ -24,7 +24,11 @@ mail-order-link-pay = 결제하러 가기
 
 mail-order-promoted-subject = { $shop } 대기하신 상품의 차례가 되었습니다 (주문 { $order })
 mail-order-promoted = { $shop }에서 기다리시던 상품의 구매 차례가 되어 아래 상품을 확보해 두었습니다. 주문 번호는 { $order }입니다.
+mail-order-won-subject = { $shop } 추첨에 당첨되셨습니다 (주문 { $order })
+mail-order-won = 축하합니다! { $shop } 추첨에 당첨되어 아래 상품을 확보해 두었습니다. 주문 번호는 { $order }입니다.
 mail-order-promoted-pay-by = { $time }까지 결제해 주세요. 그 후에는 다음 대기 고객에게 넘어갑니다.
+mail-order-held = 주문({ $order })이 접수되어 아래 상품을 확보해 두었습니다. 감사합니다!
+mail-order-held-pay-by = { $time }까지 결제해 주세요. 그 후에는 주문이 만료됩니다.
 
 mail-order-extended-subject = { $shop } 결제 기한이 연장되었습니다 (주문 { $order })
 mail-order-extended = 주문 { $order }의 결제 기한을 연장해 드렸습니다.
@@ -35,12 +39,14 @@ mail-order-reinstated = 만료되었던 주문({ $expired })을 같은 가격으
 mail-order-reinstated-pay-by = { $time }까지 결제해 주세요. 이미 입금하셨다면 다시 결제하지 마세요. 입금이 확인되면 안내해 드리겠습니다.
 
 mail-order-address-missing = 아직 배송지가 입력되지 않았습니다. 결제 전에 배송지를 입력해 주세요.
+mail-order-transfer = 계좌 이체로 결제하시려면 입금 메모에 주문 번호({ $order })를 적어 { $amount } 입금해 주세요.
 mail-order-address-by = 아직 배송지가 입력되지 않았습니다. { $time }까지 배송지를 입력하지 않으시면 주문이 만료됩니다.
 
 mail-order-paid-subject = { $shop } 결제가 완료되었습니다 (주문 { $order })
 mail-order-paid = 주문 { $order }의 결제가 완료되었습니다. 감사합니다!
 mail-order-free-subject = { $shop } 주문이 접수되었습니다 (주문 { $order })
 mail-order-free = 주문({ $order })이 접수되었습니다. 결제하실 금액은 없습니다. 감사합니다!
+mail-order-won-free = 축하합니다! { $shop } 추첨에 당첨되셨습니다. 주문 번호는 { $order }이며, 결제하실 금액은 없습니다.
 mail-order-replaces = 만료되었던 주문({ $expired })을 대신하는 주문입니다.
 mail-order-placed = 주문 일시: { $time }
 mail-order-until-shipped = 상품이 발송되면 다시 안내해 드리겠습니다. 발송 전까지는 배송지를 변경하거나 주문을 취소하실 수 있습니다.
@@ -112,6 +118,7 @@ mail-order-refund-failed = { $amount } 환불이 처리되지 않았습니다. �
 mail-order-refund-none = 추가로 환불해 드릴 금액은 없습니다.
 mail-order-refunds-earlier = 이 주문에서 앞서 접수된 환불은 모두 { $amount }입니다.
 mail-order-refund-shipping = 환불 금액에는 배송비({ $amount })가 포함되어 있습니다.
+mail-order-refund-tax = 이번 환불 금액에는 부가세({ $amount })가 포함되어 있습니다.
 mail-order-refunded-items = 주문에서 제외된 상품:
 mail-order-units-removed = 주문 { $order }에서 일부 상품이 제외되었습니다. 해당 상품에 대한 환불 금액은 없습니다.
 mail-order-units-removed-subject = [{ $shop }] 주문 { $order }의 상품이 변경되었습니다

@@ -5,6 +5,8 @@
 
 use super::accent::Accent;
 
+const RULE: &str = "border-top:1px solid #ddd;";
+
 /// A piece of a mail's body.
 pub(super) enum Block {
     /// Paragraphs, separated by empty lines.
@@ -19,16 +21,20 @@ pub(super) enum Block {
     Button { label: String, url: String },
     /// Lines under a heading.
     List { heading: String, lines: Vec<String> },
+    /// Items under a heading, without prices.
+    Items { heading: String, items: Vec<PriceRow> },
     /// Items with their prices, the sums that follow them, and the total.
     Prices { items: Vec<PriceRow>, sums: Vec<PriceRow>, total: PriceRow },
 }
 
-/// A row of [`Block::Prices`].
+/// A row of [`Block::Prices`] or [`Block::Items`].
 pub(super) struct PriceRow {
     pub(super) label: String,
     /// Small print below the label.
     pub(super) notes: Vec<String>,
     pub(super) amount: String,
+    /// The URL of a picture, which only the HTML part shows.
+    pub(super) picture: Option<String>,
 }
 
 impl Block {
@@ -39,6 +45,10 @@ impl Block {
             }
             Self::Button { label, url } => format!("{label}:\n\n{url}"),
             Self::List { heading, lines } => format!("{heading}\n{}", lines.join("\n")),
+            Self::Items { heading, items } => {
+                let labels = items.iter().map(|it| it.label.as_str());
+                [heading.as_str()].into_iter().chain(labels).collect::<Vec<_>>().join("\n")
+            }
             Self::Prices { items, sums, total } => {
                 let rows = items.iter().chain(sums).chain([total]);
                 rows.map(PriceRow::plain).collect::<Vec<_>>().join("\n")
@@ -74,15 +84,16 @@ impl Block {
             Self::List { heading, lines } => {
                 format!("<p><b>{}</b><br>\n{}</p>", escape(heading), html_lines(lines))
             }
+            Self::Items { heading, items } => {
+                let rows = table(items.iter().map(|row| row.html("td", RULE)));
+                format!("<p><b>{}</b></p>\n{rows}", escape(heading))
+            }
             Self::Prices { items, sums, total } => {
-                const RULE: &str = "border-top:1px solid #ddd;";
                 let items = items.iter().map(|row| row.html("td", RULE));
                 let sums = sums.iter().enumerate();
                 let sums = sums
                     .map(|(at, row)| row.html("td", if at == 0 { RULE } else { "padding-top:0;" }));
-                let rows = items.chain(sums).chain([total.html("th", RULE)]);
-                let rows = rows.collect::<Vec<_>>().join("\n");
-                format!("<table style=\"width:100%;border-collapse:collapse\">\n{rows}\n</table>")
+                table(items.chain(sums).chain([total.html("th", RULE)]))
             }
         }
     }
@@ -91,7 +102,7 @@ impl Block {
 impl PriceRow {
     /// A row without notes.
     pub(super) const fn new(label: String, amount: String) -> Self {
-        Self { label, notes: Vec::new(), amount }
+        Self { label, notes: Vec::new(), amount, picture: None }
     }
 
     fn plain(&self) -> String {
@@ -108,6 +119,14 @@ impl PriceRow {
                 "{label}<br>\n<small style=\"color:#555;font-weight:normal\">{notes}</small>"
             );
         }
+        if let Some(url) = self.picture.as_deref().map(escape) {
+            label = format!(
+                "<table role=\"presentation\" style=\"border-collapse:collapse\"><tr>\
+                 <td style=\"padding:0 12px 0 0;vertical-align:top\"><img src=\"{url}\" alt=\"\" \
+                 width=\"64\" style=\"display:block;border-radius:6px\"></td>\n\
+                 <td style=\"padding:0;vertical-align:top\">{label}</td></tr></table>"
+            );
+        }
         format!(
             "<tr><{cell} style=\"padding:8px 0;{style}vertical-align:top;text-align:left\">\
              {label}</{cell}>\n\
@@ -115,6 +134,11 @@ impl PriceRow {
              white-space:nowrap\">{amount}</{cell}></tr>"
         )
     }
+}
+
+fn table(rows: impl Iterator<Item = String>) -> String {
+    let rows = rows.collect::<Vec<_>>().join("\n");
+    format!("<table style=\"width:100%;border-collapse:collapse\">\n{rows}\n</table>")
 }
 
 fn html_lines(lines: &[String]) -> String {

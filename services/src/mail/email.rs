@@ -119,13 +119,15 @@ mod tests {
     fn no_value_of_any_block_or_of_the_profile_becomes_markup() {
         let value = || "<a href=\"x\">'&".to_owned();
         let some = || Some(value());
-        let row = || PriceRow { label: value(), notes: vec![value()], amount: value() };
+        let row =
+            || PriceRow { label: value(), notes: vec![value()], amount: value(), picture: some() };
         let body = vec![
             Block::Text(value()),
             Block::Code(value()),
             Block::Link(value()),
             Block::Button { label: value(), url: value() },
             Block::List { heading: value(), lines: vec![value()] },
+            Block::Items { heading: value(), items: vec![row()] },
             Block::Prices { items: vec![row()], sums: vec![row()], total: row() },
         ];
         let profile = Profile {
@@ -143,9 +145,10 @@ mod tests {
             ..Profile::default()
         };
         let email = mail(&profile, value(), body);
-        assert_eq!(email.text.matches(&value()).count(), 22);
-        // The subject is the title, a link has its URL twice, and the logo has a URL and a name.
-        assert_eq!(email.html.matches("&lt;a href=&quot;x&quot;&gt;&#39;&amp;").count(), 26);
+        assert_eq!(email.text.matches(&value()).count(), 24);
+        // The subject is the title, a link has its URL twice, the logo has a URL and a name, each row
+        // has a picture, and that of `Items` also its note and amount.
+        assert_eq!(email.html.matches("&lt;a href=&quot;x&quot;&gt;&#39;&amp;").count(), 34);
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use firstcome_api_types::image;
 use firstcome_domain::WaitlistEntryId;
+use firstcome_domain::product::Product;
 use firstcome_domain::shop::{Profile, Seller};
 use firstcome_domain::{ImageId, OrderId};
 use firstcome_i18n::{Locale, Zone, text};
@@ -23,6 +24,8 @@ pub struct Storefront {
     pub(super) seller: Seller,
     /// Whether the shipping fee depends on the address.
     pub(super) has_shipping_rules: bool,
+    /// How to pay by transfer.
+    pub(super) payment_instructions: Option<String>,
     logo: Option<ImageId>,
     /// The legal pages that have a text: the message id of each title, and the path below `/legal/`.
     legal_pages: Vec<(&'static str, &'static str)>,
@@ -60,6 +63,7 @@ impl Storefront {
             accent: profile.accent_color.map_or(Accent::DEFAULT, Accent),
             seller: profile.seller.clone(),
             has_shipping_rules: !profile.shipping.is_empty(),
+            payment_instructions: profile.payment_instructions.clone(),
             logo: profile.logo,
             legal_pages: legal_pages.into_iter().flatten().collect(),
             url: profile.url.clone().or_else(|| origin_of_our_page(&options.reset_url)),
@@ -83,6 +87,14 @@ impl Storefront {
 
     pub(super) fn logo_url(&self) -> Option<String> {
         Some(format!("{}{}", self.url.as_ref()?, image::path(self.logo?)))
+    }
+
+    /// The first picture of a product, in its small size.
+    pub(super) fn picture_url(&self, product: &Product) -> Option<String> {
+        let Some(first) = product.extra.images.first() else {
+            return product.image_url.clone().filter(|url| url.starts_with("https://"));
+        };
+        Some(format!("{}{}?size=small", self.url.as_ref()?, image::path(first.id)))
     }
 
     /// The title and the URL of each legal page that has a text.

@@ -27,9 +27,8 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         Topic::Entered(Status::Expired) => expired(w, order),
         Topic::Entered(Status::Canceled) => canceled(w, order),
         Topic::Entered(Status::Returned) => returned(w, order),
-        Topic::Entered(Status::PaymentPending | Status::ReturnRequested | Status::Confirmed) => {
-            return None;
-        }
+        Topic::Entered(Status::PaymentPending) => return placed(w, order),
+        Topic::Entered(Status::ReturnRequested | Status::Confirmed) => return None,
         Topic::Changed(OrderNotice::AddressChanged) => address_changed(w, facts)?,
         Topic::Changed(OrderNotice::TrackingChanged) => tracking_changed(w, order)?,
         Topic::Changed(OrderNotice::Refund(id)) => {
@@ -47,14 +46,32 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         }
         Topic::Changed(OrderNotice::ReturnRejected) => return_rejected(w, order)?,
     };
+    w.items_if_none();
     w.link("mail-order-link");
     Some(subject)
 }
 
 fn promoted(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
-    w.say("mail-order-promoted");
+    let (subject, intro) = if is_won(order) {
+        ("mail-order-won-subject", "mail-order-won")
+    } else {
+        ("mail-order-promoted-subject", "mail-order-promoted")
+    };
+    w.say(intro);
     ask_for_payment(w, order, "mail-order-promoted-pay-by")?;
-    Some("mail-order-promoted-subject")
+    Some(subject)
+}
+
+/// Whether a place in a draw became this order. Those who got in line later only had their turn.
+fn is_won(order: &Order) -> bool {
+    order.lines.iter().any(|line| line.extra.draw_place.is_some())
+}
+
+/// Only shops that take transfers send this.
+fn placed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
+    w.say("mail-order-held");
+    ask_for_payment(w, order, "mail-order-held-pay-by")?;
+    Some("mail-order-free-subject")
 }
 
 fn extended(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
@@ -82,6 +99,8 @@ fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<
     w.say_time(deadline, pay_by);
     if order.lacks_address() {
         w.say("mail-order-address-missing");
+    } else {
+        w.transfer();
     }
     w.link("mail-order-link-pay");
     Some(())
@@ -90,7 +109,9 @@ fn ask_for_payment(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<
 /// It is the customer's receipt, so it is sent whatever has become of the order.
 fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     let order = &facts.order;
-    let (subject, intro) = if order.total == 0 {
+    let (subject, intro) = if order.total == 0 && is_won(order) {
+        ("mail-order-won-subject", "mail-order-won-free")
+    } else if order.total == 0 {
         ("mail-order-free-subject", "mail-order-free")
     } else {
         ("mail-order-paid-subject", "mail-order-paid")
@@ -145,6 +166,7 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
         w.say("mail-order-delivered");
         "mail-order-delivered-subject"
     };
+    w.items_if_none();
     if order.lines.iter().any(|line| line.returnable_units() > 0) {
         w.say_time("mail-order-return-by", return_by);
         w.items("mail-order-not-returnable", final_units);

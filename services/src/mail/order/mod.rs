@@ -11,11 +11,14 @@ mod compose;
 mod refunds;
 mod writer;
 
+use std::sync::Arc;
+
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_domain::effect::row::OrderNotice;
 use firstcome_domain::extension::lazy;
 use firstcome_domain::order::row::BeforeReturn;
 use firstcome_domain::order::{Order, Status};
+use firstcome_domain::product::Product;
 use firstcome_domain::{OrderId, View};
 use firstcome_i18n::Locale;
 
@@ -47,6 +50,8 @@ pub(super) struct OrderFacts {
     /// The name of the expired order whose place it takes.
     replaces: Option<String>,
     return_window_ms: i64,
+    /// Of its lines, for their pictures.
+    products: Vec<Arc<Product>>,
 }
 
 impl OrderFacts {
@@ -57,6 +62,7 @@ impl OrderFacts {
         let name = |id| rows.get::<Order>(id).map_or_else(|| id.to_string(), |it| name_of(&it));
         Some(Self {
             address: None,
+            products: order.lines.iter().filter_map(|line| rows.get(line.product)).collect(),
             replaces: order.extra.reinstates.map(name),
             return_window_ms: order
                 .extra
@@ -74,7 +80,7 @@ impl OrderFacts {
         locale: Locale,
         shop: &Storefront,
     ) -> Option<Email> {
-        let mut writer = Writer::new(&self.order, locale, shop);
+        let mut writer = Writer::new(&self.order, &self.products, locale, shop);
         let subject = compose::write(&mut writer, self, topic)?;
         Some(writer.finish(recipient, subject))
     }

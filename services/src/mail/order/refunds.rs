@@ -19,6 +19,7 @@ pub(super) fn write_partial(w: &mut Writer<'_>, order: &Order, id: RefundId) -> 
     let is_return = refund.reason == RefundReason::Returned;
     w.say(if is_return { "mail-order-returned-in-part" } else { "mail-order-refund" });
     w.say_amount(state, refund.amount);
+    write_tax(w, order, &[refund]);
     if let Some(note) = &refund.note {
         w.say_with("mail-order-reason", "reason", note);
     }
@@ -61,10 +62,19 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
             w.say_amount(id, amount);
         }
     }
+    write_tax(w, order, &last);
     let back: i64 = amounts.iter().map(|(_, amount)| (*amount).max(0)).sum();
     let fee = order.extra.shipping.amount;
     if fee > 0 && back + before >= order.total {
         w.say_amount("mail-order-refund-shipping", fee);
+    }
+}
+
+fn write_tax(w: &mut Writer<'_>, order: &Order, refunds: &[&RefundEntry]) {
+    let going_back = refunds.iter().filter(|refund| refund.status != RefundStatus::Failed);
+    let tax: i64 = going_back.map(|refund| order.refund_tax(refund.id)).sum();
+    if tax > 0 {
+        w.say_amount("mail-order-refund-tax", tax);
     }
 }
 

@@ -7,10 +7,11 @@ use firstcome_domain::order::{
 };
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::{RefundEntry, RefundReason, RefundStatus};
+use firstcome_domain::product::row::{ProductExtra, ProductImage};
 use firstcome_domain::shop::{Profile, ShippingRule};
 use firstcome_domain::stock::row::PoolId;
 use firstcome_domain::value::{Currency, Money, RowStamp, Sealed};
-use firstcome_domain::{Millis, ProductId, Revision, Stamp, UserId};
+use firstcome_domain::{ImageId, Millis, ProductId, Revision, Stamp, UserId};
 use serde_json::json;
 
 use super::*;
@@ -68,7 +69,13 @@ fn facts(status: Status) -> OrderFacts {
         "postcode": "10119", "city": "Berlin", "country": "DE",
     });
     let address = Some(serde_json::from_value(address).unwrap());
-    OrderFacts { order, address, replaces: None, return_window_ms: 14 * DAY_MS }
+    OrderFacts {
+        order,
+        address,
+        replaces: None,
+        return_window_ms: 14 * DAY_MS,
+        products: Vec::new(),
+    }
 }
 
 impl OrderFacts {
@@ -230,6 +237,65 @@ fn shipping_is_not_called_free_while_it_depends_on_a_missing_address() {
         Storefront::new(&MailOptions::default(), &Profile { shipping, ..Profile::default() });
     let text = facts.render(Topic::Promoted, String::new(), Locale::ENGLISH, &shop).unwrap().text;
     assert!(text.contains("Shipping: Not yet included"), "{text}");
+}
+
+#[test]
+fn every_mail_names_the_product_and_shows_its_picture() {
+    let mut product = Product {
+        id: ProductId::new(2),
+        name: String::new(),
+        description: None,
+        image_url: None,
+        no_shipping: false,
+        price: Money { amount: 1, currency: Currency::new("EUR").unwrap() },
+        discontinued: false,
+        waitlist: false,
+        due_at: None,
+        row: RowStamp::default(),
+        extra: ProductExtra::default(),
+    };
+    product.extra.images.push(ProductImage { id: ImageId::new(7), alt: None });
+    let picture =
+        format!("<img src=\"https://lux.example/v1/images/{}?size=small", ImageId::new(7));
+    for (topic, status) in topics() {
+        let mut facts = eventful(status);
+        facts.order.lines[0].name = "Lamp".to_owned();
+        facts.products.push(Arc::new(product.clone()));
+        let Email { text, html, .. } = facts.mail(topic).unwrap();
+        assert!(text.contains("x Lamp") && html.contains(&picture), "{topic:?}: {html}");
+        assert!(!facts.mail_in(Locale::ENGLISH, topic, None).unwrap().html.contains("<img"));
+    }
+}
+
+#[test]
+fn only_a_place_in_a_draw_has_won() {
+    let mut facts = facts(Status::PaymentPending);
+    facts.says(Topic::Promoted, &["It is your turn"], &["won"]);
+    facts.order.lines[0].extra.draw_place = Some(0);
+    facts.says(
+        Topic::Promoted,
+        &["You won the draw at Lux: order", "Please pay by"],
+        &["your turn"],
+    );
+    (facts.order.status, facts.order.total) = (Status::Paid, 0);
+    facts.says(Topic::Entered(Status::Paid), &["You won the draw", "nothing to pay"], &[]);
+}
+
+#[test]
+fn a_transfer_is_explained_once_the_total_is_known() {
+    let mut facts = facts(Status::PaymentPending);
+    facts.says(Topic::Promoted, &[], &["transfer"]);
+    let payment_instructions = Some("<b>Bank\nIBAN DE00".to_owned());
+    let profile = Profile { payment_instructions, ..Profile::default() };
+    let shop = Storefront::new(&MailOptions::default(), &profile);
+    let mail = |facts: &OrderFacts| {
+        facts.render(Topic::Promoted, String::new(), Locale::ENGLISH, &shop).unwrap()
+    };
+    let Email { text, html, .. } = mail(&facts);
+    assert!(text.contains("€2,509.90 with the reference C00001:\n\n<b>Bank\nIBAN DE00"), "{text}");
+    assert!(html.contains("&lt;b&gt;Bank<br>"), "{html}");
+    facts.order.address = None;
+    assert!(!mail(&facts).text.contains("IBAN"));
 }
 
 #[test]

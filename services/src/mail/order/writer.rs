@@ -1,11 +1,14 @@
 //! Collects the blocks of a mail about an order, in the customer's language.
 
+use std::sync::Arc;
+
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::Millis;
 use firstcome_domain::order::{Line, Order};
+use firstcome_domain::product::Product;
 use firstcome_i18n::{Args, Locale, text};
 
 use super::name_of;
@@ -16,14 +19,20 @@ use crate::mail::{Email, Storefront};
 /// A mail that is being written. Every message can use `$shop` and `$order`.
 pub(super) struct Writer<'a> {
     order: &'a Order,
+    products: &'a [Arc<Product>],
     locale: Locale,
     shop: &'a Storefront,
     body: Vec<Block>,
 }
 
 impl<'a> Writer<'a> {
-    pub(super) const fn new(order: &'a Order, locale: Locale, shop: &'a Storefront) -> Self {
-        Self { order, locale, shop, body: Vec::new() }
+    pub(super) const fn new(
+        order: &'a Order,
+        products: &'a [Arc<Product>],
+        locale: Locale,
+        shop: &'a Storefront,
+    ) -> Self {
+        Self { order, products, locale, shop, body: Vec::new() }
     }
 
     /// Adds a message.
@@ -61,8 +70,25 @@ impl<'a> Writer<'a> {
     /// Adds the lines of which `units` counts any.
     pub(super) fn items(&mut self, heading: &str, units: impl Fn(&Line) -> u32) {
         let lines = self.order.lines.iter().filter(|line| units(line) > 0);
-        let lines = lines.map(|line| self.item(line, units(line))).collect();
-        self.list(heading, lines);
+        let items: Vec<_> = lines.map(|line| self.item(line, units(line))).collect();
+        if !items.is_empty() {
+            self.body.push(Block::Items { heading: self.message(heading, None), items });
+        }
+    }
+
+    /// Adds what is left of the order, unless the mail has shown items already.
+    pub(super) fn items_if_none(&mut self) {
+        if !self.body.iter().any(|it| matches!(it, Block::Items { .. } | Block::Prices { .. })) {
+            self.items("mail-order-items", Line::units_left);
+        }
+    }
+
+    /// Adds how to pay by transfer, if the shop says so.
+    pub(super) fn transfer(&mut self) {
+        if let Some(instructions) = &self.shop.payment_instructions {
+            self.say_amount("mail-order-transfer", self.order.total);
+            self.body.push(Block::Lines(instructions.clone()));
+        }
     }
 
     /// Adds what was ordered, with its prices and terms, the shipping fee and the tax.
@@ -146,9 +172,12 @@ impl<'a> Writer<'a> {
         self.locale.money(amount, money.exponent(), &money.currency)
     }
 
-    fn item(&self, line: &Line, quantity: u32) -> String {
+    fn item(&self, line: &Line, quantity: u32) -> PriceRow {
         let name = full_name(&line.name, &line.extra.options);
-        text!(self.locale, "mail-order-item", name = name, quantity = quantity)
+        let label = text!(self.locale, "mail-order-item", name = name, quantity = quantity);
+        let product = self.products.iter().find(|it| it.id == line.product);
+        let picture = product.and_then(|it| self.shop.picture_url(it));
+        PriceRow { picture, ..PriceRow::new(label, String::new()) }
     }
 
     fn price_row(&self, line: &Line) -> PriceRow {
@@ -174,6 +203,6 @@ impl<'a> Writer<'a> {
             notes.push(text!(self.locale, "mail-order-item-cancel-until", time = time));
         }
         let amount = self.money(line.price_of(line.quantity));
-        PriceRow { label: self.item(line, line.quantity), notes, amount }
+        PriceRow { notes, amount, ..self.item(line, line.quantity) }
     }
 }
