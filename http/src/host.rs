@@ -5,11 +5,11 @@ use std::sync::Arc;
 use axum::body::Body;
 use bytes::Bytes;
 use firstcome_api_types::country::Country;
-use firstcome_domain::Millis;
 use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::row::Shop;
+use firstcome_domain::{ImageId, Millis};
 use futures_util::future::BoxFuture;
 use http::StatusCode;
 
@@ -39,6 +39,8 @@ pub trait Host: Send + Sync {
     fn open_form(&self, action: &str, sealed: Vec<u8>) -> Option<Vec<u8>>;
     /// The shop in this node's rows, if they can be read.
     fn shop(&self) -> Option<ShopState>;
+    /// The width and height of an uploaded picture in this node's rows.
+    fn picture_size(&self, id: ImageId) -> Option<(u32, u32)>;
     /// What the node's configuration says of the shop.
     fn defaults(&self) -> ShopDefaults;
     /// Fetches the metrics of another node.

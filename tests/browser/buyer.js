@@ -10,6 +10,7 @@ async function fromSignUpToReturnWithoutScript({ cluster, sessions, paths }) {
   const page = await visitor(cluster.nodes[0], { javaScriptEnabled: false, locale: "ko-KR", viewport: PHONE_SIZE });
   await page.goto(`/sales/${sale.id}`);
   await submit(page, "/orders");
+  await page.click("main summary");
   await follow(page, "회원가입");
   await submit(page, "/sign-up", { email: "kim@example.com" });
   const code = await until("a mail with a code", () => cluster.mailedCode("kim@example.com"));

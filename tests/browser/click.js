@@ -26,6 +26,7 @@ async function oneClickEntersTheDrawThroughTheSignUp({ cluster }) {
   await submit(page, "/places");
   await sees(page, "(Size: 42) × 1");
   await record(page, "click-login", "en");
+  await page.click("main summary");
   await follow(page, "I have no account yet");
   await submit(page, "/sign-up", { email: "ann@example.com" });
   const code = await until("a mail with a code", () => cluster.mailedCode("ann@example.com"));

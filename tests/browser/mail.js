@@ -13,7 +13,7 @@ function textOf(mail) {
 }
 
 /** The code that stands alone on a line. */
-const codeIn = (mail) => textOf(mail).match(/^\d{6}$/m)[0];
+const codeIn = (mail) => textOf(mail).match(/^\d{6}(\d\d)?$/m)[0];
 
 /** Accepts every mail, and adds it to `mails`. */
 async function startRelay() {

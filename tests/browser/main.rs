@@ -1,5 +1,5 @@
 //! The shop and the console in chromium, on three nodes of the fault build. The steps are in `main.js`,
-//! `preorder.js`, `draw.js`, `outcome.js` and `plans.js`.
+//! `preorder.js`, `draw.js`, `outcome.js`, `plans.js` and `storefront.js`.
 
 #[path = "../support/mod.rs"]
 mod support;
@@ -31,6 +31,11 @@ fn a_buyer_enters_a_draw_gets_their_turn_and_checks_it() {
 fn waiting_rooms_witness_a_beacon_draw_and_its_page_names_interventions() {
     let beacon = Beacon::new();
     run_with("outcome", &beacon.arguments(&[beacon.relay(Relay::Honest)]));
+}
+
+#[test]
+fn a_new_buyer_pays_in_few_steps_in_a_shop_with_real_material() {
+    run("storefront");
 }
 
 #[test]

@@ -29,9 +29,10 @@ async function duringRush(node, work) {
 const waitingLogin = (page, next) =>
   until("a login has to wait", async () => {
     await page.goto(`/login?next=${next}`);
-    await page.fill("[name=email]", ADMIN);
+    if (next !== "/console") await page.click("main summary");
+    await page.fill("[action='/login'] [name=email]", ADMIN);
     await page.fill("[name=password]", PASSWORD);
-    await page.click("main button");
+    await page.click("[action='/login'] button");
     // The page after the login may have such a notice too.
     const isWaiting = async () => (await page.locator(".waiting").count()) > 0 && pathOf(page) !== next;
     await until("an answer to the login", async () => pathOf(page) === next || (await isWaiting()));

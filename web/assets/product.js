@@ -151,6 +151,7 @@ addEventListener("change", ({ target }) => {
   if (!(target instanceof Element)) return;
   if (target.matches(".size input")) keepSize();
   if (target.matches(COUNTRY)) requireByCountry(target);
+  if (target instanceof HTMLSelectElement && target.matches(".buy [name=quantity]")) all("[action='/wishlist'] [name=quantity]")[0]?.setAttribute("value", target.value);
 });
 addEventListener("click", (event) => {
   const at = all(".gallery a").findIndex((link) => event.composedPath().includes(link));

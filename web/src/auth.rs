@@ -1,5 +1,6 @@
 //! Sign-up, login, logout and password reset.
 
+pub(crate) mod code;
 mod second_factor;
 
 use firstcome_api_types::auth::{
@@ -45,6 +46,7 @@ pub(super) fn form_page(v: &Visit, title: &str, problem: Option<&Problem>, form:
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }
 
+/// Asks for the address that gets a code, unless the shop has no such sign-in or a password is wanted.
 pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     let next = v.next();
     let form = html! {
@@ -60,7 +62,19 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
         } }
         p { a href="/password" { (text!(v, "auth-forgot-password")) } }
     };
-    form_page(v, &text!(v, "auth-log-in"), problem, &intent::around(v, &form))
+    let wants_password = next.starts_with("/console") || retry_form::has_password(v);
+    let (title, form) = match (v.shop.details.code_login, wants_password) {
+        (true, false) => {
+            let folded = html! { details { summary { (text!(v, "auth-with-password")) } (form) } };
+            (text!(v, "ready-log-in"), html! { (code::address_form(v)) (folded) })
+        }
+        (true, true) if !next.starts_with("/console") => {
+            let link = html! { p { a href=(url::login(&next)) { (text!(v, "auth-with-code")) } } };
+            (text!(v, "auth-log-in"), html! { (form) (link) })
+        }
+        _ => (text!(v, "auth-log-in"), form),
+    };
+    form_page(v, &title, problem, &intent::around(v, &form))
 }
 
 pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {

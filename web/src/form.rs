@@ -46,7 +46,8 @@ pub(super) fn field(
         label { (label)
             input type=(if keyboard.is_some() { "text" } else { kind }) name=(name) value=(value)
                 inputmode=[keyboard] autocomplete=(complete) autocapitalize=[is_verbatim.then_some("none")]
-                spellcheck=[is_verbatim.then_some("false")] aria-invalid=[is_invalid(v, name)] required;
+                spellcheck=[is_verbatim.then_some("false")] aria-invalid=[is_invalid(v, name)]
+                autofocus[name == "code"] required;
             (error(v, name))
         }
     }

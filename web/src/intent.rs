@@ -23,8 +23,8 @@ const PURPOSE: &str = "waiting click";
 /// Browsers drop a cookie above 4096 bytes.
 const SEALED_BYTES_MAX: usize = 3900;
 /// What is kept of the form, besides the price of the chosen size.
-const FIELDS: [&str; 8] =
-    ["target", "quantity", "price", "currency", "no_shipping", "room", "next", ACCESS_CODE];
+const FIELDS: [&str; 9] =
+    ["target", "quantity", "add", "price", "currency", "no_shipping", "room", "next", ACCESS_CODE];
 /// The field of a login form with the key of the click that it has announced.
 const MARKER: &str = "clicked";
 

@@ -27,6 +27,7 @@ mod order_lines;
 mod outcome;
 mod page;
 mod page_cache;
+mod picture;
 mod problem;
 mod profile;
 mod provider_limit;
@@ -61,7 +62,8 @@ use crate::visit::Visit;
 
 /// The first path segments of shared pages, of the storefront and of the console.
 const SHARED: &[&str] = &["assets", "legal", "login", "logout", "password", "setup"];
-const STORE: &[&str] = &["sales", "products", "orders", "wishlist", "places", "account", "sign-up"];
+const STORE: &[&str] =
+    &["sales", "products", "orders", "cart", "wishlist", "places", "account", "sign-up"];
 const CONSOLE: &[&str] = &["console"];
 
 /// Which pages a node serves.

@@ -55,7 +55,7 @@ impl Problem {
     /// The inputs to put right, each by its name and with a sentence.
     pub(super) fn inputs(&self) -> Vec<(String, String)> {
         let about: &[&str] = match self.code {
-            Code::EmailCodeInvalid | Code::SecondFactorInvalid => &["code"],
+            Code::EmailCodeInvalid | Code::SecondFactorInvalid => &["code", "sign_in_code"],
             Code::LoginRefused => &["current_password"],
             Code::EmailTaken => &["email"],
             Code::CountryNotServed => &["country"],

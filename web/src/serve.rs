@@ -120,8 +120,10 @@ async fn route(v: &Visit) -> Result<Page, PageError> {
     let parts: Vec<&str> = path.split('/').collect();
     let is_form = v.method() == Method::POST;
     match (is_form, parts.as_slice()) {
-        (false, ["login"]) => Ok(auth::login_page(v, None)),
+        (false, ["login"] | ["login", "code" | "code-session"]) => Ok(auth::login_page(v, None)),
         (true, ["login"]) => auth::log_in(v).await,
+        (true, ["login", "code"]) => auth::code::request(v).await,
+        (true, ["login", "code-session"]) => auth::code::log_in(v).await,
         (true, ["login", "renewal"]) => auth::renew(v).await,
         (true, ["login", "withdrawal"]) => Ok(intent::withdraw(v)),
         (true, ["logout"]) => auth::log_out(v).await,

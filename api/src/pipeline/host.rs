@@ -5,8 +5,9 @@ use std::sync::{Arc, LazyLock};
 use axum::body::Body;
 use bytes::Bytes;
 use firstcome_domain::draw::plan::Chain;
+use firstcome_domain::image::Image;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{Millis, View as _};
+use firstcome_domain::{ImageId, Millis, View as _};
 use firstcome_http::{BrowserTokens, Host, Priority, ProviderRate, ShopDefaults, ShopState};
 use firstcome_secrets::seal;
 use firstcome_services::outbound::{self, Connection, WebUrl};
@@ -75,6 +76,10 @@ impl Host for NodeHost {
             settings: rows.get(()).unwrap_or_default(),
         });
         read.ok()
+    }
+
+    fn picture_size(&self, id: ImageId) -> Option<(u32, u32)> {
+        self.0.node.read(|rows| rows.get::<Image>(id)).ok()?.map(|it| (it.width, it.height))
     }
 
     fn defaults(&self) -> ShopDefaults {

@@ -30,7 +30,7 @@ struct Shop {
 
 /// The subject and the plain part of a mail.
 #[derive(Debug)]
-pub(crate) struct Mail(String);
+pub(crate) struct Mail(pub(crate) String);
 
 impl Mail {
     pub(crate) fn parse(file: &str) -> Self {

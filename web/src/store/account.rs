@@ -4,6 +4,7 @@ use firstcome_api_types::address::{AddressBody, AddressChange};
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
+use firstcome_api_types::user::UserBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words::WaitlistEntryStatus;
@@ -47,8 +48,16 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
     let is_needed = lacks_address && v.query_param("next").is_some();
     let body = html! {
         h1 { (text!(v, "common-account")) }
-        p { (user.name.unwrap_or_default()) " " (user.email.as_deref().unwrap_or_default()) }
-        @if user.email.is_some() { p { a href="/account/email" { (text!(v, "email-change")) } } }
+        @if v.query_param("notice").is_some_and(|it| it == "password") { p.won role="status" { (text!(v, "account-password-saved")) } }
+        p { @if let Some(name) = &user.name { (name) br; } (user.email.as_deref().unwrap_or_default()) }
+        @if user.email.is_some() {
+            p.links {
+                a href="/account/email" { (text!(v, "email-change")) }
+                a href="/account/password" {
+                    @if user.has_password { (text!(v, "auth-change-my-password")) } @else { (text!(v, "account-set-password")) }
+                }
+            }
+        }
         form method="post" action="/logout" { button.quiet { (text!(v, "common-log-out")) } }
         @if !places.data.is_empty() {
             section #places {
@@ -68,7 +77,7 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
             (problem_alert(v, problem))
             details open[lacks_address || problem.is_some()] {
                 summary { (text!(v, "account-add-address")) }
-                (new_address_form(v))
+                (new_address_form(v, &user))
             }
         }
         section {
@@ -154,12 +163,12 @@ fn address_row(v: &Visit, address: &AddressBody) -> Markup {
     }
 }
 
-fn new_address_form(v: &Visit) -> Markup {
+fn new_address_form(v: &Visit, user: &UserBody) -> Markup {
     html! {
         form.address method="post" action="/account/addresses" {
             (form::key())
             input type="hidden" name="next" value=(v.next());
-            (address_form::fields(v, &address_form::entered(v)))
+            (address_form::fields(v, &address_form::entered(v, Some(user))))
             button.big { (text!(v, "account-save-address")) }
         }
     }
@@ -180,7 +189,9 @@ pub(super) async fn add_address(v: &Visit) -> Result<Page, PageError> {
 
 /// An address that the shop delivers to takes the place of a default that it does not deliver to.
 async fn save_address(v: &Visit) -> Result<(), PageError> {
-    let saved = v.submit(op::add_address(&address_form::complete(v)?)).await?;
+    let address = address_form::complete(v)?;
+    let saved = v.submit(op::add_address(&address)).await?;
+    address_form::fill_account(v, &address).await;
     let is_candidate = !saved.is_default && v.shop.serves(buy::country_of(v, &saved));
     if is_candidate && buy::default_address(v).await?.is_none() {
         change_address(v, &saved.id, "default").await?;

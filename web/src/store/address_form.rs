@@ -2,6 +2,9 @@
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
+use firstcome_api_types::me::ProfileChange;
+use firstcome_api_types::op;
+use firstcome_api_types::user::UserBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -10,19 +13,19 @@ use crate::form::{Errors, error, field, is_invalid};
 use crate::format::countries;
 use crate::visit::Visit;
 
-/// The address in the form of this request, as it was typed.
-pub(super) fn entered(v: &Visit) -> DeliveryAddress {
-    let required = |name| v.form_value(name).to_owned();
+/// The address in the form of this request, as it was typed. A new one starts with what the account
+/// of `user` has.
+pub(super) fn entered(v: &Visit, user: Option<&UserBody>) -> DeliveryAddress {
     let optional = |name| v.optional_form_value(name);
     DeliveryAddress {
         label: None,
-        recipient: required("recipient"),
-        phone: required("phone"),
+        recipient: optional("recipient").or_else(|| user?.name.clone()).unwrap_or_default(),
+        phone: optional("phone").or_else(|| user?.phone.clone()).unwrap_or_default(),
         country: optional("country"),
         postcode: optional("postcode"),
         region: optional("region"),
         city: optional("city"),
-        line1: required("line1"),
+        line1: v.form_value("line1").to_owned(),
         line2: optional("line2"),
     }
 }
@@ -37,7 +40,21 @@ pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
             errors.add(name, text!(v, "field-required-in-country", country = country));
         }
     }
-    errors.finish(v).map(|()| entered(v))
+    errors.finish(v).map(|()| entered(v, None))
+}
+
+/// Gives an account without a name or a phone number those of an address. Nothing depends on it, so
+/// an error does not stop the buyer.
+pub(super) async fn fill_account(v: &Visit, address: &DeliveryAddress) {
+    let Ok(user) = v.send(op::get_me().local()).await else { return };
+    let change = ProfileChange {
+        name: user.name.is_none().then(|| address.recipient.clone()),
+        phone: user.phone.is_none().then(|| address.phone.clone()),
+    };
+    let is_new = user.email.is_some() && (change.name.is_some() || change.phone.is_some());
+    if is_new && v.send(op::update_me(&change)).await.is_err() {
+        tracing::debug!("an account did not take the name and phone number of its address");
+    }
 }
 
 fn required_fields(country: Country) -> Vec<&'static str> {

@@ -11,9 +11,9 @@ use super::product::{Offer, current_sales, is_sale_of, stock_text};
 use crate::error::{PageError, or_nothing};
 use crate::format::deadline;
 use crate::page::{HtmlPage, Page, Preview};
-use crate::url;
 use crate::visit::Visit;
 use crate::words::SLOT;
+use crate::{picture, url};
 
 const SALES_MAX: usize = 48;
 /// A sale's product that is not among those listed is read for its picture, for this many sales.
@@ -35,6 +35,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     let has_products = featured.is_empty() || !listed.is_empty() || products.next_cursor.is_some();
     let body = html! {
         h1.hidden { (v.shop.name) }
+        @if let Some(intro) = v.shop.details.intro.as_ref().filter(|_| is_first) { p.intro { (intro) } }
         @if !featured.is_empty() {
             section {
                 h2 { (text!(v, "catalogue-limited-sales")) }
@@ -68,7 +69,8 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     };
     let image = featured.first().and_then(product_of).and_then(|it| it.image_url.clone());
     let title = v.shop.name.clone();
-    let preview = Some(Preview { path: "/".to_owned(), description: None, image });
+    let preview =
+        Some(Preview { path: "/".to_owned(), description: v.shop.details.intro.clone(), image });
     Ok(Page::Html(HtmlPage { is_public: true, preview, ..HtmlPage::new(title, body) }))
 }
 
@@ -91,7 +93,7 @@ async fn unlisted_products(
 fn sale_card(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
     html! {
         a.card href=(url::page_of(&sale.id)) {
-            (picture(product.and_then(|product| product.image_url.as_deref()), &sale.title))
+            (tile(v, product, &sale.title, "35rem"))
             span.caption {
                 span.name { (sale.title) }
                 span.price { (Offer::of_sale(sale).price_text(v)) }
@@ -116,7 +118,7 @@ fn product_card(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup 
     let offer = sale.map_or_else(|| Offer::of_product(product, &[]), Offer::of_sale);
     html! {
         a.card href=(url::page_of(&product.id)) {
-            (picture(product.image_url.as_deref(), &product.name))
+            (tile(v, Some(product), &product.name, "17rem"))
             span.name { (product.name) }
             span.price { (offer.price_text(v)) }
             @if !is_for_sale {
@@ -131,10 +133,10 @@ fn product_card(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup 
 }
 
 /// The picture of a product, or its first letter. The name beside it says what it shows.
-fn picture(url: Option<&str>, name: &str) -> Markup {
+pub(super) fn tile(v: &Visit, product: Option<&ProductBody>, name: &str, width: &str) -> Markup {
     html! {
         span.picture aria-hidden="true" {
-            @if let Some(url) = url { img src=(url) alt="" loading="lazy"; }
+            @if let Some(url) = product.and_then(|it| it.image_url.as_ref()) { (picture::photo(v, url, "", width, true)) }
             @else { (name.chars().next().unwrap_or('·')) }
         }
     }

@@ -13,6 +13,7 @@ use firstcome_api_types::words::{OrderStatus, PaymentProvider};
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
+use super::legal;
 use super::order::summary;
 use crate::error::PageError;
 use crate::form::hidden;
@@ -63,11 +64,28 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
             (button("sandbox", "declined", &text!(v, "checkout-try-declined-card")))
         }
     };
+    let transfer = v.shop.details.payment_instructions.as_ref().map(|it| transfer(v, order, it));
     html! {
         @for refusal in refusals { p.hint { (word(v, &refusal.code)) } }
-        @if buttons.0.is_empty() {
-            p { (text!(v, "checkout-no-methods")) }
-        } @else { div.steps { (buttons) } }
+        @if !buttons.0.is_empty() {
+            div.steps { (buttons) }
+            @if let Some(transfer) = transfer { details { summary { (text!(v, "checkout-transfer")) } (transfer) } }
+        } @else if let Some(transfer) = transfer { h2 { (text!(v, "checkout-transfer")) } (transfer) }
+        @else {
+            div.waiting { p { (text!(v, "checkout-no-methods", id = order.name())) } (legal::seller(v, &v.shop.details.seller)) }
+        }
+    }
+}
+
+/// How to pay by transfer, in the shop's own words.
+fn transfer(v: &Visit, order: &OrderBody, instructions: &str) -> Markup {
+    html! {
+        p.instructions { (instructions) }
+        dl.facts {
+            div { dt { (text!(v, "order-total")) } dd { (money(v, &order.total)) } }
+            div { dt { (text!(v, "checkout-reference")) } dd { (order.name()) } }
+        }
+        p.hint { (text!(v, "checkout-transfer-hint")) }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Changing the account's e-mail address: the password first, then a code that the new address gets.
+//! Changing the account's e-mail address: the owner confirms it, then the new address gets a code.
 
 use firstcome_api_types::auth::CodeRequest;
 use firstcome_api_types::me::EmailChangeRequest;
@@ -6,7 +6,8 @@ use firstcome_api_types::op;
 use firstcome_i18n::text;
 use maud::html;
 
-use crate::auth::{form_page, password, redisplay};
+use super::credentials;
+use crate::auth::{form_page, redisplay};
 use crate::error::PageError;
 use crate::form::{field, hidden};
 use crate::page::Page;
@@ -15,36 +16,16 @@ use crate::visit::Visit;
 
 const PATH: &str = "/account/email";
 
-/// Shows the first form, to those who are logged in.
-pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
-    v.send(op::get_me()).await?;
-    Ok(address_page(v, None))
-}
-
-fn address_page(v: &Visit, problem: Option<&Problem>) -> Page {
-    let form = html! {
-        form method="post" action=(PATH) {
-            (hidden("next", PATH))
-            (field(v, &text!(v, "email-new-address"), "email", "email", v.form_value("email"), "email"))
-            (field(v, &text!(v, "auth-password"), "current_password", "password", "", "current-password"))
-            button.big { (text!(v, "auth-send-me-code")) }
-        }
-        p { a href="/account" { (text!(v, "error-back")) } }
-    };
-    form_page(v, &text!(v, "email-change"), problem, &form)
-}
-
-/// Has a code mailed to the new address.
+/// The first step, which has a code mailed to the new address.
 pub(super) async fn request(v: &Visit) -> Result<Page, PageError> {
-    let body = EmailChangeRequest {
-        email: v.form_value("email").to_owned(),
-        current_password: Some(password(v, "current_password")),
-        sign_in_code: None,
+    let email = v.form_value("email");
+    let input = || field(v, &text!(v, "email-new-address"), "email", "email", email, "email");
+    let request = |current_password, sign_in_code| {
+        let email = email.to_owned();
+        op::request_email_change(&EmailChangeRequest { email, current_password, sign_in_code })
     };
-    match v.send(op::request_email_change(&body)).await {
-        Ok(_) => Ok(code_page(v, None)),
-        Err(error) => redisplay(v, error, |problem| address_page(v, Some(problem))),
-    }
+    let texts = (&*text!(v, "email-change"), &*text!(v, "checkout-continue"));
+    Ok(credentials::change(v, texts, input, request).await?.unwrap_or_else(|| code_page(v, None)))
 }
 
 fn code_page(v: &Visit, problem: Option<&Problem>) -> Page {

@@ -7,6 +7,7 @@ mod buy;
 mod catalogue;
 mod checkout;
 mod click;
+mod credentials;
 mod draw_check;
 mod email_change;
 mod erasure;
@@ -71,6 +72,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (true, ["places", id, "change"]) => room::change(v, id).await,
         (true, ["places", id, "quantity"]) => waitlist::lower(v, id).await,
         (true, ["places", id, "removal"]) => room::leave(v, id).await,
+        (false, ["cart"]) => Ok(Page::Redirect("/wishlist".to_owned())),
         (false, ["wishlist"]) => wishlist::show(v).await,
         (true, ["wishlist"]) => click::follow(v, wishlist::set_quantity(v).await).await,
         (true, ["wishlist", "orders"]) => wishlist::buy_all(v).await,
@@ -81,8 +83,8 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
             account::change_address(v, id, step).await
         }
         (false, ["account", "export"]) => account::export(v).await,
-        (false, ["account", "email"]) => email_change::show(v).await,
-        (true, ["account", "email"]) => email_change::request(v).await,
+        (_, ["account", "password"]) => credentials::set_password(v).await,
+        (_, ["account", "email"]) => email_change::request(v).await,
         (true, ["account", "email", "confirmation"]) => email_change::confirm(v).await,
         (false, ["account", "erasure"]) => erasure::ask(v).await,
         (true, ["account", "erasure"]) => erasure::erase(v).await,

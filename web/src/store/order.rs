@@ -56,7 +56,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
         ul.rows {
             @for order in &orders.data {
                 li { a href=(url::order(&order.id)) {
-                    span { @for line in &order.lines { (line.full_name()) " × " (line.quantity) " " } }
+                    span { @for line in &order.lines { (line.full_name()) " × " (line.quantity) br; } }
                     strong { (money(v, &order.total)) }
                     span.hint {
                         @if let Some(number) = &order.number { (number) br; }

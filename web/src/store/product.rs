@@ -121,7 +121,7 @@ async fn sale_page(
             h1 { (sale.title) }
             @if sale.title != product.name { p.hint { (product.name) } }
             @if !product.options.is_empty() { p { (options_text(&product.options)) } }
-            (costs::price(v, product, &offer))
+            (costs::price(v, product, &offer, country))
             @if offer.is_collecting() { (draw::timing(v, sale)) p { (text!(v, "draw-explained")) } }
             @else if is_early { (opening(v, sale)) }
             p.standing hidden[is_early] data-live[is_draw] data-every=[is_draw.then_some(refresh)] {
@@ -196,7 +196,7 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
     let panel = html! {
         div.offer data-live=(version) {
             h1 { (product.name) }
-            (costs::price(v, product, &offer))
+            (costs::price(v, product, &offer, country))
             @for sale in sales {
                 @let link = html! {
                     a href=(url::page_of(&sale.id)) { (sale.title) ", " (Offer::of_sale(sale).price_text(v)) }

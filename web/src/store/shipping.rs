@@ -1,7 +1,9 @@
 //! The shipping fee, before there is an order that has one.
 
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::shop::ShippingRuleBody;
 use firstcome_i18n::text;
+use maud::{Markup, html};
 
 use crate::format::money;
 use crate::visit::Visit;
@@ -9,6 +11,21 @@ use crate::visit::Visit;
 /// A fee, or that there is none.
 pub(super) fn fee_text(v: &Visit, fee: &MoneyBody) -> String {
     if fee.amount == 0 { text!(v, "costs-free") } else { money(v, fee) }
+}
+
+/// Names the fee for a country, and the subtotal from which it is free.
+pub(super) fn label(v: &Visit, country: &str) -> Markup {
+    html! {
+        @if let Some(rule) = v.shop.details.shipping_rule(country) {
+            (text!(v, "costs-shipping-to", country = v.locale.country(country))) (free_from(v, rule))
+        } @else { (text!(v, "costs-shipping")) }
+    }
+}
+
+/// The subtotal from which a rule has no fee, if there is one.
+pub(super) fn free_from(v: &Visit, rule: &ShippingRuleBody) -> Markup {
+    let least = rule.free_from.as_ref().filter(|_| rule.fee.amount > 0);
+    html! { @if let Some(least) = least { span.term { (text!(v, "costs-free-from", amount = money(v, least))) } } }
 }
 
 /// A subtotal with its fee.

@@ -1,4 +1,4 @@
-//! The wishlist.
+//! The cart, which the API and its paths call the wishlist. It holds no units.
 
 use firstcome_api_types::list::List;
 use firstcome_api_types::money::MoneyBody;
@@ -12,8 +12,9 @@ use http::StatusCode;
 use maud::{Markup, html};
 
 use super::buy::{self, Ordered, ask_for_address, price_fields, shown_subtotal};
-use super::{shipping, terms};
+use super::{catalogue, shipping, terms};
 use crate::error::PageError;
+use crate::form::hidden;
 use crate::format::money;
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
@@ -21,7 +22,7 @@ use crate::visit::Visit;
 use crate::words::badge;
 use crate::{form, url};
 
-/// The wishlist, which can be ordered as a whole.
+/// The cart, which can be ordered as a whole.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     page(v, None, None).await
 }
@@ -39,12 +40,15 @@ async fn page(
 ) -> Result<Page, PageError> {
     let items = load(v).await?;
     let total = total(&items.data);
-    // The terms matter only for a list that can be ordered, which bounds these requests.
-    let mut products: Vec<ProductBody> = Vec::new();
-    for wish in items.data.iter().filter(|_| total.is_some()) {
-        products.push(v.send(op::get_product(&wish.product_id).local()).await?);
+    // Items beyond those of one order do without picture and terms, which bounds these requests.
+    let mut products = Vec::new();
+    for wish in items.data.iter().take(LINES_MAX) {
+        products.push(match v.send(op::get_product(&wish.product_id).local()).await {
+            Err(error) if error.is_missing() => None,
+            product => Some(product?),
+        });
     }
-    let no_shipping = products.iter().all(|product| product.no_shipping);
+    let no_shipping = products.iter().flatten().all(|product| product.no_shipping);
     let address = if no_shipping { None } else { buy::default_address(v).await? };
     let country = address.as_ref().map(|it| buy::country_of(v, it));
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
@@ -59,35 +63,13 @@ async fn page(
         @if items.data.is_empty() {
             p.empty { (text!(v, "wishlist-empty")) }
         } @else {
-            ul.rows {
+            ul.rows.cart {
                 @for (position, wish) in items.data.iter().enumerate() {
-                    li {
-                        a href=(url::page_of(&wish.target_id)) {
-                            span {
-                                (wish.title.as_ref().unwrap_or(&wish.name))
-                                @if !wish.options.is_empty() { span.options { (options_text(&wish.options)) } }
-                                @if let Some(product) = products.get(position) { (terms::of_product(v, product)) }
-                            }
-                            (badge(v, &wish.state))
-                            strong { (money(v, &wish.unit_price)) }
-                        }
-                        form method="post" action="/wishlist" {
-                            input type="hidden" name="target" value=(wish.target_id);
-                            input type="hidden" name="next" value="/wishlist";
-                            label { (text!(v, "common-quantity"))
-                                @if refusal.is_some() && wish.target_id == v.form_value("target") {
-                                    (form::count_input(v, "quantity", v.form_value("quantity")))
-                                } @else {
-                                    input name="quantity" value=(wish.quantity) inputmode="numeric" autocomplete="off";
-                                }
-                            }
-                            button.quiet { (text!(v, "wishlist-change")) }
-                        }
-                    }
+                    li { (row(v, wish, products.get(position).and_then(Option::as_ref), refusal.is_some())) }
                 }
             }
             @if let Some(total) = &total {
-                form method="post" action="/wishlist/orders" {
+                form.costs method="post" action="/wishlist/orders" {
                     (form::key()) (price_fields(total, no_shipping))
                     input type="hidden" name="next" value="/wishlist";
                     (costs(v, total, (!no_shipping).then_some(country)))
@@ -96,6 +78,7 @@ async fn page(
                 }
             } @else { p.hint { (text!(v, "wishlist-not-one-order", count = LINES_MAX)) } }
         }
+        p { a href="/" { (text!(v, "wishlist-keep-shopping")) } }
     };
     let status = if old_total.is_some() {
         StatusCode::CONFLICT
@@ -108,15 +91,49 @@ async fn page(
     }))
 }
 
+/// One item, with the forms that change and remove it.
+fn row(v: &Visit, wish: &WishBody, product: Option<&ProductBody>, was_refused: bool) -> Markup {
+    let name = wish.title.as_ref().unwrap_or(&wish.name);
+    let is_refused = was_refused && wish.target_id == v.form_value("target");
+    let typed = if is_refused { v.form_value("quantity") } else { &wish.quantity.to_string() };
+    let named = html! { (hidden("target", &wish.target_id)) (hidden("next", "/wishlist")) };
+    html! {
+        (catalogue::tile(v, product, name, "5rem"))
+        div {
+            a.name href=(url::page_of(&wish.target_id)) { (name) }
+            @if !wish.options.is_empty() { span.options { (options_text(&wish.options)) } }
+            @if wish.quantity > 1 { span.term { (text!(v, "intent-each", price = money(v, &wish.unit_price))) } }
+            @if let Some(product) = product { (terms::of_product(v, product)) }
+            @if !["available", "open"].contains(&wish.state.as_str()) { (badge(v, &wish.state)) }
+        }
+        strong.price { (money(v, &buy::times(&wish.unit_price, wish.quantity))) }
+        div.steps {
+            form method="post" action="/wishlist" {
+                (named)
+                input name="quantity" value=(typed) inputmode="numeric" autocomplete="off"
+                    aria-label=(text!(v, "common-quantity")) aria-invalid=[is_refused.then_some("true")];
+                button.quiet { (text!(v, "wishlist-change")) }
+            }
+            form method="post" action="/wishlist" {
+                (named) (hidden("quantity", "0")) button.quiet { (text!(v, "account-remove")) }
+            }
+            @if is_refused { (form::error(v, "quantity")) }
+        }
+    }
+}
+
 /// The total, with the fee for a parcel to `country`.
 fn costs(v: &Visit, subtotal: &MoneyBody, country: Option<&str>) -> Markup {
     let fee = country.and_then(|country| v.shop.details.shipping_fee(country, subtotal));
     let total = fee.as_ref().map_or_else(|| subtotal.clone(), |fee| shipping::total(subtotal, fee));
     html! {
-        @if let Some((country, fee)) = country.zip(fee).filter(|_| !v.shop.details.shipping.is_empty()) {
-            p { (text!(v, "costs-shipping-to", country = v.locale.country(country))) ": " (shipping::fee_text(v, &fee)) }
+        @if let Some((country, fee)) = country.zip(fee) {
+            dl {
+                div { dt { (text!(v, "order-subtotal")) } dd { (money(v, subtotal)) } }
+                div { dt { (shipping::label(v, country)) } dd { (shipping::fee_text(v, &fee)) } }
+            }
         }
-        p { strong { (text!(v, "wishlist-total", total = money(v, &total))) } }
+        div.sum { strong { (text!(v, "wishlist-total", total = money(v, &total))) } }
     }
 }
 
@@ -130,14 +147,20 @@ fn total(items: &[WishBody]) -> Option<MoneyBody> {
     Some(MoneyBody { amount, currency: currency.clone() })
 }
 
-/// Puts something on the wishlist, changes its quantity, or with 0 takes it off.
+/// Puts something in the cart, changes its quantity, or with 0 takes it out.
 pub(super) async fn set_quantity(v: &Visit) -> Result<Page, PageError> {
     let target = buy::target(v)?;
     // A field that was emptied does not mean 1.
     let typed = v.form().get("quantity").map_or("1", String::as_str);
     match form::count(v, typed, 0..=LINE_QUANTITY_MAX) {
         Ok(0) => v.send(op::remove_wishlist_item(target)).await?,
-        Ok(quantity) => {
+        Ok(mut quantity) => {
+            // A sale has a limit, which a second click should not exceed.
+            if v.form().contains_key("add") && !url::is_sale(target) {
+                let items = load(v).await?.data;
+                let before = items.iter().find(|it| it.target_id == target);
+                quantity = LINE_QUANTITY_MAX.min(quantity + before.map_or(0, |it| it.quantity));
+            }
             drop(v.send(op::set_wishlist_item(target, &NewQuantity { quantity })).await?);
         }
         Err(why) => {
@@ -149,7 +172,7 @@ pub(super) async fn set_quantity(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Redirect("/wishlist".to_owned()))
 }
 
-/// Orders everything on the wishlist.
+/// Orders everything in the cart.
 pub(super) async fn buy_all(v: &Visit) -> Result<Page, PageError> {
     let shown = shown_subtotal(v, 1)?;
     let body = |address_id, address_later, expected_total| NewWishlistOrder {

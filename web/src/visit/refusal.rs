@@ -38,7 +38,9 @@ fn title(v: &Visit, code: Code) -> Option<String> {
         Code::NoQuorum | Code::StaleNode | Code::NodeDraining | Code::RevisionNotReached => {
             text!(v, "refusal-busy-title")
         }
-        Code::IdempotencyKeyReused => text!(v, "refusal-failed-title"),
+        Code::IdempotencyKeyReused | Code::WishlistEmpty | Code::WishlistFull => {
+            text!(v, "refusal-failed-title")
+        }
         code if is_stale_page(code) => text!(v, "refusal-failed-title"),
         _ => return None,
     })
@@ -70,6 +72,8 @@ fn for_buyers(v: &Visit, code: Code) -> Option<String> {
         Code::CountryNotServed if is_store => text!(v, "error-country-not-served"),
         Code::VariantRequired if is_store => text!(v, "error-variant-required"),
         Code::FeatureUnavailable if is_store => text!(v, "error-feature-unavailable"),
+        Code::WishlistEmpty => text!(v, "wishlist-empty"),
+        Code::WishlistFull => text!(v, "wishlist-full"),
         Code::SaleNotOpen => text!(v, "error-sale-not-open"),
         Code::AlreadyWaiting => text!(v, "error-already-waiting"),
         Code::IdempotencyKeyReused if v.path().ends_with("/orders") => {

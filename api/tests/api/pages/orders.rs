@@ -14,7 +14,7 @@ const ADDRESS: [(&str, &str); 3] =
     [("recipient", "Kim"), ("phone", "010-1234-5678"), ("line1", "Sejong-daero 110")];
 const DAY: i64 = 24 * 60 * 60;
 
-async fn shop_at(level: Level) -> Site {
+pub(super) async fn shop_at(level: Level) -> Site {
     let options = PaymentOptions { sandbox: true, ..PaymentOptions::default() };
     let payments = Arc::new(Providers::new(&options).unwrap());
     Site::start_at(level, ApiOptions { payments, test_clock: true, ..ApiOptions::default() }).await

@@ -62,7 +62,7 @@ impl Browser<'_> {
     async fn page_is_always_served(&self) {
         assert_eq!(self.status, 200, "{}: {}", self.path, self.page);
         let is_file = |it: &&str| it.starts_with("/assets/") || it.starts_with("/v1/images/");
-        for path in self.page.split('"').filter(is_file).chain([&*self.path, "/v1/time"]) {
+        for path in self.page.split(['"', ' ']).filter(is_file).chain([&*self.path, "/v1/time"]) {
             self.is_always_served(path).await;
         }
     }

@@ -1,6 +1,8 @@
 //! The storefront of a shop with sizes, shipping fees, tax and a profile.
 
+mod cart;
 mod click;
+mod code;
 mod draw;
 mod profile;
 mod shipping;

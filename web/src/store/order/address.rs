@@ -4,6 +4,7 @@ use firstcome_api_types::address::{AddressBody, DeliveryAddress};
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
+use firstcome_api_types::user::UserBody;
 use firstcome_domain::value::ADDRESSES_MAX;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -28,7 +29,9 @@ pub(super) async fn section(
     let current = order.address.as_ref().filter(|_| has_parcel(order));
     let forms = if is_changeable {
         let saved = v.send(op::list_addresses().local()).await?;
-        Some(forms(v, order, &saved.data, refusal.is_some()))
+        let is_first = order.address.is_none();
+        let user = if is_first { v.send(op::get_me().local()).await.ok() } else { None };
+        Some(forms(v, order, user.as_ref(), &saved.data, refusal.is_some()))
     } else {
         None
     };
@@ -56,10 +59,16 @@ pub(super) async fn section(
 }
 
 /// A form for any address, and a button for each other saved one.
-fn forms(v: &Visit, order: &OrderBody, saved: &[AddressBody], was_refused: bool) -> Markup {
+fn forms(
+    v: &Visit,
+    order: &OrderBody,
+    user: Option<&UserBody>,
+    saved: &[AddressBody],
+    was_refused: bool,
+) -> Markup {
     let was_typed = was_refused && v.form_value("address_id").is_empty();
     let current = order.address.clone().filter(|_| !was_typed);
-    let shown = current.unwrap_or_else(|| address_form::entered(v));
+    let shown = current.unwrap_or_else(|| address_form::entered(v, user));
     let is_checked =
         if was_typed { form::flag(v, "save") == Ok(Some(true)) } else { saved.is_empty() };
     let is_current = |it: &DeliveryAddress| order.address.as_ref() == Some(it);
@@ -125,9 +134,10 @@ async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
     }
     let body = OrderAddress { address_id, address };
     v.submit(op::set_order_address(id, &body)).await?;
-    if let Some(address) = body.address.filter(|_| saves == Some(true)) {
+    if let Some(address) = body.address {
+        address_form::fill_account(v, &address).await;
         // The order has its address and the hold is running, so an error here must not stop the buyer.
-        if v.submit(op::add_address(&address)).await.is_err() {
+        if saves == Some(true) && v.submit(op::add_address(&address)).await.is_err() {
             tracing::debug!("the address of an order was not saved to its account");
         }
     }

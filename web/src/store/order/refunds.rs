@@ -33,6 +33,9 @@ fn row(v: &Visit, refund: &RefundBody) -> Markup {
                 _ => (text!(v, "order-refund-failed", amount = amount)),
             }
             @if is_written_by_staff(&refund.reason) { " " q { (refund.reason) } }
+            @if refund.tax.amount > 0 && refund.status != RefundProgress::Failed {
+                span.term { (text!(v, "order-refund-tax", amount = money(v, &refund.tax))) }
+            }
             span.term { (time(v, &refund.created_at)) }
         }
     }

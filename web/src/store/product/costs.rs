@@ -11,17 +11,28 @@ use crate::format::money;
 use crate::store::{shipping, terms};
 use crate::visit::Visit;
 
-/// The price, and the tax that it includes.
-pub(super) fn price(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
-    let rate = product.tax_basis_points.or(v.shop.details.tax_basis_points).filter(|it| *it > 0);
+/// The price, and the tax that it includes. If shipping rules have rates, it names `country`.
+pub(super) fn price(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
+    let rule = v.shop.details.shipping_rule(country).filter(|_| !product.no_shipping);
     html! {
         p.price {
             span data-price { (offer.price_text(v)) }
-            @if let Some(rate) = rate {
-                " " span.hint { (text!(v, "costs-includes-tax", rate = v.locale.percent(rate))) }
+            @if let Some(tax) = tax_text(v, product, rule) {
+                " " span.hint { (tax) @if rule.is_some() && has_rates(v) { " (" (v.locale.country(country)) ")" } }
             }
         }
     }
+}
+
+fn has_rates(v: &Visit) -> bool {
+    v.shop.details.shipping.iter().any(|rule| rule.tax_basis_points.is_some())
+}
+
+/// The rate of a rule comes before the product's, and that before the shop's.
+fn tax_text(v: &Visit, product: &ProductBody, rule: Option<&ShippingRuleBody>) -> Option<String> {
+    let own = rule.and_then(|rule| rule.tax_basis_points).or(product.tax_basis_points);
+    let rate = own.or(v.shop.details.tax_basis_points).filter(|it| *it > 0)?;
+    Some(text!(v, "costs-includes-tax", rate = v.locale.percent(rate)))
 }
 
 /// Shipping to a country, the total with it, the limit per customer, the terms, and other fees.
@@ -33,8 +44,6 @@ pub(super) fn section(
 ) -> Markup {
     let (shop, price) = (&v.shop.details, offer.price());
     let fee = shop.shipping_fee(country, price).filter(|_| !product.no_shipping);
-    let free_from = shop.shipping_rule(country).filter(|rule| rule.fee.amount > 0);
-    let free_from = free_from.and_then(|rule| rule.free_from.as_ref());
     let limit = offer.sale.map(|sale| sale.per_customer_limit);
     let has_others = shop.shipping.iter().flat_map(|rule| &rule.countries).any(|it| it != country);
     html! {
@@ -42,11 +51,7 @@ pub(super) fn section(
             dl {
                 @if let Some(fee) = &fee {
                     div {
-                        dt {
-                            @if shop.shipping.is_empty() { (text!(v, "costs-shipping")) }
-                            @else { (text!(v, "costs-shipping-to", country = v.locale.country(country))) }
-                            @if let Some(least) = free_from { span.term { (free_from_text(v, least)) } }
-                        }
+                        dt { (shipping::label(v, country)) }
                         dd data-fee { (shipping::fee_text(v, fee)) }
                     }
                     div {
@@ -71,7 +76,7 @@ pub(super) fn section(
             @if has_others && !product.no_shipping {
                 details {
                     summary { (text!(v, "costs-all-countries")) }
-                    dl { @for rule in &shop.shipping { (rule_row(v, rule)) } }
+                    dl { @for rule in &shop.shipping { (rule_row(v, product, rule)) } }
                 }
             }
         }
@@ -91,7 +96,7 @@ pub(super) fn for_script(
         .join("\n")
 }
 
-fn rule_row(v: &Visit, rule: &ShippingRuleBody) -> Markup {
+fn rule_row(v: &Visit, product: &ProductBody, rule: &ShippingRuleBody) -> Markup {
     let name = |code: &String| {
         if code == REST_OF_WORLD { text!(v, "costs-rest-of-world") } else { v.locale.country(code) }
     };
@@ -99,13 +104,10 @@ fn rule_row(v: &Visit, rule: &ShippingRuleBody) -> Markup {
         div {
             dt {
                 (rule.countries.iter().map(name).collect::<Vec<_>>().join(", "))
-                @if let Some(least) = &rule.free_from { span.term { (free_from_text(v, least)) } }
+                (shipping::free_from(v, rule))
+                @if has_rates(v) { span.term { (tax_text(v, product, Some(rule)).unwrap_or_else(|| text!(v, "costs-no-tax"))) } }
             }
             dd { (shipping::fee_text(v, &rule.fee)) }
         }
     }
-}
-
-fn free_from_text(v: &Visit, least: &MoneyBody) -> String {
-    text!(v, "costs-free-from", amount = money(v, least))
 }

@@ -1,4 +1,4 @@
-//! The forms of a product page: buy, enter a draw, wait in line, or wish. With variants they share one
+//! The forms of a product page: buy, enter a draw, wait in line, or add to the cart. With variants they share one
 //! size picker.
 
 use firstcome_api_types::product::ProductBody;
@@ -28,7 +28,7 @@ pub(super) fn all(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: 
                 (hidden("target", offer.id)) (order_fields(v, product, offer)) (buy_button(v, offer))
             }
             form method="post" action="/wishlist" {
-                (hidden("target", offer.id)) (hidden("quantity", "1"))
+                (hidden("target", offer.id)) (hidden("quantity", "1")) (hidden("add", "true"))
                 (hidden("next", &url::page_of(offer.id)))
                 button.big.quiet { (text!(v, "catalogue-add-to-wishlist")) }
             }
@@ -107,7 +107,7 @@ fn with_picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &st
                 @if offer.has_waitlist { (join_button(v, offer)) }
                 @else if can_buy { p.button.big.unavailable { (text!(v, "catalogue-choice-unavailable")) } }
             }
-            button.big.quiet formaction="/wishlist" formnovalidate[offer.needs_code()] {
+            button.big.quiet formaction="/wishlist" name="add" value="true" formnovalidate[offer.needs_code()] {
                 (text!(v, "catalogue-add-to-wishlist"))
             }
         }

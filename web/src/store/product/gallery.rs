@@ -4,6 +4,7 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
+use crate::picture;
 use crate::visit::Visit;
 
 pub(in crate::store) fn of(v: &Visit, product: &ProductBody) -> Markup {
@@ -21,7 +22,7 @@ pub(in crate::store) fn of(v: &Visit, product: &ProductBody) -> Markup {
                 div.slides role="group" aria-label=(text!(v, "gallery-label")) tabindex=[has_many.then_some(0)] {
                     @for (number, (url, alt)) in (1_u32..).zip(&pictures) {
                         div id={ "picture-" (number) } {
-                            img src=(url) alt=(alt.unwrap_or(&product.name)) loading=[(number > 1).then_some("lazy")];
+                            (picture::photo(v, url, alt.unwrap_or(&product.name), "40rem", number > 1))
                         }
                     }
                 }
@@ -30,7 +31,7 @@ pub(in crate::store) fn of(v: &Visit, product: &ProductBody) -> Markup {
                 div.thumbnails {
                     @for (number, (url, _)) in (1_u32..).zip(&pictures) {
                         a href={ "#picture-" (number) } {
-                            img src=(url) alt=(text!(v, "gallery-show", number = number)) loading="lazy";
+                            img src=(picture::small(url)) alt=(text!(v, "gallery-show", number = number)) loading="lazy";
                         }
                     }
                 }

@@ -106,14 +106,12 @@ async fn only_the_total_that_was_shown_is_paid_and_the_receipt_has_it_all() {
 
     staff(&site, &format!("{order}/refunds"), json!({ "amount": 500 })).await;
     browser.open_until(&receipt, "€5.00 was paid back.").await;
-    for (label, amount) in [
-        ("Shipping", "€9.90"),
-        ("Total", "€109.90"),
-        ("7% tax in €100.00", "€6.54"),
-        ("19% tax in €9.90", "€1.58"),
-    ] {
+    for (label, amount) in
+        [("Shipping", "€9.90"), ("Total", "€109.90"), ("Includes 7% tax", "€7.19")]
+    {
         assert_eq!(browser.amount_of(label), amount);
     }
+    browser.shows("Includes €0.33 tax");
     browser.shows("<strong>Nordkick GmbH</strong>");
     browser.shows("10119 Berlin<br>Austria");
     staff(&site, &format!("{order}/shipments"), json!({})).await;

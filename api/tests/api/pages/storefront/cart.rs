@@ -1,0 +1,92 @@
+//! The cart, the rates that pages name, and paying without a provider.
+
+use firstcome_services::payment::PaymentOptions;
+use serde_json::json;
+
+use super::{eur, id, nordkick, runner, runner_in_sizes, save_address, set_profile};
+use crate::images::png;
+use crate::pages::{Browser, shop_with};
+use crate::site::path;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_cart_adds_up_removes_and_orders_for_the_total_that_it_shows() {
+    let site = nordkick().await;
+    let upload = site.post("/v1/admin/images").token(&site.admin());
+    let photo = upload.raw("image/png", png(1, 100)).send().await.is(201);
+    let (_, sizes) = runner_in_sizes(&site, json!({ "images": [{ "id": photo["id"] }] })).await;
+    let socks = json!({ "price": eur(1200), "no_shipping": false });
+    let socks = site.product_of("<Socks>", 9, &socks).await;
+    let mut ann = Browser::of_customer(&site, 1);
+    for _ in 0..2 {
+        ann.open(&path(&socks, "/products", "")).await;
+        ann.submit("/wishlist", &[]).await;
+    }
+    for text in ["&lt;Socks&gt;", "€12.00 each", "€24.00", "Free from €200.00", "Total: €28.90"]
+    {
+        ann.shows(text);
+    }
+    ann.submit("/wishlist", &[("target", id(&sizes[2])), ("quantity", "2")]).await;
+    for text in ["Size: 43", &format!("{}?size=small 800w", id(&photo)), "Total: €264.00"] {
+        ann.shows(text);
+    }
+    ann.shows("name=\"quantity\" value=\"0\"");
+    ann.submit("/wishlist", &[("target", id(&sizes[2])), ("quantity", "0")]).await;
+    ann.lacks("Size: 43");
+
+    save_address(&site, 1, "AT").await;
+    ann.open("/cart").await;
+    ann.shows("Total: €33.90");
+    let cart = ann.page.clone();
+    ann.submit("/wishlist/orders", &[]).await;
+    ann.shows("Total</th><td>€33.90");
+    ann.page = cart.replace("name=\"key\" value=\"", "name=\"key\" value=\"0");
+    ann.submit("/wishlist/orders", &[]).await;
+    ann.shows("Your cart is empty.");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_page_names_the_rate_of_each_shipping_rule() {
+    let site = nordkick().await;
+    let rules = json!([
+        { "countries": ["DE"], "fee": eur(490) },
+        { "countries": ["AT"], "fee": eur(990), "tax_basis_points": 2000 },
+        { "countries": ["CH"], "fee": eur(1990), "tax_basis_points": 0 },
+    ]);
+    set_profile(&site, json!({ "shipping": rules })).await;
+    let mut ann = Browser::new(&site);
+    ann.open(&path(&runner(&site, 1, json!({})).await, "/products", "")).await;
+    ann.shows("Includes 19% tax (Germany)");
+    assert_eq!(ann.after("Austria<span class=\"term\">"), "Includes 20% tax");
+    assert_eq!(ann.after("Switzerland<span class=\"term\">"), "Includes no tax");
+
+    set_profile(&site, json!({ "country": "AT" })).await;
+    ann.open(&ann.path.clone()).await;
+    ann.shows("Includes 20% tax (Austria)");
+    let voucher = site.product_of("Voucher", 1, &json!({ "price": eur(5000) })).await;
+    ann.open(&path(&voucher, "/products", "")).await;
+    ann.shows("Includes 19% tax</span>");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn without_a_provider_an_order_says_how_to_transfer_or_whom_to_ask() {
+    let site = shop_with(&PaymentOptions { sandbox: false, ..PaymentOptions::default() }).await;
+    set_profile(&site, json!({ "seller": { "email": "hello@shop.example" } })).await;
+    let mut ann = Browser::of_customer(&site, 1);
+    ann.open(&path(&site.product("Lamp", 1).await, "/products", "")).await;
+    ann.submit("/orders", &[]).await;
+    ann.shows("cannot be paid online");
+    ann.shows("mailto:hello@shop.example");
+
+    set_profile(
+        &site,
+        json!({ "payment_instructions": "<b>Bank</b>\nIBAN DE00", "intro": "<i>Hi" }),
+    )
+    .await;
+    ann.open(&ann.path.clone()).await;
+    ann.shows("&lt;b&gt;Bank&lt;/b&gt;\nIBAN DE00");
+    ann.lacks("cannot be paid online");
+    let reference = ann.after("Payment reference</dt><dd>");
+    ann.shows(&format!("Order {reference} "));
+    ann.open("/").await;
+    ann.shows("<p class=\"intro\">&lt;i&gt;Hi</p>");
+}

@@ -1,0 +1,160 @@
+//! Sign-in by code, and the accounts that it makes.
+
+use firstcome_domain::kernel::version::Level;
+use serde_json::{Value, json};
+
+use super::{BERLIN, nordkick, runner, set_profile, shop};
+use crate::accounts::{PASSWORD, code, login};
+use crate::clock::advance;
+use crate::order_mails::Mail;
+use crate::pages::Browser;
+use crate::pages::orders::shop_at;
+use crate::site::{Site, path};
+
+const EMAIL: &str = "ann@example.com";
+
+/// A sign-in code that is not among the `used` ones.
+async fn mailed(site: &Site, used: &[&str]) -> String {
+    let is_new = |line: &&str| {
+        line.len() == 8 && line.bytes().all(|it| it.is_ascii_digit()) && !used.contains(line)
+    };
+    site.mailed(|mail| Mail::parse(mail).0.lines().find(is_new).map(str::to_owned)).await
+}
+
+impl Browser<'_> {
+    /// Goes on from the login page, and returns the code.
+    async fn sign_in(&mut self) -> String {
+        self.submit("/login/code", &[("email", EMAIL)]).await;
+        let code = mailed(self.site, &[]).await;
+        self.submit("/login/code-session", &[("code", &code)]).await;
+        code
+    }
+
+    async fn me(&self) -> Value {
+        self.site.get("/v1/me").token(&self.cookies["__Host-fc_at"]).send().await.is(200)
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_code_makes_the_account_and_one_order_and_the_address_names_the_buyer() {
+    let site = nordkick().await;
+    set_profile(&site, json!({ "pages": { "terms": "Be kind." } })).await;
+    let mut ann = Browser::new(&site);
+    ann.open(&path(&runner(&site, 5, json!({})).await, "/products", "")).await;
+    ann.submit("/orders", &[]).await;
+    ann.submit("/login/code", &[("email", "<ann>")]).await;
+    assert_eq!(ann.status, 422);
+    ann.shows("value=\"&lt;ann&gt;\"");
+    ann.submit("/login/code", &[("email", EMAIL)]).await;
+    for text in ["Runner × 1", "autocomplete=\"one-time-code\"", "you accept the"] {
+        ann.shows(text);
+    }
+    ann.submit("/login/code", &[]).await;
+    assert_eq!(ann.status, 200);
+    ann.shows("less than a minute ago");
+    let code = mailed(&site, &[]).await;
+    for wrong in ["12", if code == "00000000" { "00000001" } else { "00000000" }] {
+        ann.submit("/login/code-session", &[("code", wrong)]).await;
+        ann.shows("data-code=\"code_invalid\"");
+    }
+
+    // The response to the first click is lost, with its cookies.
+    let (form, cookies) =
+        (ann.form("/login/code-session", &[("code", &code)]), ann.cookies.clone());
+    let mut orders = Vec::new();
+    for _ in 0..2 {
+        (ann.path, ann.cookies) = ("/login/code-session".to_owned(), cookies.clone());
+        ann.request(Some(form.clone())).await;
+        ann.shows("<h1>Waiting for your address</h1>");
+        orders.push(ann.path.clone());
+    }
+    assert_eq!(orders[0], orders[1]);
+
+    let address = format!("{}/address", ann.path);
+    ann.submit(&address, &BERLIN).await;
+    ann.submit(
+        &address,
+        &[&[("recipient", "Bo"), ("phone", "040-7654321")], &BERLIN[2..]].concat(),
+    )
+    .await;
+    let me = ann.me().await;
+    assert_eq!((&me["name"], &me["phone"]), (&json!("Ann"), &json!("030-1234567")));
+    assert_eq!(me["terms_version"], 1);
+    ann.open("/account").await;
+    ann.shows("name=\"recipient\" value=\"Ann\"");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_click_enters_the_draw_and_the_winner_is_told_how_to_transfer() {
+    let site = shop().await;
+    set_profile(&site, json!({ "payment_instructions": "IBAN DE00" })).await;
+    let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });
+    let sale = site.sale_of(&site.product("Lamp", 1).await, draw).await;
+    let mut ann = Browser::new(&site);
+    ann.open(&path(&sale, "/sales", "")).await;
+    ann.submit("/places", &[]).await;
+    ann.sign_in().await;
+    ann.shows("<h1>You are in the draw</h1>");
+    advance(&site, 3_600).await;
+    let won = site.mailed(|mail| Some(Mail::parse(mail)).filter(|it| it.0.contains("Please pay")));
+    won.await.says(&["Subject: You won the draw", "1 x Lamp", "with the reference", "IBAN DE00"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_owner_without_a_password_changes_the_address_and_sets_one_with_codes() {
+    let site = shop().await;
+    let (mut ann, new) = (Browser::new(&site), "lee@example.com");
+    ann.open("/login").await;
+    let first = ann.sign_in().await;
+    advance(&site, 61).await;
+    ann.open("/account/email").await;
+    ann.lacks("current_password");
+    ann.submit("/account/email", &[]).await;
+    ann.submit("/account/email", &[("email", new), ("sign_in_code", &first)]).await;
+    ann.shows("data-field=\"sign_in_code\"");
+    let second = mailed(&site, &[&first]).await;
+    ann.submit("/account/email", &[("email", new), ("sign_in_code", &second)]).await;
+    ann.submit("/account/email/confirmation", &[("code", &code(&site, new, 1).await)]).await;
+    ann.shows(new);
+    ann.shows("Set a password");
+
+    advance(&site, 61).await;
+    ann.open("/account/password").await;
+    ann.submit("/account/password", &[]).await;
+    let third = mailed(&site, &[&first, &second]).await;
+    ann.submit("/account/password", &[("password", "short"), ("sign_in_code", &third)]).await;
+    assert_eq!(ann.status, 422);
+    ann.submit("/account/password", &[("password", PASSWORD), ("sign_in_code", &third)]).await;
+    ann.shows("Your password is saved");
+    login(&site, new, PASSWORD).send().await.is(200);
+
+    ann.open("/account/password").await;
+    let form = [("password", "quite another one"), ("current_password", PASSWORD)];
+    ann.submit("/account/password", &form).await;
+    login(&site, new, "quite another one").send().await.is(200);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_login_asks_for_a_password_where_no_code_would_do() {
+    let asks_for_code = async |browser: &mut Browser<'_>, page: &str| {
+        browser.open(page).await;
+        browser.shows("name=\"password\"");
+        browser.page.contains("action=\"/login/code\"")
+    };
+    let old = shop_at(Level::SECOND).await;
+    assert!(!asks_for_code(&mut Browser::new(&old), "/login").await);
+
+    let site = shop().await;
+    let mut ann = Browser::new(&site);
+    assert!(!asks_for_code(&mut ann, "/console").await);
+    assert!(asks_for_code(&mut ann, "/login").await);
+    ann.submit("/login", &[("email", EMAIL), ("password", PASSWORD)]).await;
+    ann.lacks("<details>");
+    ann.shows("Log in with a code instead");
+
+    assert!(asks_for_code(&mut ann, "/login").await);
+    super::edit(&site, "/v1/admin/settings", json!({ "code_login": false })).await;
+    ann.submit("/login/code", &[("email", EMAIL)]).await;
+    ann.shows("data-code=\"code_login_off\"");
+    ann.lacks("action=\"/login/code");
+}
