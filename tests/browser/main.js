@@ -9,7 +9,7 @@ const { everyPage } = require("./pages");
 const providers = require("./providers");
 const rush = require("./rush");
 const staff = require("./staff");
-const { picturesAreScaledDownAndKeepTheirOrder } = require("./uploads");
+const { fourPhotosAreLightOnAPhone, picturesAreScaledDownAndKeepTheirOrder } = require("./uploads");
 const { complaints, visitor } = require("./visitor");
 
 // A busy machine should not cause elections of its own. With few connections, a test can take all streams.
@@ -52,6 +52,7 @@ run(async () => {
     staff.aDropOutlivesItsLeader,
     staff.rolesKeysWebhooksAndSettings,
     picturesAreScaledDownAndKeepTheirOrder,
+    fourPhotosAreLightOnAPhone,
     everyPage,
     apiViewerSendsARequest,
     staff.membersChangeAfterTheArithmetic,

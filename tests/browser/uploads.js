@@ -1,8 +1,8 @@
 // The console's field for pictures, with script.
 
 const assert = require("node:assert/strict");
-const { ADMIN } = require("./cluster");
-const { logIn, sees, visitor } = require("./visitor");
+const { ADMIN, until } = require("./cluster");
+const { logIn, pathOf, sees, submit, upload, visitor } = require("./visitor");
 
 // An EXIF segment that says "turn it a quarter clockwise", as a phone that is held upright writes it.
 const QUARTER_TURN = Buffer.from("ffe10022457869660000" + "4d4d002a00000008" + "0001" + "011200030000000100060000" + "00000000", "hex");
@@ -60,4 +60,49 @@ async function picturesAreScaledDownAndKeepTheirOrder({ cluster, screenshots }) 
   await page.close();
 }
 
-module.exports = { picturesAreScaledDownAndKeepTheirOrder };
+/** A JPEG with detail at every scale, which compresses badly, as a photograph of a forest does. */
+async function photograph(page, width, height, seed) {
+  const paint = ([width, height, seed]) => {
+    const random = (most) => ((seed = (seed * 48271) % 2147483647) / 2147483647) * most;
+    const canvas = Object.assign(document.createElement("canvas"), { width, height });
+    const context = canvas.getContext("2d");
+    for (let n = 1; n < 30_000; n++) {
+      context.fillStyle = `hsl(${random(360)} 40% ${random(100)}% / .6)`;
+      context.fillRect(random(width), random(height), width / n ** 0.5, height / n ** 0.5);
+    }
+    return canvas.toDataURL("image/jpeg").split(",")[1];
+  };
+  return { name: `${seed}.jpg`, mimeType: "image/jpeg", buffer: Buffer.from(await page.evaluate(paint, [width, height, seed]), "base64") };
+}
+
+async function fourPhotosAreLightOnAPhone({ cluster, sessions }) {
+  const [node] = cluster.nodes;
+  const staff = await visitor(node, { storageState: sessions.staff });
+  await staff.goto("/console/drops/new");
+  const shapes = [[1500, 2000], [1800, 1800], [2000, 1500], [1500, 2000]];
+  await upload(staff, await Promise.all(shapes.map(([width, height], n) => photograph(staff, width, height, n + 1))));
+  await submit(staff, "/console/drops", { name: "Quilt", price: "90000KRW", units: "5" });
+  const path = pathOf(staff).replace("/console", "");
+  await staff.close();
+  await until("the node has the drop", async () => (await fetch(node.url + path)).ok);
+
+  const phone = await visitor(node, { viewport: { width: 390, height: 844 }, deviceScaleFactor: 3, isMobile: true });
+  await phone.goto(path);
+  // Whatever the browser would have put off counts too.
+  const { pictures, bytes } = await phone.evaluate(async () => {
+    await Promise.all([...document.images].map((image) => Object.assign(image, { loading: "eager" }).decode()));
+    const loaded = ["navigation", "resource"].flatMap((type) => performance.getEntriesByType(type));
+    const pictures = new Set([...document.querySelectorAll("main img")].map((image) => image.currentSrc));
+    return { pictures: [...pictures], bytes: loaded.reduce((sum, it) => sum + it.transferSize, 0) };
+  });
+  console.log(`the first view of a sale with four photos: ${bytes} bytes`);
+  assert(bytes > 100_000 && bytes < 300_000, `${bytes} bytes`);
+  assert.equal(pictures.length, 4);
+  for (const url of pictures) {
+    const [width] = await measured(phone, url);
+    assert(width >= 390 && width <= 800, `${url} is ${width} px wide`);
+  }
+  await phone.close();
+}
+
+module.exports = { fourPhotosAreLightOnAPhone, picturesAreScaledDownAndKeepTheirOrder };

@@ -6,12 +6,14 @@ const SIDE_MAX = { list: 1600, single: 800 };
 const BYTES_MAX = 2 * 1024 * 1024;
 // A PNG or WebP that is small enough already keeps its bytes.
 const UNTOUCHED_BYTES_MAX = 512 * 1024;
+// The small size, for phones and lists. A page with a logo and four pictures stays under 300 KB.
+const SMALL = { list: { side: 800, bytes: 52 * 1024 }, single: { side: 400, bytes: 20 * 1024 } };
 
 /** @type {(selector: string, from: ParentNode) => HTMLInputElement} */
 const one = (selector, from) => /** @type {HTMLInputElement} */ (from.querySelector(selector));
 
-/** @type {(canvas: HTMLCanvasElement, type: string) => Promise<Blob>} */
-const encode = (canvas, type) => new Promise((done, fail) => canvas.toBlob((blob) => (blob ? done(blob) : fail()), type, 0.86));
+/** @type {(canvas: HTMLCanvasElement, type: string, quality?: number) => Promise<Blob>} */
+const encode = (canvas, type, quality = 0.86) => new Promise((done, fail) => canvas.toBlob((blob) => (blob ? done(blob) : fail()), type, quality));
 
 /** @param {HTMLCanvasElement} canvas */
 const contextOf = (canvas) => /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
@@ -61,6 +63,26 @@ async function scaled(file, sideMax) {
   }
 }
 
+// JPEG where it can be, because mails show this size too. A dense screen hides a lower quality better
+// than fewer pixels.
+/** @param {Blob} full @param {{ side: number, bytes: number }} most */
+async function smallSize(full, most) {
+  if (full.size <= most.bytes) return;
+  const bitmap = await createImageBitmap(full);
+  try {
+    for (let scale = Math.min(1, most.side / Math.max(bitmap.width, bitmap.height)); ; scale *= 0.85) {
+      const canvas = draw(bitmap, scale);
+      const type = hasTransparency(canvas) ? "image/webp" : "image/jpeg";
+      for (const quality of [0.8, 0.6, 0.4]) {
+        const blob = await encode(canvas, type, quality);
+        if (blob.size <= most.bytes) return blob;
+      }
+    }
+  } finally {
+    bitmap.close();
+  }
+}
+
 /** @param {HTMLFieldSetElement} field */
 function enhance(field) {
   const { name, most, uploading, failed, unreadable, tooMany } = /** @type {Record<string, string>} */ (field.dataset);
@@ -90,6 +112,8 @@ function enhance(field) {
     const body = new FormData();
     body.set("uploaded.kind", kind);
     body.set("uploaded.files", blob, file.name);
+    const small = await smallSize(blob, SMALL[kind]).catch(() => {});
+    if (small) body.set("uploaded.small", small, file.name);
     const answer = await fetch(`/console/pictures/uploads/${kind}`, { method: "POST", body, signal: AbortSignal.timeout(180_000) });
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
     const row = page.querySelector(".pictures li");

@@ -8,6 +8,7 @@
 //! NAME.kind                             list or single
 //! NAME.0.id, .alt, .position, .remove   a picture
 //! NAME.files                            new ones
+//! NAME.small                            from the script: the small size of its one file
 //! ```
 
 mod library;
@@ -24,6 +25,7 @@ use serde_json::{Value, json};
 pub(super) use self::library::page;
 pub(crate) use self::upload::receive;
 use crate::error::PageError;
+use crate::picture::small;
 use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::{assets, form, multipart};
@@ -49,7 +51,7 @@ struct Picture {
 
 impl Picture {
     fn thumbnail(&self) -> Markup {
-        let source = self.id.parse::<ImageId>().ok().map(image::path);
+        let source = self.id.parse::<ImageId>().ok().map(|id| small(&image::path(id)));
         html! { img.thumbnail src=[source] alt=(self.alt.as_deref().unwrap_or_default()) loading="lazy"; }
     }
 }

@@ -10,6 +10,7 @@ use super::{Kind, style};
 use crate::console::{more, require_staff, titled};
 use crate::error::PageError;
 use crate::page::Page;
+use crate::picture::small;
 use crate::visit::Visit;
 
 /// The name of the field in what the script sends.
@@ -37,7 +38,7 @@ async fn list(v: &Visit) -> Result<Page, PageError> {
         @if list.data.is_empty() { p.empty { (text!(v, "console-nothing-here")) } }
         ul.library { @for ListedImageBody { image, in_use } in &list.data {
             li {
-                a href=(image.url) { img.thumbnail src=(image.url) alt=(image.id) loading="lazy"; }
+                a href=(image.url) { img.thumbnail src=(small(&image.url)) alt=(image.id) loading="lazy"; }
                 span.hint { (image.width) " × " (image.height) " · " (image.bytes.div_ceil(1024)) " KiB" }
                 @if *in_use {
                     span { (text!(v, "pictures-in-use")) }
