@@ -113,10 +113,11 @@ async function buyerGetsReady(world) {
   await page.goto("/");
   await page.click(`a[href="${sale}"]`);
   for (const text of [/10:00.AM CES?T/, TOTAL, "1 per customer"]) await sees(page, text);
-  await page.waitForFunction(() => document.querySelector(".slides img").naturalWidth === 1600);
+  await page.waitForFunction(() => document.querySelector(".slides img").naturalWidth > 0);
   await page.getByRole("radio", { name: /^42/ }).check();
   assert(await page.isDisabled("[data-buy]"));
   await page.click("[data-step=login] a");
+  await page.click("main summary");
   await follow(page, "I have no account yet");
   await submit(page, "/sign-up", { email: BUYER });
   const mail = await until("a mail with a code", () => relay.mails.find((mail) => mail.includes(`To: ${BUYER}`)));
@@ -139,7 +140,7 @@ async function pagesBeforeTheOpening({ nodes, owner, sale, product }) {
       ["not-found", "/nowhere", undefined, 404],
     ]],
     ["console", await owner.context().storageState(), [
-      ["sales", "/console"],
+      ["today", "/console"],
       ["shop", "/console/shop"],
       ["new-drop", "/console/drops/new"],
       ["new-drop-refused", "/console/drops/new", mistakes],

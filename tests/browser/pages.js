@@ -24,6 +24,7 @@ const shop = (paths) => [
   ...["orders", "wishlist", "account", "login", "sign-up", "password"].map((name) => [name, `/${name}`]),
 ];
 const staff = (paths) => [
+  ["today", "/console"],
   ...["sales", "products", "api-keys"].map((name) => [name, `/console/${name}`, unfold]),
   ...["orders", "outbox", "webhooks", "users", "audit", "settings", "cluster"].map((name) => [name, `/console/${name}`]),
   ...["sale", "product", "order"].map((name) => [name, `/console${paths[name]}`]),

@@ -15,7 +15,7 @@ const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\n';
 async function buyerPaysAtThePriceShown({ cluster, buyer, staff }) {
   const shipsFrom = new Date(Date.now() + 59 * DAY_SECONDS * 1000).toISOString().slice(0, 10);
   await logIn(staff, ADMIN, "/console/products");
-  await submit(staff, "/products", { name: "Walnut lamp", price: "80000KRW", stock: "2", sale_only: "false", ships_from: shipsFrom });
+  await submit(staff, "/products", { name: "Walnut lamp", price: "80000KRW", stock: "2", ships_from: shipsFrom });
   await follow(staff, "Walnut lamp");
   const product = pathOf(staff).replace("/console", "");
 
@@ -76,7 +76,6 @@ async function buyerCorrectsTheAddress({ buyer, order }) {
 
 async function staffShipAndRefundOneUnit({ staff, order }) {
   await logIn(staff, ADMIN, `/console${order}`);
-  await submit(staff, "/reveals", { reason: "shipping label" });
   await sees(staff, "Haeundae-ro 264");
   await submit(staff, "/shipments", { carrier: "CJ Logistics", tracking_no: "6890-1234-5678" });
   await submit(staff, "/refunds", { units0: "1", reason: "One shade arrived cracked." });

@@ -10,7 +10,8 @@ use firstcome_i18n::{Locale, text};
 /// Members that only hold others, which a form has as inputs of their own.
 const CONTAINERS: [&str; 4] = ["query", "address", "lines", "shipping"];
 /// Fields that a form has once in each of several rows.
-const IN_ROWS: [&str; 5] = ["size", "units", "countries", "fee", "free_from"];
+const IN_ROWS: [&str; 7] =
+    ["size", "units", "countries", "fee", "free_from", "tax_rate", "position"];
 /// Fields whose length is in items, and not in characters.
 const LISTS: [&str; 3] = ["/images", "/shipping", "/wishlist"];
 

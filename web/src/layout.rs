@@ -6,31 +6,12 @@ use maud::{DOCTYPE, Markup, html};
 
 use crate::page::{HtmlPage, Preview};
 use crate::visit::Visit;
-use crate::words::word;
-use crate::{assets, form, store};
-
-/// The pages in the navigation of the console.
-const CONSOLE_SECTIONS: [&str; 14] = [
-    "sales",
-    "products",
-    "orders",
-    "payments",
-    "files",
-    "outbox",
-    "webhooks",
-    "users",
-    "api-keys",
-    "audit",
-    "shop",
-    "settings",
-    "cluster",
-    "checklist",
-];
+use crate::{assets, console, picture, store};
 
 /// The whole page as text.
 pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
     let is_console = v.path().starts_with("/console");
-    let logo = v.shop.details.logo_url.as_ref();
+    let logo = v.shop.details.logo_url.as_deref().map(picture::small);
     let page = html! {
         (DOCTYPE)
         html lang=(v.locale.tag()) {
@@ -39,7 +20,7 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
                 title { (shown.title) @if shown.title != v.shop.name { " · " (v.shop.name) } }
-                link rel="icon" href=(logo.cloned().unwrap_or_else(|| assets::icon_path(v.shop.accent)));
+                link rel="icon" href=(logo.clone().unwrap_or_else(|| assets::icon_path(v.shop.accent)));
                 @if let Some(preview) = &shown.preview { (link_preview(v, &shown.title, preview)) }
                 link rel="stylesheet" href=(assets::path("shop.css"));
                 @if let Some(accent) = v.shop.accent { link rel="stylesheet" href=(assets::accent_path(accent)); }
@@ -56,8 +37,8 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
             body data-days=(text!(v, "countdown-days", days = "{days}", clock = "{clock}")) {
                 a.skip href="#main" { (text!(v, "layout-skip-to-content")) }
                 header.top {
-                    a.brand href=(v.home()) { @if let Some(logo) = logo { img src=(logo) alt=""; } (v.shop.name) }
-                    @if is_console { (console_navigation(v)) } @else { (shop_navigation(v)) }
+                    a.brand href=(v.home()) { (brand(v, logo)) }
+                    @if is_console { (console::navigation(v)) } @else { (shop_navigation(v)) }
                     p #offline role="status" hidden { (text!(v, "layout-offline")) }
                 }
                 main #main tabindex="-1" { (shown.body) }
@@ -66,6 +47,16 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
         }
     };
     Bytes::from(page.into_string())
+}
+
+/// A wide logo has the name in it. In a square one, no lettering could be read at this height.
+fn brand(v: &Visit, logo: Option<String>) -> Markup {
+    let size = v.shop.details.logo.as_ref().and_then(|id| v.host.picture_size(id.parse().ok()?));
+    let has_name = size.is_some_and(|(wide, high)| wide >= high.saturating_add(high / 2));
+    html! {
+        @if let Some(logo) = logo { img src=(logo) alt=(if has_name { &v.shop.name } else { "" }); }
+        @if !has_name { (v.shop.name) }
+    }
 }
 
 /// Open Graph needs full URLs, so without the profile's `url` there is no picture of this site.
@@ -103,28 +94,6 @@ fn shop_navigation(v: &Visit) -> Markup {
             @for (path, label) in links {
                 a href=(path) aria-current=[(path == v.path()).then_some("page")] { (label) }
             }
-        }
-    }
-}
-
-fn console_navigation(v: &Visit) -> Markup {
-    let current = match v.path().split('/').nth(2) {
-        None | Some("drops") => "sales",
-        Some("pictures") => "products",
-        Some(section) => section,
-    };
-    html! {
-        nav aria-label=(text!(v, "layout-console")) {
-            @for name in CONSOLE_SECTIONS {
-                a href={ "/console/" (name) } aria-current=[(name == current).then_some("page")] { (word(v, name)) }
-            }
-            @if v.shop.has_level_2() {
-                a href="/console/second-factor" aria-current=[(current == "second-factor").then_some("page")] { (word(v, "second-factor")) }
-            }
-        }
-        form method="post" action="/logout" {
-            (form::hidden("next", "/console"))
-            button.quiet { (text!(v, "common-log-out")) }
         }
     }
 }

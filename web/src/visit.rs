@@ -128,6 +128,12 @@ impl Visit {
         self.headers.contains_key("x-manual-redirect")
     }
 
+    /// Whether the browser loads the page in case somebody opens it.
+    pub(super) fn is_prefetch(&self) -> bool {
+        let purpose = self.headers.get("sec-purpose").or_else(|| self.headers.get("purpose"));
+        purpose.is_some_and(|it| it.as_bytes().starts_with(b"prefetch"))
+    }
+
     pub(super) const fn method(&self) -> &Method {
         &self.method
     }

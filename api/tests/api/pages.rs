@@ -4,6 +4,7 @@ mod account;
 mod checkout;
 mod console;
 mod console_admission;
+mod console_day;
 mod console_drop;
 mod console_files;
 mod console_orders;

@@ -61,10 +61,6 @@ word-line-cursor = Places reached
 word-line-collecting = Taking entries
 word-line-frozen = List fixed
 word-line-drawn = Drawn
-word-line-root = Root of the list
-word-line-round = drand round
-word-line-commitment = Commitment
-word-line-randomness = Randomness
 word-line-beacon = Draw, with drand
 word-line-local = Draw, with local randomness
 

@@ -81,6 +81,8 @@ console-confirm-scrap = These units are scrapped, and not sold again.
 console-confirm-title = Refund { $amount }?
 console-confirm-with-fee = This is all that is left of the payment, including the shipping fee of { $fee }.
 
+console-customers-unavailable = Customers cannot be shown right now, because that is noted in the audit log. Reload the page to try again.
+
 console-drop-closing-early = Choose a time in the future, after the opening.
 console-drop-create = Create the drop
 console-drop-new = New drop
@@ -91,6 +93,9 @@ console-drop-profile-missing = The shop has no time zone or no currency yet. Wit
 console-drop-sale = Sale
 console-drop-sent-before = This form was sent before, with other values
 console-drop-sent-before-detail = Look under Products for what it created, and edit that. Sending the form below creates another drop.
+console-drop-ships = Does it ship?
+console-drop-ships-nothing = No: a ticket or a pickup
+console-drop-ships-parcel = Yes, as a parcel
 console-drop-size-twice = This size is already in the list.
 console-drop-sizes = Sizes and units
 console-drop-sizes-hint = One size per row, in the order that buyers should see. All units go into the sale.
@@ -124,6 +129,8 @@ console-export-download = Download
 console-export-labels = Shipping labels
 console-export-labels-note = Paid orders with their addresses, without refunded units. This is noted in the audit log.
 console-export-orders-note = One row for each line of an order. To add up money, use line_total, paid_amount and refunded_amount: order_total repeats in each row.
+console-export-parcels = Parcels for the courier
+console-export-parcels-note = One row for each paid order with a parcel, with its address. This is noted in the audit log.
 console-export-sale = Only this sale (ID)
 console-export-title = Export
 
@@ -203,6 +210,7 @@ console-shop-pick-colour = Pick a colour
 console-shop-region = Time, money and tax
 console-shop-region-hint = Times are typed and shown in this zone. Prices and the shipping fee include the tax. Existing products keep their currency, and existing sales their instant.
 console-shop-rest-of-world = All other countries
+console-shop-rule-tax-hint = A row's tax rate applies to everything shipped to its countries; enter 0 for exports. Left empty, each product's rate applies.
 console-shop-saved = Saved.
 console-shop-seller-hint = Who buyers make their contract with. This is public.
 console-shop-shipping = Shipping
@@ -223,23 +231,37 @@ console-time-repeated = The clocks in { $zone } go back that night, so this time
 console-time-skipped = The clocks in { $zone } go forward that night, and skip this time. Choose another below.
 console-time-which = Which do you mean?
 
+console-today-counted-from = Orders from before { $time } are not counted.
+console-today-days = Last { $days } days
+console-today-drops = Open and upcoming sales
+console-today-money = Money to look at
+console-today-revenue = Revenue, net of refunds
+console-today-sum = Revenue, { $days } days
+console-today-tests = Test orders, if there are any, are included.
+
 console-totals-archived = Sold units in archived orders, which are not counted: { $count }
 console-totals-tests-included = Test orders in these sums: { $count }
 console-totals-tests-left-out = Test orders that are not counted: { $count }
 console-totals-title = Paid, refunded and owed
 
 console-users-sessions = Sessions
+console-variants-sort = Sort the variants
+console-variants-sort-note = Buyers see the lowest number first, also in this product's sales. To move one variant, change only its number.
 
 ## Labels of fields
 
 word-accent_color = Accent colour
+word-code_login = Buyers sign in with a mailed code
 word-countries = Countries
 word-currency = Currency
+word-day = Day
 word-details = Details
 word-draft = Draft
 word-fee = Fee
 word-free_from = Free from (subtotal)
 word-images = Pictures
+word-included_tax = Of which tax
+word-intro = Text on the front page
 word-logo = Logo
 word-option = What buyers choose
 word-options = Options
@@ -247,7 +269,11 @@ word-pages = Legal pages
 word-pages-privacy = Privacy notice
 word-pages-returns = Returns policy
 word-pages-terms = Terms
+word-paid_tax = Tax in payments
 word-parent_id = Product
+word-payment_instructions = How to pay by transfer
+word-position = Position
+word-refunded_tax = Tax in refunds
 word-sale_only = Only in sales
 word-seller = Seller
 word-seller-address = Postal address
@@ -255,22 +281,33 @@ word-seller-email = E-mail
 word-seller-legal_name = Legal name
 word-seller-phone = Phone
 word-seller-registration = Register and tax numbers
+word-setup = Setup
 word-shipping_fee = Shipping fee
+word-show_customers = Orders show their customer
 word-size = Size
 word-sku = SKU
 word-subtotal = Subtotal
+word-system = System
 word-tax_basis_points = Tax rate
+word-tax_rate = Tax rate (%)
 word-time_zone = Time zone
+word-to_refund = Refunds owed
+word-to_ship = Orders to ship
+word-today = Today
 word-variant = Variant
 
 ## Hints, shown below the field with the same name
 
 word-hint-accent_color = Of buttons and links, such as #d9412b.
 word-hint-closes_at = Empty: when you close it.
+word-hint-code_login = Passwords keep working. Staff always need theirs.
 word-hint-description = Markdown: **bold**, - lists, [links](https://…).
 word-hint-draft = Only staff see the product and its sales, until you publish it.
+word-hint-intro = A few lines of plain text, up to 1,000 characters.
 word-hint-opens_at = Empty: now.
 word-hint-option = Such as Size or Colour.
 word-hint-options = Such as “Size: 42” or “Colour: Red, Size: 42”.
+word-hint-payment_instructions = Shown with every unpaid order: account holder, bank and account number.
 word-hint-per_customer_limit = Over all sizes together.
 word-hint-sale_only = Units that are in no sale, or are left when it closes, cannot be bought.
+word-hint-show_customers = Each page is noted in the audit log. With No, staff type a reason for each address.

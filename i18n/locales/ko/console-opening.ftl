@@ -61,10 +61,6 @@ word-line-cursor = 진행된 순번
 word-line-collecting = 응모 접수 중
 word-line-frozen = 명단 확정
 word-line-drawn = 추첨 완료
-word-line-root = 명단의 루트 해시
-word-line-round = drand 라운드
-word-line-commitment = 난수 커밋값
-word-line-randomness = 난수
 word-line-beacon = 추첨 (drand 난수)
 word-line-local = 추첨 (자체 난수)
 

@@ -81,6 +81,8 @@ console-confirm-scrap = 이 수량은 폐기되며, 다시 판매되지 않습�
 console-confirm-title = { $amount } 환불을 진행할까요?
 console-confirm-with-fee = 배송비 { $fee } 포함, 남은 결제 금액을 모두 환불합니다.
 
+console-customers-unavailable = 지금은 감사 기록을 남길 수 없어 고객 정보를 표시하지 못합니다. 페이지를 새로 고쳐 다시 시도하세요.
+
 console-drop-closing-early = 시작 시각 이후의 미래 시각을 입력하세요.
 console-drop-create = 드롭 만들기
 console-drop-new = 새 드롭
@@ -91,6 +93,9 @@ console-drop-profile-missing = 쇼핑몰의 시간대나 통화가 아직 없습
 console-drop-sale = 판매
 console-drop-sent-before = 이 양식은 다른 내용으로 이미 제출되었습니다
 console-drop-sent-before-detail = 만들어진 내용을 상품 메뉴에서 확인하고 수정하세요. 아래 양식을 제출하면 드롭이 하나 더 만들어집니다.
+console-drop-ships = 배송 여부
+console-drop-ships-nothing = 배송 없음 (티켓, 방문 수령)
+console-drop-ships-parcel = 택배로 배송
 console-drop-size-twice = 이미 입력한 사이즈입니다.
 console-drop-sizes = 사이즈와 수량
 console-drop-sizes-hint = 구매자에게 보일 순서대로 한 줄에 사이즈 하나씩 입력하세요. 모든 수량이 판매에 배정됩니다.
@@ -124,6 +129,8 @@ console-export-download = 내려받기
 console-export-labels = 송장 목록
 console-export-labels-note = 결제 완료된 주문과 배송지입니다. 환불된 수량은 빠지며, 감사 기록에 남습니다.
 console-export-orders-note = 주문 상품마다 한 행입니다. order_total은 행마다 반복되므로 합계에는 line_total, paid_amount, refunded_amount를 사용하세요.
+console-export-parcels = 택배사용 목록
+console-export-parcels-note = 배송할 결제 완료 주문마다 배송지와 함께 한 행입니다. 감사 기록에 남습니다.
 console-export-sale = 특정 판매만 (ID)
 console-export-title = 내보내기
 
@@ -200,6 +207,7 @@ console-shop-pick-colour = 색상 선택
 console-shop-region = 시간대, 통화, 세금
 console-shop-region-hint = 시각은 이 시간대로 입력하고 표시합니다. 가격과 배송비는 세금이 포함된 금액입니다. 기존 상품의 통화와 기존 판매의 시작 시점은 바뀌지 않습니다.
 console-shop-rest-of-world = 그 밖의 모든 국가
+console-shop-rule-tax-hint = 세율을 입력하면 해당 국가로 배송되는 모든 상품에 적용됩니다. 수출은 0을 입력하세요. 비워 두면 상품별 세율이 적용됩니다.
 console-shop-saved = 저장했습니다.
 console-shop-seller-hint = 구매자와 계약하는 판매자의 정보이며, 누구나 볼 수 있습니다.
 console-shop-shipping = 배송
@@ -220,23 +228,37 @@ console-time-repeated = 이날은 { $zone }의 서머타임이 끝나 이 시각
 console-time-skipped = 이날은 { $zone }의 서머타임이 시작되어 이 시각이 없습니다. 아래에서 다른 시각을 선택하세요.
 console-time-which = 어느 시각인가요?
 
+console-today-counted-from = { $time } 이전의 주문은 포함되지 않습니다.
+console-today-days = 최근 { $days }일
+console-today-drops = 진행 중이거나 예정된 판매
+console-today-money = 확인할 결제
+console-today-revenue = 매출 (환불 차감)
+console-today-sum = 최근 { $days }일 매출
+console-today-tests = 테스트 주문이 있으면 합계에 포함됩니다.
+
 console-totals-archived = 보관된 주문의 판매 수량 { $count }개는 합계에서 제외됩니다.
 console-totals-tests-included = 테스트 주문 { $count }건이 합계에 포함되어 있습니다.
 console-totals-tests-left-out = 테스트 주문 { $count }건은 합계에서 제외됩니다.
 console-totals-title = 결제 및 환불 합계
 
 console-users-sessions = 세션
+console-variants-sort = 옵션 순서 변경
+console-variants-sort-note = 번호가 작은 옵션부터 표시되며, 이 상품의 판매에도 적용됩니다. 하나만 옮기려면 그 번호만 바꾸세요.
 
 ## Labels of fields
 
 word-accent_color = 강조 색상
+word-code_login = 이메일 인증 코드로 로그인
 word-countries = 국가
 word-currency = 통화
+word-day = 날짜
 word-details = 자세히
 word-draft = 초안
 word-fee = 배송비
 word-free_from = 무료 배송 기준 금액
 word-images = 사진
+word-included_tax = 포함된 세금
+word-intro = 첫 화면 소개글
 word-logo = 로고
 word-option = 옵션 이름
 word-options = 옵션
@@ -244,7 +266,11 @@ word-pages = 약관과 정책
 word-pages-privacy = 개인정보 처리방침
 word-pages-returns = 반품 및 환불 정책
 word-pages-terms = 이용약관
+word-paid_tax = 결제액 중 세금
 word-parent_id = 상품
+word-payment_instructions = 계좌 이체 안내
+word-position = 순서
+word-refunded_tax = 환불액 중 세금
 word-sale_only = 판매로만 구매 가능
 word-seller = 판매자
 word-seller-address = 사업장 주소
@@ -252,22 +278,33 @@ word-seller-email = 이메일
 word-seller-legal_name = 상호와 대표자
 word-seller-phone = 전화번호
 word-seller-registration = 사업자등록번호, 통신판매업 신고번호
+word-setup = 관리
 word-shipping_fee = 배송비
+word-show_customers = 주문에 고객 정보 표시
 word-size = 사이즈
 word-sku = SKU
 word-subtotal = 상품 금액
+word-system = 시스템
 word-tax_basis_points = 세율
+word-tax_rate = 세율 (%)
 word-time_zone = 시간대
+word-to_refund = 환불할 주문
+word-to_ship = 발송할 주문
+word-today = 오늘
 word-variant = 옵션
 
 ## Hints, shown below the field with the same name
 
 word-hint-accent_color = 버튼과 링크의 색상입니다 (예: #d9412b).
 word-hint-closes_at = 비워 두면 직접 종료할 때까지 판매합니다.
+word-hint-code_login = 비밀번호 로그인도 계속 사용할 수 있습니다. 직원은 항상 비밀번호가 필요합니다.
 word-hint-description = 마크다운: **굵게**, - 목록, [링크](https://…)
 word-hint-draft = 공개하기 전에는 직원만 상품과 판매를 볼 수 있습니다.
+word-hint-intro = 서식 없는 짧은 글을 1,000자까지 입력할 수 있습니다.
 word-hint-opens_at = 비워 두면 지금 시작합니다.
 word-hint-option = 예: 사이즈, 색상
 word-hint-options = 예: “사이즈: 270”, “색상: 빨강, 사이즈: 270”
+word-hint-payment_instructions = 미결제 주문에 표시됩니다. 예금주, 은행, 계좌 번호를 입력하세요.
 word-hint-per_customer_limit = 모든 사이즈를 합한 수량입니다.
 word-hint-sale_only = 판매에 배정되지 않았거나 판매 종료 후 남은 수량은 구매할 수 없습니다.
+word-hint-show_customers = 페이지를 열 때마다 감사 기록에 남습니다. 끄면 배송지를 볼 때마다 사유를 입력해야 합니다.

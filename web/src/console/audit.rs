@@ -4,7 +4,7 @@ use firstcome_api_types::audit::read_audit_entry;
 use firstcome_api_types::op;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_i18n::text;
-use maud::html;
+use maud::{Markup, html};
 use serde_json::json;
 
 use super::{cell, link, more, or_dash, table, titled};
@@ -30,7 +30,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
                 link(&entry.actor.to_string())
             },
             html! { code { (entry.action) } },
-            link(&entry.target),
+            targets(v, &entry.target),
             or_dash(shown.reason.as_ref()),
         ]
     });
@@ -48,6 +48,17 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         @if let Some(oldest) = entries.last() { (more(v, &list, &format!("&hash={}", hex::encode(oldest.previous)))) }
     };
     Ok(titled(&word(v, "audit"), &body))
+}
+
+/// What an entry is about. A reveal names all orders of its page.
+fn targets(v: &Visit, target: &str) -> Markup {
+    if !target.starts_with("ord_") || !target.contains(' ') {
+        return link(target);
+    }
+    html! { details {
+        summary { (word(v, "orders")) " (" (target.split(' ').count()) ")" }
+        @for id in target.split(' ') { (link(id)) " " }
+    } }
 }
 
 /// The newest entry that was changed, or that is not the one its successor names.

@@ -1,13 +1,14 @@
-//! The lists of sales and products. The first is the console's start page.
+//! The lists of sales and products.
 
 use firstcome_api_types::op;
+use firstcome_api_types::product::ProductBody;
+use firstcome_api_types::sale::SaleBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
 
 use super::{
-    action, cell, checklist, has_level_2, more, new_sale, product, require_staff, stock, table,
-    titled,
+    action, cell, has_level_2, more, new_sale, product, require_staff, stock, table, titled,
 };
 use crate::error::{PageError, or_nothing};
 use crate::format::{money, time};
@@ -19,8 +20,18 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
     require_staff(v).await?;
     let sales = v.send(v.page(op::list_sales(), 50, &[])).await?;
     let products = v.send(op::list_products().query("limit", 100)).await?;
-    let rows = sales.data.iter().map(|sale| {
-        let is_draft = products.data.iter().any(|it| it.draft && it.id == sale.product_id);
+    let body = html! {
+        (sale_buttons(v, &products.data).await?)
+        section data-live { (sale_rows(v, &sales.data, &products.data)) }
+        (more(v, &sales, ""))
+    };
+    Ok(titled(&word(v, "sales"), &body))
+}
+
+/// Sales, one a line. Those of a draft among `products` are marked.
+pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody]) -> Markup {
+    let rows = sales.iter().map(|sale| {
+        let is_draft = products.iter().any(|it| it.draft && it.id == sale.product_id);
         let numbers = sale.stock.numbers.unwrap_or_default();
         [
             html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },
@@ -30,21 +41,18 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
             stock::bar(v, numbers),
         ]
     });
-    let sales_table = table(v, ["title", "status", "opening", "available", "stock"], rows);
-    let new_sale = if products.data.is_empty() {
+    table(v, ["title", "status", "opening", "available", "stock"], rows)
+}
+
+/// The buttons that make a drop, or a sale of one of these products.
+pub(super) async fn sale_buttons(v: &Visit, products: &[ProductBody]) -> Result<Markup, PageError> {
+    let new_sale = if products.is_empty() {
         let label = text!(v, "console-catalogue-start-with-product");
         html! { a.button.quiet href="/console/products" { (label) } }
     } else {
-        new_sale::button(v, &products.data).await?
+        new_sale::button(v, products).await?
     };
-    let missing = checklist::summary(v).await;
-    let body = html! {
-        (missing)
-        div.steps { (new_drop(v)) (new_sale) }
-        section data-live { (sales_table) }
-        (more(v, &sales, ""))
-    };
-    Ok(titled(&word(v, "sales"), &body))
+    Ok(html! { div.steps { (new_drop(v)) (new_sale) } })
 }
 
 pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
@@ -63,7 +71,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
             cell(stock::total(it).available),
         ]
     });
-    let defaults = json!({ "returnable": "true", "sale_only": "true" });
+    let defaults = json!({ "returnable": "true" });
     let body = html! {
         div.steps {
             (new_drop(v))

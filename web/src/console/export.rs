@@ -4,6 +4,7 @@ use axum::body::Body;
 use bytes::Bytes;
 use firstcome_api_types::op;
 use firstcome_api_types::operation::{Document, Request};
+use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use futures_util::{StreamExt as _, stream};
 use maud::{Markup, html};
@@ -26,10 +27,16 @@ pub(super) fn forms(v: &Visit) -> Markup {
         h2 { (text!(v, "console-export-title")) }
         div.steps {
             (unfolding(&word(v, "orders"), &orders_form(v)))
-            (unfolding(&text!(v, "console-export-labels"), &labels_form(v)))
+            (unfolding(&text!(v, "console-export-labels"), &addresses_form(v, "labels")))
+            (parcels_button(v))
             @for what in ["products", "ledger"] { (export_form(what, &html! {}, &word(v, what))) }
         }
     }
+}
+
+/// The courier's file.
+pub(super) fn parcels_button(v: &Visit) -> Markup {
+    html! { @if v.shop.level.has(Feature::SellersDay) { (unfolding(&text!(v, "console-export-parcels"), &addresses_form(v, "parcels"))) } }
 }
 
 /// It posts, because an export of addresses is written to the audit log.
@@ -60,12 +67,15 @@ fn orders_form(v: &Visit) -> Markup {
     export_form("orders", &fields, &text!(v, "console-export-download"))
 }
 
-fn labels_form(v: &Visit) -> Markup {
+fn addresses_form(v: &Visit, what: &str) -> Markup {
     let fields = html! {
-        p.hint { (text!(v, "console-export-labels-note")) }
+        p.hint {
+            @if what == "parcels" { (text!(v, "console-export-parcels-note")) }
+            @else { (text!(v, "console-export-labels-note")) }
+        }
         div.fields { (sale_input(v)) (Field("reason", Kind::Text).input(v, v.form_value("reason"), true)) }
     };
-    export_form("labels", &fields, &text!(v, "console-export-download"))
+    export_form(what, &fields, &text!(v, "console-export-download"))
 }
 
 fn sale_input(v: &Visit) -> Markup {
@@ -85,6 +95,7 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
         "labels" => {
             ("labels.csv", op::export_orders().query("status", "paid").query("addresses", true))
         }
+        "parcels" => ("parcels.csv", op::export_parcels()),
         "products" => ("products.csv", op::export_products()),
         "line" => ("line.csv", op::export_waitlist_entries()),
         "ledger" => ("ledger.csv", op::export_ledger()),
@@ -92,7 +103,10 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
     };
     let file = match open(v, export).await {
         Err(PageError::Refused(problem)) if problem.is_about_input() => {
-            let form = || if what == "labels" { labels_form(v) } else { orders_form(v) };
+            let form = || match what {
+                "labels" | "parcels" => addresses_form(v, what),
+                _ => orders_form(v),
+            };
             return Ok(redisplay(v, &text!(v, "console-export-title"), &problem, form));
         }
         file => file?,

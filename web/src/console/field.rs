@@ -112,6 +112,9 @@ impl Field {
             "cancel_until" => Some(Feature::CancellationTerms),
             "restock" => Some(Feature::ExactRefunds),
             "line_mails" => Some(Feature::Mailings),
+            "intro" | "payment_instructions" => Some(Feature::ShopWindow),
+            "code_login" => Some(Feature::CodeLogin),
+            "show_customers" => Some(Feature::SellersDay),
             _ => None,
         };
         if let Some(feature) = feature {

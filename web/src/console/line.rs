@@ -83,14 +83,8 @@ fn rows(v: &Visit, sale: &SaleBody, lines: &[LineStateBody]) -> Markup {
     table(v, ["variant", "line.draw", "line.entries", "line.cursor", "waiting", "details"], rows)
 }
 
-/// What a draw has published so far.
+/// How a draw stands. Its hashes are on the page that checks it.
 fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) -> Markup {
-    let facts = [
-        ("line.round", draw.round.map(|round| round.to_string())),
-        ("line.commitment", draw.commitment.clone()),
-        ("line.root", draw.root.clone()),
-        ("line.randomness", draw.randomness.clone()),
-    ];
     html! {
         @if let Some(name) = variant_name(sale, &draw.sale_id) { h3 { (text!(v, "console-line-of-variant", variant = name)) } }
         @if let Some(outcome) = outcome.filter(|it| !matches!(it, Outcome::Early)) {
@@ -102,9 +96,6 @@ fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) 
         @if let Some(round) = draw.round.filter(|_| draw.state == DrawState::Frozen && !draw.closed_before_draw) {
             p.waiting { (text!(v, "console-line-awaits-beacon", round = round.to_string())) }
         }
-        dl.pairs { @for (name, value) in facts { @if let Some(value) = value {
-            dt { (word(v, name)) } dd { code { (value) } }
-        } } }
         p { a href={ (url::page_of(&draw.sale_id)) "/draw" } { (text!(v, "console-line-check")) } }
     }
 }

@@ -15,6 +15,7 @@ mod choices;
 mod cluster;
 mod confirmation;
 mod consequence;
+mod customers;
 mod decimal;
 mod delivery;
 mod edit;
@@ -30,6 +31,7 @@ mod line;
 mod local_time;
 mod member;
 mod message;
+mod navigation;
 mod new_drop;
 mod new_sale;
 mod order;
@@ -45,9 +47,11 @@ mod sale;
 mod second_factor;
 mod shop;
 mod stock;
+mod today;
 mod totals;
 mod traffic;
 mod users;
+mod variant_order;
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::list::List;
@@ -59,6 +63,7 @@ use maud::{Markup, html};
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::intervention::warning;
+pub(crate) use self::navigation::navigation;
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
@@ -69,7 +74,8 @@ use crate::{form, url};
 /// Routes a request to a page or form of the console.
 pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Page, PageError> {
     match (is_form, parts) {
-        (false, [] | ["sales"]) => catalogue::sales(v).await,
+        (false, []) => today::show(v).await,
+        (false, ["sales"]) => catalogue::sales(v).await,
         (false, ["checklist"]) => checklist::show(v).await,
         (true, ["checklist"]) => checklist::send_test_mail(v).await,
         (false, ["drops"] | ["drops", "new"]) => new_drop::show(v).await,
@@ -87,6 +93,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["sales", id, "cancellations"]) => call_off::ask(v, id).await,
         (false, ["products"]) => catalogue::products(v).await,
         (false, ["products", id]) => product::show(v, id).await,
+        (true, ["products", id, "variant-order"]) => variant_order::submit(v, id).await,
         (_, ["pictures", rest @ ..]) => pictures::page(v, rest, is_form).await,
         (false, ["sales" | "products", id, "ledger"]) => ledger::show(v, id).await,
         (false, ["orders"]) => orders::list(v).await,
@@ -194,22 +201,25 @@ fn test_mark(v: &Visit, is_test: bool) -> Markup {
     html! { @if is_test { " " (badge(v, "test")) } }
 }
 
-/// A table with these words as its heads. On a phone, each row becomes a card.
+/// A table with these words as its heads. A column without one is left out. On a phone, each row
+/// becomes a card.
 fn table<const N: usize>(
     v: &Visit,
     heads: [&str; N],
     rows: impl IntoIterator<Item = [Markup; N]>,
 ) -> Markup {
-    let heads = heads.map(|head| word(v, head));
+    let heads = heads.map(|head| (!head.is_empty()).then(|| word(v, head)));
     let mut rows = rows.into_iter().peekable();
     if rows.peek().is_none() {
         return html! { p.empty { (text!(v, "console-nothing-here")) } };
     }
     html! {
         table.records {
-            thead { tr { @for head in &heads { th scope="col" { (head) } } } }
+            thead { tr { @for head in heads.iter().flatten() { th scope="col" { (head) } } } }
             tbody { @for row in rows {
-                tr { @for (head, cell) in heads.iter().zip(row) { td data-head=(head) { span { (cell) } } } }
+                tr { @for (head, cell) in heads.iter().zip(row) {
+                    @if let Some(head) = head { td data-head=(head) { span { (cell) } } }
+                } }
             } }
         }
     }

@@ -10,11 +10,13 @@ use serde_json::json;
 
 use super::order_lookup::{load, path_of};
 use super::{
-    action, cell, exchange, history, link, order_address, payments, refund, table, test_mark,
+    action, cell, customers, exchange, history, link, order_address, payments, refund, table,
+    test_mark,
 };
 use crate::error::PageError;
-use crate::format::{address_lines, exact_time, money};
+use crate::format::{address_lines, exact_time, money, time};
 use crate::page::Page;
+use crate::url;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
@@ -27,25 +29,40 @@ pub(super) async fn show(
     let order = load(v, name).await?;
     let history = history::of(v, &order).await?;
     let money_facts = payments::of(v, &order).await?;
-    let address = revealed.as_ref().and_then(|revealed| revealed.address.as_ref());
+    // Staff who gave a reason have their entry in the audit log already.
+    let unrevealed = if revealed.is_some() { &[] } else { std::slice::from_ref(&order) };
+    let (customers, notice) = customers::of(v, unrevealed).await?;
+    let customer = customers.first();
+    let address = revealed.as_ref().map(|it| &it.address).or(customer.map(|it| &it.address));
+    let (is_revealed, address) = (address.is_some(), address.and_then(Option::as_ref));
     let title = match &order.number {
         Some(number) => text!(v, "console-order-title", number = number),
         None => word(v, "order"),
     };
     let body = html! {
         p.facts {
-            (badge(v, &order.status)) (test_mark(v, order.test)) code { (order.id) }
+            (badge(v, &order.status)) (test_mark(v, order.test))
+            @if order.number.is_none() { code { (order.id) } }
+            (time(v, &order.placed_at))
             a href={ "/console/orders?q=" (order.customer_id) } { (text!(v, "console-orders-by-customer")) }
         }
         @if order.test { p.waiting { (text!(v, "console-order-test")) } }
         @if order.status_assumed { p.waiting { (text!(v, "console-order-assumed-note")) } }
         @if order.address_required { p.waiting { (text!(v, "console-order-address-required")) } }
-        div.steps { (steps(v, &order, address)) }
-        @if revealed.is_some() {
-            div.won { @match address {
-                Some(address) => (address_lines(v, address)),
-                None => (text!(v, "console-orders-no-address")),
-            } }
+        (notice)
+        div.steps {
+            (steps(v, &order, address))
+            @if customer.is_none() { (action::button_with(v, &format!("orders/{}/reveals", order.id), &path_of(&order), &html! {})) }
+        }
+        @if is_revealed {
+            div.customer {
+                // Without an account, the name is that of the recipient.
+                @if let Some(customer) = customer.filter(|it| it.email.is_some()) { p { (customers::name(customer)) } }
+                @match address {
+                    Some(address) => (address_lines(v, address)),
+                    None => p.hint { (text!(v, "console-orders-no-address")) },
+                }
+            }
         }
         dl.figures {
             div { dt { (word(v, "total")) } dd { (money(v, &order.total)) } }
@@ -53,7 +70,6 @@ pub(super) async fn show(
             @if order.payment.refunded.amount > 0 {
                 div { dt { (word(v, "refunded")) } dd { (money(v, &order.payment.refunded)) } }
             }
-            div { dt { (word(v, "ticket")) } dd { (order.ticket) } }
         }
         (facts(v, &order))
         (lines(v, &order))
@@ -102,7 +118,6 @@ fn steps(v: &Visit, order: &OrderBody, address: Option<&DeliveryAddress>) -> Mar
         @if has_parcel && matches!(order.status, OrderStatus::PaymentPending | OrderStatus::Paid) {
             (order_address::button(v, order, address))
         }
-        (button("reveals"))
     }
 }
 
@@ -131,7 +146,7 @@ fn lines(v: &Visit, order: &OrderBody) -> Markup {
     let rows = order.lines.iter().map(|line| {
         [
             html! {
-                (line.full_name())
+                a href={ "/console" (url::page_of(line.sale_id.as_ref().unwrap_or(&line.product_id))) } { (line.full_name()) }
                 @if let Some(sku) = &line.sku { " " code { (sku) } }
                 @if line.no_shipping { " " small { "· " (word(v, "no_shipping")) } }
                 @if !line.returnable { " " small { "· " (word(v, "not_returnable")) } }
@@ -140,13 +155,12 @@ fn lines(v: &Visit, order: &OrderBody) -> Markup {
                 @if line.returning_quantity > 0 { " · " strong { (text!(v, "plans-returning", count = line.returning_quantity)) } }
                 (exchange::link(v, order, line))
             },
-            link(line.sale_id.as_ref().unwrap_or(&line.product_id)),
             cell(line.quantity),
             cell(line.refunded_quantity),
             cell(money(v, &line.unit_price)),
         ]
     });
-    table(v, ["items", "stock", "units", "refunded_quantity", "price"], rows)
+    table(v, ["items", "units", "refunded_quantity", "price"], rows)
 }
 
 /// How the total comes about, and the tax that it includes.
@@ -160,6 +174,7 @@ fn sums(v: &Visit, order: &OrderBody) -> Markup {
                 dt { (text!(v, "console-tax-included", rate = v.locale.percent(tax.basis_points))) }
                 dd { (money(v, &tax.amount)) }
             }
+            @if order.refunded_tax.amount > 0 { dt { (word(v, "refunded_tax")) } dd { (money(v, &order.refunded_tax)) } }
         }
     }
 }

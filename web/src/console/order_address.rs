@@ -41,7 +41,7 @@ fn address_form(v: &Visit, order_path: &str, values: &Value) -> Markup {
     html! {
         form method="post" action={ (order_path) "/address" } {
             (form::hidden("next", order_path))
-            p.hint { (text!(v, "console-address-note")) }
+            @if values["recipient"].is_null() && !v.shop.details.show_customers { p.hint { (text!(v, "console-address-note")) } }
             div.fields { @for (field, is_required) in FIELDS {
                 (field.input(v, values[field.0].as_str().unwrap_or_default(), is_required || field.0 == "country"))
             } }

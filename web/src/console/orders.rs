@@ -1,5 +1,6 @@
 //! The order list and its search.
 
+use firstcome_api_types::audit::OrderCustomerBody;
 use firstcome_api_types::code::Code;
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
@@ -9,9 +10,9 @@ use firstcome_i18n::text;
 use firstcome_input::code;
 use maud::{Markup, html};
 
-use super::{cell, more, or_dash, table, test_mark, titled};
+use super::{cell, customers, more, or_dash, table, test_mark, titled};
 use crate::error::{PageError, or_nothing};
-use crate::format::{exact_time, money};
+use crate::format::{money, time};
 use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
@@ -31,7 +32,7 @@ pub(super) const STATUSES: [&str; 10] = [
     "payment_failed",
 ];
 
-/// Orders by ticket, newest first; or the one whose id or number was entered.
+/// Orders, newest first; or the one whose id or number was entered.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let search = v.query_param("q").unwrap_or_default();
     let id = code::id(&search);
@@ -50,13 +51,16 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
         // A shop's own login may call its customers by their e-mail address.
         orders = find(v, "external_subject", &search).await.unwrap_or(orders);
     }
+    let (customers, notice) = customers::of(v, &orders.data).await?;
     let label = text!(v, "console-orders-search-label");
     let body = html! {
         (super::search(v, ("q", &label), ("status", &STATUSES)))
-        (rows(v, &orders.data))
-        (more(v, &orders, &v.query_string(&["q", "status"])))
+        (notice)
+        (rows(v, &orders.data, &customers))
+        (more(v, &orders, &v.query_string(&["q", "status", "parcel"])))
     };
-    Ok(titled(&word(v, "orders"), &body))
+    let is_to_ship = v.query_string(&["status", "parcel"]) == "&status=paid&parcel=true";
+    Ok(titled(&word(v, if is_to_ship { "to_ship" } else { "orders" }), &body))
 }
 
 /// The id of the one order that a search names.
@@ -75,23 +79,25 @@ async fn order_named(v: &Visit, search: &str) -> Result<Option<String>, PageErro
 
 /// A page of the list, with a value for one filter of the API unless that is empty.
 async fn find(v: &Visit, name: &'static str, value: &str) -> Result<List<OrderBody>, PageError> {
-    let page = v.page(op::list_all_orders(), 30, &["status"]).local();
+    let page = v.page(op::list_all_orders(), 30, &["status", "parcel"]).local();
     or_nothing(v.send(page.filter(name, Some(value).filter(|it| !it.is_empty()))).await)
 }
 
-/// Orders, one a line.
-pub(super) fn rows(v: &Visit, orders: &[OrderBody]) -> Markup {
+/// Orders, one a line, with a column for their customers if there are any.
+pub(super) fn rows(v: &Visit, orders: &[OrderBody], customers: &[OrderCustomerBody]) -> Markup {
     let rows = orders.iter().map(|order| {
+        let customer = customers.iter().find(|it| it.order_id == order.id);
         [
             html! { a href={ "/console/orders/" (order.id) } {
-                @for line in &order.lines { (line.full_name()) " × " (line.quantity) " " }
+                @for (at, line) in order.lines.iter().enumerate() { @if at > 0 { br; } (line.full_name()) " × " (line.quantity) }
             } },
+            or_dash(customer.map(customers::name)),
             or_dash(order.number.as_ref().map(|number| html! { code { (number) } })),
             html! { (badge(v, &order.status)) (test_mark(v, order.test)) },
-            cell(order.ticket),
-            exact_time(v, &order.placed_at),
+            time(v, &order.placed_at),
             cell(money(v, &order.total)),
         ]
     });
-    table(v, ["items", "number", "status", "ticket", "time", "total"], rows)
+    let customer = if customers.is_empty() { "" } else { "customer" };
+    html! { div.order-list { (table(v, ["items", customer, "number", "status", "time", "total"], rows)) } }
 }

@@ -2,7 +2,7 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
-use firstcome_api_types::payment::DisputeBody;
+use firstcome_api_types::payment::{DisputeBody, PaymentDetailsBody};
 use firstcome_api_types::words::{OrderStatus, PaymentProvider, RefundProgress};
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -30,7 +30,19 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let attention = if is_owed { "owed" } else { "review" };
     let payments =
         v.send(v.page(op::list_payments(), 30, &[]).query("attention", attention)).await?;
-    let rows = payments.data.iter().map(|details| {
+    let body = html! {
+        div.steps { @for name in ["review", "owed"] {
+            a.button.quiet[name != attention] href={ "/console/payments?attention=" (name) } { (word(v, name)) }
+        } }
+        (rows(v, &payments.data))
+        (more(v, &payments, &v.query_string(&["attention"])))
+    };
+    Ok(titled(&word(v, "payments"), &body))
+}
+
+/// Payments, one a line.
+pub(super) fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetailsBody>) -> Markup {
+    let rows = all.into_iter().map(|details| {
         let payment = &details.payment;
         [
             match &details.order_number {
@@ -45,14 +57,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
             cell(money(v, &details.owed)),
         ]
     });
-    let body = html! {
-        div.steps { @for name in ["review", "owed"] {
-            a.button.quiet[name != attention] href={ "/console/payments?attention=" (name) } { (word(v, name)) }
-        } }
-        (table(v, ["order", "status", "provider", "review", "owed"], rows))
-        (more(v, &payments, &v.query_string(&["attention"])))
-    };
-    Ok(titled(&word(v, "payments"), &body))
+    table(v, ["order", "status", "provider", "review", "owed"], rows)
 }
 
 /// What is open about the money of an order, with the steps that settle it.
@@ -72,6 +77,7 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
         [
             exact_time(v, &refund.created_at),
             cell(money(v, &refund.amount)),
+            cell(money(v, &refund.tax)),
             html! { (badge(v, &refund.status)) @if let Some(code) = &refund.failure_code { " " code { (code) } } },
             if REASONS.contains(&&*refund.reason) { cell(word(v, &refund.reason)) } else { cell(&refund.reason) },
         ]
@@ -98,7 +104,7 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
         }
         @if !payment.refunds.is_empty() {
             h2 { (word(v, "refunds")) }
-            (table(v, ["time", "amount", "status", "reason"], refunds))
+            (table(v, ["time", "amount", "included_tax", "status", "reason"], refunds))
         }
     })
 }

@@ -40,6 +40,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             (edit::button(v))
             (action::button_with(v, &restock, v.path(), &variant))
             (add_variant(v, &product))
+            (super::variant_order::button(v, &product))
             (new_sale)
             (super::message::button(v))
         }

@@ -101,7 +101,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         @if let Some(cluster) = &cluster { section data-live { (nodes(v, cluster)) } }
         section data-live {
             h2 { (text!(v, "console-sale-latest-orders")) }
-            (orders::rows(v, &orders.data))
+            (orders::rows(v, &orders.data, &[]))
         }
     };
     Ok(titled(&sale.title, &body))

@@ -27,12 +27,14 @@ const BRAND: &[Field] = &[
     Field("url", Text),
     Field("accent_color", Text),
     Field("logo", Pictures(pictures::Kind::Single)),
+    Field("intro", Paragraphs),
 ];
 const REGION: &[Field] = &[
     Field("time_zone", Choice(choices::zones)),
     Field("country", Choice(choices::countries)),
     Field("currency", Choice(choices::currencies)),
     TAX_RATE,
+    Field("payment_instructions", Paragraphs),
 ];
 const SELLER: &[Field] = &[
     Field("seller.legal_name", Text),
@@ -110,7 +112,7 @@ fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<String>, Value), PageError
         }
     }
     let currency = body.get("currency").unwrap_or(&current["currency"]).as_str();
-    let rules = shipping::entered(v, currency, &mut errors);
+    let rules = shipping::entered(v, shop, currency, &mut errors);
     if let Some(rules) = rules.filter(|rules| *rules != shop.shipping) {
         body["shipping"] = json!(rules);
         changed.push(text!(v, "console-shop-shipping"));
@@ -125,7 +127,7 @@ fn shop_form(v: &Visit, shop: &ShopBody, version: &str, line: u64) -> Markup {
         html! { section id=(id) { h2 { (title) } p.hint { (hint) } (content) } }
     };
     let inputs = |fields: &[Field]| {
-        html! { div.fields { @for field in fields { (field.input(v, &field.typed_or(v, &current), false)) } } }
+        html! { div.fields { @for field in fields.iter().filter(|it| it.is_available(v)) { (field.input(v, &field.typed_or(v, &current), false)) } } }
     };
     let rules = html! {
         @if consequence::is_mailed(v, line) { p.waiting { (text!(v, "plans-mail-shipping", number = number(v, line))) } }

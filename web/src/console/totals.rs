@@ -6,7 +6,7 @@ use firstcome_api_types::sale_totals::SaleTotalsBody;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
-use super::{link, titled};
+use super::titled;
 use crate::error::PageError;
 use crate::format::money;
 use crate::page::Page;
@@ -29,18 +29,21 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
 
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let totals = v.send(op::get_sale_totals(id)).await?;
-    let body = html! { p { (link(&totals.sale_id)) } (figures(v, &totals)) };
+    let sale = v.send(op::get_sale(id)).await?;
+    let body = html! { p { a href={ "/console/sales/" (sale.id) } { (sale.title) } } (figures(v, &totals)) };
     Ok(titled(&text!(v, "console-totals-title"), &body))
 }
 
 fn figures(v: &Visit, totals: &SaleTotalsBody) -> Markup {
-    let SaleTotalsBody { paid, refunded, owed, charged_back, net, .. } = totals;
+    let SaleTotalsBody { paid, refunded, owed, charged_back, net, tax, refunded_tax, .. } = totals;
     let sums = [
         Some(("paid", paid)),
         Some(("refunded", refunded)),
         Some(("owed", owed)),
         (charged_back.amount > 0).then_some(("charged_back", charged_back)),
         Some(("net", net)),
+        (tax.amount > 0).then_some(("paid_tax", tax)),
+        (refunded_tax.amount > 0).then_some(("refunded_tax", refunded_tax)),
     ];
     let tests = totals.test_orders;
     html! {

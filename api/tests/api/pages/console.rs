@@ -59,7 +59,6 @@ async fn staff_run_a_drop_in_the_console() {
     browser.open(&order).await;
     browser.submit(&format!("{order}/settlements"), &[]).await;
     browser.submit(&format!("{order}/shipments"), &[("tracking_no", "KR-1")]).await;
-    browser.submit(&format!("{order}/reveals"), &[("reason", "to ship it")]).await;
     browser.shows("KR-1");
     browser.open("/console/cluster").await;
     browser.shows("<dd>n1</dd>");
@@ -70,8 +69,8 @@ async fn the_console_shows_customers_nothing() {
     let site = shop().await;
     site.sale(4, 1).await;
     let sections = "sales drops/new products orders files outbox webhooks users api-keys audit shop settings cluster";
-    for section in sections.split(' ') {
-        let path = &format!("/console/{section}");
+    let paths = sections.split(' ').map(|section| format!("/console/{section}"));
+    for path in &paths.chain(["/console".to_owned()]).collect::<Vec<_>>() {
         let mut browser = staff(&site, Role::Customer);
         browser.open(path).await;
         assert_eq!(browser.status, 403, "{path}: {}", browser.page);

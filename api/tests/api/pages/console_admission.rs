@@ -56,7 +56,7 @@ async fn a_drop_with_a_draw_is_checked_first_and_then_watched() {
     let sale = current(&site, &json!({ "id": page.rsplit('/').next() })).await;
     let terms = json!([sale["opening"]["randomness"], sale["admit_per_second"], sale["limit_by"]]);
     assert_eq!(terms, json!(["local", 24, ["account", "mailbox"]]));
-    browser.shows(sale["opening"]["commitment"].as_str().unwrap());
+    browser.lacks(sale["opening"]["commitment"].as_str().unwrap());
 
     let large = sale["variants"][1]["sale_id"].as_str().unwrap();
     for user in 1..=3 {
@@ -72,9 +72,8 @@ async fn a_drop_with_a_draw_is_checked_first_and_then_watched() {
     advance.json(&json!({ "seconds": 300 })).send().await.is(201);
     let page = format!("{page}?variant={large}");
     browser.open_until(&page, "data-head=\"Places reached\"><span>1<").await;
-    browser.open_until(&page, "<dt>Randomness</dt>").await;
     let draw = read(&site, &format!("/v1/sales/{large}/draw")).await;
-    browser.shows(draw["root"].as_str().unwrap());
+    browser.lacks(draw["root"].as_str().unwrap());
     let check = format!("/sales/{large}/draw");
     browser.shows(&format!("href=\"{check}\""));
     browser.open(&check).await;

@@ -89,6 +89,7 @@ async fn exports_are_downloaded_with_their_filters() {
         ("orders", &of_sale, 2, text(&paid, "number")),
         ("orders", "placed_before=2001-01-01T00:00", 1, "order_id"),
         ("labels", "reason=Monday", 2, "Road 1"),
+        ("parcels", "reason=Monday", 2, "Road 1"),
         ("products", "", 2, "Lamp"),
     ] {
         let reply = download(Role::Operator, what, form).await;
@@ -99,5 +100,6 @@ async fn exports_are_downloaded_with_their_filters() {
         assert_eq!(file.lines().count(), lines, "{file}");
     }
     assert_eq!(download(Role::Operator, "labels", "reason=").await.status, 422);
+    assert_eq!(download(Role::Operator, "parcels", "reason=").await.status, 422);
     assert_eq!(download(Role::Support, "orders", "").await.status, 403);
 }

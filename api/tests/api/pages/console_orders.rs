@@ -146,7 +146,8 @@ async fn address_tracking_and_return_are_put_right() {
     browser.shows("value=\"Road 2\"");
     browser.submit(&at("address"), &[&address[..3], &[("phone", "010-1111-2222")]].concat()).await;
     browser.shows("Address changed");
-    browser.submit(&at("reveals"), &[("reason", "a private note")]).await;
+    browser.path = at("reveals");
+    browser.request(Some("reason=a+private+note".to_owned())).await;
     browser.shows("name=\"recipient\" value=\"Lee\"");
     assert!(!browser.page.contains("a private note"), "no other form offers it to the buyer");
 

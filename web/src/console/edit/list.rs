@@ -42,6 +42,8 @@ const SETTINGS: &[Field] = &[
     Field("return_after_seconds", NumberOr("off")),
     Field("outage_grace_min_seconds", Number),
     Field("outage_grace_max_seconds", Number),
+    Field("code_login", Flag),
+    Field("show_customers", Flag),
     Field("require_second_factor", Flag),
     Field("access_token_seconds", Number),
     Field("refresh_idle_seconds", Number),

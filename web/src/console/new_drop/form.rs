@@ -34,10 +34,11 @@ pub(super) fn as_sent(v: &Visit, key: &str) -> Markup {
 
 fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
     let input = |field: Field, is_required| field.input(v, &value(field.name()), is_required);
+    let is_set = |name: &str| flag::read(&value(name)) == Ok(true);
     let checkbox = |name: &str, label: String, hint: String| {
         html! {
             label.check {
-                input type="checkbox" name=(name) value="true" checked[flag::read(&value(name)) == Ok(true)];
+                input type="checkbox" name=(name) value="true" checked[is_set(name)];
                 span { (label) small { (hint) } (error(v, name)) }
             }
         }
@@ -56,6 +57,13 @@ fn form(v: &Visit, key: &str, value: &dyn Fn(&str) -> String) -> Markup {
                 div.fields {
                     (input(Field("name", Text), true))
                     (input(Field("price", Price), true))
+                    div.field { label { span { (text!(v, "console-drop-ships")) }
+                        select name="no_shipping" {
+                            option value="false" { (text!(v, "console-drop-ships-parcel")) }
+                            option value="true" selected[is_set("no_shipping")] { (text!(v, "console-drop-ships-nothing")) }
+                        }
+                        (error(v, "no_shipping"))
+                    } }
                     (input(Field("description", Paragraphs), false))
                     (input(IMAGES, false))
                 }

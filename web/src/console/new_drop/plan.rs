@@ -63,8 +63,9 @@ impl Plan {
         let limit = v.optional_form_value("per_customer_limit").and_then(|typed| {
             errors.check("per_customer_limit", count(v, &typed, 1..=LINE_QUANTITY_MAX))
         });
-        let [sale_only, stays_draft, waitlist] = ["sale_only", "draft", "waitlist"]
-            .map(|name| errors.check(name, flag(v, name)).flatten().unwrap_or(false));
+        let [sale_only, stays_draft, waitlist, no_shipping] =
+            ["sale_only", "draft", "waitlist", "no_shipping"]
+                .map(|name| errors.check(name, flag(v, name)).flatten().unwrap_or(false));
         let admission = admission::entered(v, &mut errors);
         let pay_within_seconds = time_to_pay(v, admission.contains_key("opening"), &mut errors);
         errors.finish(v)?;
@@ -76,6 +77,7 @@ impl Plan {
             images: images.and_then(|it| serde_json::from_value(it).ok()).unwrap_or_default(),
             draft: true,
             sale_only,
+            no_shipping,
             ..NewProduct::default()
         };
         Ok(Self {

@@ -1,8 +1,9 @@
-//! The shipping rules in the form of the profile: a row of countries, fee and threshold for each.
+//! The shipping rules in the form of the profile: a row of countries, fee, threshold and tax each.
 
 use firstcome_api_types::country::Country;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::shop::{REST_OF_WORLD, ShippingRuleBody, ShopBody};
+use firstcome_domain::Feature;
 use firstcome_domain::shop::row::SHIPPING_RULES_MAX;
 use firstcome_i18n::{Locale, text};
 use firstcome_input::blank;
@@ -13,7 +14,7 @@ use crate::form::{Errors, error, is_invalid};
 use crate::visit::Visit;
 use crate::words::word;
 
-const COLUMNS: [&str; 3] = ["countries", "fee", "free_from"];
+const COLUMNS: [&str; 4] = ["countries", "fee", "free_from", "tax_rate"];
 /// Rules that can be added at a time. The style sheet shows them one by one.
 const EMPTY_ROWS: usize = 10;
 /// Stands for those of [`EU_MEMBERS`] that no rule names.
@@ -29,18 +30,20 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody) -> Markup {
         Some(_) => decimal::price_text(price),
         None => format!("{} {}", decimal::price_text(price), price.currency),
     };
-    let stored =
-        shop.shipping.iter().map(|ShippingRuleBody { countries, fee, free_from, .. }| {
-            [countries.join(", "), price(fee), free_from.as_ref().map(price).unwrap_or_default()]
-        });
-    let mut rows: Vec<[String; 3]> = match typed(v) {
+    let stored = shop.shipping.iter().map(|rule| {
+        let free_from = rule.free_from.as_ref().map(price).unwrap_or_default();
+        let rate = rule.tax_basis_points.map(|rate| decimal::percent_text(rate.into()));
+        [rule.countries.join(", "), price(&rule.fee), free_from, rate.unwrap_or_default()]
+    });
+    let columns = &COLUMNS[..if v.shop.level.has(Feature::ExactTax) { 4 } else { 3 }];
+    let mut rows: Vec<[String; 4]> = match typed(v) {
         Some(typed) => typed.iter().map(|row| row.map(str::to_owned)).collect(),
         None => stored.collect(),
     };
     rows.resize((rows.len() + EMPTY_ROWS).min(SHIPPING_RULES_MAX), Default::default());
     html! {
         div.growing.rules { @for (row, texts) in rows.iter().enumerate() { div {
-            @for (column, text) in COLUMNS.iter().zip(texts) {
+            @for (column, text) in columns.iter().zip(texts) {
                 @let name = format!("{column}{row}");
                 label { span { (word(v, column)) span.hidden { " " (row + 1) } }
                     input name=(name) value=(text) placeholder=" " autocomplete="off" aria-invalid=[is_invalid(v, &name)];
@@ -49,17 +52,19 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody) -> Markup {
             }
             @if let Some(names) = names(v, &texts[0]) { small { (names) } }
         } } }
+        @if v.shop.level.has(Feature::ExactTax) { p.hint { (text!(v, "console-shop-rule-tax-hint")) } }
     }
 }
 
 /// The rules in the form of this request, with fees in `currency`; `None` if it has no such rows.
 pub(super) fn entered(
     v: &Visit,
+    shop: &ShopBody,
     currency: Option<&str>,
     errors: &mut Errors,
 ) -> Option<Vec<ShippingRuleBody>> {
     let (mut rules, mut named) = (Vec::new(), Vec::new());
-    for (row, [countries, fee, free_from]) in typed(v)?.into_iter().enumerate() {
+    for (row, [countries, fee, free_from, rate]) in typed(v)?.into_iter().enumerate() {
         let name = |column: &str| format!("{column}/{row}");
         let countries = errors.check(&name("countries"), codes(v, countries));
         for code in countries.iter().flatten() {
@@ -74,28 +79,29 @@ pub(super) fn entered(
         let free_from = Some(free_from).filter(|typed| !typed.is_empty());
         let free_from = free_from
             .and_then(|it| errors.check(&name("free_from"), decimal::price(v, it, currency)));
-        rules.extend(countries.zip(fee).map(|(countries, fee)| (countries, fee, free_from)));
+        let rate = Some(rate).filter(|typed| !typed.is_empty());
+        let rate = rate.and_then(|it| errors.check(&name("tax_rate"), decimal::percent(v, it)));
+        rules.extend(countries.zip(fee).map(|(countries, fee)| (countries, fee, free_from, rate)));
     }
     let rest_of_eu: Vec<_> = EU_MEMBERS.into_iter().filter(|code| !named.contains(code)).collect();
-    let rules = rules.into_iter().map(|(codes, fee, free_from)| {
+    let rules = rules.into_iter().map(|(codes, fee, free_from, rate)| {
         let codes = codes
             .into_iter()
             .flat_map(|code| if code == EU { rest_of_eu.clone() } else { vec![code] });
-        ShippingRuleBody {
-            countries: codes.map(str::to_owned).collect(),
-            fee,
-            free_from,
-            tax_basis_points: None,
-        }
+        let countries: Vec<_> = codes.map(str::to_owned).collect();
+        // A form without the column leaves the rates as they are.
+        let stored = countries.first().and_then(|code| shop.shipping_rule(code)?.tax_basis_points);
+        let tax_basis_points = if v.form().contains_key("tax_rate0") { rate } else { stored };
+        ShippingRuleBody { countries, fee, free_from, tax_basis_points }
     });
     Some(rules.collect())
 }
 
 /// The rows that were sent, without the empty ones.
-fn typed(v: &Visit) -> Option<Vec<[&str; 3]>> {
+fn typed(v: &Visit) -> Option<Vec<[&str; 4]>> {
     let rows =
         (0..SHIPPING_RULES_MAX).map(|row| COLUMNS.map(|it| v.form_value(&format!("{it}{row}"))));
-    v.form().contains_key("countries0").then(|| rows.filter(|row| *row != [""; 3]).collect())
+    v.form().contains_key("countries0").then(|| rows.filter(|row| *row != [""; 4]).collect())
 }
 
 /// Reads codes, and names in the visitor's language or in English. The error is for people.

@@ -1,0 +1,48 @@
+//! The customers of the orders on a page, if the shop has `show_customers`.
+//!
+//! Each call is an entry in the audit log, so pages that reload by themselves make none.
+
+use std::time::Duration;
+
+use firstcome_api_types::audit::{OrderCustomerBody, OrdersRevealRequest};
+use firstcome_api_types::op;
+use firstcome_api_types::order::OrderBody;
+use firstcome_i18n::text;
+use http::Method;
+use maud::{Markup, html};
+
+use super::if_allowed;
+use crate::error::PageError;
+use crate::visit::Visit;
+
+/// The audit entry needs a leader, and the orders are worth showing without one.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The customers that the visitor may see, and a notice if they could not be read.
+pub(super) async fn of(
+    v: &Visit,
+    orders: &[OrderBody],
+) -> Result<(Vec<OrderCustomerBody>, Markup), PageError> {
+    if !v.shop.details.show_customers || orders.is_empty() || v.method() == Method::HEAD {
+        return Ok((Vec::new(), html! {}));
+    }
+    if v.is_prefetch() {
+        // The browser drops a refused prefetch, and asks again if somebody opens the page.
+        return Err(PageError::Busy);
+    }
+    let order_ids = orders.iter().map(|order| order.id.clone()).collect();
+    let reveal = op::reveal_orders(&OrdersRevealRequest { order_ids, reason: None });
+    Ok(match tokio::time::timeout(TIMEOUT, if_allowed(v, reveal)).await {
+        Ok(Ok(revealed)) => (revealed.map(|it| it.data).unwrap_or_default(), html! {}),
+        _ => (Vec::new(), html! { p.waiting { (text!(v, "console-customers-unavailable")) } }),
+    })
+}
+
+/// A customer's name and e-mail address. One who was erased has neither.
+pub(super) fn name(customer: &OrderCustomerBody) -> Markup {
+    html! {
+        @if let Some(name) = &customer.name { bdi { (name) } " " }
+        @if let Some(email) = &customer.email { small.email { (email) } }
+        @else if customer.name.is_none() { "–" }
+    }
+}
