@@ -131,6 +131,23 @@ fn a_drop_goes_through_the_pages_from_code_to_mail() {
 }
 
 #[test]
+fn buyers_sign_in_by_code_through_the_api_and_the_pages() {
+    let here = tempfile::tempdir().expect("a directory");
+    for (way, page) in [("", ""), ("--pages", "page 4, ")] {
+        let flags = format!(
+            "--sign-in code {way} --buyers 4 --units 3 --nodes 1 --provider-delay 20ms \
+             --mail-delay 20ms --patience 1m --json"
+        );
+        let report = report(&rehearse(here.path(), &flags).output().expect("it starts"), 0);
+        let stages = format!("code 4, sign_in 4, {page}order 4, checkout 3, payment 3, mail 3");
+        assert_eq!(done(&report), stages);
+        assert_eq!((&report["sign_in"], &report["mail"]["calls"]), (&json!("code"), &json!(7)));
+    }
+    let both = rehearse(here.path(), "--sign-in code --skip-accounts").output();
+    assert_eq!(code(&both.expect("it starts")), 64);
+}
+
+#[test]
 fn a_draw_goes_through_the_pages_and_losers_of_first_come_try_again() {
     let here = tempfile::tempdir().expect("a directory");
     // The provider takes longer than a loser waits.

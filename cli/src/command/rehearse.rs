@@ -8,13 +8,13 @@ use firstcome_input::number;
 
 use crate::config::value::{format_duration, parse_duration};
 use crate::exit::{Exit, ExitError};
-use crate::load::rehearse::{self, Opening, Plan, Preset, Speed};
+use crate::load::rehearse::{self, Opening, Plan, Preset, SignIn, Speed};
 use crate::parse;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
-  firstcome rehearse --pages
+  firstcome rehearse --pages --sign-in code
   firstcome rehearse --pages --buyers 5000 --units 400 --watchers 5000 --skip-accounts
   firstcome rehearse --buyers 1000 --units 400 --hold 5m --chart drop.html
   firstcome rehearse --mail-delay 1s --set mail.connections=64
@@ -23,8 +23,8 @@ Examples:
   firstcome rehearse --json | jq .bottleneck
 
 Starts nodes in a temporary directory, and stand-ins for the payment provider and the mail server on
-loopback. All buyers ask for a code, sign up and log in. Then the sale opens: all order, and the
-winners pay and wait for their mail. No real provider or mail server is ever contacted.
+loopback. All buyers ask for a code, and sign in. Then the sale opens: all order, and the winners pay
+and wait for their mail. No real provider or mail server is ever contacted.
 
 With --pages, buyers use the storefront as browsers do, and losers keep trying. Use it unless your
 buyers come through your own app. A page that is refused to a winner fails the rehearsal.
@@ -66,6 +66,9 @@ pub(crate) struct Args {
     /// Start at the opening, with tokens signed by the master key: no sign-up, no login, no mail.
     #[arg(long)]
     skip_accounts: bool,
+    /// How buyers get in.
+    #[arg(long, value_enum, default_value_t = SignIn::Password, conflicts_with = "skip_accounts")]
+    sign_in: SignIn,
     /// Let the winners wait for each other, and confirm their payments at the same moment.
     #[arg(long)]
     together: bool,
@@ -116,6 +119,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         nodes: args.nodes,
         settings: args.set,
         has_accounts: !args.skip_accounts,
+        sign_in: args.sign_in,
         has_pages: args.pages,
         watchers: args.watchers.unwrap_or(0),
         together: args.together,

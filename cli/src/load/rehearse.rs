@@ -48,7 +48,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::{JoinSet, LocalSet, spawn_local};
 use tokio::time::timeout;
 
-pub(crate) use self::plan::{Opening, Plan, Preset, Speed};
+pub(crate) use self::plan::{Opening, Plan, Preset, SignIn, Speed};
 
 use self::browser::{Browser, PageFigures, Site};
 use self::buyer::Buyer;

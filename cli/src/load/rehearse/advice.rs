@@ -104,7 +104,7 @@ pub(super) fn findings(
             Stage::SignUp | Stage::Login => hashing(summary.stage),
             Stage::Checkout if provider.calls == 1 => machine(summary.stage),
             Stage::Checkout | Stage::Payment => provider.diagnose(summary),
-            Stage::Page | Stage::Entry | Stage::Order => machine(summary.stage),
+            Stage::SignIn | Stage::Page | Stage::Entry | Stage::Order => machine(summary.stage),
         };
         let is_unexplained = matches!(finding.cause, Cause::Delay | Cause::Machine);
         let finding =
@@ -124,8 +124,8 @@ fn hashing(stage: Stage) -> Finding {
         explanation: "Each sign-up and each login hashes a password, on half of a node's cores."
             .to_owned(),
         advice:
-            "No setting changes that. Add cores or nodes, and ask buyers to sign up and log in \
-                 before the opening."
+            "Sign-in by code hashes nothing: try --sign-in code. Or add cores or nodes, and ask \
+                 buyers to sign up and log in before the opening."
                 .to_owned(),
         setting: None,
     }

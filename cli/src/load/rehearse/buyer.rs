@@ -10,7 +10,7 @@ use firstcome_api_types::payment::{CheckoutBody, Confirmation};
 
 use super::checks::Winner;
 use super::crowd::Crowd;
-use super::plan::Opening;
+use super::plan::{Opening, SignIn};
 use super::smtp::address_of;
 use super::timeline::Stage;
 
@@ -23,6 +23,7 @@ pub(super) trait Way {
     /// Has a code mailed.
     async fn ask_for_code(&mut self, email: &str) -> Result<(), String>;
     async fn sign_up(&mut self, email: &str, code: &str) -> Result<(), String>;
+    async fn sign_in(&mut self, email: &str, code: &str) -> Result<(), String>;
     /// What is left to do before the opening, as the stage that [`Stage::all`] has for this way.
     async fn prepare(&mut self, email: &str) -> Option<()>;
     /// Returns the id of the order, or `None` if it is sold out.
@@ -99,7 +100,11 @@ impl<W: Way> Buyer<W> {
                 mail.code(self.number).await
             };
             let code = timeline.pass(Stage::Code, code).await?;
-            timeline.pass(Stage::SignUp, self.way.sign_up(&email, &code)).await?;
+            if plan.sign_in == SignIn::Code {
+                timeline.pass(Stage::SignIn, self.way.sign_in(&email, &code)).await?;
+            } else {
+                timeline.pass(Stage::SignUp, self.way.sign_up(&email, &code)).await?;
+            }
         }
         self.way.prepare(&email).await
     }

@@ -2,7 +2,9 @@
 
 use std::rc::Rc;
 
-use firstcome_api_types::auth::{CodeRequest, EmailRequest, LoginRequest, SignUpRequest};
+use firstcome_api_types::auth::{
+    CodeLoginRequest, CodeRequest, EmailRequest, LoginRequest, SignUpRequest,
+};
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::payment::{Confirmation, NewPayment, PaymentBody};
@@ -14,6 +16,7 @@ use serde::de::IgnoredAny;
 use super::buyer::{Checkout, PASSWORD, PHONE, Way};
 use super::crowd::Crowd;
 use super::nodes::{Nodes, Response};
+use super::plan::SignIn;
 use super::timeline::Stage;
 use crate::load::connection::Post;
 use crate::load::requests;
@@ -28,8 +31,11 @@ pub(super) struct ByApi {
 impl Way for ByApi {
     async fn ask_for_code(&mut self, email: &str) -> Result<(), String> {
         let body = EmailRequest { email: email.to_owned() };
-        let response =
-            self.post(Stage::Code, op::request_email_verification::OPERATION.path, &body).await;
+        let path = match self.crowd.plan.sign_in {
+            SignIn::Password => op::request_email_verification::OPERATION.path,
+            SignIn::Code => op::request_sign_in_code::OPERATION.path,
+        };
+        let response = self.post(Stage::Code, path, &body).await;
         // 429 means that an attempt whose response was lost has sent the code.
         if response.status == 429 { Ok(()) } else { response.ok().map(|IgnoredAny| ()) }
     }
@@ -53,6 +59,15 @@ impl Way for ByApi {
             .await
             .ok()
             .map(|IgnoredAny| ())
+    }
+
+    async fn sign_in(&mut self, email: &str, code: &str) -> Result<(), String> {
+        let (email, code) = (email.to_owned(), code.to_owned());
+        let body = CodeLoginRequest { email, code, terms_version: None };
+        let session: TokensBody =
+            self.post(Stage::SignIn, op::log_in_with_code::OPERATION.path, &body).await.ok()?;
+        self.token = Some(session.access_token);
+        Ok(())
     }
 
     async fn prepare(&mut self, email: &str) -> Option<()> {

@@ -10,7 +10,7 @@ use super::browser::{Browser, Log, Page, rest};
 use super::buyer::{Checkout, PASSWORD, PHONE, Way};
 use super::crowd::Crowd;
 use super::html::{self, Form, attribute};
-use super::plan::Opening;
+use super::plan::{Opening, SignIn};
 use super::timeline::Stage;
 use super::waiting::Tab;
 
@@ -71,8 +71,12 @@ impl ByPages {
 
 impl Way for ByPages {
     async fn ask_for_code(&mut self, email: &str) -> Result<(), String> {
-        self.open(Stage::Code, "/sign-up").await;
-        self.submit(Stage::Code, self.page.form("/sign-up")?.with(&[("email", email)])).await;
+        let (page, action) = match self.crowd.plan.sign_in {
+            SignIn::Password => ("/sign-up", "/sign-up"),
+            SignIn::Code => ("/login", "/login/code\""),
+        };
+        self.open(Stage::Code, page).await;
+        self.submit(Stage::Code, self.page.form(action)?.with(&[("email", email)])).await;
         if self.page.status == 200 { Ok(()) } else { Err(self.page.label()) }
     }
 
@@ -81,6 +85,12 @@ impl Way for ByPages {
         let name = format!("Buyer {}", self.browser.number);
         let typed = [("code", code), ("name", &name), ("phone", PHONE), ("password", PASSWORD)];
         self.submit(Stage::SignUp, self.page.form("/sign-up")?.with(&typed)).await;
+        if self.page.path == "/" { Ok(()) } else { Err(self.page.label()) }
+    }
+
+    async fn sign_in(&mut self, _email: &str, code: &str) -> Result<(), String> {
+        let form = self.page.form("/login/code-session")?.with(&[("code", code)]);
+        self.submit(Stage::SignIn, form).await;
         if self.page.path == "/" { Ok(()) } else { Err(self.page.label()) }
     }
 

@@ -23,6 +23,7 @@ pub(crate) struct Plan {
     pub(crate) settings: Vec<String>,
     /// Whether buyers sign up, log in and get mail.
     pub(crate) has_accounts: bool,
+    pub(crate) sign_in: SignIn,
     /// Whether buyers use the pages, and not the API.
     pub(crate) has_pages: bool,
     /// People who only keep the page of the sale open.
@@ -34,6 +35,16 @@ pub(crate) struct Plan {
     pub(crate) preset: Preset,
     pub(crate) provider: Speed,
     pub(crate) mail: Speed,
+}
+
+/// How buyers get an account and a session.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum SignIn {
+    /// Confirm the address with a code, sign up with a password, and log in.
+    Password,
+    /// Type a mailed code, which also creates the account.
+    Code,
 }
 
 /// How a sale opens.

@@ -218,6 +218,7 @@ impl Report {
             "buyers": plan.buyers,
             "units": plan.units,
             "opening": plan.opening,
+            "sign_in": plan.has_accounts.then_some(plan.sign_in),
             "scripts": scripts,
             "first_come": self.first_come.as_deref().map(Self::to_json),
             "nodes": plan.nodes,

@@ -24,7 +24,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// What a buyer has received.
 #[derive(Clone, Default)]
 pub(super) struct Inbox {
-    /// The code of each sign-up mail.
+    /// The code of each sign-up or sign-in mail.
     pub(super) codes: Vec<String>,
     /// Mails that say that an order is paid.
     pub(super) confirmations: usize,
@@ -61,7 +61,7 @@ impl MailServer {
         server
     }
 
-    /// Waits for a buyer's sign-up mail, and returns its code.
+    /// Waits for the mail with a buyer's code, and returns the code.
     pub(super) async fn code(&self, buyer: usize) -> Result<String, String> {
         let inbox = self.wait(buyer, |inbox| !inbox.codes.is_empty()).await?;
         Ok(inbox.codes.last().cloned().unwrap_or_default())
@@ -133,7 +133,9 @@ impl MailServer {
             return "454 Throttling failure: Maximum sending rate exceeded";
         };
         sleep(self.meter.speed.delay).await;
-        let is_code = |line: &&String| line.len() == 6 && line.bytes().all(|b| b.is_ascii_digit());
+        let is_code = |line: &&String| {
+            matches!(line.len(), 6 | 8) && line.bytes().all(|b| b.is_ascii_digit())
+        };
         let says_paid = |line: &String| line.starts_with("Subject:") && line.contains(" is paid");
         if message.iter().any(says_paid) {
             inbox.send_modify(|inbox| inbox.confirmations += 1);

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 use tokio::time::timeout;
 
-use super::plan::{Opening, Plan, real};
+use super::plan::{Opening, Plan, SignIn, real};
 use crate::config::value::format_duration;
 
 /// What a buyer waits for, in order.
@@ -19,6 +19,8 @@ pub(super) enum Stage {
     /// Confirming the code and creating the account.
     SignUp,
     Login,
+    /// Exchanging a sign-in code for an account and a session.
+    SignIn,
     /// Loading the page of the sale, with its files.
     Page,
     /// Entering the draw.
@@ -36,11 +38,13 @@ pub(super) enum Stage {
 impl Stage {
     /// The stages of a plan.
     pub(super) fn all(plan: &Plan) -> Vec<Self> {
+        let has_passwords = plan.has_accounts && plan.sign_in == SignIn::Password;
         let stages = [
             (Self::Code, plan.has_accounts),
-            (Self::SignUp, plan.has_accounts),
+            (Self::SignUp, has_passwords),
             // The sign-up form logs in too.
-            (Self::Login, plan.has_accounts && !plan.has_pages),
+            (Self::Login, has_passwords && !plan.has_pages),
+            (Self::SignIn, plan.sign_in == SignIn::Code),
             (Self::Page, plan.has_pages),
             (Self::Entry, plan.opening == Opening::Draw),
             (Self::Order, true),
@@ -56,6 +60,7 @@ impl Stage {
             Self::Code => "code",
             Self::SignUp => "sign-up",
             Self::Login => "login",
+            Self::SignIn => "sign-in",
             Self::Page => "page",
             Self::Entry => "entry",
             Self::Order => "order",
