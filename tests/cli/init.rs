@@ -3,13 +3,14 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::support::cluster::until;
 use crate::support::http::Request;
 use crate::support::new_shop::{Started, create_admin, ports};
 use crate::support::process::{code, ok, run, stderr, stdout};
 use crate::support::serve::terminate;
+use crate::support::transcript::Shell;
 
 const ANN: &str = "--email ann@example.com --password-file password";
 
@@ -74,6 +75,55 @@ fn one_node_starts_without_relay_or_provider_and_prints_a_link_until_it_has_an_a
     let node = Started::run(here, start_command(&printed), "third.log");
     eventually(here, &format!("whoami {url}"));
     assert!(!node.log().contains("token="));
+}
+
+/// Story: the shop of `init` refused the sandbox, and nothing said how else to try a purchase.
+#[test]
+fn the_trial_shop_sells_to_a_buyer_who_reads_the_code_from_a_file() {
+    let here = tempfile::tempdir().expect("a directory");
+    let here = here.path();
+    let printed = ok(here, &format!("init --url https://shop.example {}", ports().1));
+    let trial = printed.lines().skip_while(|line| !line.contains("trial shop"));
+    let mut trial = trial.filter_map(|line| line.strip_prefix("  "));
+    let [serve, show_code] = [(); 2].map(|()| trial.next().expect("a command"));
+    for command in [serve, show_code] {
+        let arguments = command.split_once(' ').expect("arguments").1;
+        assert!(include_str!("../../docs/operate/going-live.md").contains(arguments), "{command}");
+    }
+
+    let mut node = Started::run(here, serve, "log");
+    let (base, token) = node.link();
+    let address = base.strip_prefix("http://").expect("a local link");
+    create_admin(here, address, &token);
+    eventually(here, &format!("login {ANN} --url {base}"));
+    let lamp = "product create --name Lamp --price 15000KRW --stock 1 --no-shipping --quiet";
+    let lamp = ok(here, &format!("{lamp} --url {base}"));
+
+    let post = |path: &str, token: Option<&str>, body: Value| {
+        let (body, key) = (body.to_string(), path.replace('/', "-"));
+        let request = Request::post(path, &body).key(&key);
+        let request = token.map_or(request, |token| request.by(token));
+        let reply = until(path, || request.send(address).ok().filter(|it| it.status < 500));
+        assert!(reply.status < 300, "{path}: {reply:?}");
+        reply
+    };
+    let email = "bob@example.com";
+    post("/v1/auth/sign-in-codes", None, json!({ "email": email }));
+    let mut shell = Shell::open(here);
+    let code = until("the code is in a file", || {
+        Some(shell.run(show_code).trim().to_owned()).filter(|shown| shown.len() == 8)
+    });
+    let login = post("/v1/auth/code-logins", None, json!({ "email": email, "code": code }));
+    let bob = Some(login.text("access_token"));
+    let lines = json!({ "lines": [{ "product_id": lamp.trim(), "quantity": 1 }] });
+    let order = format!("/v1/orders/{}", post("/v1/orders", bob, lines).text("id"));
+    let payment = post(&format!("{order}/payments"), bob, json!({ "provider": "sandbox" }));
+    let confirm = format!("/v1/payments/{}/confirmations", payment.text("id"));
+    post(&confirm, bob, json!({ "amount": 15000 }));
+    until("the mail about the payment is in a file", || {
+        shell.run("cat trial/mail/*.eml").contains("Subject: [Test]").then_some(())
+    });
+    assert_eq!(names(&here.join("data")), [""; 0], "the real shop has nothing of it");
 }
 
 #[test]

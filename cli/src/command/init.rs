@@ -129,7 +129,7 @@ struct Relay {
 #[command(next_help_heading = "Payments")]
 #[group(id = "payments")]
 struct Provider {
-    /// The payment provider. Without one, staff can still settle bank transfers.
+    /// The payment provider. Without one, buyers can pay by bank transfer.
     #[arg(id = "provider", long, value_name = "NAME", value_parser = ["stripe", "toss"])]
     #[arg(requires_all = ["secret_file", "client_key"])]
     name: Option<String>,

@@ -70,6 +70,7 @@ fn steps(plan: &Plan) -> Vec<Step> {
     steps.push(step(text, start(plan)));
     steps.push(as_service(plan));
     steps.extend(proxy(plan));
+    steps.push(trial(plan));
     let key = file(plan, KEY_FILE);
     let text =
         format!("Keep a copy of {key} elsewhere: without it, no data or backup can be read.");
@@ -77,11 +78,22 @@ fn steps(plan: &Plan) -> Vec<Step> {
     steps
 }
 
-fn start(plan: &Plan) -> Vec<String> {
-    // As it was called, if the shell has found it by its name.
+/// The program as it was called, if the shell has found it by its name.
+fn program(plan: &Plan) -> String {
     let is_on_path = std::env::args_os().next().is_some_and(|called| called == "firstcome");
-    let program = if is_on_path { "firstcome".to_owned() } else { word(&plan.program) };
-    let config = file(plan, SETTINGS_FILE);
+    if is_on_path { "firstcome".to_owned() } else { word(&plan.program) }
+}
+
+/// A development node, which shares no file and no port with the shop.
+fn trial(plan: &Plan) -> Step {
+    let text = "To try a purchase without money or mail, start a trial shop and open its link.\n\
+                The second command shows the code that a buyer needs to sign in:";
+    let serve = format!("{} serve --data-dir trial --listen 127.0.0.1:0", program(plan));
+    step(text, vec![serve, "grep -hE '^[0-9]{8}\\s*$' trial/mail/*.eml".to_owned()])
+}
+
+fn start(plan: &Plan) -> Vec<String> {
+    let (program, config) = (program(plan), file(plan, SETTINGS_FILE));
     if plan.nodes.len() > 1 && !plan.is_distributed() {
         return vec![format!("{program} cluster start --config {config}")];
     }
