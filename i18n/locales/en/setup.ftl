@@ -20,7 +20,7 @@ checklist-progress = { $done } of { $all } done.
 checklist-complete = Everything on this list is set. Buy something yourself before the first drop.
 checklist-done = Done
 checklist-to-do = To do
-checklist-payments = Payment provider
+checklist-payments = Payments
 checklist-mail = Mail
 checklist-backups = Backups
 checklist-shop = Web address and time zone
@@ -29,7 +29,7 @@ checklist-legal-pages = Legal pages
 checklist-timers = Timers
 checklist-second-factor = Second factor for admins
 
-checklist-no-provider = Buyers cannot pay: neither Stripe nor Toss Payments is set up.
+checklist-no-provider = Buyers cannot pay. Set up Stripe or Toss Payments, or write in the shop’s profile how to pay by transfer.
 checklist-sandbox = The sandbox is on, so anyone can buy without paying.
 checklist-no-client-key = A provider has no key for the browser, so its payment form cannot open.
 checklist-test-keys = A provider has test keys, so no money is taken.

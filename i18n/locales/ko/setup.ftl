@@ -20,7 +20,7 @@ checklist-progress = { $all }개 중 { $done }개를 마쳤습니다.
 checklist-complete = 모든 항목을 마쳤습니다. 첫 판매 전에 직접 한 번 구매해 보세요.
 checklist-done = 완료
 checklist-to-do = 필요
-checklist-payments = 결제 대행사
+checklist-payments = 결제
 checklist-mail = 메일
 checklist-backups = 백업
 checklist-shop = 웹 주소와 시간대
@@ -29,7 +29,7 @@ checklist-legal-pages = 약관과 정책
 checklist-timers = 자동 처리
 checklist-second-factor = 관리자 2단계 인증
 
-checklist-no-provider = Stripe나 토스페이먼츠가 설정되지 않아 구매자가 결제할 수 없습니다.
+checklist-no-provider = 구매자가 결제할 수 없습니다. Stripe나 토스페이먼츠를 설정하거나, 쇼핑몰 정보에 계좌 이체 안내를 적어 주세요.
 checklist-sandbox = 샌드박스가 켜져 있어 누구나 돈을 내지 않고 구매할 수 있습니다.
 checklist-no-client-key = 결제 대행사의 클라이언트 키가 없어 결제창을 열 수 없습니다.
 checklist-test-keys = 결제 대행사의 테스트 키를 쓰고 있어 실제 결제가 이루어지지 않습니다.

@@ -41,7 +41,7 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
     let run = if rows.level() < Level::SECOND { "Finalize the upgrade, then run" } else { "Run" };
     let shop = rows.shop();
     let items = [
-        ("payments", payments(node.providers, node.payments)),
+        ("payments", payments(node.providers, node.payments, &shop.profile)),
         ("mail", relay(node.mail, mail::alarms::held(rows, node.now))),
         ("backups", backups(node.cluster)),
         ("shop", address_and_zone(&shop.profile, run)),
@@ -71,11 +71,17 @@ fn finding(code: &'static str, advice: impl Into<String>) -> ChecklistFinding {
     ChecklistFinding { code: code.into(), advice: advice.into() }
 }
 
-fn payments(providers: &Providers, options: &PaymentOptions) -> Vec<ChecklistFinding> {
+fn payments(
+    providers: &Providers,
+    options: &PaymentOptions,
+    profile: &Profile,
+) -> Vec<ChecklistFinding> {
     let mut found = Vec::new();
-    if !providers.offers(Provider::Toss) && !providers.offers(Provider::Stripe) {
-        let advice = "No payment provider is set up: set payments.stripe.* or payments.toss.* \
-                      (docs/sell/payments.md).";
+    let has_provider = providers.offers(Provider::Toss) || providers.offers(Provider::Stripe);
+    if !has_provider && profile.payment_instructions.is_none() {
+        let advice = "Buyers cannot pay: set payments.stripe.* or payments.toss.* \
+                      (docs/sell/payments.md), or say how to pay by transfer with \
+                      `firstcome shop set payment_instructions=TEXT`.";
         found.push(finding("provider", advice));
     }
     if providers.offers(Provider::Sandbox) {
