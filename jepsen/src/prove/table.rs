@@ -199,6 +199,7 @@ pub const ROWS: &[Row] = &[
     live("email_checked_outside_log", "accounts", "kill", "one_account"),
     rule("reset_keeps_epoch", "users::a_reset_needs_the_link_and_ends_every_session"),
     live("reset_keeps_epoch", "accounts", "kill", "revocation"),
+    live("sign_in_code_reused", "accounts", "kill", "sign_in_code"),
     secrets("seal_without_owner", "seal::tests::a_users_key_opens_for_nobody_else"),
     rule(
         "backlog_decides",

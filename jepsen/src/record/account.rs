@@ -64,6 +64,9 @@ pub const OPERATIONS: &[&str] = &[
     "issue",
     "reset",
     "set_password",
+    "shop",
+    "ask_code",
+    "code_login",
 ];
 
 /// Whether an operation is one of accounts.
@@ -127,6 +130,26 @@ pub fn login(person: &Person) -> Invocation {
     let value = json!({"email": person.email, "password": person.password});
     let body = json!({"email": person.email, "password": password(person.password)});
     public("login", "/v1/auth/login", value, body)
+}
+
+/// Reads whether the shop has sign-in by code.
+pub fn shop() -> Invocation {
+    read("shop", "/v1/shop".to_owned(), json!({}), "")
+}
+
+/// Asks for a sign-in code by mail.
+pub fn ask_code(email: &str) -> Invocation {
+    let body = json!({"email": email});
+    public("ask_code", "/v1/auth/sign-in-codes", body.clone(), body)
+}
+
+/// Logs in with the right sign-in code, under an idempotency key.
+pub fn code_login(email: &str, code: &str, key: &str) -> Invocation {
+    let (value, body) =
+        (json!({"email": email, "key": key}), json!({"email": email, "code": code}));
+    let mut login = public("code_login", "/v1/auth/code-logins", value, body);
+    login.request.key = Some(key.to_owned());
+    login
 }
 
 /// Renews a session.
@@ -232,7 +255,9 @@ pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
     Some(match f {
         "guess" => json!({"token": text("verification_token")?}),
         "sign_up" | "bootstrap" | "me" | "rename" => json!({"user": text("id")?}),
-        "login" | "refresh" => {
+        // Older releases do not have the field.
+        "shop" => json!({"code_login": body["code_login"] == true}),
+        "login" | "code_login" | "refresh" => {
             let refresh = text("refresh_token")?;
             json!({
                 "user": text("user_id")?, "session": text("session_id")?, "refresh": refresh,

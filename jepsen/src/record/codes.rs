@@ -51,6 +51,7 @@ const CODES: &[(u16, &[&str])] = &[
             "already_waiting",
             "amount_overflow",
             "cluster_change_rejected",
+            "code_login_off",
             "currency_fixed",
             "currency_mixed",
             "draw_intervention",

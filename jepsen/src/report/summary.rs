@@ -56,8 +56,9 @@ pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
     (
         "Revoked at once",
         "Who was logged out, blocked, demoted or given a new password does nothing more, on any \
-         node, from the acknowledgement on; an address has one account, and a code five tries.",
-        &["revocation", "renewal", "one_account", "tries", "last_admin"],
+         node, from the acknowledgement on; an address has one account, and a code five tries \
+         and one use.",
+        &["revocation", "renewal", "one_account", "tries", "sign_in_code", "last_admin"],
     ),
     (
         "Durable",
@@ -109,6 +110,9 @@ pub(super) fn meaning(checker: &str) -> &'static str {
         "renewal" => "One refresh token gives one successor, and no older one is taken.",
         "one_account" => "An address has one account, and a user who signed up can log in.",
         "tries" => "Five wrong tries make a code worthless, and the right one counts once.",
+        "sign_in_code" => {
+            "A sign-in code opens one session, and a repeat of its key gets the same."
+        }
         "last_admin" => "Somebody always stays who can sign in as an admin.",
         "payments" => {
             "The orders show what the provider took, declined and gave back, and nobody paid twice."
@@ -159,7 +163,7 @@ pub fn unit(checker: &str) -> &'static str {
         "revocation" => "accesses",
         "renewal" => "renewals",
         "one_account" => "addresses",
-        "tries" => "codes",
+        "tries" | "sign_in_code" => "codes",
         "last_admin" => "demotions",
         "convergence" => "comparisons",
         "recovery" => "nodes",

@@ -51,6 +51,9 @@ pub(crate) struct AccountService {
     codes: BTreeMap<String, Code>,
     /// The user of each reset token.
     resets: BTreeMap<String, String>,
+    sign_in_codes: BTreeMap<String, String>,
+    /// The session of each key of a sign-in by code.
+    sign_ins: BTreeMap<String, String>,
     minted: u64,
 }
 
@@ -117,6 +120,9 @@ impl AccountService {
                 if proof != Some(text("verification_token")) {
                     return Err("email_unverified");
                 }
+                if self.find(text("email")).is_some() {
+                    return Err("email_taken");
+                }
                 self.codes.remove(text("email"));
                 Ok(self.create(body, "customer"))
             }
@@ -130,6 +136,17 @@ impl AccountService {
                 }
                 let session = self.open(&id);
                 Ok(self.tokens(&session))
+            }
+            "shop" => Ok((200, json!({"code_login": true}))),
+            "ask_code" => {
+                self.minted += 1;
+                let digits = format!("{:08}", self.minted * 7_919);
+                self.mail(text("email"), &digits);
+                self.sign_in_codes.insert(text("email").to_owned(), digits);
+                Ok((202, json!({})))
+            }
+            "code_login" => {
+                self.sign_in(text("email"), text("code"), asked.request.key.as_ref().unwrap())
             }
             "refresh" => self.refresh(text("refresh_token"), now_ms),
             "logout" => {
@@ -185,6 +202,19 @@ impl AccountService {
         }
         code.proof = Some(token.clone());
         Ok((200, json!({"verification_token": token})))
+    }
+
+    fn sign_in(&mut self, email: &str, typed: &str, key: &str) -> Answer {
+        if self.sign_in_codes.get(email).is_some_and(|code| code == typed) {
+            self.sign_in_codes.remove(email);
+            if self.find(email).is_none() {
+                self.create(&json!({"email": email, "password": ""}), "customer");
+            }
+            let session = self.open(&self.find(email).unwrap());
+            self.sign_ins.insert(key.to_owned(), session);
+        }
+        let session = self.sign_ins.get(key).filter(|it| self.sessions.contains_key(*it));
+        Ok(self.tokens(session.ok_or("code_invalid")?))
     }
 
     fn create(&mut self, body: &Value, role: &str) -> (u16, Value) {

@@ -484,6 +484,19 @@ const CANARIES: &[Canary] = &[
             Some(())
         });
     }),
+    ("sign_in_code", Kind::Accounts, |run| {
+        run.falsify(|line| {
+            refused(line, "code_login", "code_invalid")?;
+            line["value"] = json!({"user": "usr_1", "session": "ses_other"});
+            Some(())
+        });
+    }),
+    ("one_account", Kind::Accounts, |run| {
+        run.falsify(|line| {
+            answered(line, "code_login")?["value"]["user"] = json!("usr_other");
+            Some(())
+        });
+    }),
     ("last_admin", Kind::Accounts, |run| {
         run.falsify(|line| {
             refused(line, "manage", "permission_denied")?;

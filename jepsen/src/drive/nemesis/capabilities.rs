@@ -38,6 +38,7 @@ const RATE_LIMITS: &[&str] = &[
     "auth_ip",
     "auth_account",
     "verification_ip",
+    "sign_in_ip",
 ];
 
 /// Options of a run that say how faults are injected.

@@ -30,6 +30,7 @@ pub mod restore;
 pub mod revocation;
 pub mod session;
 pub mod set_full;
+pub mod sign_in_code;
 pub mod tries;
 pub mod undersell;
 pub mod wgl;
@@ -361,6 +362,7 @@ pub const CHECKERS: &[Checker] = &[
     checker("renewal", has_accounts, renewal::check),
     checker("one_account", has_accounts, one_account::check),
     checker("tries", has_accounts, tries::check),
+    checker("sign_in_code", has_accounts, sign_in_code::check),
     checker("last_admin", has_accounts, last_admin::check),
     checker("payments", has_payments, payments::check),
     checker("refunds", has_refunds, refunds::check),

@@ -54,14 +54,14 @@ fn created<'a>(access: &Access<'a>) -> Option<(u64, &'a str, u64)> {
     Some((access.called, answer.get("user")?.as_str()?, at))
 }
 
-/// Everybody who logs in with one address is the same user.
+/// Everybody who logs in with one address, by password or by code, is the same user.
 fn same_user<'a>(
     email: &str,
     mut known: Option<&'a str>,
     accesses: &OfAddress<'a, '_>,
     finding: &mut Finding,
 ) {
-    for login in accesses.iter().filter(|access| access.f == "login") {
+    for login in accesses.iter().filter(|access| matches!(access.f, "login" | "code_login")) {
         let Some(user) = login.user() else { continue };
         let first = *known.get_or_insert(user);
         if user != first {

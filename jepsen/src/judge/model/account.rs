@@ -103,7 +103,7 @@ impl<'a> Access<'a> {
     pub fn user(&self) -> Option<&'a str> {
         match self.f {
             "manage" => self.asked.get("by")?.get("user")?.as_str(),
-            "login" => self.done()?.1.get("user")?.as_str(),
+            "login" | "code_login" => self.done()?.1.get("user")?.as_str(),
             _ => self.session().and(self.text("user")),
         }
     }
@@ -212,7 +212,7 @@ impl<'a> Revocations<'a> {
         let Some((at, answer)) = access.done() else { return };
         let span = (access.called, at);
         match access.f {
-            "login" => {
+            "login" | "code_login" => {
                 let session = answer.get("session").and_then(Value::as_str).unwrap_or_default();
                 self.opened.entry(session).or_insert(at);
             }

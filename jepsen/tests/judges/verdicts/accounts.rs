@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use super::{False, True, Unknown, Verdict};
 
 /// The checkers of accounts.
-pub(super) const CHECKERS: [&str; 5] =
-    ["revocation", "renewal", "one_account", "tries", "last_admin"];
+pub(super) const CHECKERS: [&str; 6] =
+    ["revocation", "renewal", "one_account", "tries", "sign_in_code", "last_admin"];
 
 /// One access: what, asked, answered, and when it began and ended.
 type Access = (&'static str, Value, Response, (u64, u64));
@@ -330,6 +330,73 @@ fn a_code_is_exchanged_once() {
     says("tries", &[verify(done()), right(3), right(4)], False, "taken before, at 3 ns");
     let wrong = guess(false, Done(json!({"token": "t"}), 4), (3, 4));
     says("tries", &[verify(done()), wrong], False, "is wrong");
+}
+
+fn by_code(key: &str, told: Response, at: (u64, u64)) -> Access {
+    ("code_login", json!({"email": "a@x", "key": key}), told, at)
+}
+
+fn session(id: &str) -> Response {
+    Done(json!({"user": "usr_a", "session": id}), 1)
+}
+
+fn ask_code(told: Response) -> Access {
+    ("ask_code", json!({"email": "a@x"}), told, (1, 2))
+}
+
+/// A code under two keys, a repeat, and a sign-up that came too late.
+fn signed_in(more: &[Access]) -> Vec<Access> {
+    let race = [
+        ask_code(done()),
+        by_code("a", session("ses_1"), (3, 6)),
+        by_code("b", Refused("code_invalid"), (4, 6)),
+        by_code("a", session("ses_1"), (7, 8)),
+        ("sign_up", json!({"email": "a@x"}), Refused("email_taken"), (3, 9)),
+    ];
+    [&race, more].concat()
+}
+
+#[test]
+fn a_sign_in_code_opens_one_session() {
+    let late = |key, told| signed_in(&[by_code(key, told, (20, 21))]);
+    says("sign_in_code", &signed_in(&[]), True, "");
+    for key in ["a", "c"] {
+        says("sign_in_code", &late(key, session("ses_2")), False, "at 20 ns also ses_2");
+        says("sign_in_code", &late(key, Lost), True, "");
+    }
+    says("sign_in_code", &late("c", session("ses_1")), False, "another key got it");
+    let two_codes = signed_in(&[ask_code(Lost), by_code("c", session("ses_2"), (20, 21))]);
+    says("sign_in_code", &two_codes, Unknown, "no key was repeated");
+}
+
+#[test]
+fn the_right_sign_in_code_is_not_refused() {
+    let refused = |key| by_code(key, Refused("code_invalid"), (20, 25));
+    says("sign_in_code", &signed_in(&[refused("a")]), False, "its key was refused");
+    let logout = |told, at| signed_in(&[refused("a"), ("logout", of("ses_1"), told, at)]);
+    says("sign_in_code", &logout(Lost, (24, 30)), True, "");
+    says("sign_in_code", &logout(done(), (26, 30)), False, "its key was refused");
+    says("sign_in_code", &logout(Never, (10, 11)), False, "its key was refused");
+    assert_eq!(finding("sign_in_code", &signed_in(&[refused("a")]), &["clock"]).verdict, True);
+
+    let unused = |other| [ask_code(done()), refused("a"), by_code("b", other, (3, 4))];
+    says("sign_in_code", &unused(Never), False, "opened no session");
+    says("sign_in_code", &unused(Lost), Unknown, "no key was repeated");
+}
+
+#[test]
+fn only_a_shop_without_sign_in_by_code_passes_without_one() {
+    let shop = |is_on| [("shop", json!({}), Done(json!({"code_login": is_on}), 1), (1, 2))];
+    says("sign_in_code", &shop(false), True, "has no sign-in by code");
+    says("sign_in_code", &shop(true), Unknown, "no code was refused under a second key");
+    says("sign_in_code", &signed_in(&[])[..4], Unknown, "no code met a sign-up");
+}
+
+#[test]
+fn a_code_and_a_password_lead_to_one_account() {
+    let with = |user| [signed_up(user, (1, 5)), by_code("a", session("ses_1"), (2, 4))];
+    says("one_account", &with("usr_a"), True, "");
+    says("one_account", &with("usr_b"), False, "is usr_b, and at 2 ns it is usr_a");
 }
 
 #[test]

@@ -18,6 +18,7 @@ pub struct Mailbox {
     folders: Vec<PathBuf>,
     read: BTreeSet<PathBuf>,
     codes: BTreeMap<String, String>,
+    sign_in_codes: BTreeMap<String, String>,
     resets: BTreeMap<String, String>,
     /// The sale, the recipient and the `Message-ID` of each mail about a call-off.
     notices: BTreeSet<(String, String, String)>,
@@ -30,10 +31,16 @@ impl Mailbox {
         Self { folders, ..Self::default() }
     }
 
-    /// The code that was mailed to an address.
+    /// The sign-up code that was mailed to an address.
     pub(in crate::drive) fn code(&mut self, to: &str) -> Option<String> {
         self.look();
         self.codes.get(to).cloned()
+    }
+
+    /// The sign-in code that was mailed to an address.
+    pub(super) fn sign_in_code(&mut self, to: &str) -> Option<String> {
+        self.look();
+        self.sign_in_codes.get(to).cloned()
     }
 
     /// The token for a new password that was mailed to an address.
@@ -68,7 +75,8 @@ impl Mailbox {
         let mail = mail.replace("=\r\n", "");
         let header = |name: &str| mail.lines().find_map(|line| line.strip_prefix(name));
         let Some(to) = header("To: ") else { return };
-        let is_code = |line: &&str| line.len() == 6 && line.bytes().all(|b| b.is_ascii_digit());
+        let is_code =
+            |line: &&str| matches!(line.len(), 6 | 8) && line.bytes().all(|b| b.is_ascii_digit());
         if let Some((sale, _)) = mail.split_once(REASON).and_then(|(_, it)| it.split_once('.')) {
             let id = header("Message-ID: ").unwrap_or_default();
             self.notices.insert((sale.to_owned(), to.trim().to_owned(), id.to_owned()));
@@ -77,7 +85,8 @@ impl Mailbox {
             let token: String = token.chars().take_while(is_part).collect();
             self.resets.insert(to.trim().to_owned(), format!("{RESET}{token}"));
         } else if let Some(code) = mail.lines().map(str::trim).find(is_code) {
-            self.codes.insert(to.trim().to_owned(), code.to_owned());
+            let codes = if code.len() == 6 { &mut self.codes } else { &mut self.sign_in_codes };
+            codes.insert(to.trim().to_owned(), code.to_owned());
         }
     }
 }
@@ -100,6 +109,8 @@ mod tests {
         fs::write(folders[0].join("eff_1.new"), code.replace("01", "99")).unwrap();
         assert_eq!(mailbox.code("a@example.com"), None, "not whole yet");
         fs::write(folders[1].join("eff_1.eml"), code).unwrap();
+        fs::write(folders[1].join("eff_9.eml"), code.replace("01", "7701")).unwrap();
+        assert_eq!(mailbox.sign_in_code("a@example.com").as_deref(), Some("77012345"));
         assert_eq!(mailbox.code("a@example.com").as_deref(), Some("012345"));
         let reset = "To: b@example.com\r\n\r\nUse rst_12-ab.c=\r\nd_e now: 123456\r\n";
         fs::write(folders[0].join("eff_2.eml"), reset).unwrap();

@@ -1,11 +1,12 @@
-//! `accounts`: people sign up, log in, renew their sessions and lose them again, on all nodes at
-//! once; and two admins demote each other.
+//! `accounts`: people sign up, log in by password or code, renew their sessions and lose them again,
+//! on all nodes at once; and two admins demote each other.
 //!
 //! Each [`Scenario`] sends its requests in batches. All clients work on the batches of all
 //! scenarios, so the requests of one batch run at the same time; when the last of them has its
 //! answer, the scenario goes on.
 
 mod admin_race;
+mod code_login;
 mod context;
 mod lifecycle;
 pub(super) mod mailbox;
@@ -16,6 +17,7 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use self::admin_race::AdminRace;
+use self::code_login::CodeLogin;
 use self::context::ScenarioContext;
 use self::lifecycle::Lifecycle;
 use super::{IDLE, Route, Sale, Step, Workload, WorkloadConfig};
@@ -23,6 +25,8 @@ use crate::record::invocation::{Invocation, Reply};
 
 /// Lifecycles that run at the same time.
 const LIFECYCLES: usize = 4;
+/// Sign-ins by code that run at the same time.
+const CODE_LOGINS: u64 = 2;
 
 /// Requests that are sent at once, each with the number of its node.
 type Batch = Vec<(Invocation, usize)>;
@@ -78,6 +82,9 @@ impl AccountsWorkload {
         let mut scenarios = vec![RunningScenario::new(AdminRace::new(&mut context))];
         scenarios
             .extend((0..LIFECYCLES).map(|_| RunningScenario::new(Lifecycle::new(&mut context))));
+        scenarios.extend(
+            (0..CODE_LOGINS).map(|round| RunningScenario::new(CodeLogin::new(&mut context, round))),
+        );
         Self { context, scenarios, ready: VecDeque::new(), in_flight, closing: false }
     }
 

@@ -123,6 +123,11 @@ impl Registration {
         })
     }
 
+    /// The sign-up, once the address is confirmed.
+    pub(super) fn sign_up_request(&self) -> Option<Invocation> {
+        (!self.token.is_empty()).then(|| account::sign_up(&self.person, &self.token))
+    }
+
     fn send(&mut self, step: Step, batch: Batch) -> Next {
         self.step = step;
         Next::Send(batch)
