@@ -1,5 +1,6 @@
 //! Pictures, in the size that a screen needs.
 
+use firstcome_api_types::image;
 use firstcome_domain::ImageId;
 use maud::{Markup, html};
 
@@ -7,7 +8,7 @@ use crate::visit::Visit;
 
 /// The picture at this URL, if it was uploaded.
 fn uploaded_id(url: &str) -> Option<ImageId> {
-    url.strip_prefix("/v1/images/")?.parse().ok()
+    url.rsplit('/').next()?.parse().ok().filter(|id| image::path(*id) == url)
 }
 
 /// The small size of an uploaded picture. Any other has only one.
