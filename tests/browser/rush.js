@@ -81,7 +81,7 @@ async function signUpSurvivesAFullNode({ cluster }) {
   // What a node without connections responds is no page.
   await page.route("/sign-up", (route) => route.fulfill({ status: 503, json: { code: "overloaded" } }), { times: 1 });
   await submit(page, "/sign-up", { password: PASSWORD });
-  await sees(page, "박서준 park@example.com");
+  await sees(page, /박서준\s*park@example.com/);
   await page.close();
 }
 

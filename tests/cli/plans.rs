@@ -120,8 +120,8 @@ fn the_seller_sees_customers_parcels_and_revenue() {
             .contains("each variant")
     );
 
-    shop.exits(2, "shop set --currency EUR --shipping *=0EUR@much");
-    shop.exits(0, "shop set --currency EUR --shipping *=0EUR@19");
+    shop.exits(64, "shop set currency=EUR --shipping *=0EUR@much");
+    shop.exits(0, "shop set currency=EUR --shipping *=0EUR@19");
     let order = shop.field(&format!("order create --product {small} --address {HOME}"), "id");
     assert_eq!(shop.json(&format!("order pay {order}"))["tax"]["amount"], 1_900);
     assert_eq!(shop.json(&format!("order customers {order}"))["data"][0]["name"], "Kim");
