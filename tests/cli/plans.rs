@@ -123,7 +123,8 @@ fn the_seller_sees_customers_parcels_and_revenue() {
     shop.exits(64, "shop set currency=EUR --shipping *=0EUR@much");
     shop.exits(0, "shop set currency=EUR --shipping *=0EUR@19");
     let order = shop.field(&format!("order create --product {small} --address {HOME}"), "id");
-    assert_eq!(shop.json(&format!("order pay {order}"))["tax"]["amount"], 1_900);
+    shop.exits(0, &format!("order pay {order}"));
+    assert_eq!(shop.json(&format!("order show {order}"))["tax"]["amount"], 1_900);
     assert_eq!(shop.json(&format!("order customers {order}"))["data"][0]["name"], "Kim");
     assert!(shop.exits(0, "export parcels --reason Courier").contains("1 x Runner"));
     assert!(shop.exits(0, "payment revenue --days 2").contains("119.00"));
