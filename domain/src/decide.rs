@@ -296,7 +296,7 @@ pub fn adds_rows(view: &impl View, command: &Command) -> bool {
             | Action::SaleVariantAdd(_)
             | Action::MessageSend(_)
             | Action::ImageChunkPut(_)
-    );
+    ) || matches!(&command.action, Action::SignIn(it) if it.creates_account(view));
     adds && receipt_key(command).is_none_or(|key| find_receipt(view, key.scope).is_none())
 }
 

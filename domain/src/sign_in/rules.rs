@@ -85,6 +85,15 @@ impl Rule for SignIn {
 }
 
 impl SignIn {
+    /// Whether the code is right and the address has no account. Wrong codes all get the same answer, so
+    /// they do not show who has one.
+    pub(crate) fn creates_account(&self, view: &impl View) -> bool {
+        let sent_for = (CodePurpose::SignIn, SignInCode::row_index(self.code.mailbox));
+        let code = view.get::<EmailCode>(EmailCode::key_of(sent_for));
+        code.is_some_and(|it| it.matches(&self.code.mac))
+            && by_email(view, self.account.email_index).is_none()
+    }
+
     fn sign_up<V: View>(&self, draft: &mut Draft<'_, V>) -> Arc<User> {
         let (terms_version, mailbox) = (self.terms_version, Some(self.code.mailbox));
         let extra = UserExtra { terms_version, mailbox, ..UserExtra::default() };

@@ -37,6 +37,7 @@ mod retention;
 mod scripts;
 mod second_factor;
 mod shop;
+mod sign_in;
 mod tax;
 mod told;
 mod totals;

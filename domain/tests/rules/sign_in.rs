@@ -1,0 +1,46 @@
+//! Sign-in by code while the disks are low. The API tests cover the rest.
+
+use firstcome_domain::command::*;
+use firstcome_domain::settings::SettingsExtra;
+use firstcome_domain::value::Sealed;
+use firstcome_domain::{EffectId, SessionId, UserId, adds_rows};
+
+use crate::shop::*;
+
+const fn code_of(number: u8, mac: u8) -> SignInCode {
+    SignInCode { mailbox: [number; 16], mac: [mac; 32] }
+}
+
+#[test]
+fn only_a_right_code_for_a_new_account_waits_for_disk_space() {
+    let mut shop = Shop::at_level_3();
+    let settings = shop.memory.settings();
+    let update = SettingsUpdate { if_version: settings.row.version, settings };
+    let extra = SettingsExtra { code_login: true, ..SettingsExtra::default() };
+    shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
+    shop.sign_up(1);
+    for number in [1, 2] {
+        let (effect, letter) = (EffectId::new(100 + u128::from(number)), Sealed(vec![1; 40]));
+        let request =
+            SignInRequest { email: email(number), code: code_of(number, 7), effect, letter };
+        shop.done(Actor::Anyone, Action::SignInRequest(request));
+    }
+    let waits = |number, mac| {
+        let action = Action::SignIn(SignIn {
+            code: code_of(number, mac),
+            session: SessionId::new(50),
+            refresh_key: 1,
+            user: UserId::new(50),
+            data_key: data_key(number),
+            account: account(number),
+            terms_version: None,
+        });
+        adds_rows(
+            &shop.memory,
+            &Command { actor: Actor::Anyone, receipt: None, newcomer: None, action },
+        )
+    };
+    assert!(waits(2, 7), "it would create an account");
+    assert!(!waits(1, 7), "a customer must be able to sign in and pay");
+    assert!(!waits(1, 8) && !waits(2, 8), "a wrong code must not show who has an account");
+}
