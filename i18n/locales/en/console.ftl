@@ -235,6 +235,7 @@ console-today-counted-from = Orders from before { $time } are not counted.
 console-today-days = Last { $days } days
 console-today-drops = Open and upcoming sales
 console-today-money = Money to look at
+console-today-refunds = Refunds count from the day they are granted, even if the money has not gone back yet. They include lost disputes.
 console-today-revenue = Revenue, net of refunds
 console-today-sum = Revenue, { $days } days
 console-today-tests = Test orders, if there are any, are included.

@@ -232,6 +232,7 @@ console-today-counted-from = { $time } 이전의 주문은 포함되지 않습�
 console-today-days = 최근 { $days }일
 console-today-drops = 진행 중이거나 예정된 판매
 console-today-money = 확인할 결제
+console-today-refunds = 환불은 실제 반환 전이라도 승인한 날에 집계됩니다. 패소한 분쟁도 포함됩니다.
 console-today-revenue = 매출 (환불 차감)
 console-today-sum = 최근 { $days }일 매출
 console-today-tests = 테스트 주문이 있으면 합계에 포함됩니다.

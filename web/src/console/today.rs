@@ -33,7 +33,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let to_ship = || with("paid").query("parcel", true);
     let mut parcels = v.send(to_ship().query("order", "asc")).await?;
     if parcels.data.is_empty() && parcels.next_cursor.is_some() {
-        // A page examines only so many orders, and old tickets that stay paid may be all of them.
+        // A page scans a limited number of orders. Old ticket orders stay paid and can fill that limit.
         parcels = v.send(to_ship()).await?;
     }
     let returns = v.send(with("return_requested")).await?;
@@ -136,6 +136,7 @@ fn by_day(v: &Visit, days: &str, revenue: &RevenueBody) -> Markup {
             @else { a href={ "/console?days=" (other) "#revenue" } { (period(other)) } }
         } }
         (table(v, ["day", "orders", "paid", "refunded", "net"], rows))
+        @if revenue.days.iter().any(|day| day.refunded.amount != 0) { p.hint { (text!(v, "console-today-refunds")) } }
         @if let Some(at) = &revenue.counted_from { p.hint { (fill(&text!(v, "console-today-counted-from", time = SLOT), &time(v, at))) } }
         @if revenue.includes_test_orders && !sums.is_empty() { p.hint { (text!(v, "console-today-tests")) } }
     } }
