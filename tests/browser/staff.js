@@ -1,6 +1,8 @@
 // The way of staff through the console.
 
 const assert = require("node:assert/strict");
+const { once } = require("node:events");
+const net = require("node:net");
 const { ADMIN, PASSWORD, customers, until } = require("./cluster");
 const { follow, logIn, pathOf, sees, submit, visitor } = require("./visitor");
 
@@ -74,13 +76,18 @@ async function rolesKeysWebhooksAndSettings({ cluster, sessions, paths }) {
   await submit(page, "/api-keys", { name: "Accounting", current_password: PASSWORD, "export:run": true });
 
   await follow(page, "Webhooks");
-  await submit(page, "/webhooks", { url: "https://127.0.0.1:9/events" });
+  // A receiver that has stopped.
+  const receiver = net.createServer().listen(0, "127.0.0.1");
+  await once(receiver, "listening");
+  const origin = `https://127.0.0.1:${receiver.address().port}`;
+  await once(receiver.close(), "close");
+  await submit(page, "/webhooks", { url: `${origin}/events` });
   await follow(page, "Done");
   await page.goto((paths.webhook = await page.getAttribute(".records a", "href")));
   await submit(page, "/tests");
   await sees(page, "not_reachable");
   await page.goto(`${paths.webhook}/edit`);
-  await edit(page, { url: "https://127.0.0.1:9/hooks" });
+  await edit(page, { url: `${origin}/hooks` });
   await page.goto(`/console${paths.product}/edit`);
   await edit(page, { price: "99000KRW" });
 

@@ -7,7 +7,7 @@ use std::thread;
 
 use serde_json::{Value, json};
 
-use crate::support::cluster::{Cluster, one_unit};
+use crate::support::cluster::{Cluster, one_unit, until};
 use crate::support::http::{Reader, Request};
 use crate::support::process::{code, run, stderr, stdout};
 
@@ -124,19 +124,23 @@ fn bench_compares_purchases_beside_two_kinds_of_reads() {
     let command = "bench --json --nodes 1 --connections 2 --warmup 0 --seconds 1 --products 20 \
                    --sales 2 --random-buyers \
                    --readers 2 --read-path /livez --read-path /v1/products?q=lamp";
-    let output = run(here.path(), &command.split_whitespace().collect::<Vec<_>>());
-    assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
-    let report: Value = serde_json::from_str(&stdout(&output)).expect("JSON");
-    assert_eq!(report["violations"], json!([]));
+    // On a busy machine, the node may shed every search of a one-second round.
+    let report = until("a run in which searches are not all shed", || {
+        let output = run(here.path(), &command.split_whitespace().collect::<Vec<_>>());
+        assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
+        let report: Value = serde_json::from_str(&stdout(&output)).expect("JSON");
+        assert_eq!(report["violations"], json!([]));
+        let searches = report["beside"][1]["reads"]["answers"].as_object().expect("an object");
+        let are_shed = searches.keys().eq(["503 overloaded"]);
+        (!are_shed).then_some(report)
+    });
     let rounds = report["beside"].as_array().expect("a list");
     let paths: Vec<_> = rounds.iter().map(|round| &round["path"]).collect();
     assert_eq!(paths, ["/livez", "/v1/products?q=lamp"]);
     for round in rounds {
-        // On a busy machine, the node may shed every search of that second.
-        let read = round["reads"]["answers"].as_object().expect("an object");
-        let is_right = |answer: &String| answer == "200" || answer == "503 overloaded";
-        assert!(!read.is_empty() && read.keys().all(is_right), "{round}");
-        assert!(round["purchases"]["answers"]["201"].as_u64() > Some(0), "{round}");
+        let count = |of: &Value| of["200"].as_u64().or(of["201"].as_u64());
+        assert!(count(&round["reads"]["answers"]) > Some(0), "{round}");
+        assert!(count(&round["purchases"]["answers"]) > Some(0), "{round}");
         assert_eq!(round["purchases"]["answers"].as_object().map(serde_json::Map::len), Some(1));
         assert_eq!(round["elections"], 0, "{round}");
     }

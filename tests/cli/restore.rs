@@ -179,8 +179,10 @@ fn erasures_and_blocks_do_not_come_back_but_refused_ones_stay_refused() {
     let mut shop = Shop::new();
     let lamp = shop.lamp();
     let [of_kim, ..] = [KIM, LEE, MAX].map(|customer| shop.order(&lamp, customer));
+    let receiver = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let to = receiver.local_addr().expect("its address");
     let hooks =
-        [(); 2].map(|()| shop.id("webhook create --to http://127.0.0.1:9/ --event order.paid"));
+        [(); 2].map(|()| shop.id(&format!("webhook create --to http://{to}/ --event order.paid")));
     let point = shop.ask("backup save base")["revision"].clone();
     shop.ends(0, &format!("webhook delete {}", hooks[0]));
     shop.ask(&format!("webhook rotate-secret {}", hooks[1]));

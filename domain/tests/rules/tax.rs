@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use firstcome_domain::command::*;
 use firstcome_domain::order::{Order, Status};
+use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::facts::RefundStatus;
 use firstcome_domain::shop::{Profile, ShippingRule};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::takings::Takings;
@@ -14,6 +16,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;
 
+use crate::payment_facts::{charge, report, retry};
 use crate::properties::{Verdict, config, enough};
 use crate::shop::*;
 
@@ -239,4 +242,31 @@ fn a_unit_gives_back_its_own_rate_and_an_amount_all_that_are_left() {
     );
     assert_eq!(refund_taxes(&shop.row(1)), [700, 971 + 8]);
     assert_eq!(shop.row(1).refunded_tax(), 0, "the provider has confirmed nothing");
+}
+
+#[test]
+fn a_failed_refund_gives_no_tax_back_and_its_retry_does_once() {
+    let mut shop = Shop::at_level_3();
+    let mut product = product_of(PRODUCT, 1);
+    product.extra.tax_basis_points = Some(2_500);
+    shop.done(STAFF, Action::ProductCreate(product));
+    shop.order(1, P, 1);
+    shop.done(customer(1), pay_with(1, Provider::Stripe));
+    shop.done(
+        Actor::Node,
+        said(1, Settlement::Created { reference: "pi_1".into(), client_secret: None }),
+    );
+    let hear = |shop: &mut Shop, refunds: &[(&str, i64, RefundStatus)]| {
+        let order = order_in(
+            shop.done(Actor::Node, report(1, ProviderReport::Charges(vec![charge(refunds)]))),
+        );
+        (order.refunded_tax(), order.net_tax())
+    };
+    assert_eq!(hear(&mut shop, &[]), (0, 200));
+    shop.done(ADMIN, refund(1, true));
+    let failed = ("re_1", PRICE, RefundStatus::Failed);
+    assert_eq!(hear(&mut shop, &[("re_1", PRICE, RefundStatus::Succeeded)]), (200, 0));
+    assert_eq!(hear(&mut shop, &[failed]), (0, 200));
+    shop.done(SUPPORT, retry());
+    assert_eq!(hear(&mut shop, &[failed, ("re_2", PRICE, RefundStatus::Succeeded)]), (200, 0));
 }

@@ -9,6 +9,7 @@ use super::Browser;
 use super::console::{read, staff};
 use super::orders::{shop, staff as act};
 use crate::site::{Site, path};
+use crate::support::shop::eventually;
 
 const NONE: &str = "The shop reports no intervention.";
 const REMOVES: &str = "It removed entrants, or took back their units.";
@@ -418,10 +419,13 @@ async fn the_page_of_a_hundred_sizes_stays_within_the_rate_limit() {
     for label in 0..100 {
         let options = json!({ "Size": label.to_string() });
         let body = json!({ "parent_id": parent["id"], "options": options, "stock": 1 });
-        let create = site.post("/v1/admin/products").key(&format!("size-{label}"));
-        let create = create.token(&site.token((1 << 72) + label, Role::Admin)).json(&body);
-        variants.push(json!({ "product_id": create.send().await.is(201)["id"], "units": 1 }));
-        tokio::time::sleep(std::time::Duration::from_millis(25)).await;
+        let (key, token) = (format!("size-{label}"), site.token((1 << 72) + label, Role::Admin));
+        let created = eventually(async || {
+            let reply =
+                site.post("/v1/admin/products").key(&key).token(&token).json(&body).send().await;
+            if reply.status == 429 { Err("rate limited".to_owned()) } else { Ok(reply.is(201)) }
+        });
+        variants.push(json!({ "product_id": created.await["id"], "units": 1 }));
     }
     let sale = json!({
         "product_id": parent["id"], "title": "Drop", "variants": variants,
