@@ -31,7 +31,7 @@ pub(crate) struct ApiResponse {
     pub(crate) stream_bytes: Option<u32>,
     /// The `ETag` of what never changes: anyone may keep it for good.
     pub(crate) immutable_tag: Option<String>,
-    /// A `Cache-Control` in place of that.
+    /// Overrides the `Cache-Control` that `immutable_tag` implies.
     pub(crate) cache_control: Option<&'static str>,
     /// The `ETag`, if it was worked out before.
     pub(crate) known_tag: Option<HeaderValue>,

@@ -127,7 +127,7 @@ fn delete<V: View>(draft: &mut Draft<'_, V>, image: &Image) {
     draft.delete::<Image>(image.id);
 }
 
-/// Of how many pictures this is the small size, counted up to two.
+/// Counts the pictures that use this one as their small size, up to two.
 pub fn full_sizes(view: &impl View, id: ImageId) -> usize {
     view.scan::<ImagesBySmall>((id, ImageId::new(0)), (id, ImageId::new(u128::MAX)), 2).len()
 }

@@ -97,7 +97,7 @@ impl Order {
         )
     }
 
-    /// Of each refund of its own payment. Money that never paid for it has no tax.
+    /// The tax of each refund of the order's payment. Late and duplicate payments have no tax.
     fn refund_taxes(&self) -> Vec<(RefundId, RefundStatus, i64)> {
         let extra = &self.payment.extra;
         let refunds = extra.refunds.iter().filter(|it| it.capture == 0 && self.paid_at().is_some());

@@ -37,7 +37,7 @@ impl OneTimeCode {
         }
     }
 
-    /// A code as it was typed: so many digits, with any blanks and hyphens.
+    /// Parses a typed code of `digits` digits. Spaces and hyphens are ignored.
     pub fn parse(typed: &str, digits: u8) -> Option<Self> {
         let typed = Zeroizing::new(firstcome_input::code::ungrouped(typed));
         let is_code =

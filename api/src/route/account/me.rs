@@ -199,7 +199,7 @@ async fn change_password(call: Call) -> Result<ApiResponse, Problem> {
     let user = current(&call).await?;
     let opened = unlock(&call, &user)?;
     if sign_in_code.is_some() {
-        // A weak password must not cost the code.
+        // Refuse a weak password before the code is used up.
         require_strong(&call, &new_password, "/new_password", &opened)?;
     }
     verify_either(&call, (current_password, sign_in_code), &opened).await?;

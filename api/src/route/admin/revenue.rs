@@ -72,7 +72,7 @@ fn revenue(
             [paid, refunded, paid.saturating_sub(refunded)].map(|it| MoneyBody::of(it, currency));
         DayBody { date: date.to_string(), orders, paid, refunded, net }
     });
-    // Orders have kept their return window since the same level.
+    // Takings and stored return windows both start at level 3, so an order without one is not counted.
     let oldest = view.orders(OrderFilter::default(), Direction::Ascending, None, 1).items.pop();
     let counted_from = oldest.filter(|it| it.extra.return_window_ms.is_none()).map(|_| {
         rfc3339::format(view.rows::<Takings>(Millis::new(0), 1).pop().map_or(now, |row| row.from))

@@ -38,7 +38,8 @@ pub(super) struct Changes {
     #[arg(long, value_name = "PERCENT")]
     tax: Option<TaxRate>,
     /// Shipping fee: AT,FR=9.90, or DE=4.90:200 for none from a subtotal of 200; * is all other
-    /// countries. CH=14.90@0 gives all that goes there a tax rate of 0. Repeat it for each rule; they replace the old ones.
+    /// countries. CH=14.90@0 also sets the tax rate of goods shipped there to 0. Repeat it for each
+    /// rule; they replace the old ones.
     #[arg(long, value_name = "COUNTRIES=FEE[:FREE_FROM][@TAX]", value_parser = parse_rule)]
     shipping: Vec<Rule>,
 }

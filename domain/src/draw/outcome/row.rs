@@ -45,9 +45,9 @@ pub struct DrawOutcome {
 pub enum OutcomeState {
     /// Places may still get their turn.
     Serving,
-    /// None will.
+    /// No more places get a turn.
     Closed,
-    /// Nor do those that had it keep what is not shipped.
+    /// Closed, and all unshipped orders are canceled.
     CalledOff,
 }
 
@@ -196,11 +196,11 @@ pub struct DrawPlace {
     pub sale: SaleId,
     /// From 0.
     pub place: u32,
-    /// What it was served, or else what it asked for; 0 if it left, and its entry went, below level 3.
+    /// Units ordered or, without an order, units asked for. 0 if its entry was deleted below level 3.
     pub quantity: u32,
     /// What became of it.
     pub fate: Fate,
-    /// Staff have got in its way. If it comes to nothing, that is their doing.
+    /// Staff have obstructed it, so if it ends without a purchase, it counts as removed by the shop.
     pub is_hindered: bool,
 }
 

@@ -17,8 +17,9 @@ const GAP: Duration = Duration::from_millis(600);
 const COLLECT_MS: u32 = 1_200;
 /// The time to pay with the test clock, and one step of that clock: longer than the final phase.
 const HOLD_SECONDS: u32 = 300;
-/// The clock takes a step after every so many sales, and at most so often.
+/// Number of sales between two advances of the test clock.
 const STEP_SALES: usize = 7;
+/// Maximum number of advances in one run.
 const STEPS_MAX: u32 = 6;
 /// How long the lasting sale collects: longer than all steps and a run.
 const LASTING_SECONDS: u32 = STEPS_MAX * HOLD_SECONDS + 1_200;
