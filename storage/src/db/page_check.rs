@@ -117,6 +117,11 @@ impl CheckedFile {
         }
         let mut header = [0; pages::HEADER_BYTES];
         backend.read(0, &mut header).map_err(|error| redb_error(path, error))?;
+        if let Some(version) = pages::other_version(&header) {
+            let detail =
+                format!("it has redb's file format {version}, which this release cannot verify");
+            return Err(Error::Foreign { path: path.to_owned(), detail });
+        }
         let (layout, roots) =
             pages::header(&header).ok_or_else(|| Error::corrupt(path, "it has no header"))?;
         let frontier = roots.into_iter().map(|page| (layout.place(&page).start, page)).collect();

@@ -11,6 +11,7 @@ use xxhash_rust::xxh3::xxh3_128;
 /// The header with both commit slots.
 pub(super) const HEADER_BYTES: usize = 320;
 
+const FORMAT_VERSION: u8 = 3;
 const PAGE_BYTES: u64 = 4096;
 const PRIMARY_FLAG: u8 = 1;
 const TWO_PHASE_FLAG: u8 = 4;
@@ -48,6 +49,13 @@ fn array<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
 
 fn u32_at(bytes: &[u8], at: usize) -> Option<u32> {
     array(bytes, at).map(u32::from_le_bytes)
+}
+
+/// The format version of a file, if an intact commit slot says that it is not the one described here.
+pub(super) fn other_version(bytes: &[u8; HEADER_BYTES]) -> Option<u8> {
+    let slots =
+        bytes[64..].chunks(128).filter(|it| xxh3_128(&it[..112]).to_le_bytes() == it[112..]);
+    slots.map(|slot| slot[0]).find(|version| *version != FORMAT_VERSION)
 }
 
 /// The layout of a file, and the roots of its last commit.

@@ -139,3 +139,21 @@ fn pages_may_be_freed_and_used_again_during_the_check() {
     let table = db.begin_read().unwrap().open_table(ROWS).unwrap();
     assert!(table.iter().unwrap().map(Result::unwrap).count() >= COUNT as usize);
 }
+
+#[test]
+fn a_later_format_of_redb_is_neither_read_nor_called_damaged() {
+    let disk = crashed();
+    let raise = |bytes: &mut Vec<u8>| {
+        for slot in bytes[64..320].chunks_mut(128) {
+            slot[0] = 4;
+            let checksum = xxhash_rust::xxh3::xxh3_128(&slot[..112]);
+            slot[112..].copy_from_slice(&checksum.to_le_bytes());
+        }
+    };
+    disk.damage(path(), raise).unwrap();
+    let error = open(&disk, &PageCheck::default()).unwrap_err();
+    assert!(
+        matches!(&error, Error::Foreign { detail, .. } if detail.contains("file format 4")),
+        "{error}"
+    );
+}
