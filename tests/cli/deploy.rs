@@ -106,3 +106,11 @@ fn compose_never_gives_up_on_a_node() {
     let policies = compose.lines().filter_map(|line| line.trim().strip_prefix("restart: "));
     assert_eq!(policies.collect::<Vec<_>>(), ["unless-stopped"]);
 }
+
+/// systemd.exec(5): later lines change the filter, and `@resources` includes `setpriority`.
+#[test]
+fn the_unit_lets_password_hashing_lower_its_priority() {
+    let unit = std::fs::read_to_string(deploy().join("firstcome@.service")).unwrap();
+    let last = unit.lines().rfind(|line| line.starts_with("SystemCallFilter="));
+    assert_eq!(last, Some("SystemCallFilter=setpriority"));
+}
