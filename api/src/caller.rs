@@ -65,7 +65,13 @@ impl Caller {
         }
     }
 
-    /// Whether they see exact stock.
+    /// Whether they see drafts and exact stock. A key that only issues tokens is on a public server.
+    pub(crate) fn sees_hidden(self) -> bool {
+        let only_tokens = Scopes::default().with(Permission::TokensIssue);
+        self.is_staff() && self.key.is_none_or(|key| key.scopes != only_tokens)
+    }
+
+    /// Whether they work for the shop.
     pub(crate) const fn is_staff(self) -> bool {
         !matches!(self.role, Role::Customer)
     }

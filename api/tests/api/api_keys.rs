@@ -7,7 +7,7 @@ use firstcome_domain::Role;
 use serde_json::{Value, json};
 
 use crate::accounts::{PASSWORD, access, admin, logged_in, manage, signed_up};
-use crate::site::{Reply, Site, written};
+use crate::site::{Reply, Site, path, written};
 
 const KEYS: &str = "/v1/admin/api-keys";
 
@@ -230,4 +230,33 @@ async fn a_key_cannot_redirect_reset_links() {
     let ask = site.ask("PATCH", "/v1/admin/shop").token(key["key"].as_str().unwrap());
     let ask = ask.header("if-match", "\"0\"").json(&json!({ "url": "https://other.example" }));
     ask.send().await.is_problem(403, "permission_denied");
+}
+
+#[tokio::test]
+async fn a_key_that_only_issues_tokens_reads_as_a_visitor() {
+    let site = Site::start().await;
+    let root = admin(&site).await;
+    let draft = site.product_of("Secret", 5, &json!({ "draft": true })).await;
+    let sale = site
+        .sale_of(&site.product("Lamp", 9).await, json!({ "units": 7, "disclosure": "hidden" }))
+        .await;
+    let paths = [
+        "/v1/products".to_owned(),
+        path(&draft, "/v1/products", ""),
+        path(&sale, "/v1/sales", "/stock"),
+    ];
+    for (scopes, is_visitor) in
+        [(&["tokens:issue"][..], true), (&["tokens:issue", "orders:read"], false)]
+    {
+        let body = json!({ "name": "web", "scopes": scopes, "current_password": PASSWORD });
+        let key = create(&site, access(&root), &body).await.is(201);
+        for path in &paths {
+            let shown = |reply: Reply| (reply.status == 200).then(|| reply.json());
+            assert_eq!(
+                shown(get(&site, &key, path).await) == shown(site.get(path).send().await),
+                is_visitor,
+                "{path}"
+            );
+        }
+    }
 }

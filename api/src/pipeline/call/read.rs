@@ -37,7 +37,7 @@ impl Call {
     ) -> Result<ApiResponse, Problem> {
         self.be_consistent().await?;
         let (operation, path_id, query) = (self.route.operation.name, &*self.path_id, &self.query);
-        let is_staff = self.caller.is_some_and(Caller::is_staff);
+        let is_staff = self.caller.is_some_and(Caller::sees_hidden);
         let key = (!is_staff).then_some(CacheKey { operation, path_id, query });
         let (cache, now) = (&self.app.responses, self.now());
         if let Some(kept) =

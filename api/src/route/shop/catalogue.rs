@@ -167,7 +167,7 @@ async fn list_currencies(call: Call) -> Result<ApiResponse, Problem> {
 async fn products(call: Call) -> Result<ApiResponse, Problem> {
     let statuses = ["available", "out_of_stock", "discontinued"].map(|word| (word, word));
     let status = call.query.word("status", &statuses)?;
-    if status == Some("discontinued") && !call.caller()?.is_staff() {
+    if status == Some("discontinued") && !call.caller()?.sees_hidden() {
         return Err(Problem::new(Code::PermissionDenied).detail("Only staff list these products."));
     }
     // In the form that names are stored in: some systems send the parts of a letter apart.
@@ -339,7 +339,7 @@ async fn sale_events(call: Call) -> Result<ApiResponse, Problem> {
 
 /// Whether the caller sees exact stock.
 pub(crate) fn is_staff(call: &Call) -> bool {
-    call.caller.is_some_and(Caller::is_staff)
+    call.caller.is_some_and(Caller::sees_hidden)
 }
 
 pub(crate) fn missing(what: &str) -> Problem {
