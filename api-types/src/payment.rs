@@ -81,6 +81,9 @@ pub struct CheckoutBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "ann@example.com")]
     pub customer_email: Option<String>,
+    /// The part of the total whose tax rate is 0, if there is one. For Toss: `taxFreeAmount`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tax_free_amount: Option<i64>,
 }
 
 /// Money that goes back, or went back, or was meant to.

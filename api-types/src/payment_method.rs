@@ -47,6 +47,9 @@ pub struct MethodBody {
     pub provider: words::PaymentProvider,
     /// Whether an order can be paid with it now.
     pub available: bool,
+    /// It is set up, but has just refused the shop's account. Left out if `false`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub suspended: bool,
     /// Why it does not take the total that the request names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<words::ProviderRefusal>,

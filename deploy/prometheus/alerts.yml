@@ -127,6 +127,14 @@ groups:
           description: The leader's log says why each relay fails. Let it reach one of beacon.relays, and the sale is drawn by itself.
           runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/runbook/draw-late.md
 
+      - alert: FirstcomePaymentProvider
+        expr: max(firstcome_alarm{name="payment_provider"}) == 1
+        labels: {severity: page}
+        annotations:
+          summary: A payment provider refuses the account, or sends what cannot be verified or read.
+          description: Buyers may be unable to pay, and disputes may go unnoticed. firstcome doctor names the cause.
+          runbook_url: https://github.com/firstcome/firstcome/blob/main/docs/sell/payments.md#when-a-provider-fails
+
       - alert: FirstcomePaymentReview
         expr: max(firstcome_alarm{name="payment_review"}) == 1
         labels: {severity: ticket}

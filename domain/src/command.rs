@@ -43,6 +43,7 @@ pub use crate::payment::command::{
     PaymentBegin, PaymentLook, PaymentReport, PaymentResolve, PaymentReview, PaymentSelect,
     PaymentSettle, ProviderReport, RefundRetry, Resolution, Settlement,
 };
+pub use crate::payment::incident::IncidentReport;
 use crate::permission::Needs;
 pub use crate::person::command::MailboxesFill;
 pub use crate::product::command::{
@@ -328,6 +329,7 @@ macro_rules! list_commands {
     222 SignInConfirm,
     223 OrdersReveal,
     224 ImageShrink,
+    225 IncidentReport,
     $($more)*
     } };
 }

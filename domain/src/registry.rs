@@ -39,6 +39,7 @@ use crate::order::row::{
 use crate::order_archive::row::{
     ArchiveFile, ArchivedByCustomer, ArchivedByTicket, ArchivedOrder, CarryForward,
 };
+use crate::payment::incident::Incidents;
 use crate::person::row::{PersonCharge, PersonUsage};
 use crate::product::row::{
     Product, ProductsByName, ProductsBySku, ProductsByTicket, ProductsOffered,
@@ -271,7 +272,7 @@ rows! {
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawOutcome, DrawPlace, EarlyFate,
-    RemovedAhead, EntryRemoval, Takings, SmallImage
+    RemovedAhead, EntryRemoval, Takings, SmallImage, Incidents
 }
 #[cfg(feature = "next")]
 rows! {
@@ -281,7 +282,7 @@ rows! {
     Restored, ArchiveFile, ArchivedOrder, CarryForward, Shop, Terms, Image, ImageChunk, ImageUpload,
     Draw, DrawLeaf, Entrant, PersonUsage, PersonCharge, AccessCode, Pace, Mailing, Recipient,
     MailingQuota, SettingsExtra, FormerSeller, UnitsWait, KeptUse, DrawOutcome, DrawPlace, EarlyFate,
-    RemovedAhead, EntryRemoval, Takings, SmallImage, OrderNote
+    RemovedAhead, EntryRemoval, Takings, SmallImage, Incidents, OrderNote
 }
 
 /// Lists the kinds of rows that have due times.

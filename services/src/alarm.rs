@@ -1,6 +1,6 @@
 //! Alarms: what is wrong with a cluster, and what to do about it.
 //!
-//! They are computed from the reports of the members and from the rows, and never stored, so each ends with its cause.
+//! They are computed from the reports of the members and from the rows, so each ends with its cause.
 
 use std::time::Duration;
 
@@ -82,6 +82,11 @@ const CHECKS: &[Check] = &[
         name: "draw_late",
         test: Test::Rows(draws::late),
         remedy: "Let the leader reach one of beacon.relays; its log says what fails: docs/runbook/draw-late.md",
+    },
+    Check {
+        name: "payment_provider",
+        test: Test::Rows(payment::alarms::provider),
+        remedy: "Repair the key, the account or the webhook at the provider: docs/sell/payments.md",
     },
     Check {
         name: "mail_held",

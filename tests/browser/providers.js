@@ -15,7 +15,7 @@ const SCRIPT = `
       location.assign(successUrl + "?" + new URLSearchParams({ paymentKey: key + "-" + amount.value, orderId })),
   }) });
   window.Stripe = (key) => ({
-    elements: ({ clientSecret }) => ({ clientSecret, create: () => ({ mount() {} }) }),
+    elements: ({ clientSecret }) => ({ clientSecret, create: () => ({ mount() {}, on: (event, handle) => (window[event] = handle) }) }),
     confirmPayment: ({ elements, confirmParams }) => new Promise(() =>
       key === "pk_test_1" && elements.clientSecret === "pi_1_secret" && location.assign(confirmParams.return_url)),
   });`;
@@ -61,6 +61,10 @@ async function providersSendTheBuyerBack({ cluster, sessions, paths }) {
     await page.waitForURL("**/confirmations");
     assert.equal(new URLSearchParams(await page.innerText("body")).get("payment_key"), key);
   }
+  await page.goto(`${paths.unpaid}/checkout`);
+  await page.evaluate(() => window.loaderror());
+  assert.match(await page.innerText("#checkout"), /could not be loaded/);
+  assert(await page.isDisabled("#checkout button"));
   // A link from elsewhere confirms nothing: the button is left to press.
   await page.addInitScript(() => (HTMLFormElement.prototype.requestSubmit = () => (window.wasSent = true)));
   await page.goto(`${paths.unpaid}/confirmations/0123456789abcdef`);

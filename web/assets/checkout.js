@@ -3,7 +3,7 @@
 const checkout = document.querySelector("#checkout");
 const button = checkout.querySelector("button");
 const refusal = checkout.querySelector(".refused");
-const { provider, clientKey, clientSecret, orderId, amount, name, email, done, back } = checkout.dataset;
+const { provider, clientKey, clientSecret, orderId, amount, taxFree, name, email, done, back } = checkout.dataset;
 // The page that the provider returns to confirms by itself only in the tab that began the payment.
 sessionStorage.paying = done;
 
@@ -16,6 +16,7 @@ const providers = {
         method: "CARD",
         amount: { currency: "KRW", value: Number(amount) },
         orderId,
+        ...(taxFree && { taxFreeAmount: Number(taxFree) }),
         orderName: name,
         customerEmail: email,
         successUrl: location.origin + done,
@@ -26,7 +27,13 @@ const providers = {
     const stripe = Stripe(clientKey, { locale: document.documentElement.lang });
     const theme = matchMedia("(prefers-color-scheme: dark)").matches ? "night" : "stripe";
     const elements = stripe.elements({ clientSecret, appearance: { theme } });
-    elements.create("payment").mount("#card");
+    const form = elements.create("payment");
+    // Stripe has canceled the payment, or refuses the key. Choosing it again makes a new payment.
+    form.on?.("loaderror", () => {
+      refusal.hidden = false;
+      button.disabled = true;
+    });
+    form.mount("#card");
     return async () => {
       const { error } = await stripe.confirmPayment({ elements, confirmParams: { return_url: location.origin + done } });
       // The money was set aside at an earlier try, whose way back was lost.

@@ -1,6 +1,7 @@
 //! Paying for an order with the sandbox, as a customer's browser and a provider see it. The modules
 //! pay with Stripe and Toss.
 
+mod incidents;
 mod outcomes;
 mod partial_refunds;
 mod queues;

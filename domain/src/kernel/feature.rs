@@ -61,6 +61,8 @@ features! {
     /// A picture may have a small size, staff sort variants, and the profile has an introduction and
     /// payment instructions.
     ShopWindow,
+    /// Failures at payment providers are recorded, and a payment that one has canceled is made anew.
+    ProviderIncidents,
     ;
 }
 

@@ -61,6 +61,16 @@ impl Order {
         self.refund_taxes().into_iter().find(|it| it.0 == refund).map_or(0, |it| it.2)
     }
 
+    /// The part of its total that has no tax.
+    pub fn tax_free(&self) -> i64 {
+        tax_free(&self.gross())
+    }
+
+    /// The same for one of its refunds; `None` for that of a late or duplicate payment.
+    pub fn refund_tax_free(&self, refund: RefundId) -> Option<i64> {
+        self.refund_taxes().into_iter().find(|it| it.0 == refund).map(|it| it.3)
+    }
+
     /// The tax of the refunds that are confirmed.
     pub fn refunded_tax(&self) -> i64 {
         let confirmed =
@@ -97,8 +107,8 @@ impl Order {
         )
     }
 
-    /// The tax of each refund of the order's payment. Late and duplicate payments have no tax.
-    fn refund_taxes(&self) -> Vec<(RefundId, RefundStatus, i64)> {
+    /// The tax and the tax-free part of each refund. Late and duplicate payments have neither.
+    fn refund_taxes(&self) -> Vec<(RefundId, RefundStatus, i64, i64)> {
         let extra = &self.payment.extra;
         let refunds = extra.refunds.iter().filter(|it| it.capture == 0 && self.paid_at().is_some());
         let (mut given, mut failed, mut taxes) = (ByRate::new(), ByRate::new(), Vec::new());
@@ -118,7 +128,8 @@ impl Order {
                 let rest = refund.amount.saturating_sub(sum(&after).saturating_sub(sum(&given)));
                 after = added(after, split(rest.min(sum(&left)), &left));
             }
-            taxes.push((refund.id, refund.status, tax_of(&after).saturating_sub(tax_of(&given))));
+            let part = |of: fn(&ByRate) -> i64| of(&after).saturating_sub(of(&given));
+            taxes.push((refund.id, refund.status, part(tax_of), part(tax_free)));
             if refund.status == RefundStatus::Failed {
                 failed = added(failed, named);
             } else {
@@ -139,6 +150,10 @@ fn added(mut amounts: ByRate, more: impl IntoIterator<Item = (u16, i64)>) -> ByR
 
 fn sum(amounts: &ByRate) -> i64 {
     amounts.values().copied().fold(0, i64::saturating_add)
+}
+
+fn tax_free(amounts: &ByRate) -> i64 {
+    amounts.get(&0).copied().unwrap_or(0)
 }
 
 fn tax_of(amounts: &ByRate) -> i64 {

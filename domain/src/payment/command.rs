@@ -163,6 +163,11 @@ pub enum ProviderReport {
         /// Whether an attempt may still take money.
         is_open: bool,
     },
+    /// It has canceled its object for the payment, so the buyer needs a new one.
+    Canceled {
+        /// What it called that object.
+        reference: String,
+    },
 }
 
 /// What the leader heard from a provider, and what a provider's callback said.

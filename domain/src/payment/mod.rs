@@ -18,6 +18,7 @@ pub(crate) mod checkout;
 pub mod command;
 pub mod facts;
 pub mod hold;
+pub mod incident;
 pub mod refunds;
 pub(crate) mod report;
 pub(crate) mod review;

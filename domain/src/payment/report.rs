@@ -13,6 +13,7 @@ use crate::effect::rules as effect;
 use crate::field;
 use crate::journal::event::PaymentEvent;
 use crate::kernel::actor::Actor;
+use crate::kernel::feature::Feature;
 use crate::kernel::value::Revision;
 use crate::kernel::version::Level;
 use crate::order::lifecycle;
@@ -27,6 +28,11 @@ const CHARGES_MAX: usize = 20;
 
 impl Rule for PaymentReport {
     const SINCE: Level = Level::SECOND;
+
+    fn since(&self) -> Level {
+        let is_canceled = matches!(self.report, ProviderReport::Canceled { .. });
+        Feature::ProviderIncidents.level_if(is_canceled).max(Self::SINCE)
+    }
 
     fn needs(&self) -> Needs {
         Needs::Node
@@ -48,6 +54,13 @@ impl Rule for PaymentReport {
             ProviderReport::Authorized { reference } => {
                 if method.is_some_and(|method| method.reference.as_ref() == Some(reference)) {
                     authorized(draft, &mut order);
+                }
+            }
+            ProviderReport::Canceled { reference } => {
+                if order.unused_reference(provider) == Some(reference)
+                    && let Some(method) = &mut order.payment.method
+                {
+                    (method.reference, method.client_secret) = (None, None);
                 }
             }
             ProviderReport::NotAttempted { attempt } => {
@@ -83,12 +96,25 @@ impl Rule for PaymentReport {
     }
 }
 
+impl Order {
+    /// The provider's object with which the buyer can pay now, if no attempt is under way.
+    pub fn unused_reference(&self, provider: Provider) -> Option<&str> {
+        let waits =
+            (self.status, self.payment.status) == (Status::PaymentPending, PaymentStatus::Pending);
+        let method =
+            self.payment.method.as_ref().filter(|it| it.provider == provider && it.two_phase);
+        method.filter(|_| waits)?.reference.as_deref()
+    }
+}
+
 fn require_fields(report: &ProviderReport) -> Result<(), Refusal> {
     let name = |text: &str| field::text("/provider_ref", text, PROVIDER_REF_CHARS_MAX);
     let amount = |amount: i64| field::require(amount > 0, "/amount", "out_of_range");
     let charges = match report {
         ProviderReport::Charges(charges) | ProviderReport::Checked { charges, .. } => charges,
-        ProviderReport::Authorized { reference } => return name(reference),
+        ProviderReport::Authorized { reference } | ProviderReport::Canceled { reference } => {
+            return name(reference);
+        }
         ProviderReport::RefundRefused { code, .. } => {
             return field::text("/code", code, CODE_CHARS_MAX);
         }

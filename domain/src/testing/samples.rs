@@ -14,6 +14,7 @@ use crate::draw::outcome::row::{
 };
 use crate::image::row::{ImageFormat, SmallImage};
 use crate::mailing::Audience;
+use crate::payment::incident::Incidents;
 use crate::takings::{Sums, Takings};
 use crate::waitlist::row::EntryRemoval;
 
@@ -775,6 +776,12 @@ pub fn level_3_actions() -> Vec<Action> {
                 height: 156,
             },
         }),
+        Action::IncidentReport(incidents().0.remove(0).1),
+        Action::PaymentReport(PaymentReport {
+            order: ORDER,
+            provider: Provider::Stripe,
+            report: ProviderReport::Canceled { reference: "pi_163".into() },
+        }),
     ]
 }
 
@@ -815,4 +822,14 @@ pub fn shop_rows() -> (Takings, SmallImage) {
     let sums = vec![(money(0).currency, true, Sums { orders: 157, paid: 158, refunded: 159 })];
     let small = SmallImage { image: ImageId::new(160), small: ImageId::new(161) };
     (Takings { from: Millis::new(900_000), sums }, small)
+}
+
+/// A provider that refuses the key.
+pub fn incidents() -> Incidents {
+    let report = IncidentReport {
+        provider: Provider::Stripe,
+        subject: "key".into(),
+        code: Some("refused".into()),
+    };
+    Incidents(vec![(Millis::new(162), report)])
 }

@@ -48,6 +48,7 @@ const PLAIN: &[(&str, &str, &str)] = &[
     ("payment", "note", "what staff tell the buyer about a refund"),
     ("payment", "provider_ref", "names a payment"),
     ("payment", "reference", "names a payment"),
+    ("payment", "subject", "one of our codes"),
     ("product", "alt", "public"),
     ("product", "description", "public"),
     ("product", "image_url", "public"),

@@ -207,6 +207,7 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     let (takings, small) = firstcome_domain::testing::samples::shop_rows();
     memory.put(takings);
     memory.put(small);
+    memory.put(firstcome_domain::testing::samples::incidents());
 }
 
 /// Every row of one table.

@@ -961,6 +961,7 @@ fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
         record(&removal),
         record(&samples::shop_rows().0),
         record(&samples::shop_rows().1),
+        record(&samples::incidents()),
     ]
 }
 

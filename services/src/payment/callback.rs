@@ -19,6 +19,15 @@ pub struct Callback {
     pub claim: Claim,
 }
 
+/// Why a callback was not taken. The provider should send it again.
+#[derive(PartialEq, Eq, Debug)]
+pub enum CallbackError {
+    /// It is signed, but has no shape that we know.
+    Unreadable,
+    /// It only names an object, which could not be fetched.
+    Unavailable,
+}
+
 /// What is said to have happened at the provider.
 #[derive(PartialEq, Debug)]
 #[expect(missing_docs, reason = "each variant explains its fields")]
@@ -29,6 +38,8 @@ pub enum Claim {
     Authorized,
     /// The attempt is over, without money.
     Ended,
+    /// The same, and the provider's object cannot be used again.
+    Canceled,
     /// The money was taken, and this much of it is going back, if it says.
     Taken { refunded: Option<i64> },
     /// A refund stands like this.
@@ -53,7 +64,7 @@ impl Claim {
                 let waits = order.status == Status::PaymentPending;
                 is_current && waits && payment.status == PaymentStatus::Pending
             }
-            Self::Ended => {
+            Self::Ended | Self::Canceled => {
                 (is_confirming && payment.is_unknown) || payment.extra.open_at.contains(&provider)
             }
             // The answer to the confirmation is on its way.

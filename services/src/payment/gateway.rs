@@ -1,6 +1,6 @@
 //! The payment gateway trait: the requests that every provider takes, and its responses.
 //!
-//! A gateway translates; it decides nothing and keeps no state. Every call may be repeated, by this
+//! A gateway translates; it decides nothing and only notes failures. Every call may be repeated, by this
 //! node or by the next leader, and must then move no money a second time.
 
 use std::collections::BTreeMap;
@@ -19,11 +19,14 @@ use futures_util::future::{BoxFuture, ready};
 use http::HeaderMap;
 use zeroize::Zeroizing;
 
-use super::callback::{Callback, Claim};
-use super::limiter::Permit;
+use super::callback::{Callback, CallbackError, Claim};
+use super::incidents::Notes;
+use super::limiter::{Limiter, Permit};
 
 /// What a provider said, or why it said nothing that counts.
 pub(super) type Response<'a, T> = BoxFuture<'a, Result<T, CallError>>;
+
+pub(super) type CallbackResponse<'a> = BoxFuture<'a, Result<Option<Callback>, CallbackError>>;
 
 /// A payment provider, as one shop uses it.
 pub(super) trait Gateway: Send + Sync {
@@ -41,7 +44,19 @@ pub(super) trait Gateway: Send + Sync {
     }
 
     /// What a callback says about a payment, if anything.
-    fn parse_callback(&self, body: &[u8]) -> Option<Callback>;
+    fn read_callback<'a>(&'a self, _: &'a Limiter, _body: &'a [u8]) -> CallbackResponse<'a> {
+        Box::pin(ready(Ok(None)))
+    }
+
+    /// What has failed or worked since it was last recorded.
+    fn notes(&self) -> Option<&Notes> {
+        None
+    }
+
+    /// Whether it has canceled the object that [`Self::create`] made.
+    fn is_canceled<'a>(&'a self, _: &'a Permit<'a>, _name: &'a str) -> Response<'a, bool> {
+        Box::pin(ready(Ok(false)))
+    }
 
     /// Creates its object for a payment, if it is one that needs it before the buyer can pay.
     fn create<'a>(

@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use tokio_rustls::TlsConnector;
 
 use super::gateway::{CallError, Failure};
+use super::incidents::{KEY, Notes, REPLY};
 use super::limiter::Permit;
 use super::options::{PaymentSetupError, ProviderUrl};
 use crate::outbound::breaker::wait_ms;
@@ -34,12 +35,13 @@ pub(super) struct HttpClient {
     tls: Option<TlsConnector>,
     /// Of every request.
     headers: HeaderMap,
+    pub(super) notes: Notes,
 }
 
 /// One request.
 pub(super) struct Outgoing<'a> {
     /// What the provider's rate limits count it as.
-    endpoint: &'static str,
+    pub(super) endpoint: &'static str,
     method: Method,
     path: &'a str,
     key: Option<&'a str>,
@@ -91,11 +93,6 @@ pub(super) struct Reply {
 }
 
 impl Reply {
-    /// The typed body.
-    pub(super) fn json<T: DeserializeOwned>(&self) -> Result<T, CallError> {
-        serde_json::from_slice(&self.body).map_err(|_| unknown("reply_unreadable"))
-    }
-
     /// The provider failed. Only if it will replay that does the next try get a new key: after a
     /// read that failed, an earlier request with the old key may still be running.
     pub(super) const fn failure(&self) -> CallError {
@@ -149,7 +146,7 @@ impl HttpClient {
         if url.0.is_encrypted && tls.is_none() {
             return Err(PaymentSetupError::NoAuthorities);
         }
-        Ok(Self { url: url.0.clone(), tls, headers })
+        Ok(Self { url: url.0.clone(), tls, headers, notes: Notes::default() })
     }
 
     /// Sends a request when it is its turn. A 429 is an error, and slows its endpoint down.
@@ -190,7 +187,24 @@ impl HttpClient {
             permit.slow_down(endpoint, reply.retry_after);
             return Err(CallError { code: "busy", kind: Failure::Busy(reply.retry_after) });
         }
+        match reply.status.as_u16() {
+            200 => {
+                self.notes.worked(KEY);
+                self.notes.worked(endpoint);
+            }
+            401 => self.notes.failed(KEY, "secret_key_refused"),
+            400.. => {}
+            other => self.notes.failed(REPLY, &format!("http_{other}")),
+        }
         Ok(reply)
+    }
+
+    /// The typed body of a reply.
+    pub(super) fn json<T: DeserializeOwned>(&self, reply: &Reply) -> Result<T, CallError> {
+        serde_json::from_slice(&reply.body).inspect(|_| self.notes.worked(REPLY)).map_err(|_| {
+            self.notes.failed(REPLY, &format!("http_{}", reply.status.as_u16()));
+            unknown("reply_unreadable")
+        })
     }
 
     fn request(&self, outgoing: Outgoing<'_>) -> Result<Request<Full<Bytes>>, http::Error> {

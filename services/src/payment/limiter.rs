@@ -100,6 +100,11 @@ impl Limiter {
         Permit { limiter: self, kind, is_unsent: AtomicBool::new(true) }
     }
 
+    /// The same, only if there is room.
+    pub(super) fn try_permit(&self, kind: CallKind) -> Option<Permit<'_>> {
+        (self.room(kind) > 0).then(|| self.permit(kind))
+    }
+
     fn gate(&self, endpoint: &'static str) -> Arc<Pacer> {
         let mut endpoints = self.endpoints.lock();
         Arc::clone(endpoints.entry(endpoint).or_insert_with(|| Pacer::new(self.limits.rate).into()))

@@ -1,7 +1,8 @@
 //! Payment providers: charges, refunds and reconciliation.
 //!
 //! The rows say what a provider has to be asked ([`firstcome_domain::payment::Payment::next_call`]);
-//! the leader asks it ([`worker`]) and proposes what it said. No request handler talks to a provider.
+//! the leader asks it ([`worker`]) and proposes what it said. A request handler may read from a
+//! provider, but never changes anything there.
 //! Each call carries a key that depends on the payment alone, so a call that is repeated, by the same
 //! node or by another one, is the same call to the provider.
 //!
@@ -9,6 +10,7 @@
 //! - `options`, `credentials`: what the settings say, and the keys that they name
 //! - `limiter`, `http`: when a request may leave, and how it does
 //! - `callback`: which callbacks are worth a call
+//! - `incidents`, `alarms`: what an operator has to hear of
 //! - `worker`: what the leader does
 //! - `reconciler`: how the leader compares a provider's transactions with the orders
 
@@ -17,6 +19,7 @@ mod callback;
 mod credentials;
 mod gateway;
 mod http;
+mod incidents;
 mod limiter;
 mod options;
 mod reconciler;
@@ -38,7 +41,7 @@ use firstcome_domain::value::Money;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-pub use self::callback::{Callback, Claim};
+pub use self::callback::{Callback, CallbackError, Claim};
 pub use self::gateway::description;
 use self::gateway::{CallError, Checkout, Failure, Gateway};
 use self::limiter::Limiter;
@@ -54,6 +57,11 @@ use self::toss::Toss;
 pub use self::toss::attempt_of;
 pub use self::worker::{NOT_ATTEMPTED, PaymentWorker};
 use crate::outbound::breaker::{Breaker, BreakerState, BreakerView};
+
+/// How long a buyer waits to learn whether the provider has canceled their payment.
+const CHECK_TIME: Duration = Duration::from_secs(2);
+/// The pauses of calls that buyers wait for. They also find out when a refused account works again.
+const BUYER_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(15));
 
 /// The providers that a node can call.
 pub struct Providers {
@@ -75,7 +83,12 @@ struct Channel {
 impl Channel {
     fn new(gateway: Option<impl Gateway + 'static>, limiter: Limiter) -> Self {
         let gateway = gateway.map(|gateway| Box::new(gateway) as Box<dyn Gateway>);
-        Self { gateway, limiter, breakers: Default::default() }
+        let channel = Self { gateway, limiter, breakers: Default::default() };
+        for kind in [CallKind::Create, CallKind::Confirm] {
+            *channel.breaker(kind).lock() =
+                Breaker::pausing_between(BUYER_PAUSES.0, BUYER_PAUSES.1);
+        }
+        channel
     }
 
     fn sandbox() -> Self {
@@ -195,7 +208,20 @@ impl Providers {
     }
 
     /// What a callback says about a payment, if anything.
-    pub fn parse_callback(&self, provider: Provider, body: &[u8]) -> Option<Callback> {
-        self.gateway(provider)?.parse_callback(body)
+    pub async fn read_callback(
+        &self,
+        provider: Provider,
+        body: &[u8],
+    ) -> Result<Option<Callback>, CallbackError> {
+        let Some(gateway) = self.gateway(provider) else { return Ok(None) };
+        gateway.read_callback(&self.link(provider).limiter, body).await
+    }
+
+    /// Whether the provider says promptly that it has canceled its object for a payment.
+    pub async fn has_canceled(&self, provider: Provider, reference: &str) -> bool {
+        let permit = self.link(provider).limiter.try_permit(CallKind::Check);
+        let Some((gateway, permit)) = self.gateway(provider).zip(permit) else { return false };
+        tokio::time::timeout(CHECK_TIME, gateway.is_canceled(&permit, reference)).await
+            == Ok(Ok(true))
     }
 }

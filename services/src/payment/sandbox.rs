@@ -17,7 +17,6 @@ use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::{Charge, ChargeRefund, RefundEntry, RefundStatus};
 use futures_util::future::ready;
 
-use super::callback::Callback;
 use super::gateway::{
     CallError, Checkout, Failure, Gateway, PaymentState, Progress, ProviderRequest, RefundResult,
     Response,
@@ -40,11 +39,6 @@ pub(super) struct Sandbox;
 
 impl Gateway for Sandbox {
     fn checkout(&self, _: &Order) -> Option<Checkout<'_>> {
-        None
-    }
-
-    /// The route reads the sandbox's callbacks, whose body is part of the API.
-    fn parse_callback(&self, _: &[u8]) -> Option<Callback> {
         None
     }
 

@@ -8,6 +8,7 @@ mod objects;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 
 use firstcome_domain::Millis;
@@ -22,22 +23,25 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use serde::de::DeserializeOwned;
 use zeroize::Zeroizing;
 
-use self::objects::{ApiError, Dispute, ErrorBody, Expandable, Intent, Page, Refund};
-use super::callback::{Callback, Claim};
+use self::objects::{ApiError, Dispute, ErrorBody, Expandable, Intent, Page, Refund, Statuses};
+use super::callback::Claim;
 use super::credentials::{check_pair, read_secret, read_secrets};
 use super::gateway::{
-    CallError, ChargeList, ChargeRecord, Checkout, Created, Failure, Gateway, ListedCharge,
-    PaymentState, Progress, ProviderRequest, RefundResult, Response, description, name_in_path,
-    plain_code,
+    CallError, CallbackResponse, ChargeList, ChargeRecord, Checkout, Created, Failure, Gateway,
+    ListedCharge, PaymentState, Progress, ProviderRequest, RefundResult, Response, description,
+    name_in_path, plain_code,
 };
 use super::http::{Content, HttpClient, Outgoing, with_retries};
-use super::limiter::Permit;
+use super::incidents::{Notes, STATUS};
+use super::limiter::{Limiter, Permit};
 use super::options::{PaymentSetupError, StripeOptions};
 
 /// Without it, the account's default version applies, and any request may break when that moves.
 const API_VERSION: &str = "2026-12-16.endive";
 /// How long Stripe may take. A timeout is looked up, so it need not be generous.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
+/// Twelve digits, for cards. Stripe itself refuses those that take less.
+const AMOUNT_MAX: i64 = 999_999_999_999;
 /// A refund may fail for 30 days.
 const REFUND_FAILS_MS: i64 = 31 * 24 * 60 * 60 * 1_000;
 /// Reasons of declines that a buyer can do something about; others are `card_declined`.
@@ -55,6 +59,13 @@ const DECLINED: &[&str] = &[
     "stolen_card",
     "withdrawal_count_limit_exceeded",
 ];
+/// Refusals of a capture that concern one payment.
+const NOT_CAPTURABLE: [&str; 4] = [
+    "payment_intent_unexpected_state",
+    "charge_expired_for_capture",
+    "amount_too_large",
+    "resource_missing",
+];
 /// The code of a 403: a restricted key lacks a permission.
 const PERMISSION_MISSING: &str = "permission_missing";
 const INTENTS: &str = "/v1/payment_intents";
@@ -67,6 +78,8 @@ pub(super) struct Stripe {
     client_key: String,
     /// Of callbacks. There are two while one replaces the other.
     webhook_secrets: Vec<Zeroizing<String>>,
+    /// Wrong signatures in a row, of snapshot events and of thin ones.
+    mismatches: [AtomicU32; 2],
 }
 
 /// What Stripe said to a request that it understood.
@@ -77,10 +90,10 @@ impl Gateway for Stripe {
     /// here (<https://docs.stripe.com/currencies>). Stripe refuses the rest itself.
     fn refusal(&self, Money { amount, currency }: Money) -> Option<Unpayable> {
         let (least, most) = match currency.as_str() {
-            "AUD" | "CAD" | "CHF" | "EUR" | "JPY" | "NZD" | "SGD" | "USD" => (50, 99_999_999),
-            "GBP" => (30, 99_999_999),
+            "AUD" | "CAD" | "CHF" | "EUR" | "JPY" | "NZD" | "SGD" | "USD" => (50, AMOUNT_MAX),
+            "GBP" => (30, AMOUNT_MAX),
             "COP" | "IDR" | "INR" => (1, i64::MAX),
-            _ => (1, 99_999_999),
+            _ => (1, AMOUNT_MAX),
         };
         let too_small = (amount < least).then_some(Unpayable::AmountTooSmall);
         too_small.or((amount > most).then_some(Unpayable::AmountTooLarge))
@@ -92,12 +105,21 @@ impl Gateway for Stripe {
 
     fn is_authentic(&self, headers: &HeaderMap, body: &[u8], now: Millis) -> bool {
         let header = headers.get("stripe-signature").and_then(|value| value.to_str().ok());
-        let secrets = self.webhook_secrets.iter().map(|secret| secret.as_bytes());
-        header.is_some_and(|header| callback::is_signed(header, body, secrets, now))
+        header.is_some_and(|header| self.verify(header, body, now))
     }
 
-    fn parse_callback(&self, body: &[u8]) -> Option<Callback> {
-        callback::parse_callback(body)
+    fn read_callback<'a>(&'a self, limiter: &'a Limiter, body: &'a [u8]) -> CallbackResponse<'a> {
+        Box::pin(self.read_event(limiter, body))
+    }
+
+    fn notes(&self) -> Option<&Notes> {
+        Some(&self.http.notes)
+    }
+
+    fn is_canceled<'a>(&'a self, permit: &'a Permit<'a>, name: &'a str) -> Response<'a, bool> {
+        Box::pin(async move {
+            Ok(self.intent(permit, name).await?.is_some_and(|it| it.status == "canceled"))
+        })
     }
 
     /// Without a key: if a reply gets lost, a second object does no harm, because nobody ever sees the
@@ -138,6 +160,9 @@ impl Gateway for Stripe {
                 }
                 (code, param) => {
                     tracing::error!(%payment, code, param, "Stripe refused to create a payment");
+                    // An error that names a parameter may concern this order alone.
+                    let subject = if param.is_some() { STATUS } else { "create" };
+                    self.http.notes.failed(subject, code.or(param).unwrap_or("create_refused"));
                     Err(CallError::refused("create_refused"))
                 }
             }
@@ -156,7 +181,12 @@ impl Gateway for Stripe {
                 Ok(intent) => bare_charge(&intent).map_or(Progress::Processing, Progress::Captured),
                 Err((StatusCode::PAYMENT_REQUIRED, error)) => declined(&error),
                 // It is not ready to be captured: a look-up shows why.
-                Err(_) => Progress::Processing,
+                Err((_, ApiError { code, .. })) => {
+                    if let Some(code) = code.filter(|it| !NOT_CAPTURABLE.contains(&it.as_str())) {
+                        self.http.notes.failed("capture", &code);
+                    }
+                    Progress::Processing
+                }
             })
         })
     }
@@ -351,6 +381,7 @@ impl Stripe {
             http: HttpClient::new(&options.url, headers)?,
             client_key: options.client_key.clone(),
             webhook_secrets,
+            mismatches: Default::default(),
         })
     }
 
@@ -433,16 +464,25 @@ impl Stripe {
         permit: &Permit<'_>,
         request: Outgoing<'_>,
     ) -> Result<ApiResult<T>, CallError> {
+        let endpoint = request.endpoint;
         let reply = self.http.send(permit, request).await?;
         let failed = |code, kind| Err(CallError { code, kind });
         match reply.status {
-            StatusCode::OK => reply.json().map(Ok),
+            StatusCode::OK => {
+                if let Some(status) = self.http.json::<Statuses>(&reply)?.unknown() {
+                    self.http.notes.failed(STATUS, &status);
+                }
+                self.http.json(&reply).map(Ok)
+            }
             StatusCode::UNAUTHORIZED => failed("secret_key_refused", Failure::Misconfigured),
-            StatusCode::FORBIDDEN => failed(PERMISSION_MISSING, Failure::Misconfigured),
+            StatusCode::FORBIDDEN => {
+                self.http.notes.failed(endpoint, PERMISSION_MISSING);
+                failed(PERMISSION_MISSING, Failure::Misconfigured)
+            }
             // The first request with the same key is not done yet.
             StatusCode::CONFLICT => failed("busy", Failure::Busy(reply.retry_after)),
             status if status.is_client_error() => {
-                reply.json().map(|ErrorBody { error }| Err((status, error)))
+                self.http.json(&reply).map(|ErrorBody { error }| Err((status, error)))
             }
             _ => Err(reply.failure()),
         }

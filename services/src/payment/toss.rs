@@ -23,17 +23,20 @@ use http::{HeaderMap, HeaderValue, StatusCode, header};
 use serde::de::DeserializeOwned;
 use serde_json::json;
 
-use self::codes::{ALREADY_DONE, DECLINED, KEY_IN_USE, KEY_REFUSED, LATER, NOT_FOUND, TEMPORARY};
+use self::codes::{
+    ACCOUNT, ALREADY_DONE, DECLINED, KEY_IN_USE, KEY_REFUSED, LATER, NOT_FOUND, TEMPORARY,
+};
 pub use self::objects::attempt_of;
-use self::objects::{ErrorBody, NO_DEPOSITS, Payment, Transaction, order_id, unlisted};
-use super::callback::Callback;
+use self::objects::{ErrorBody, NO_DEPOSITS, Payment, Transaction, order_id};
 use super::credentials::{check_pair, read_secret};
 use super::gateway::{
-    CallError, ChargeList, ChargeRecord, Checkout, Failure, Gateway, ListedCharge, PaymentState,
-    Progress, ProviderRequest, RefundResult, Response, name_in_path, plain_code,
+    CallError, CallbackResponse, ChargeList, ChargeRecord, Checkout, Failure, Gateway,
+    ListedCharge, PaymentState, Progress, ProviderRequest, RefundResult, Response, name_in_path,
+    plain_code,
 };
 use super::http::{Content, HttpClient, Outgoing, with_retries};
-use super::limiter::Permit;
+use super::incidents::{KEY, Notes, STATUS};
+use super::limiter::{Limiter, Permit};
 use super::options::{PaymentSetupError, TossOptions};
 
 /// Toss asks for 60 seconds, for a confirmation and for a list of transactions.
@@ -64,8 +67,12 @@ impl Gateway for Toss {
         Some(Checkout { client_key: &self.client_key, order_id: Some(next), email_chars_max: 100 })
     }
 
-    fn parse_callback(&self, body: &[u8]) -> Option<Callback> {
-        objects::parse_callback(body)
+    fn read_callback<'a>(&'a self, _: &'a Limiter, body: &'a [u8]) -> CallbackResponse<'a> {
+        Box::pin(async { Ok(objects::parse_callback(body)) })
+    }
+
+    fn notes(&self) -> Option<&Notes> {
+        Some(&self.http.notes)
     }
 
     fn confirm<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, Progress> {
@@ -82,11 +89,14 @@ impl Gateway for Toss {
                 }
                 Ok(found) => self.progress(request, &found).await,
                 Err(code) if DECLINED.contains(&code.as_str()) => {
+                    if ACCOUNT.contains(&code.as_str()) {
+                        self.http.notes.failed("confirm", &code);
+                    }
                     Ok(Progress::declined(&plain_code(&code), false))
                 }
                 Err(code) => {
                     if !ALREADY_DONE.contains(&code.as_str()) {
-                        unlisted("code", &code);
+                        self.unlisted(&code);
                     }
                     Ok(Progress::Processing)
                 }
@@ -146,6 +156,17 @@ impl Gateway for Toss {
             // Without an amount Toss cancels the balance, which may have changed since it was read.
             if amount < charge.amount {
                 body["cancelAmount"] = amount.into();
+                // Toss counts the rest as taxed. A payment made without a tax-free part has none to give back.
+                let ours = request.order.refund_tax_free(refund.id).unwrap_or_default();
+                let tax_free = match found.tax_free_amount {
+                    Some(left) => ours.max(amount - (charge.kept() - left)).min(left),
+                    None if request.order.tax() > 0 => ours,
+                    None => 0,
+                }
+                .min(amount);
+                if tax_free > 0 {
+                    body["taxFreeAmount"] = tax_free.into();
+                }
             }
             let (path, key) = (cancel_path(name)?, request.refund_key(refund));
             let cancel = Outgoing::post("cancel", &path, Content::Json(body)).keyed(&key);
@@ -239,24 +260,40 @@ impl Toss {
         found: &Payment,
     ) -> Result<Progress, CallError> {
         if found.status != "WAITING_FOR_DEPOSIT" {
-            return in_currency_of(request.order, found)?.progress();
+            return in_currency_of(request.order, found)?
+                .progress()
+                .map_err(|status| self.unlisted(status));
         }
         // Without a key, under which Toss would replay a failure. No money can move.
         let (path, body) = (cancel_path(&found.key)?, json!({ "cancelReason": NO_DEPOSITS }));
         let cancel = Outgoing::post("cancel", &path, Content::Json(body));
         match self.send::<Payment>(request.permit, cancel).await {
-            Ok(Ok(closed)) => closed.progress(),
+            Ok(Ok(closed)) => closed.progress().map_err(|status| self.unlisted(status)),
             // The confirmation went through, so whatever failed here is to be looked up.
             _ => Ok(Progress::Processing),
         }
     }
 
+    /// Toss said something that this release does not know.
+    fn unlisted(&self, word: &str) -> CallError {
+        self.http.notes.failed(STATUS, word);
+        CallError::refused("unlisted_code")
+    }
+
     /// A payment by its key, or by `orders/` and our name for it.
     async fn payment(&self, permit: &Permit<'_>, name: &str) -> Result<Option<Payment>, CallError> {
-        match self.send(permit, Outgoing::get("retrieve", &format!("/v1/payments/{name}"))).await? {
-            Ok(found) => Ok(Some(found)),
+        match self
+            .send::<Payment>(permit, Outgoing::get("retrieve", &format!("/v1/payments/{name}")))
+            .await?
+        {
+            Ok(found) => {
+                if let Some(status) = found.unknown_cancel_status() {
+                    self.unlisted(status);
+                }
+                Ok(Some(found))
+            }
             Err(code) if NOT_FOUND.contains(&code.as_str()) => Ok(None),
-            Err(code) => Err(unlisted("code", &code)),
+            Err(code) => Err(self.unlisted(&code)),
         }
     }
 
@@ -268,12 +305,12 @@ impl Toss {
         let reply = self.http.send(permit, request).await?;
         let failed = |code, kind| Err(CallError { code, kind });
         if reply.status == StatusCode::OK {
-            return reply.json().map(Ok);
+            return self.http.json(&reply).map(Ok);
         }
         if !reply.status.is_client_error() {
             return Err(reply.failure());
         }
-        let ErrorBody { code } = reply.json()?;
+        let ErrorBody { code } = self.http.json(&reply)?;
         match code.as_str() {
             KEY_IN_USE => failed("busy", Failure::Busy(reply.retry_after)),
             code if LATER.contains(&code) => {
@@ -283,6 +320,7 @@ impl Toss {
                 failed(reply.code_of_temporary_error(), Failure::Unknown)
             }
             code if KEY_REFUSED.contains(&code) => {
+                self.http.notes.failed(KEY, code);
                 failed("secret_key_refused", Failure::Misconfigured)
             }
             _ => Ok(Err(code)),

@@ -23,7 +23,7 @@ use futures_util::stream::FuturesUnordered;
 
 pub use self::call::NOT_ATTEMPTED;
 use self::call::ProviderCall;
-use super::Providers;
+use super::{Providers, incidents};
 use crate::after_restore::runs_effects;
 use crate::outbound::breaker::Attempt;
 
@@ -56,8 +56,12 @@ impl PaymentWorker {
         Self { node, keyring, providers }
     }
 
-    /// Calls for as long as the node runs. Never returns.
+    /// Calls, and records incidents, for as long as the node runs. Never returns.
     pub async fn run(&self) {
+        tokio::join!(self.call(), incidents::record_notes(&self.node, &self.providers));
+    }
+
+    async fn call(&self) {
         let mut calls = FuturesUnordered::new();
         let mut in_flight = InFlight::new();
         loop {

@@ -32,8 +32,10 @@ const TOSS_POLICY: &str = "default-src 'none'; script-src 'self' https://*.tossp
 const STRIPE_SCRIPT: &str = "https://js.stripe.com/v3/";
 const STRIPE_POLICY: &str = "default-src 'none'; \
     script-src 'self' https://js.stripe.com https://*.js.stripe.com; \
-    frame-src https://js.stripe.com https://*.js.stripe.com https://hooks.stripe.com; \
-    connect-src 'self' https://api.stripe.com; form-action 'self'; style-src 'self' 'unsafe-inline'; \
+    frame-src https://js.stripe.com https://*.js.stripe.com https://hooks.stripe.com \
+    https://link.com https://*.link.com; \
+    connect-src 'self' https://api.stripe.com https://link.com https://*.link.com; \
+    form-action 'self'; style-src 'self' 'unsafe-inline'; \
     img-src 'self' data: https:; base-uri 'none'; frame-ancestors 'none'";
 
 /// The field with the address that the provider returned to, with its query.
@@ -64,14 +66,16 @@ pub(super) fn choices(v: &Visit, order: &OrderBody, methods: &[MethodBody]) -> M
             (button("sandbox", "declined", &text!(v, "checkout-try-declined-card")))
         }
     };
+    let is_suspended = methods.iter().any(|it| it.suspended);
     let transfer = v.shop.details.payment_instructions.as_ref().map(|it| transfer(v, order, it));
     html! {
         @for refusal in refusals { p.hint { (word(v, &refusal.code)) } }
+        @if is_suspended { p.waiting { (text!(v, "checkout-suspended")) } }
         @if !buttons.0.is_empty() {
             div.steps { (buttons) }
             @if let Some(transfer) = transfer { details { summary { (text!(v, "checkout-transfer")) } (transfer) } }
         } @else if let Some(transfer) = transfer { h2 { (text!(v, "checkout-transfer")) } (transfer) }
-        @else {
+        @else if !is_suspended {
             div.waiting { p { (text!(v, "checkout-no-methods", id = order.name())) } (legal::seller(v, &v.shop.details.seller)) }
         }
     }
@@ -165,7 +169,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let back = format!("/orders/{id}");
     let (checkout, script, policy) = match (payment.checkout, &payment.provider) {
         (Some(checkout), Some(PaymentProvider::Toss)) => (checkout, TOSS_SCRIPT, TOSS_POLICY),
-        (Some(checkout), Some(PaymentProvider::Stripe)) => (checkout, STRIPE_SCRIPT, STRIPE_POLICY),
+        (Some(checkout), Some(PaymentProvider::Stripe)) if checkout.client_secret.is_some() => {
+            (checkout, STRIPE_SCRIPT, STRIPE_POLICY)
+        }
         _ => return Ok(Page::Redirect(back)),
     };
     let name = &checkout.order_name;
@@ -177,7 +183,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             div #checkout data-provider=[&payment.provider] data-client-key=(checkout.client_key)
                 data-client-secret=[checkout.client_secret] data-order-id=[checkout.provider_order_id]
                 data-amount=(order.total.amount) data-name=(name) data-email=[checkout.customer_email]
-                data-back=(back)
+                data-tax-free=[checkout.tax_free_amount] data-back=(back)
                 data-done={ (back) "/confirmations/" (form::new_key()) } {
                 div #card {}
                 p.refused role="alert" hidden {

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::payment::{CheckoutBody, Confirmation, NewPayment, PaymentBody};
-use firstcome_domain::command::{PaymentBegin, PaymentSelect};
+use firstcome_domain::command::{PaymentBegin, PaymentReport, PaymentSelect, ProviderReport};
 use firstcome_domain::id::{OrderId, PaymentId};
 use firstcome_domain::order::{Order, PaymentStatus, Status};
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Money;
-use firstcome_domain::{Action, Done, Outcome, Revision, View as _};
+use firstcome_domain::{Action, Actor, Command, Done, Feature, Outcome, Revision, View};
 use firstcome_raft::{Executed, Reply};
 use firstcome_secrets::account::UnlockedAccount;
 use firstcome_services::payment::{NOT_ATTEMPTED, Providers, TOKENS, attempt_of, description};
@@ -108,6 +108,9 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
     if order.is_none() {
         order = call.read_current(|view| view.get::<Order>(id)).await?.value;
     }
+    if let Some(order) = &order {
+        replace_if_canceled(&call, order).await?;
+    }
     let make = || {
         let command = select_command(call.json()?, &call, id)?;
         require_payable(&call, &command, order.as_deref())?;
@@ -150,6 +153,27 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
     Ok(answer.located(format!("/v1/payments/{}", chosen.payment_id())))
 }
 
+/// A buyer who chooses the same provider again may come from a form that did not load, because the
+/// provider has canceled the payment. Its callback says so too, but may be late or not set up.
+async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> {
+    let caller = call.caller()?.id;
+    if let Some(provider) = provider_of(&call.json::<NewPayment>()?.provider)
+        && let Some(reference) = order.unused_reference(provider)
+        && order.customer == caller
+        && !call.is_repeat(caller.to_string().as_bytes())?
+        && call.read_applied(View::level)?.value.has(Feature::ProviderIncidents)
+        && call.app.options.payments.has_canceled(provider, reference).await
+    {
+        let report = ProviderReport::Canceled { reference: reference.to_owned() };
+        let action = Action::PaymentReport(PaymentReport { order: order.id, provider, report });
+        call.app
+            .node
+            .propose(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
+            .await?;
+    }
+    Ok(())
+}
+
 /// Refuses a provider whose documents say that it does not take the total of the caller's order. The
 /// rules refuse a currency that it lacks, and an order that cannot be paid.
 fn require_payable(call: &Call, ask: &PaymentSelect, order: Option<&Order>) -> Result<(), Problem> {
@@ -189,10 +213,14 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     let owner = if sealed.is_some() { call.data_key(order.customer)? } else { None };
     let secret =
         owner.zip(sealed).and_then(|(key, it)| key.open_client_secret(order.payment_id(), it));
+    // In a shop that has set no tax rate, a rate of 0 says nothing.
+    let has_rates =
+        order.tax() > 0 || call.read_applied(View::shop)?.value.profile.tax_basis_points.is_some();
     Ok(body.with_checkout(CheckoutBody {
         client_key: checkout.client_key.to_owned(),
         provider_order_id: checkout.order_id,
         client_secret: secret,
+        tax_free_amount: Some(order.tax_free()).filter(|amount| has_rates && *amount > 0),
         order_name: description(order),
         customer_email: email.map(|email| email.as_str().to_owned()),
     }))

@@ -15,8 +15,8 @@ use firstcome_domain::order::Order;
 use firstcome_domain::order::row::{OrdersByCharge, charge_key};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::payment::{Call as ProviderCall, Provider};
-use firstcome_domain::{Action, Actor, Permission, View as _};
-use firstcome_services::payment::{Callback, Claim};
+use firstcome_domain::{Action, Actor, Feature, Permission, View as _};
+use firstcome_services::payment::{Callback, CallbackError, Claim};
 use firstcome_storage::query::ReadView;
 
 use super::payment::provider_of;
@@ -36,6 +36,7 @@ const WEBHOOK: Spec = Spec {
     budget: Budget::Callback,
     key: KeyRule::Unused,
     status: 200,
+    codes: &[Code::ProviderUnavailable],
     ..Spec::POST
 };
 
@@ -59,7 +60,12 @@ async fn webhook(call: Call) -> Result<ApiResponse, Problem> {
         let payment = call.json::<SandboxCallback>()?.payment_id.parse().ok();
         Some(Callback { payment, name: String::new(), claim: Claim::Changed })
     } else {
-        payments.parse_callback(provider, &call.body)
+        payments.read_callback(provider, &call.body).await.map_err(|error| match error {
+            CallbackError::Unreadable => {
+                Problem::new(Code::MalformedJson).detail("This event cannot be read.")
+            }
+            CallbackError::Unavailable => Problem::new(Code::ProviderUnavailable),
+        })?
     };
     if let Some(event) = event {
         // Rows that lag behind could take news for old, and the provider does not say it twice.
@@ -76,6 +82,13 @@ async fn webhook(call: Call) -> Result<ApiResponse, Problem> {
 fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Action> {
     let order = order_of(rows, &event)?;
     let payment = &order.payment;
+    if event.claim == Claim::Canceled
+        && order.unused_reference(provider) == Some(&event.name)
+        && rows.level().has(Feature::ProviderIncidents)
+    {
+        let report = ProviderReport::Canceled { reference: event.name };
+        return Some(Action::PaymentReport(PaymentReport { order: order.id, provider, report }));
+    }
     if !event.claim.is_new(&order, provider, &event.name) {
         return None;
     }

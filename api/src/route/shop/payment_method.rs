@@ -7,6 +7,7 @@ use firstcome_domain::field;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::value::{Currency, Money};
+use firstcome_services::payment::alarms::refuses_account;
 
 use crate::limit::budget::Budget;
 use crate::openapi::spec::{Form, Reads, Spec, parameter};
@@ -45,17 +46,21 @@ pub(crate) fn register(routes: Routes) -> Routes {
 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let (payments, total) = (&call.app.options.payments, total(&call)?);
-    let shown = |provider: Provider| {
+    let now = call.now();
+    let refusing =
+        call.read_applied(|rows| Provider::ALL.map(|it| refuses_account(rows, it, now)))?.value;
+    let shown = |(provider, is_refusing): (Provider, bool)| {
         let is_offered = payments.offers(provider);
         let refusal = total.filter(|_| is_offered).and_then(|it| payments.refusal(provider, it));
         MethodBody {
             object: "payment_method".into(),
             provider: provider.as_str().into(),
-            available: is_offered && refusal.is_none(),
+            available: is_offered && refusal.is_none() && !is_refusing,
+            suspended: is_offered && is_refusing,
             reason: refusal.map(Unpayable::as_str).map(Into::into),
         }
     };
-    let data = Provider::ALL.into_iter().map(shown).collect();
+    let data = Provider::ALL.into_iter().zip(refusing).map(shown).collect();
     ApiResponse::json(call.route, &MethodsBody { object: "list".into(), data, next_cursor: None })
 }
 

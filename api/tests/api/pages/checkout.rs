@@ -154,3 +154,21 @@ async fn a_return_into_a_logged_out_browser_keeps_its_query() {
         other.shows("<h1>Paid</h1>");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn stripes_form_may_load_link() {
+    let stripe = Provider::stripe().await;
+    let site = shop_with(&stripe.options()).await;
+    let (browser, _) = checkout(&site, "js.stripe.com").await;
+    let page = site
+        .get(&browser.path)
+        .header("cookie", &format!("__Host-fc_at={}", site.customer(1)))
+        .send()
+        .await;
+    let rules = page.header("content-security-policy").unwrap().split("; ");
+    let with_link = rules.filter(|it| it.contains("https://link.com https://*.link.com"));
+    assert_eq!(
+        with_link.filter_map(|it| it.split(' ').next()).collect::<Vec<_>>(),
+        ["frame-src", "connect-src"]
+    );
+}

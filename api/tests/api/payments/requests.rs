@@ -54,7 +54,7 @@ async fn a_permanent_refusal_names_its_cause() {
     for (amount, currency, code) in [
         (49, "USD", "amount_too_small"),
         (100, "KRW", "amount_too_small"),
-        (100_000_000, "KRW", "amount_too_large"),
+        (1_000_000_000_000, "KRW", "amount_too_large"),
         (5_000, "CUP", "currency_not_supported"),
     ] {
         let mut buyer = shop.buyer_at(amount, currency).await;
@@ -86,7 +86,8 @@ async fn a_provider_that_cannot_take_an_amount_is_not_offered() {
         ("amount=50&currency=USD", "stripe", None),
         ("amount=99999999&currency=USD", "stripe", None),
         ("amount=49&currency=USD", "stripe", Some("amount_too_small")),
-        ("amount=100000000&currency=KRW", "stripe", Some("amount_too_large")),
+        ("amount=100000000&currency=KRW", "stripe", None),
+        ("amount=1000000000000&currency=KRW", "stripe", Some("amount_too_large")),
         ("amount=1500&currency=EUR", "toss", Some("currency_not_supported")),
     ] {
         let methods = shop.site.get(&format!("/v1/payment-methods?{query}")).send().await.is(200);

@@ -60,6 +60,8 @@ pub(crate) struct Stripe {
     events: Vec<Value>,
     /// The status that a new refund has.
     pub(crate) refund_status: &'static str,
+    /// The `case_type` of disputes.
+    pub(crate) case_type: &'static str,
     /// The resources that the key has no permission for, such as `refunds`.
     pub(crate) forbidden: Vec<&'static str>,
     /// The version of requests without `Stripe-Version`.
@@ -75,6 +77,7 @@ impl Provider<Stripe> {
             disputes: BTreeMap::new(),
             events: Vec::new(),
             refund_status: "succeeded",
+            case_type: "chargeback",
             forbidden: Vec::new(),
             default_version: VERSION,
             now: 0,

@@ -20,6 +20,8 @@ pub(crate) struct Payment {
     pub(crate) status: &'static str,
     pub(crate) total: i64,
     pub(crate) balance: i64,
+    /// The part of the balance that has no tax.
+    pub(crate) tax_free: i64,
     /// Whether the buyer pays by a deposit, and not by card.
     pub(crate) is_virtual_account: bool,
     /// Not so for escrow and some debit cards.
@@ -70,6 +72,7 @@ impl Toss {
             status: "IN_PROGRESS",
             total: amount,
             balance: amount,
+            tax_free: 0,
             is_virtual_account: false,
             is_partial_cancelable: true,
             cancels: Vec::new(),
@@ -160,6 +163,7 @@ impl Toss {
             "version": "2022-11-16", "mId": "shop", "type": "NORMAL", "paymentKey": key,
             "orderId": payment.order_id, "status": payment.status, "method": method,
             "totalAmount": payment.total, "balanceAmount": payment.balance, "currency": "KRW",
+            "taxFreeAmount": payment.tax_free,
             "approvedAt": payment.approved_at, "useEscrow": false,
             "isPartialCancelable": payment.is_partial_cancelable,
             "lastTransactionKey": last.map(|it| &it["transactionKey"]),

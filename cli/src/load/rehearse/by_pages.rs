@@ -167,6 +167,7 @@ impl Way for ByPages {
                 client_secret: data("client-secret"),
                 order_name: data("name")?,
                 customer_email: data("email"),
+                tax_free_amount: data("tax-free").and_then(|it| it.parse().ok()),
             };
             Some(Checkout { path: data("done")?, amount: data("amount")?.parse().ok()?, form })
         };

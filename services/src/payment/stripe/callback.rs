@@ -1,28 +1,107 @@
 //! Stripe's callbacks: their signature, and what each kind of event claims.
 
+use std::sync::atomic::Ordering::Relaxed;
+
 use firstcome_domain::Millis;
+use firstcome_domain::payment::CallKind;
 use firstcome_secrets::keys::mac;
 use hmac::Mac as _;
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::Stripe;
 use super::objects::{Dispute, Refund, payment_in};
-use crate::payment::callback::{Callback, Claim};
+use crate::payment::callback::{Callback, CallbackError, Claim};
+use crate::payment::gateway::name_in_path;
+use crate::payment::http::Outgoing;
+use crate::payment::incidents::{EVENT, SIGNATURE, THIN_SIGNATURE};
+use crate::payment::limiter::Limiter;
 
 /// A callback that is older, or from the future, is not taken.
 const TOLERANCE_SECONDS: u64 = 300;
+/// Anyone can send a wrong signature, so it takes this many in a row to raise the alarm.
+const MISMATCHES_MIN: u32 = 3;
+
+impl Stripe {
+    /// Checks a signature, and notes when none is right any more.
+    pub(super) fn verify(&self, header: &str, body: &[u8], now: Millis) -> bool {
+        let is_right =
+            is_signed(header, body, self.webhook_secrets.iter().map(|it| it.as_bytes()), now);
+        let is_thin = str::from_utf8(body).is_ok_and(|text| text.contains("\"v2.core.event\""));
+        let (subject, code) =
+            if is_thin { (THIN_SIGNATURE, "thin") } else { (SIGNATURE, "snapshot") };
+        let mismatches = &self.mismatches[usize::from(is_thin)];
+        if is_right {
+            mismatches.store(0, Relaxed);
+            self.http.notes.worked(subject);
+        } else if header.contains("v1=") && mismatches.fetch_add(1, Relaxed) >= MISMATCHES_MIN - 1 {
+            self.http.notes.failed(subject, code);
+        }
+        is_right
+    }
+
+    /// Reads a snapshot event, which has its object, or a thin one, whose object is fetched.
+    pub(super) async fn read_event(
+        &self,
+        limiter: &Limiter,
+        body: &[u8],
+    ) -> Result<Option<Callback>, CallbackError> {
+        let event: Value = serde_json::from_slice(body).unwrap_or_default();
+        let kind = event["type"].as_str().map(|kind| kind.trim_start_matches("v1."));
+        let unreadable = || {
+            self.http.notes.failed(EVENT, &kind.unwrap_or("no_type").replace('.', "_"));
+            CallbackError::Unreadable
+        };
+        let kind = kind.ok_or_else(unreadable)?;
+        let Some(resource) = resource_of(kind) else { return Ok(None) };
+        let object = match (&event["data"]["object"], event["related_object"]["id"].as_str()) {
+            (Value::Null, Some(id)) => {
+                let path =
+                    format!("/v1/{resource}/{}", name_in_path(id).map_err(|_| unreadable())?);
+                let permit =
+                    limiter.try_permit(CallKind::Check).ok_or(CallbackError::Unavailable)?;
+                let fetched = self.send(&permit, Outgoing::get("retrieve", &path)).await;
+                &fetched.map_err(|_| CallbackError::Unavailable)?.map_err(|_| unreadable())?
+            }
+            (object, _) => object,
+        };
+        let payment = payment_in(&Deserialize::deserialize(&object["metadata"]).ok().flatten());
+        let name =
+            match object.get(if resource == "payment_intents" { "id" } else { "payment_intent" }) {
+                Some(name) => {
+                    name.get("id").unwrap_or(name).as_str().unwrap_or_default().to_owned()
+                }
+                None if payment.is_some() => String::new(),
+                None => return Err(unreadable()),
+            };
+        Ok(claim_of(kind, object).map(|claim| Callback { payment, name, claim }))
+    }
+}
+
+/// Where the object of an event is, if that kind of event matters here.
+fn resource_of(kind: &str) -> Option<&'static str> {
+    Some(match kind.rsplit_once('.')? {
+        (
+            "payment_intent",
+            "amount_capturable_updated" | "succeeded" | "canceled" | "payment_failed",
+        ) => "payment_intents",
+        ("charge", "refunded") => "charges",
+        ("refund" | "charge.refund", _) => "refunds",
+        ("charge.dispute", _) => "disputes",
+        _ => return None,
+    })
+}
 
 /// What an event says about a payment. The shape of an event follows the API version of the webhook
 /// endpoint, not ours, so one that cannot be read in full still counts as a change.
-pub(super) fn parse_callback(body: &[u8]) -> Option<Callback> {
-    let event: Value = serde_json::from_slice(body).ok()?;
-    let (kind, object) = (event["type"].as_str().unwrap_or_default(), &event["data"]["object"]);
-    let claim = match kind {
+fn claim_of(kind: &str, object: &Value) -> Option<Claim> {
+    Some(match kind {
         "payment_intent.amount_capturable_updated" if object["status"] == "requires_capture" => {
             Claim::Authorized
         }
         "payment_intent.succeeded" => Claim::Taken { refunded: None },
-        "payment_intent.canceled" | "payment_intent.payment_failed" => Claim::Ended,
+        "payment_intent.canceled" => Claim::Canceled,
+        "payment_intent.payment_failed" => Claim::Ended,
         // It is also sent when money that was only set aside is released.
         "charge.refunded" if object["captured"] != false => {
             Claim::Taken { refunded: Some(object["amount_refunded"].as_i64().unwrap_or(-1)) }
@@ -34,15 +113,12 @@ pub(super) fn parse_callback(body: &[u8]) -> Option<Callback> {
             Dispute::deserialize(object).map_or(Claim::Changed, |dispute| dispute.claim())
         }
         _ => return None,
-    };
-    let name = if kind.starts_with("payment_intent.") { "id" } else { "payment_intent" };
-    let payment = payment_in(&Deserialize::deserialize(&object["metadata"]).ok().flatten());
-    Some(Callback { payment, name: object[name].as_str().unwrap_or_default().to_owned(), claim })
+    })
 }
 
 /// Checks `t=SECONDS,v1=HEX,...`: one of the signatures must be that of `SECONDS.BODY` with one of the
 /// secrets.
-pub(super) fn is_signed<'s>(
+fn is_signed<'s>(
     header: &str,
     body: &[u8],
     secrets: impl Iterator<Item = &'s [u8]>,

@@ -59,6 +59,8 @@ pub(super) struct Dispute {
     pub(super) id: String,
     amount: i64,
     status: String,
+    #[serde(default)]
+    payment_method_details: serde_json::Value,
     pub(super) payment_intent: Option<Expandable<Intent>>,
 }
 
@@ -154,10 +156,11 @@ impl Refund {
 
 impl Dispute {
     pub(super) fn fact(&self) -> facts::Dispute {
-        let status = match self.status.as_str() {
-            "lost" => DisputeStatus::Lost,
-            // The last two end without a chargeback.
-            "won" | "warning_closed" | "prevented" => DisputeStatus::Won,
+        let case = self.payment_method_details["card"]["case_type"].as_str();
+        let status = match (self.status.as_str(), case) {
+            // A resolution prevents the chargeback by giving the cardholder the money.
+            ("lost", _) | ("prevented", Some("resolution")) => DisputeStatus::Lost,
+            ("won" | "warning_closed", _) | ("prevented", Some("block")) => DisputeStatus::Won,
             _ => DisputeStatus::Open,
         };
         facts::Dispute { provider_ref: self.id.clone(), status, amount: self.amount }
@@ -165,5 +168,35 @@ impl Dispute {
 
     pub(super) fn claim(&self) -> Claim {
         Claim::Dispute { status: Some(self.fact().status) }
+    }
+}
+
+/// Any object or list, as far as it has statuses.
+#[derive(Deserialize)]
+pub(super) struct Statuses {
+    object: Option<String>,
+    status: Option<String>,
+    data: Option<Vec<Self>>,
+}
+
+impl Statuses {
+    /// The first that Stripe's types do not list. Elsewhere it counts as not finished.
+    pub(super) fn unknown(&self) -> Option<String> {
+        let object = self.object.as_deref().unwrap_or_default();
+        let known = match object {
+            "payment_intent" => {
+                "canceled processing requires_action requires_capture \
+                requires_confirmation requires_payment_method succeeded"
+            }
+            "refund" => "canceled failed pending requires_action succeeded",
+            "dispute" => {
+                "appeal_needs_response appeal_under_review lost needs_response prevented \
+                under_review warning_closed warning_needs_response warning_under_review won"
+            }
+            _ => return self.data.iter().flatten().find_map(Self::unknown),
+        };
+        let status =
+            self.status.as_ref().filter(|it| known.split(' ').all(|known| known != *it))?;
+        Some(format!("{object}_{status}"))
     }
 }

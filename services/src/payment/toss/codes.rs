@@ -47,6 +47,9 @@ pub(super) const DECLINED: &[&str] = &[
     "RESTRICTED_TRANSFER_ACCOUNT",
     "UNAPPROVED_ORDER_ID",
 ];
+/// Declines that are about the merchant, not the buyer.
+pub(super) const ACCOUNT: &[&str] =
+    &["INVALID_UNREGISTERED_SUBMALL", "NOT_FOUND_TERMINAL_ID", "NOT_REGISTERED_BUSINESS"];
 /// Something happened to the payment before, or is happening: a look-up shows what.
 pub(super) const ALREADY_DONE: &[&str] = &[
     "ALREADY_CANCELED_PAYMENT",

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::codes::DECLINED;
 use crate::payment::callback::{Callback, Claim};
-use crate::payment::gateway::{CallError, Progress, TIMED_OUT, plain_code};
+use crate::payment::gateway::{Progress, TIMED_OUT, plain_code};
 
 /// Why a virtual account is canceled, and the code of that decline.
 pub(super) const NO_DEPOSITS: &str = "deposit_not_supported";
@@ -25,6 +25,8 @@ pub(super) struct Payment {
     total_amount: i64,
     /// What was not given back.
     balance_amount: i64,
+    /// The part of that which has no tax.
+    pub(super) tax_free_amount: Option<i64>,
     cancels: Option<Vec<Cancel>>,
     pub(super) virtual_account: Option<IgnoredAny>,
     failure: Option<ErrorBody>,
@@ -96,7 +98,13 @@ impl Payment {
         Some(charge)
     }
 
-    pub(super) fn progress(&self) -> Result<Progress, CallError> {
+    pub(super) fn unknown_cancel_status(&self) -> Option<&str> {
+        let mut statuses = self.cancels.iter().flatten().filter_map(|it| it.status.as_deref());
+        statuses.find(|status| !matches!(*status, "DONE" | "IN_PROGRESS" | "ABORTED"))
+    }
+
+    /// The error is a status that is not known here.
+    pub(super) fn progress(&self) -> Result<Progress, &str> {
         let failure = self.failure.as_ref().map(|failure| failure.code.as_str());
         let is_closed_account = |it: &Cancel| it.reason.as_deref() == Some(NO_DEPOSITS);
         Ok(match (self.status.as_str(), self.charge()) {
@@ -111,7 +119,7 @@ impl Payment {
             }
             ("READY", _) => Progress::Absent,
             ("IN_PROGRESS" | "WAITING_FOR_DEPOSIT", _) => Progress::Authorized,
-            (status, _) => return Err(unlisted("status", status)),
+            (status, _) => return Err(status),
         })
     }
 }
@@ -157,10 +165,4 @@ pub(super) fn parse_callback(body: &[u8]) -> Option<Callback> {
     };
     let name = data["paymentKey"].as_str().unwrap_or_default().to_owned();
     Some(Callback { payment: Some(payment), name, claim })
-}
-
-/// Toss said something that this release does not know.
-pub(super) fn unlisted(what: &str, word: &str) -> CallError {
-    tracing::error!("Toss sent a {what} that is not known here: {:?}", plain_code(word));
-    CallError::refused("unlisted_code")
 }

@@ -14,7 +14,7 @@ const ENDIVE: &str = VERSIONS[1];
 /// The currencies of this account, and about 0.50 USD in each.
 const MINIMUMS: [(&str, i64); 5] =
     [("usd", 50), ("eur", 50), ("jpy", 75), ("krw", 700), ("kwd", 150)];
-const AMOUNT_MAX: i64 = 99_999_999;
+const AMOUNT_MAX: i64 = 999_999_999_999;
 /// Rows of a page of the whole account, so that a few payments need several pages.
 const PAGE: usize = 2;
 
@@ -224,7 +224,7 @@ impl Stripe {
         Ok(self.changed(id, "payment_intent.succeeded"))
     }
 
-    fn cancel(&mut self, id: &str) -> Result<Value, Response> {
+    pub(crate) fn cancel(&mut self, id: &str) -> Result<Value, Response> {
         let intent = self.intents.get_mut(id).ok_or_else(missing)?;
         if matches!(intent.status, "succeeded" | "canceled") {
             return Err(self.unexpected_state(id));

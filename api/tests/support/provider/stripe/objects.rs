@@ -145,6 +145,10 @@ impl Stripe {
             "created": dispute.created, "livemode": false, "metadata": {},
             "is_charge_refundable": self.is_refundable(id), "balance_transactions": [],
             "enhanced_eligibility_types": [], "intended_submission_method": null,
+            "payment_method_details": { "type": "card", "card": {
+                "brand": "visa", "case_type": self.case_type, "network": "visa",
+                "network_reason_code": null,
+            } },
             "evidence": evidence,
             "evidence_details": {
                 "due_by": null, "enhanced_eligibility": {}, "has_evidence": false,

@@ -151,6 +151,7 @@ impl Toss {
             }
             _ => {
                 self.payment(key).canceled_at = Some(self.now);
+                self.payment(key).tax_free -= body["taxFreeAmount"].as_i64().unwrap_or(0);
                 self.cancel(key, amount, reason);
                 self.show(key)
             }

@@ -150,6 +150,7 @@ pub(crate) fn all() -> Values {
     add_row(all, &removal);
     add_row(all, &shop_rows().0);
     add_row(all, &shop_rows().1);
+    add_row(all, &incidents());
 
     add_optional_fields(all);
     add_mails(all);

@@ -1,0 +1,95 @@
+//! Notices what fails between the shop and a provider, and has it recorded for the alarms.
+//!
+//! Calls and callbacks only leave a note in memory. Once a second, a worker proposes the notes that
+//! say something new, so a flood of failures costs a few log entries.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::incident::{IncidentReport, Incidents};
+use firstcome_domain::{Action, Actor, Command, Feature, Millis, View as _};
+use firstcome_raft::Node;
+use firstcome_storage::query::ReadView;
+use parking_lot::Mutex;
+
+use super::Providers;
+use super::gateway::plain_code;
+
+/// Subjects. Any other is an endpoint that refuses the account.
+pub(super) const KEY: &str = "key";
+pub(super) const SIGNATURE: &str = "signature";
+/// Thin events have a destination of their own, and so a secret of their own.
+pub(super) const THIN_SIGNATURE: &str = "thin_signature";
+pub(super) const EVENT: &str = "event";
+pub(super) const REPLY: &str = "reply";
+pub(super) const STATUS: &str = "status";
+
+const PERIOD: Duration = Duration::from_secs(1);
+/// How often a failure that goes on is recorded again.
+const REFRESH_MS: i64 = 20_000;
+const HOUR_MS: i64 = 3_600_000;
+
+/// The latest result for each subject: the code of a failure, or `None`.
+#[derive(Default)]
+pub(super) struct Notes(Mutex<BTreeMap<&'static str, Option<String>>>);
+
+impl Notes {
+    pub(super) fn failed(&self, subject: &'static str, code: &str) {
+        self.0.lock().insert(subject, Some(plain_code(code)));
+    }
+
+    pub(super) fn worked(&self, subject: &'static str) {
+        self.0.lock().insert(subject, None);
+    }
+}
+
+/// The incidents that still count. Nothing shows that an odd event or status is over, so those end sooner.
+pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentReport)> {
+    let mut all = rows.get::<Incidents>(()).map(|all| all.0.clone()).unwrap_or_default();
+    all.retain(|(at, it)| {
+        now < at.plus(if matches!(&*it.subject, EVENT | STATUS) { HOUR_MS } else { 24 * HOUR_MS })
+    });
+    all
+}
+
+/// Records the notes of this node for as long as it runs.
+pub(super) async fn record_notes(node: &Node, providers: &Providers) {
+    loop {
+        tokio::time::sleep(PERIOD).await;
+        for provider in Provider::ALL {
+            let Some(notes) = providers.gateway(provider).and_then(|it| it.notes()) else {
+                continue;
+            };
+            let taken = std::mem::take(&mut *notes.0.lock());
+            for (subject, code) in taken {
+                let report =
+                    IncidentReport { provider, subject: subject.into(), code: code.clone() };
+                if record(node, report).await.is_none() {
+                    notes.0.lock().entry(subject).or_insert(code);
+                }
+            }
+        }
+    }
+}
+
+/// `None` if it has to be tried again.
+async fn record(node: &Node, report: IncidentReport) -> Option<()> {
+    let now = node.log_time();
+    let (level, all) = node.read(|rows| (rows.level(), current(rows, now))).ok()?;
+    let known =
+        all.iter().find(|(_, it)| (it.provider, &it.subject) == (report.provider, &report.subject));
+    match (&report.code, known) {
+        (None, None) => return Some(()),
+        (Some(_), Some((at, it))) if *it == report && now < at.plus(REFRESH_MS) => return Some(()),
+        (Some(_), _) => tracing::error!("{}", super::alarms::sentence(&report)),
+        (None, Some(_)) => {}
+    }
+    if level.has(Feature::ProviderIncidents) {
+        let action = Action::IncidentReport(report);
+        node.propose(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
+            .await
+            .ok()?;
+    }
+    Some(())
+}
