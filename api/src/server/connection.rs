@@ -8,7 +8,7 @@
 //! | response of which the client takes nothing | 30 s |
 //! | between two requests | `admission.idle_timeout`, or until another connection needs the slot ([`crate::limit::connections`]) |
 //! | the connection | 1 hour, then it closes after a response; streams go on |
-//! | a body that nobody reads, after the response | 5 s, 16 MiB |
+//! | a body that nobody reads, after the response | 5 s; 16 MiB, or its `Content-Length` up to 256 MiB |
 //!
 //! hyper has one timer for heads and for idle connections, and none for clients that do not read, so
 //! the stream is watched here. [`http2`] has the same limits for HTTP/2.
@@ -22,7 +22,7 @@ use std::mem::MaybeUninit;
 use std::net::IpAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -51,11 +51,18 @@ const UNUSED_TIME: Duration = Duration::from_secs(2);
 const WRITE_TIME: Duration = Duration::from_secs(30);
 const LIFE_TIME: Duration = Duration::from_hours(1);
 const LINGER_TIME: Duration = Duration::from_secs(5);
-/// A CSV file that is a little too large still gets its refusal.
 const LINGER_BYTES: usize = 16 * 1024 * 1024;
+/// A file that is far too large still gets its refusal, if it has announced no more than this.
+const LINGER_BYTES_ANNOUNCED: usize = 256 * 1024 * 1024;
 /// A URI above the 8 KiB limit still gets a problem document.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 pub(crate) const FULL: &str = "Too many connections are open.";
+
+/// How much of a body is read and thrown away, so that its sender comes to read the response.
+fn linger_bytes(body: &impl hyper::body::Body) -> usize {
+    let announced = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
+    announced.filter(|bytes| *bytes <= LINGER_BYTES_ANNOUNCED).unwrap_or(0).max(LINGER_BYTES)
+}
 
 /// Serves a connection until it ends, or until the node stops and the last response is out.
 pub(crate) async fn serve(
@@ -164,6 +171,8 @@ struct Phase {
     is_stream: AtomicBool,
     /// The client may still be sending what nobody reads.
     leaves_body: AtomicBool,
+    /// How much of that is thrown away.
+    linger_bytes: AtomicUsize,
     /// This side is closed.
     closed_since: AtomicU64,
 }
@@ -179,6 +188,7 @@ impl Default for Phase {
             is_open_ended: AtomicBool::new(false),
             is_stream: AtomicBool::new(false),
             leaves_body: AtomicBool::new(false),
+            linger_bytes: AtomicUsize::new(LINGER_BYTES),
             closed_since: AtomicU64::new(0),
         }
     }
@@ -260,6 +270,7 @@ impl Requests {
             request.extensions_mut().insert(PeerAddress { ip, bare_proxy });
         }
         let has_body = !request.body().is_end_stream();
+        phase.linger_bytes.store(linger_bytes(request.body()), Ordering::Relaxed);
         let is_over_limit = self.scope == Scope::OverLimit;
         // HTTP/2 has other requests on the same connection.
         let wants_stream =
@@ -453,7 +464,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for MonitoredStream<S> {
             ready!(Pin::new(&mut this.stream).poll_read(cx, &mut rest))?;
             let count = rest.filled().len();
             this.thrown_away = this.thrown_away.saturating_add(count);
-            if count == 0 || this.thrown_away > LINGER_BYTES {
+            if count == 0 || this.thrown_away > this.phase.linger_bytes.load(Ordering::Relaxed) {
                 return Poll::Ready(Ok(()));
             }
         }

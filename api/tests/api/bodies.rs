@@ -49,7 +49,7 @@ async fn no_body_is_awaited_from_those_who_may_not_send_it() {
 #[tokio::test]
 async fn a_client_that_sends_too_much_sees_the_refusal() {
     let site = Site::start().await;
-    for length in [1 << 17, 1 << 21] {
+    for length in [1 << 17, 1 << 21, 60_000_000] {
         let mut stream = begun(&site, "/v1/orders", &site.customer(1), length).await;
         stream.write_all(&vec![b' '; length]).await.unwrap();
         stream.shutdown().await.unwrap();

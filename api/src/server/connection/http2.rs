@@ -29,7 +29,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
-use super::{LIFE_TIME, LINGER_BYTES, LINGER_TIME, Requests, UNUSED_TIME, WRITE_TIME};
+use super::{LIFE_TIME, LINGER_TIME, Requests, UNUSED_TIME, WRITE_TIME, linger_bytes};
 use crate::limit::connections::Slot;
 use crate::problem::{Code, Problem};
 use crate::response::stream::MEDIA;
@@ -291,7 +291,8 @@ impl Drop for Lingering {
         // There is none while the process ends.
         let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
         runtime.spawn(async move {
-            let mut rest = Limited::new(rest, LINGER_BYTES);
+            let bytes_max = linger_bytes(&rest);
+            let mut rest = Limited::new(rest, bytes_max);
             let reading = async { while rest.frame().await.is_some_and(|frame| frame.is_ok()) {} };
             drop(tokio::time::timeout(LINGER_TIME, reading).await);
         });
