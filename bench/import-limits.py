@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Imports oversized files, and files of 1,000 and 10,000 lines. Measures time and peak memory.
+"""Imports oversized files, and files of 5,000 and 50,000 lines. Measures time and peak memory.
 
     bench/import-limits.py target/release/firstcome
 
@@ -103,12 +103,15 @@ def main() -> None:
         seconds, mib = measure(binary, name, file, 1)
         if seconds >= 10 or mib >= 1024:
             failed.append(name)
-    for kind in ["csv", "xlsx"]:
+    for kind in ["csv", "xlsx", "variants"]:
         costs = []
-        for count in [1_000, 10_000]:
+        for count in [5_000, 50_000]:
             lines = [(f"Vase {number}", "9000KRW", "5") for number in range(count)]
             if kind == "csv":
                 file = (HEAD + "\n".join(",".join(line) for line in lines)).encode()
+            elif kind == "variants":
+                sizes = (f"Vase {number // 100},9000KRW,5,Size: {number % 100}\n" for number in range(count))
+                file = ("name,price,stock,options\n" + "".join(sizes)).encode()
             else:
                 file = workbook("".join(row(*line) for line in lines))
             costs.append(measure(binary, f"{kind}: {count:,} right lines", file, 0))

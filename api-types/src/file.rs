@@ -12,13 +12,13 @@ pub struct ImageFile(pub Bytes);
 
 /// A CSV file or an `.xlsx` workbook with the columns `name`, `price`, `stock` and others that
 /// `docs/sell/csv.md` lists, or a product export of this shop, Shopify or `WooCommerce`. At most 10 MiB and
-/// 10000 lines.
+/// 50000 lines.
 #[derive(ToSchema)]
 #[schema(value_type = String, example = "name,price,stock\nLamp,12.50EUR,100\n")]
 pub struct ProductFile(pub Bytes);
 
 /// A CSV file or an `.xlsx` workbook with the columns `order_id` (an ID or a number), `tracking_no`
-/// and, if you like, `carrier`; others are ignored. At most 10 MiB and 10000 lines.
+/// and, if you like, `carrier`; others are ignored. At most 10 MiB and 50000 lines.
 #[derive(ToSchema)]
 #[schema(value_type = String, example = "order_id,tracking_no\nord_01JD9XK3VQZ6T8M2N4P5R7S9WA,1Z999\n")]
 pub struct ShipmentFile(pub Bytes);

@@ -42,6 +42,10 @@ pub struct ListedImageBody {
     pub image: ImageBody,
     /// Whether a product shows it, or it is the shop's logo. Then it cannot be removed.
     pub in_use: bool,
+    /// Whether it has the coordinates of where it was taken. Upload it again to get one without.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub has_location: bool,
 }
 
 impl ImageBody {

@@ -5,6 +5,11 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::money::MoneyBody;
+
+/// Ends each error that a mapping can settle.
+pub const MAPPING_HINT: &str = "; to say what a column is, in any language, choose it under Columns in the console, or map it with --column TITLE=FIELD (API: column)";
+
 /// What became of a file.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Import)]
@@ -40,10 +45,38 @@ pub struct ImportBody {
     #[serde(default)]
     #[schema(required = true)]
     pub ignored_columns: Vec<String>,
+    #[serde(default)]
+    #[schema(required = true)]
+    pub file: ImportedFile,
+}
+
+/// How a file was understood. A `validation_failed` for a file has it too, as `file`.
+#[derive(Clone, Default, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ImportedFile {
+    /// The sheet that was read; `null` for CSV.
+    #[schema(example = "Lamps")]
+    pub sheet: Option<String>,
+    /// The sheets that were not read.
+    pub ignored_sheets: Vec<String>,
+    /// From left to right.
+    pub columns: Vec<ImportedColumn>,
+    /// What the parameter `column` can map a title to.
+    pub fields: Vec<Cow<'static, str>>,
+}
+
+/// A column of a file.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ImportedColumn {
+    /// Its first 60 characters. A repeated title is numbered: `Price #2`.
+    #[schema(example = "Preis")]
+    pub title: String,
+    /// What it was read as; `null` if it was not read.
+    #[schema(example = "price")]
+    pub field: Option<Cow<'static, str>>,
 }
 
 /// A line that changes something.
-#[derive(Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
 pub struct ImportedLine {
     pub line: usize,
     /// For a product `create` or `update`, for an order `ship` or `correct`.
@@ -57,6 +90,13 @@ pub struct ImportedLine {
     pub name: String,
     /// The fields that an update or a correction changes.
     pub changed: Vec<Cow<'static, str>>,
+    /// The product's price after the import.
+    pub price: Option<MoneyBody>,
+    /// Its available units; `null` if its variants have them.
+    pub stock: Option<u64>,
+    /// Buyers see a product that is `listed` or `sale_only`, but not a `draft` or a `discontinued` one.
+    #[schema(example = "listed")]
+    pub visibility: Option<Cow<'static, str>>,
 }
 
 /// A remark on some lines.

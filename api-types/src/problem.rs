@@ -3,6 +3,7 @@
 use serde::Deserialize;
 
 use crate::code::Code;
+use crate::import::ImportedFile;
 use crate::money::MoneyBody;
 
 /// The body of every error response, with the extension members that our clients act on.
@@ -41,6 +42,8 @@ pub struct ProblemBody {
     /// outcome that would grow.
     #[serde(default)]
     pub causes: Vec<String>,
+    /// Of a refused import: how the file was understood.
+    pub file: Option<Box<ImportedFile>>,
 }
 
 impl ProblemBody {
@@ -65,4 +68,8 @@ pub struct FieldErrorBody {
     pub max: Option<i64>,
     /// Of an `invalid` text: `hidden_characters` if it has control characters, or none that can be seen.
     pub cause: Option<String>,
+    /// The line of the first character that the text may not have, from 1.
+    pub line: Option<u32>,
+    /// That character.
+    pub code_point: Option<u32>,
 }

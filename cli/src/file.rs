@@ -31,6 +31,8 @@ pub(crate) fn read(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
 pub(crate) fn read_text(path: &Path, bytes_max: usize) -> anyhow::Result<String> {
     let bytes = read(path, bytes_max)?;
     let text = firstcome_input::text::decode(&bytes).map_err(|why| {
+        let why = firstcome_input::format::not_a_text(&bytes)
+            .map_or(why.to_string(), |it| format!("it {it}"));
         ExitError::new(Exit::Io, format!("cannot read {}: {why}", path.display()))
     })?;
     Ok(text.into_owned())

@@ -13,7 +13,7 @@ use serde::Serialize;
 
 use crate::kernel::value::{
     LINE_QUANTITY_MAX, LINES_MAX, Millis, Money, RowStamp, SEALED_BYTES_MAX, STOCK_QUANTITY_MAX,
-    TAX_BASIS_POINTS_MAX, VARIANTS_MAX, is_text,
+    TAX_BASIS_POINTS_MAX, VARIANTS_MAX, is_allowed, is_text,
 };
 use crate::keyring::rules::{CLUSTER_KEYS_MAX, MASTER_VERSIONS_MAX};
 use crate::outcome::Refusal;
@@ -39,6 +39,12 @@ pub struct Invalid {
     /// A stable word that says more than the code.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<&'static str>,
+    /// The line of the first character that a text may not have, from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub line: Option<u32>,
+    /// That character.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub code_point: Option<u32>,
 }
 
 impl Invalid {
@@ -153,7 +159,13 @@ impl Errors {
         self.unless(is_text(text, chars_max, multiline), || match text.chars().count() {
             0 => Invalid::new(pointer, "required").within(1..=chars_max),
             count if count > chars_max => Invalid::new(pointer, "too_long").within(1..=chars_max),
-            _ => Invalid::hidden(pointer),
+            _ => {
+                let refused = (1..).zip(text.split_inclusive('\n')).find_map(|(number, line)| {
+                    Some((number, u32::from(line.chars().find(|c| !is_allowed(*c, multiline))?)))
+                });
+                let (line, code_point) = refused.unzip();
+                Invalid { line, code_point, ..Invalid::hidden(pointer) }
+            }
         })
     }
 

@@ -8,6 +8,8 @@ pub mod code;
 pub mod date;
 pub mod duration;
 pub mod flag;
+pub mod format;
+pub mod location;
 pub mod number;
 mod numeral;
 pub mod phone;

@@ -6,6 +6,7 @@ use firstcome_domain::value::{TRACKING_CHARS_MAX, clean_text};
 
 use crate::blank;
 use crate::code::{is_digits, is_shortened, unwrapped};
+use crate::date::{self, DateError};
 
 /// A spreadsheet keeps this many digits of a number, and writes zeros for the rest.
 const EXACT_DIGITS: usize = 15;
@@ -35,6 +36,9 @@ pub enum TrackingError {
     /// A word, zero, or an error of a spreadsheet such as `#N/A`.
     #[error("\"{0}\" is not a tracking number")]
     NotANumber(String),
+    /// A day or a time in a file, probably from another column.
+    #[error("\"{0}\" is a date or a time, not a tracking number")]
+    Date(String),
     /// Longer than an order stores.
     #[error("must have at most {TRACKING_CHARS_MAX} characters")]
     TooLong,
@@ -49,7 +53,7 @@ impl TrackingError {
         match self {
             Self::Empty => "required",
             Self::Shortened | Self::Rounded => "shortened",
-            Self::NotANumber(_) => "not_a_tracking_number",
+            Self::NotANumber(_) | Self::Date(_) => "not_a_tracking_number",
             Self::TooLong => "too_long",
             Self::Invalid => "invalid",
         }
@@ -92,7 +96,29 @@ pub fn read_cell(text: &str) -> Result<String, TrackingError> {
         return Err(TrackingError::Rounded);
     }
     let digits = without_separators(text, ' ').filter(|it| it.len() <= EXACT_DIGITS);
-    read(digits.as_deref().unwrap_or(text))
+    let number = read(digits.as_deref().unwrap_or(text))?;
+    if is_date(&number) { Err(TrackingError::Date(number)) } else { Ok(number) }
+}
+
+fn is_date(text: &str) -> bool {
+    let runs = text.split(|c: char| !c.is_ascii_digit()).map(str::len).filter(|it| *it > 0);
+    let is_day = |text: &str| {
+        matches!(
+            date::read(text),
+            Ok(_) | Err(DateError::Ambiguous { .. } | DateError::ShortYear | DateError::Time)
+        )
+    };
+    match *runs.collect::<Vec<_>>() {
+        // Of all numbers with eight digits, fewer than one in 10,000 is a day of these years.
+        [8] => is_digits(text) && ("2020".."2040").contains(&text) && is_day(text),
+        [4, 1..=2, 1..=2, ..] | [1..=2, 1..=2, 2 | 4, ..] | [1..=2, 4, ..] => is_day(text),
+        // `5-Jan` and `1/5` have no year.
+        [1..=2] | [1..=2, 1..=2] => {
+            !text.bytes().all(|it| it.is_ascii_alphanumeric())
+                && (is_day(text) || is_day(&format!("2028 {text}")))
+        }
+        _ => false,
+    }
 }
 
 /// The digits of a whole number that has zeros as decimals, separators between thousands, or both.
@@ -146,6 +172,9 @@ mod tests {
             "99.00.123456.12345678",
             "9400111899223197428490",
             "A1",
+            "2027-0001-0005",
+            "TH20270105",
+            "30270105",
         ] {
             assert_eq!(read_cell(same).as_deref(), Ok(same));
         }

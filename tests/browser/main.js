@@ -5,6 +5,7 @@ const assert = require("node:assert/strict");
 const buyer = require("./buyer");
 const click = require("./click");
 const { Cluster, customers, firstcome, run } = require("./cluster");
+const { germanSheetsAreMappedAndImported } = require("./imports");
 const { everyPage } = require("./pages");
 const providers = require("./providers");
 const rush = require("./rush");
@@ -54,6 +55,7 @@ run(async () => {
     picturesAreScaledDownAndKeepTheirOrder,
     fourPhotosAreLightOnAPhone,
     everyPage,
+    germanSheetsAreMappedAndImported,
     apiViewerSendsARequest,
     staff.membersChangeAfterTheArithmetic,
   ]) {

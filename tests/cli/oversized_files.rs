@@ -27,7 +27,7 @@ fn each_oversized_file_is_refused_and_the_node_goes_on_selling() {
     let files: [(Vec<u8>, &[&str]); 5] = [
         ("v,".repeat(4 << 20).into(), &["at most 1000 cells"]),
         (format!("{HEAD}{}", "v".repeat(1 << 20)).into(), &["at most 128 KiB"]),
-        (wrong_lines.into(), &["at most 10000 lines", "9,500KRW seems", "and 9901 more"]),
+        (wrong_lines.into(), &["at most 50000 lines", "9,500KRW seems", "and 49901 more"]),
         (format!("{HEAD}{}", "v,9EUR,many\n".repeat(300)).into(), &["and 200 more"]),
         (bomb(), &["at most 32 MiB"]),
     ];

@@ -80,3 +80,15 @@ fn a_password_that_was_set_with_a_byte_order_mark_still_opens_its_account() {
     assert_eq!(log_in("\u{feff}pear tree 42\r\n"), 0);
     assert_eq!(log_in("\u{feff}pear tree 43\r\n"), 1);
 }
+
+#[test]
+fn a_dry_run_shows_what_mapped_columns_mean() {
+    let shop = crate::orders::Shop::start();
+    shop.write("krug.csv", b"Artikel;Preis;Menge\nKrug;4,50 EUR;7\n");
+    assert!(shop.exits(1, "import products krug.csv").contains("--column"));
+    let printed = shop.exits(0, "import products krug.csv --dry-run --column Artikel=name --column Preis=price --column Menge=stock");
+    assert!(
+        printed.contains("(4.50EUR, 7 in stock, listed)") && printed.contains("Preis=price"),
+        "{printed}"
+    );
+}

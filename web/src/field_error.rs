@@ -71,7 +71,19 @@ pub(super) fn sentence(locale: Locale, page: &str, error: &FieldErrorBody) -> St
         ("too_long", ..) => text!(locale, "field-too-long-whole"),
         ("too_short", _, Some(min), _) => text!(locale, "field-too-short", min = min),
         ("out_of_range", ..) | ("invalid_type", _, Some(_), _) => range(locale, name, error),
-        ("invalid", ..) => invalid(locale, page, &field, error.cause.as_deref()),
+        ("invalid", ..) => {
+            let advice = invalid(locale, page, &field, error.cause.as_deref());
+            let Some((line, code)) = error.line.zip(error.code_point) else { return advice };
+            format!(
+                "{advice} {}",
+                text!(
+                    locale,
+                    "field-invisible-at",
+                    line = line,
+                    character = format!("U+{code:04X}")
+                )
+            )
+        }
         _ => by_code(locale, code),
     }
 }
@@ -119,6 +131,7 @@ fn invalid(locale: Locale, page: &str, field: &str, cause: Option<&str>) -> Stri
 
 fn by_code(locale: Locale, code: &str) -> String {
     match code {
+        "not_plain_text" => text!(locale, "field-not-plain-text"),
         "too_common" => text!(locale, "field-too-common"),
         "unchanged" => text!(locale, "field-email-unchanged"),
         "shortened" => text!(locale, "field-tracking-shortened"),

@@ -21,20 +21,6 @@ pub(super) struct Part {
     pub(super) content: Option<Bytes>,
 }
 
-/// The content of a field; `None` if there is none, or the form ends before it does.
-pub(super) fn field<'b>(content_type: &str, body: &'b [u8], name: &str) -> Option<&'b [u8]> {
-    let (delimiter, wanted) = (delimiter(content_type)?, format!("; name=\"{name}\""));
-    let (_, mut rest) = split_once(body, delimiter.trim_start())?;
-    loop {
-        let (part, next) = split_once(rest, &delimiter)?;
-        let (head, content) = split_once(part, "\r\n\r\n")?;
-        if split_once(head, &wanted).is_some() {
-            return Some(content);
-        }
-        rest = next;
-    }
-}
-
 /// Reads a form as it arrives. It keeps no content above `part_bytes_max`, and no files once it has
 /// kept `files_bytes_max`, so that a file that is too large does not cost the rest of the form.
 /// `None` if the form is malformed or cut off, or its texts alone are too large.

@@ -18,6 +18,8 @@ use crate::{
 
 /// The longest that a page waits for the API.
 const API_TIMEOUT: Duration = Duration::from_secs(20);
+/// For a file to arrive and be imported.
+const IMPORT_TIMEOUT: Duration = Duration::from_mins(5);
 
 pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Response {
     let accept = Accept::of(request.method(), request.headers());
@@ -85,7 +87,9 @@ async fn submit(v: &mut Visit) -> Result<Page, PageError> {
 }
 
 async fn in_time(v: &Visit) -> Result<Page, PageError> {
-    tokio::time::timeout(API_TIMEOUT, Box::pin(route(v))).await.unwrap_or(Err(PageError::Timeout))
+    let limit =
+        if v.path().starts_with("/console/imports/") { IMPORT_TIMEOUT } else { API_TIMEOUT };
+    tokio::time::timeout(limit, Box::pin(route(v))).await.unwrap_or(Err(PageError::Timeout))
 }
 
 pub(super) fn respond(pages: &Pages, visit: &Visit, accept: &Accept, page: Page) -> Response {

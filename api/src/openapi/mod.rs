@@ -173,6 +173,9 @@ fn parameter(parameter: Parameter, place: &str, is_required: bool) -> Value {
     let Parameter { name, form, text } = parameter;
     let mut schema = match form {
         Form::Text => json!({ "type": "string" }),
+        Form::Texts => {
+            json!({ "type": "array", "items": { "type": "string" }, "example": ["Notes="] })
+        }
         Form::Id(of) => {
             let (pattern, example) = id_of(of).unwrap_or_default();
             json!({ "type": "string", "pattern": pattern, "example": example })
@@ -324,6 +327,8 @@ fn problem_schema() -> Value {
                         "detail": { "type": "string", "description": "For people." },
                         "min": { "type": "integer", "format": "int64", "description": "The least value or length." },
                         "max": { "type": "integer", "format": "int64", "description": "The greatest value or length." },
+                        "line": { "type": "integer", "description": "Of the first character that a text may not have, from 1." },
+                        "code_point": { "type": "integer", "description": "That character." },
                         "cause": { "type": "string", "description": "`hidden_characters` for an `invalid` text that has them." },
                     },
                 },

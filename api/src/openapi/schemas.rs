@@ -80,6 +80,7 @@ const SAMPLES: &[(&str, &str)] = &[
     ("provider_order_id", "pay_06evx8d0hxr5kbd64hqp5ts7jg-1"),
     ("provider_ref", "pi_4711"),
     ("q", "lamp"),
+    ("sheet", "Chairs"),
     ("reason", "Asked for by the customer."),
     ("reason_sealed", "a1b2c3"),
     ("recipient", "Kim"),

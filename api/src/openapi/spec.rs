@@ -61,6 +61,8 @@ pub(crate) struct Parameter {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Form {
     Text,
+    /// Text, in a parameter that may be repeated.
+    Texts,
     /// The id of a `sale`, or of what a path calls `sales`.
     Id(&'static str),
     /// The id or the number of an order.

@@ -29,6 +29,14 @@ impl From<Invalid> for FieldError {
 
 /// The sentence for this code at this field, or else for the code.
 fn detail(invalid: &Invalid, locale: Locale) -> String {
+    if let Some((line, code)) = invalid.line.zip(invalid.code_point) {
+        return text!(
+            locale,
+            "detail-refused-character",
+            line = line,
+            character = format!("U+{code:04X}")
+        );
+    }
     let limits = invalid.min.zip(invalid.max);
     let args = limits.map(|(min, max)| Args::from_iter([("min", min), ("max", max)]));
     let kind = if limits.is_some() { "detail-limit" } else { "detail" };

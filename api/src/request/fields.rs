@@ -13,7 +13,8 @@ use firstcome_domain::kernel::currency::currencies;
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::product::Options;
 use firstcome_domain::value::{
-    Currency, Money, OPTION_CHARS_MAX, OPTIONS_MAX, TRACKING_CHARS_MAX, clean_text, is_visible,
+    Currency, Money, OPTION_CHARS_MAX, OPTIONS_MAX, TRACKING_CHARS_MAX, clean_text, is_allowed,
+    is_visible,
 };
 use firstcome_domain::{ImageId, Millis};
 use firstcome_input::tracking::{self, TrackingError};
@@ -113,6 +114,11 @@ impl Fields {
         let trimmed = blank::trim(text);
         let lines = (multiline && trimmed.contains('\r')).then(|| trimmed.replace("\r\n", "\n"));
         let trimmed = lines.as_deref().unwrap_or(trimmed);
+        if multiline && trimmed.contains(|c| !is_allowed(c, true)) {
+            // The check refuses it, and has to count the lines as they were sent.
+            let above = text.chars().take_while(|c| blank::is_blank(*c)).filter(|c| *c == '\n');
+            return above.chain(trimmed.chars()).collect();
+        }
         let is_seen = text.chars().any(is_visible);
         let as_typed = || if is_seen { trimmed } else { text.trim() }.to_owned();
         let tidy = clean_text(trimmed, usize::MAX, multiline).unwrap_or_else(as_typed);

@@ -6,6 +6,7 @@
 use firstcome_domain::ImageId;
 use firstcome_domain::command::ImageAdd;
 use firstcome_domain::image::ImageFormat;
+use firstcome_input::format;
 use sha2::{Digest as _, Sha256};
 
 use crate::problem::{Code, Problem};
@@ -17,7 +18,7 @@ const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
 
 /// What a file is, unless it is not a whole JPEG, PNG or WebP picture.
 pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
-    let refused = |detail| Problem::new(Code::UnsupportedMediaType).detail(detail);
+    let refused = |detail: &str| Problem::new(Code::UnsupportedMediaType).detail(detail);
     let (format, is_whole) = if file.starts_with(b"\xff\xd8\xff") {
         (ImageFormat::Jpeg, jpeg_end(file))
     } else if file.starts_with(PNG_SIGNATURE) {
@@ -25,9 +26,8 @@ pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
     } else if file.starts_with(b"RIFF") && file.get(8..12) == Some(b"WEBP") {
         (ImageFormat::Webp, webp_end(file))
     } else {
-        return Err(refused(
-            "The body is not a JPEG, PNG or WebP picture. Send the file itself, not a form or JSON.",
-        ));
+        return Err(refused(format::not_a_picture(file).as_deref().unwrap_or(
+            "The body is not a JPEG, PNG or WebP picture. Send the file itself, not a form or JSON.")));
     };
     let count = |pixels: usize| u32::try_from(pixels).ok().filter(|pixels| *pixels > 0);
     let size = is_whole.and_then(|()| imagesize::blob_size(file).ok());

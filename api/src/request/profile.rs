@@ -7,7 +7,7 @@ use firstcome_api_types::shop::{
 use firstcome_domain::shop::row::URL_CHARS_MAX;
 use firstcome_domain::shop::{Pages, Profile, Seller, ShippingRule};
 use firstcome_domain::value::CountryCode;
-use firstcome_input::blank;
+use firstcome_input::{blank, format};
 use firstcome_secrets::email::EmailAddress;
 
 use super::fields::Fields;
@@ -78,9 +78,19 @@ fn seller(change: SellerChange, seller: &mut Seller, fields: &mut Fields) {
 }
 
 fn pages(change: PagesChange, pages: &mut Pages, fields: &mut Fields) {
-    merge(&mut pages.terms, change.terms, |it| Some(fields.tidy("/pages/terms", &it, true)));
-    merge(&mut pages.privacy, change.privacy, |it| Some(fields.tidy("/pages/privacy", &it, true)));
-    merge(&mut pages.returns, change.returns, |it| Some(fields.tidy("/pages/returns", &it, true)));
+    for (pointer, kept, sent) in [
+        ("/pages/terms", &mut pages.terms, change.terms),
+        ("/pages/privacy", &mut pages.privacy, change.privacy),
+        ("/pages/returns", &mut pages.returns, change.returns),
+    ] {
+        merge(kept, sent, |text| {
+            let Some(why) = format::not_a_text(text.as_bytes()) else {
+                return Some(fields.tidy(pointer, &text, true));
+            };
+            fields.wrong(pointer, "not_plain_text", &why);
+            None
+        });
+    }
 }
 
 fn shipping(at: usize, rule: &ShippingRuleBody, fields: &mut Fields) -> ShippingRule {

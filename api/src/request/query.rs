@@ -1,4 +1,4 @@
-//! Query parameters: only those that the route declares, and each at most once.
+//! Query parameters: only those that the route declares, and each at most once unless it says so.
 //!
 //! A blank value is refused like any other wrong one: a filter that got lost must not list everything.
 
@@ -9,7 +9,7 @@ use firstcome_domain::{Millis, field};
 use firstcome_input::blank;
 use firstcome_storage::query::Direction;
 
-use crate::openapi::spec::Spec;
+use crate::openapi::spec::{Form, Spec};
 use crate::problem::{Code, Problem};
 use crate::request::{fields, tidy};
 
@@ -35,14 +35,15 @@ impl Query {
         let Some(text) = text.filter(|text| !text.is_empty()) else { return Ok(Self::default()) };
         let mut pairs: Vec<(String, String)> = Vec::new();
         for (name, value) in form_urlencoded::parse(text.as_bytes()) {
-            if !route.parameters().any(|parameter| parameter.name == name) {
+            let Some(parameter) = route.parameters().find(|it| it.name == name) else {
                 let known: Vec<&str> = route.parameters().map(|parameter| parameter.name).collect();
                 let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
                 return Err(Problem::new(Code::UnknownParameter)
                     .detail(format!("This route accepts these query parameters: {known}."))
                     .member("parameter", name.into_owned()));
-            }
-            if pairs.iter().any(|(seen, _)| *seen == name) {
+            };
+            if !matches!(parameter.form, Form::Texts) && pairs.iter().any(|(seen, _)| *seen == name)
+            {
                 return Err(wrong(&name, "duplicate_field", "this parameter is sent twice"));
             }
             // An issuer may tell its customers apart by any character, and a search may end a word.
@@ -56,7 +57,12 @@ impl Query {
 
     /// The text of a parameter.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
-        self.pairs.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+        self.all(name).next()
+    }
+
+    /// The texts of a parameter that may be repeated.
+    pub(crate) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.pairs.iter().filter(move |(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
     /// A parameter, parsed; `wanted` completes the sentence "must be ...".

@@ -5,15 +5,19 @@
 
 use std::borrow::Cow;
 
-use bytes::Bytes;
+pub(crate) use firstcome_api_types::import::MAPPING_HINT;
+use firstcome_api_types::import::{ImportedColumn, ImportedFile};
 pub(crate) use firstcome_input::sheet::limits::FILE_BYTES_MAX;
-use firstcome_input::sheet::{Cause, Fault};
-pub(crate) use firstcome_input::sheet::{Column, Layout, Line, Table, Writer as Sheet};
-use http::HeaderMap;
+use firstcome_input::sheet::{Cause, Fault, Mapping, Outline, read_mapped};
+pub(crate) use firstcome_input::sheet::{
+    Column, Layout, Line, Several, THEN, Table, Writer as Sheet,
+};
 
+use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::request::body::require_media;
 use crate::request::fields::Fields;
+use crate::request::query::{self, Query};
 
 /// The media type of CSV.
 pub(crate) const MEDIA: &str = "text/csv";
@@ -29,28 +33,70 @@ const OTHER_MEDIA: [&str; 5] = [
     "text/tab-separated-values",
 ];
 
-/// The file in a request. What is wrong with one of its lines goes into `fields`.
+/// The file in a request, how it was understood, and what is wrong with its lines.
 pub(crate) async fn read(
-    headers: &HeaderMap,
-    file: &Bytes,
+    call: &Call,
     layouts: &'static [Layout],
-    fields: &mut Fields,
-) -> Result<Table, Problem> {
-    if !OTHER_MEDIA.iter().any(|media| require_media(headers, media).is_ok()) {
-        require_media(headers, MEDIA)?;
+) -> Result<(Table, ImportedFile, Fields), Problem> {
+    if !OTHER_MEDIA.iter().any(|media| require_media(&call.headers, media).is_ok()) {
+        require_media(&call.headers, MEDIA)?;
     }
-    let file = file.clone();
-    let read = tokio::task::spawn_blocking(move || firstcome_input::sheet::read(&file, layouts));
-    match read.await.map_err(|_| Problem::new(Code::Internal))? {
+    let (bytes, mapping) = (call.body.clone(), mapping(&call.query, layouts)?);
+    let read = tokio::task::spawn_blocking(move || {
+        let mut outline = Outline::default();
+        (read_mapped(&bytes, layouts, &mapping, &mut outline), outline)
+    });
+    let (read, outline) = read.await.map_err(|_| Problem::new(Code::Internal))?;
+    let columns = outline.columns.into_iter();
+    let file = ImportedFile {
+        sheet: outline.sheet,
+        ignored_sheets: outline.other_sheets,
+        columns: columns
+            .map(|(title, it)| ImportedColumn { title, field: it.map(Into::into) })
+            .collect(),
+        fields: outline.fields.into_iter().map(Into::into).collect(),
+    };
+    let mut fields = Fields::default();
+    match read {
         Ok(mut table) => {
-            report(std::mem::take(&mut table.faults), fields);
-            Ok(table)
+            report(std::mem::take(&mut table.faults), &mut fields);
+            Ok((table, file, fields))
         }
         Err(faults) => {
-            report(faults, fields);
-            Err(std::mem::take(fields).into_problem())
+            report(faults, &mut fields);
+            Err(refusal(fields.into_problem(), &file))
         }
     }
+}
+
+/// Adds the columns and sheets that staff can choose from.
+pub(crate) fn refusal(problem: Problem, file: &ImportedFile) -> Problem {
+    problem.member("file", serde_json::json!(file))
+}
+
+fn mapping(query: &Query, layouts: &[Layout]) -> Result<Mapping, Problem> {
+    let wrong = |detail: &str| query::wrong("column", "invalid", detail);
+    let (mut columns, mut fitting) = (Vec::<(String, String)>::new(), layouts.to_vec());
+    for pair in query.all("column") {
+        let (title, field) = pair.rsplit_once('=').ok_or_else(|| {
+            wrong("must be TITLE=FIELD, or TITLE= for a column that is not to be read")
+        })?;
+        let field = field.trim().to_lowercase();
+        let known: Vec<_> =
+            fitting.iter().take(1).flat_map(Layout::columns).map(|it| it.name).collect();
+        fitting.retain(|it| field.is_empty() || it.columns().any(|column| column.name == field));
+        if fitting.is_empty() {
+            return Err(wrong(&format!(
+                "{field:?} is not a field; write TITLE=FIELD with one of {}",
+                known.join(", ")
+            )));
+        }
+        if columns.iter().any(|(other, _)| other.eq_ignore_ascii_case(title)) {
+            return Err(wrong(&format!("{title:?} is mapped twice")));
+        }
+        columns.push((title.to_owned(), field));
+    }
+    Ok(Mapping { sheet: query.get("sheet").map(str::to_owned), columns })
 }
 
 /// Where the errors of a line point to.
@@ -58,17 +104,19 @@ pub(crate) fn pointer(line: usize) -> String {
     format!("/lines/{line}")
 }
 
-fn report(faults: Vec<Fault>, fields: &mut Fields) {
+/// Records faults as invalid fields.
+pub(crate) fn report(faults: Vec<Fault>, fields: &mut Fields) {
     for Fault { line, column, cause } in faults {
-        let code = match cause {
-            Cause::MissingColumn => "required",
-            Cause::DuplicateColumn => "duplicate_field",
-            Cause::UnknownColumns { .. } => "unknown_field",
-            _ => "invalid",
+        let (code, hint) = match cause {
+            Cause::MissingColumn => ("required", ""),
+            Cause::DuplicateColumn | Cause::RivalColumns(..) => ("duplicate_field", MAPPING_HINT),
+            Cause::UnknownColumns { .. } => ("unknown_field", MAPPING_HINT),
+            Cause::NoHeader(_) => ("invalid", MAPPING_HINT),
+            _ => ("invalid", ""),
         };
         let line = pointer(line);
         let at = column.map(|column| format!("{line}/{column}")).unwrap_or(line);
-        fields.wrong(at, code, &cause.to_string());
+        fields.wrong(at, code, &format!("{cause}{hint}"));
     }
 }
 

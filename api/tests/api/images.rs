@@ -1,8 +1,10 @@
 //! Uploading, serving and removing pictures.
 
 use firstcome_api::ApiOptions;
-use firstcome_domain::image::IMAGE_BYTES_MAX;
+use firstcome_domain::command::{ImageAdd, ImageChunkPut};
+use firstcome_domain::image::{ChunkBytes, IMAGE_BYTES_MAX, ImageChunk, ImageFormat};
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::{Action, Actor, Command, ImageId, Role, UserId};
 use serde_json::{Value, json};
 
 use crate::site::{Ask, Site};
@@ -128,7 +130,7 @@ async fn only_a_picture_that_nothing_shows_can_be_removed() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn level_1_has_no_pictures() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
-    let id = firstcome_domain::ImageId::new(1);
+    let id = ImageId::new(1);
     for ask in [
         upload(&site, JPEG),
         site.get(&format!("/v1/images/{id}")),
@@ -173,4 +175,43 @@ async fn a_small_size_is_served_in_place_of_its_picture_and_goes_with_it() {
     assert!(remove(id).await < 300);
     site.get(stored["url"].as_str().unwrap()).send().await.is_problem(404, "not_found");
     shrink(id, &small).await.is_problem(404, "not_found");
+}
+
+#[tokio::test]
+async fn an_upload_loses_its_location_and_an_older_picture_is_marked() {
+    let site = Site::start().await;
+    let photo = include_bytes!("../../../jepsen/fuzz/corpus/picture_location/exif-big-endian.jpg");
+    let (id, bytes) = (ImageId::new(7), u32::try_from(photo.len()).unwrap());
+    let chunk = ImageChunk { image: id, number: 0, bytes: ChunkBytes(photo.into()) };
+    let add = ImageAdd { id, format: ImageFormat::Jpeg, bytes, width: 24, height: 16 };
+    for action in [Action::ImageChunkPut(ImageChunkPut { chunk }), Action::ImageAdd(add)] {
+        let actor = Actor::User { id: UserId::new(900), role: Role::Admin };
+        site.node.propose(Command { actor, receipt: None, newcomer: None, action }).await.unwrap();
+    }
+    let image = upload(&site, photo).send().await.is(201);
+    let served = site.get(image["url"].as_str().unwrap()).send().await.body;
+    assert!(served != photo && site.get(&format!("/v1/images/{id}")).send().await.body == photo);
+    assert_eq!(upload(&site, &served).send().await.is(201), image);
+    let marks: Vec<_> =
+        listed(&site, IMAGES).await.iter().map(|it| it["has_location"].clone()).collect();
+    assert_eq!(marks, [false, true]);
+}
+
+#[tokio::test]
+async fn a_wrong_format_or_character_is_named() {
+    let site = Site::start().await;
+    for (file, name) in
+        [(&b"\0\0\0\x18ftypheix"[..], "HEIC"), (b"<?xml?>\n<svg/>", "SVG"), (b"GIF89a", "GIF")]
+    {
+        let detail = upload(&site, file).send().await.json()["detail"].to_string();
+        assert!(detail.contains(name) && detail.contains("Convert"), "{detail}");
+    }
+    for (terms, cause) in
+        [(r"{\rtf1 Pay.}", "rich text"), ("\r\nOne\r\nTwo\u{c}Three", "line 3 has U+000C")]
+    {
+        let ask = site.ask("PATCH", "/v1/admin/shop").token(&site.admin()).header("if-match", "0");
+        let refused = ask.json(&json!({ "pages": { "terms": terms } })).send().await;
+        let wrong = crate::files::errors(&refused);
+        assert!(wrong[0].1.contains(cause), "{wrong:?}");
+    }
 }

@@ -40,7 +40,11 @@ pub(super) fn refusal(status: StatusCode, body: &Value) -> ExitError {
         let colon = if error.pointer.is_empty() { "" } else { ": " };
         text.push_str(&format!("\n  {}{colon}{}", error.pointer, error.detail));
     }
-    for name in fields.keys().filter(|name| !standard.contains(&name.as_str())) {
+    // The rest of what an import understood is too long to read here.
+    if let Some(sheet) = body["file"]["sheet"].as_str() {
+        text.push_str(&format!("\n  sheet: {sheet}"));
+    }
+    for name in fields.keys().filter(|name| *name != "file" && !standard.contains(&name.as_str())) {
         text.push_str(&format!("\n  {name}: {}", output::field(body, name)));
     }
     if maybe {

@@ -1,5 +1,7 @@
 //! `firstcome image ...`: pictures of products, and the shop's logo.
 
+use std::fs::File;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -11,6 +13,7 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_domain::image::IMAGE_BYTES_MAX;
+use firstcome_input::format::not_a_picture;
 use serde_json::Value;
 
 use crate::client::{Client, Paging, Remote, Response, page_table, print, show};
@@ -39,7 +42,7 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Upload pictures as they are, one after the other.
+    /// Upload pictures, one after the other. Their GPS coordinates are removed.
     Upload {
         /// JPEG, PNG or WebP files.
         #[arg(required = true, value_name = "FILE")]
@@ -89,9 +92,12 @@ pub(super) async fn upload(client: &Client, file: &Path) -> anyhow::Result<Image
 async fn send(client: &Client, file: &Path) -> anyhow::Result<Response> {
     let bytes = crate::file::read(file, IMAGE_BYTES_MAX).map_err(|mut error| {
         if let Some(too_large) = error.downcast_mut::<ExitError>() {
-            too_large.message.push_str(
-                "\n  a picture may have at most 2 MiB; scale it down, or upload it in the console",
-            );
+            let mut head = [0; 64];
+            drop(File::open(file).and_then(|mut file| file.read_exact(&mut head)));
+            let advice =
+                "a picture may have at most 2 MiB; scale it down, or upload it in the console";
+            too_large.message.push_str("\n  ");
+            too_large.message.push_str(not_a_picture(&head).as_deref().unwrap_or(advice));
         }
         error
     })?;
@@ -103,8 +109,16 @@ fn failed(file: &Path) -> String {
 }
 
 fn list(page: &List<ListedImageBody>) -> String {
-    page_table(page, &["ID", "TYPE", "PIXELS", "BYTES", "IN USE", "UPLOADED"], |it| {
+    page_table(page, &["ID", "TYPE", "PIXELS", "BYTES", "IN USE", "UPLOADED", "NOTE"], |it| {
         let ImageBody { id, content_type, width, height, bytes, created_at, .. } = &it.image;
-        cells![id, content_type, format!("{width}x{height}"), bytes, it.in_use, created_at]
+        cells![
+            id,
+            content_type,
+            format!("{width}x{height}"),
+            bytes,
+            it.in_use,
+            created_at,
+            it.has_location.then(|| "has a location".to_owned())
+        ]
     })
 }

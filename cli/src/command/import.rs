@@ -7,6 +7,7 @@ use clap::{Subcommand, ValueEnum};
 use firstcome_api_types::import::{ImportBody, ImportedLine};
 use firstcome_api_types::op;
 use firstcome_domain::Role;
+use firstcome_domain::kernel::currency::format_price;
 use firstcome_input::sheet::limits::FILE_BYTES_MAX;
 
 use crate::client::{Remote, print};
@@ -23,10 +24,13 @@ Examples:
   firstcome import products lamps.xlsx
   firstcome import products corrected.csv --same-name update
   firstcome import shipments parcels.csv
+  firstcome import shipments dhl.csv --column Referenz=order_id --column Sendung=tracking_no
+  firstcome import products shop.xlsx --sheet Chairs --column 'Unit price='
 
 One line names the columns, in English or Korean. Products have name, price (12.50EUR) and stock,
 and if you like sku, description, image_url, options and more; product exports of this shop, Shopify
 and WooCommerce work as they are. Shipments have order_id, tracking_no and, if you like, carrier.
+For other titles, say what each column is with --column.
 Nothing is imported while a line is wrong. If an import is interrupted, run it again: it goes on
 where it stopped, and no line has an effect twice.")]
 pub(crate) struct Args {
@@ -68,6 +72,12 @@ struct Source {
     /// Check the lines and say what each would do, but import nothing.
     #[arg(long)]
     dry_run: bool,
+    /// Read the column with this title as that field; TITLE= leaves it out. Repeat for each column.
+    #[arg(long, value_name = "TITLE=FIELD")]
+    column: Vec<String>,
+    /// The sheet of a workbook [default: the first visible one with a header].
+    #[arg(long, value_name = "NAME")]
+    sheet: Option<String>,
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
@@ -84,6 +94,11 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Some(SameName::Create) => Some("create"),
     };
     let import = import.request::<()>(&[], Some(file.into())).query("dry_run", source.dry_run);
+    let import = source
+        .column
+        .iter()
+        .fold(import, |import, pair| import.query("column", pair))
+        .filter("sheet", source.sheet);
     let response = client.send(import.filter("same_name", same_name)).await?;
     let exit = print(&response, format, done)?;
     let is_partial =
@@ -94,10 +109,18 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
 /// The counts come last, where a long list does not push them off the screen.
 fn done(import: &ImportBody) -> String {
     let mut lines: Vec<_> = import.lines.iter().map(described).collect();
-    lines.extend(import.notes.iter().map(|note| {
-        let noun = if note.lines.len() == 1 { "line" } else { "lines" };
-        format!("{noun} {}: {}", note.line_ranges(), note.detail)
+    lines.extend(import.notes.iter().map(|note| match note.lines.len() {
+        0 => note.detail.clone(),
+        1 => format!("line {}: {}", note.line_ranges(), note.detail),
+        _ => format!("lines {}: {}", note.line_ranges(), note.detail),
     }));
+    lines.extend(import.file.sheet.iter().map(|name| format!("sheet that is read: {name}")));
+    let columns = import.file.columns.iter();
+    let read: Vec<_> =
+        columns.filter_map(|it| Some(format!("{}={}", it.title, it.field.as_ref()?))).collect();
+    if import.dry_run && !read.is_empty() {
+        lines.push(format!("columns that are read: {}", read.join(", ")));
+    }
     if !import.ignored_columns.is_empty() {
         lines.push(format!("columns that are not read: {}", import.ignored_columns.join(", ")));
     }
@@ -115,8 +138,12 @@ fn done(import: &ImportBody) -> String {
 }
 
 fn described(line: &ImportedLine) -> String {
-    let ImportedLine { line, action, id, name, changed } = line;
+    let ImportedLine { line, action, id, name, changed, price, stock, visibility } = line;
+    let offer = price.as_ref().zip(visibility.as_ref()).map(|(price, visibility)| {
+        let stock = stock.map(|units| format!(", {units} in stock")).unwrap_or_default();
+        format!(" ({}{stock}, {visibility})", format_price(price.amount, &price.currency))
+    });
     let changed =
         if changed.is_empty() { String::new() } else { format!(": {}", changed.join(", ")) };
-    format!("line {line}: {action} {id} \"{name}\"{changed}")
+    format!("line {line}: {action} {id} \"{name}\"{changed}{}", offer.unwrap_or_default())
 }

@@ -220,15 +220,17 @@ pub fn clean_text(text: &str, chars_max: usize, multiline: bool) -> Option<Strin
 /// control characters, nothing that turns the direction of the text around it, and no spaces around
 /// it. `multiline` also allows line feeds and tabs. The same in every version of Unicode.
 pub fn is_text(text: &str, chars_max: usize, multiline: bool) -> bool {
-    let allowed = |c: char| {
-        let is_plain = !c.is_control() || (multiline && (c == '\n' || c == '\t'));
-        is_plain && !turns_direction(c)
-    };
     text.len() <= chars_max.saturating_mul(4)
         && text.chars().count() <= chars_max
-        && text.chars().all(allowed)
+        && text.chars().all(|c| is_allowed(c, multiline))
         && text.chars().any(is_visible)
         && text.trim_ascii() == text
+}
+
+/// Whether a text may have this character.
+pub fn is_allowed(c: char, multiline: bool) -> bool {
+    let is_plain = !c.is_control() || (multiline && (c == '\n' || c == '\t'));
+    is_plain && !turns_direction(c)
 }
 
 /// Embeddings, overrides and isolates: a name with one can make the rest of a line read differently

@@ -7,19 +7,22 @@ use std::borrow::Cow;
 
 use super::fault::{Cause, Fault};
 use super::format;
-use super::header::{Fit, Search};
-use super::layout::Layout;
 use super::limits::{ROWS_MAX, WIDTH_MAX};
+use super::mapping::Outline;
 use super::row::{Kind, Row};
+use super::search::{Fit, Search};
 use super::table::{self, Table};
 
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
 /// Reads a text with the separator that gives the best header.
-pub(super) fn read(text: &str, layouts: &[Layout]) -> Result<Table, Vec<Fault>> {
+pub(super) fn read(
+    text: &str,
+    mut search: Search<'_>,
+    outline: &mut Outline,
+) -> Result<Table, Vec<Fault>> {
     let declared = declared_separator(text).filter(|separator| !SEPARATORS.contains(separator));
     let rows = |separator| Rows { text, separator, at: 0, number: 1 };
-    let mut search = Search::new(layouts);
     let mut best: Option<(Fit, u8)> = None;
     // Without any of the others, one pass tells that the file has a single column, or none.
     let is_used = |separator: &u8| *separator == b',' || text.as_bytes().contains(separator);
@@ -36,6 +39,7 @@ pub(super) fn read(text: &str, layouts: &[Layout]) -> Result<Table, Vec<Fault>> 
         return Err(Fault::of_file(cause).into());
     }
     let (fit, separator) = best.ok_or_else(|| search.failure())?;
+    fit.describe(outline);
     table::read(fit, rows(separator), Some(char::from(separator)))
 }
 

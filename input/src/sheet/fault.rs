@@ -64,6 +64,15 @@ pub enum Cause {
     /// Two titles are the same.
     #[error("is there twice")]
     DuplicateColumn,
+    /// Two titles could mean the column, and their values differ.
+    #[error("both \"{0}\" and \"{1}\" could be this column, and they differ in this line")]
+    RivalColumns(String, String),
+    /// A mapped title that the file lacks, and those that it has.
+    #[error("no column is called \"{0}\"; the file has {1}")]
+    NoSuchTitle(String, String),
+    /// The chosen sheet does not exist; these do.
+    #[error("no sheet has this name; the file has {0}")]
+    NoSuchSheet(String),
     /// Titles that the layout does not have.
     #[error("unknown columns: {unknown}; the known ones are {known}")]
     UnknownColumns {

@@ -7,6 +7,9 @@ const REMARKS: [&str; 4] = ["(required)", "(optional)", "(필수)", "(선택)"];
 /// Longer cells are no titles, and are not looked at.
 const TITLE_BYTES_MAX: usize = 200;
 
+/// Among a column's aliases, puts those after it into a lower tier. See [`Several::MustAgree`].
+pub const THEN: &str = "";
+
 /// The columns of one kind of file, in any order.
 #[derive(Clone, Copy, Debug)]
 pub struct Layout {
@@ -21,7 +24,8 @@ pub struct Layout {
 }
 
 impl Layout {
-    pub(super) fn columns(&self) -> impl Iterator<Item = &'static Column> + use<> {
+    /// The required columns, then the optional ones.
+    pub fn columns(&self) -> impl Iterator<Item = &'static Column> + use<> {
         self.required.iter().chain(self.optional)
     }
 }
@@ -34,6 +38,19 @@ pub struct Column {
     /// Other titles, the best first.
     pub aliases: &'static [&'static str],
     pub(super) holds: Holds,
+    pub(super) several: Several,
+    pub(super) is_minor: bool,
+}
+
+/// What happens if a file has several titles for one column.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Several {
+    /// The best title is read.
+    Best,
+    /// The same, but the file is refused if another title of its tier has different numbers.
+    MustAgree,
+    /// All are read.
+    All,
 }
 
 /// What the cells of a column are like. It shows when they have moved.
@@ -47,17 +64,29 @@ pub(super) enum Holds {
 impl Column {
     /// A column of ids, codes, flags, dates or the like.
     pub const fn new(name: &'static str, aliases: &'static [&'static str]) -> Self {
-        Self { name, aliases, holds: Holds::Anything }
+        Self { name, aliases, holds: Holds::Anything, several: Several::Best, is_minor: false }
     }
 
     /// A column of prices or counts, which a comma may split.
     pub const fn number(name: &'static str, aliases: &'static [&'static str]) -> Self {
-        Self { name, aliases, holds: Holds::Numbers }
+        Self { holds: Holds::Numbers, ..Self::new(name, aliases) }
     }
 
     /// A column of names or descriptions, where bare digits are suspect.
     pub const fn words(name: &'static str, aliases: &'static [&'static str]) -> Self {
-        Self { name, aliases, holds: Holds::Words }
+        Self { holds: Holds::Words, ..Self::new(name, aliases) }
+    }
+
+    /// The same, with another rule for several titles.
+    #[must_use]
+    pub const fn if_several(self, several: Several) -> Self {
+        Self { several, ..self }
+    }
+
+    /// The same, but a line is kept if a spreadsheet has destroyed this cell.
+    #[must_use]
+    pub const fn minor(self) -> Self {
+        Self { is_minor: true, ..self }
     }
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::header::Header;
+use super::row::{Cell, Kind};
 
 /// One line of a file. Its cells are trimmed and unwrapped, and their line ends are `\n`.
 #[derive(Debug)]
@@ -21,6 +22,7 @@ struct Span {
     begin: usize,
     end: usize,
     is_number: bool,
+    is_repeated: bool,
 }
 
 impl Line {
@@ -32,6 +34,18 @@ impl Line {
     /// The same, unless it is empty.
     pub fn filled(&self, column: &str) -> Option<&str> {
         self.text_at(self.header.place_of(column)?)
+    }
+
+    /// The filled cells of a column that the file may have several times.
+    pub fn all(&self, column: &str) -> impl Iterator<Item = &str> {
+        let columns = self.header.columns.iter().filter(move |(_, it)| it.name == column);
+        columns.filter_map(|(place, _)| self.text_at(*place))
+    }
+
+    /// Whether the cell is merged with the one above, and repeats its value.
+    pub fn is_repeated(&self, column: &str) -> bool {
+        let span = self.header.place_of(column).and_then(|place| self.span_at(place));
+        span.is_some_and(|span| span.is_repeated)
     }
 
     /// The cell below this title, in any of its spellings, unless it is empty.
@@ -60,10 +74,17 @@ impl Line {
     }
 
     /// Adds a cell to the right of the others.
-    pub(super) fn push(&mut self, place: usize, text: &str, is_number: bool) {
+    pub(super) fn push(&mut self, cell: &Cell<'_>, text: &str) {
+        let (place, is_number) = (cell.place, cell.kind == Kind::Number);
         let begin = self.text.len();
         self.text.push_str(text);
-        self.spans.push(Span { place, begin, end: self.text.len(), is_number });
+        self.spans.push(Span {
+            place,
+            begin,
+            end: self.text.len(),
+            is_number,
+            is_repeated: cell.is_repeated,
+        });
     }
 
     fn text_at(&self, place: usize) -> Option<&str> {

@@ -2,7 +2,7 @@
 //!
 //! [`read`] tells the format from the content ([`mod@format`]) and splits the file into rows
 //! ([`delimited`], [`workbook`]). It finds the row that names the columns of a [`Layout`]
-//! ([`header`]), and keeps each line below it, unless its cells have moved ([`shift`]) or a
+//! ([`search`]), and keeps each line below it, unless its cells have moved ([`shift`]) or a
 //! spreadsheet has destroyed one ([`table`]). [`Writer`] writes files that it reads back exactly.
 //!
 //! Time and memory grow with the size of the file, up to the [`limits`]. Not here: what a cell means.
@@ -16,9 +16,11 @@ mod header;
 mod layout;
 pub mod limits;
 mod line;
+mod mapping;
 mod number;
 mod panics;
 mod row;
+mod search;
 mod shift;
 mod table;
 #[cfg(test)]
@@ -28,8 +30,9 @@ mod workbook;
 pub use escape::Writer;
 pub use fault::{Cause, Fault};
 pub use header::Header;
-pub use layout::{Column, Layout};
+pub use layout::{Column, Layout, Several, THEN};
 pub use line::Line;
+pub use mapping::{Mapping, Outline};
 pub use panics::is_caught as panic_is_caught;
 pub use table::Table;
 
@@ -38,14 +41,29 @@ pub use table::Table;
 /// A wrong line is one of [`Table::faults`]. If the file cannot be read to its end, the error has
 /// the reason first, and then the wrong lines up to there.
 pub fn read(file: &[u8], layouts: &[Layout]) -> Result<Table, Vec<Fault>> {
+    read_mapped(file, layouts, &Mapping::default(), &mut Outline::default())
+}
+
+/// The same with choices of staff. `outline` is filled in as far as the file was understood.
+pub fn read_mapped(
+    file: &[u8],
+    layouts: &[Layout],
+    mapping: &Mapping,
+    outline: &mut Outline,
+) -> Result<Table, Vec<Fault>> {
+    let search = search::Search::new(layouts, mapping);
     if format::is_zip(file) {
-        let read = panics::caught(|| workbook::read(file, layouts));
+        let read =
+            panics::caught(|| workbook::read(file, search, mapping.sheet.as_deref(), outline));
         return read.unwrap_or_else(|| Err(Fault::of_file(Cause::Damaged).into()));
     }
     if let Some(cause) = format::unsupported(file) {
         return Err(Fault::of_file(cause).into());
     }
+    if mapping.sheet.is_some() {
+        return Err(Fault::of_file(Cause::NoSuchSheet("none, because it is CSV".into())).into());
+    }
     let text = crate::text::decode(file)
         .map_err(|error| Fault::of_line(error.line(), Cause::Encoding(error)))?;
-    delimited::read(&text, layouts)
+    delimited::read(&text, search, outline)
 }

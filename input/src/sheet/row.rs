@@ -19,12 +19,15 @@ pub(super) struct Row<'a> {
     pub(super) broken: Option<Fault>,
 }
 
+#[derive(Clone)]
 pub(super) struct Cell<'a> {
     /// Its column, from 0 on.
     pub(super) place: usize,
     /// With the blanks around it.
     pub(super) text: Cow<'a, str>,
     pub(super) kind: Kind,
+    /// It is merged with the cell above.
+    pub(super) is_repeated: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,7 +63,7 @@ impl<'a> Row<'a> {
         } else if place >= COLUMNS_MAX {
             Cause::TooManyColumns
         } else {
-            self.cells.push(Cell { place, text, kind });
+            self.cells.push(Cell { place, text, kind, is_repeated: false });
             return Ok(());
         };
         Err(Fault::of_line(self.number, cause))

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use super::escape::plain;
 use super::fault::{Cause, Fault};
-use super::header::{Fit, Header};
+use super::header::Header;
 use super::layout::{Holds, Layout};
 use super::limits::{CELLS_MAX, LINES_MAX, UNPACKED_BYTES_MAX};
 use super::line::Line;
 use super::row::{Cell, Kind, Row};
+use super::search::Fit;
 use super::shift;
 use crate::blank;
 
@@ -32,6 +33,8 @@ pub struct Table {
     pub lines: Vec<Line>,
     /// What is wrong with the others.
     pub faults: Vec<Fault>,
+    /// Destroyed cells of [minor](super::Column::minor) columns. Their lines are kept without them.
+    pub lost: Vec<Fault>,
 }
 
 /// Reads all rows of a file whose header was found. A workbook has no `separator`.
@@ -45,9 +48,9 @@ pub(super) fn read<'a>(
         return Err(faults);
     }
     let header = Arc::new(fit.header);
-    let (mut lines, mut size) = (Vec::new(), Size::default());
+    let (mut lines, mut lost, mut size) = (Vec::new(), Vec::new(), Size::default());
     for row in rows {
-        let row = match row.and_then(|row| size.add(row, &header)) {
+        let mut row = match row.and_then(|row| size.add(row, &header)) {
             Ok(row) => row,
             Err(fault) => {
                 faults.insert(0, fault);
@@ -62,13 +65,18 @@ pub(super) fn read<'a>(
             faults.push(fault);
         } else if row.number > header.number {
             let misplaced = misplaced(&row, &header, &fit.layout, separator);
-            match misplaced.or_else(|| destroyed(&row, &header)) {
+            if misplaced.is_none()
+                && let Some(fault) = disagreement(&row, &header, &fit.rivals)
+            {
+                return Err(fault.into());
+            }
+            match misplaced.or_else(|| destroyed(&mut row, &header, &mut lost)) {
                 Some(fault) => faults.push(fault),
                 None => lines.push(line(&row, &header)),
             }
         }
     }
-    Ok(Table { layout: fit.index, header, unknown: fit.unknown, lines, faults })
+    Ok(Table { layout: fit.index, header, unknown: fit.unknown, lines, faults, lost })
 }
 
 /// How much of a file was read.
@@ -132,8 +140,28 @@ fn misplaced(
     Some(Fault::of_line(row.number, cause))
 }
 
-/// The first cell of a known column whose value a spreadsheet has lost.
-fn destroyed(row: &Row<'_>, header: &Header) -> Option<Fault> {
+/// The first column for which another title has a different number.
+fn disagreement(
+    row: &Row<'_>,
+    header: &Header,
+    rivals: &[(&'static str, usize, usize)],
+) -> Option<Fault> {
+    let text = |place| row.at(place).map_or("", |cell| blank::trim(&cell.text));
+    let &(column, one, other) = rivals.iter().find(|(_, one, other)| {
+        let (one, other) = (text(*one), text(*other));
+        other.contains(|c: char| c.is_ascii_digit())
+            && one.trim_end_matches(".00") != other.trim_end_matches(".00")
+    })?;
+    let title = |place| header.titles.get(&place).cloned();
+    Some(Fault {
+        line: row.number,
+        column: Some(column),
+        cause: Cause::RivalColumns(title(one)?, title(other)?),
+    })
+}
+
+/// The first cell of a known column whose value a spreadsheet has lost. Minor ones move to `lost`.
+fn destroyed(row: &mut Row<'_>, header: &Header, lost: &mut Vec<Fault>) -> Option<Fault> {
     header.columns.iter().find_map(|(place, column)| {
         let cell = row.at(*place)?;
         let text = cell.text.trim_ascii();
@@ -145,14 +173,20 @@ fn destroyed(row: &Row<'_>, header: &Header) -> Option<Fault> {
             }
             _ => return None,
         };
-        Some(Fault { line: row.number, column: Some(column.name), cause })
+        let fault = Fault { line: row.number, column: Some(column.name), cause };
+        if !column.is_minor {
+            return Some(fault);
+        }
+        row.cells.retain(|cell| cell.place != *place);
+        lost.push(fault);
+        None
     })
 }
 
 fn line(row: &Row<'_>, header: &Arc<Header>) -> Line {
     let mut line = Line::new(row.number, Arc::clone(header), row.cells.len(), row.bytes);
     for cell in &row.cells {
-        line.push(cell.place, &cleaned(cell, header), cell.kind == Kind::Number);
+        line.push(cell, &cleaned(cell, header));
     }
     line
 }

@@ -1,30 +1,43 @@
-//! Workbooks (.xlsx): the first visible sheet that has a header.
+//! Workbooks (.xlsx): the chosen sheet, or else the first visible one that has a header.
 //!
 //! Cells are streamed. calamine's ranges are dense, so one far-away cell would fill the memory.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::io::Cursor;
 
 use calamine::{Cell, DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxCellReader};
 
 use super::archive;
 use super::fault::{Cause, Fault};
-use super::header::{Fit, Search};
-use super::layout::Layout;
 use super::limits::{HEADER_SHEETS_MAX, STYLED_CELLS_MAX};
+use super::mapping::{Outline, folded, shown};
 use super::number::{date, number};
-use super::row::{Kind, Row};
+use super::row::{self, Kind, Row};
+use super::search::{Fit, Search, quoted};
 use super::table::{self, Table};
 
-pub(super) fn read(file: &[u8], layouts: &[Layout]) -> Result<Table, Vec<Fault>> {
+pub(super) fn read(
+    file: &[u8],
+    mut search: Search<'_>,
+    chosen: Option<&str>,
+    outline: &mut Outline,
+) -> Result<Table, Vec<Fault>> {
     archive::check(file).map_err(Fault::of_file)?;
     let mut workbook = Xlsx::new(Cursor::new(file)).map_err(|_| damaged())?;
-    let visible = workbook.sheets_metadata().iter().filter(|sheet| {
-        sheet.typ == SheetType::WorkSheet && sheet.visible == SheetVisible::Visible
+    let sheets = workbook.sheets_metadata().iter().filter(|it| it.typ == SheetType::WorkSheet);
+    outline.other_sheets = sheets.clone().map(|sheet| shown(&sheet.name)).collect();
+    // Two names may differ in their blanks alone.
+    let is_exact = outline.other_sheets.iter().any(|name| Some(name.as_str()) == chosen);
+    let candidates = sheets.filter(|sheet| match chosen {
+        Some(chosen) if is_exact => shown(&sheet.name) == chosen,
+        Some(chosen) => folded(&sheet.name) == folded(chosen),
+        None => sheet.visible == SheetVisible::Visible,
     });
-    let names: Vec<String> =
-        visible.take(HEADER_SHEETS_MAX).map(|sheet| sheet.name.clone()).collect();
-    let mut search = Search::new(layouts);
+    let names: Vec<_> = candidates.take(HEADER_SHEETS_MAX).map(|it| it.name.clone()).collect();
+    if chosen.is_some() && names.is_empty() {
+        return Err(Fault::of_file(Cause::NoSuchSheet(quoted(&outline.other_sheets))).into());
+    }
     let mut best: Option<(Fit, &str)> = None;
     for name in &names {
         if let Some(fit) = search.among(Rows::of(&mut workbook, name)?)
@@ -37,7 +50,40 @@ pub(super) fn read(file: &[u8], layouts: &[Layout]) -> Result<Table, Vec<Fault>>
         }
     }
     let (fit, name) = best.ok_or_else(|| search.failure())?;
-    table::read(fit, Rows::of(&mut workbook, name)?, None)
+    fit.describe(outline);
+    outline.other_sheets.retain(|other| *other != shown(name));
+    outline.sheet = Some(shown(name));
+
+    let merged = workbook.merge_cells_by_sheet_name(name).map_err(|_| damaged())?;
+    let merged = merged
+        .iter()
+        .map(|it| ((it.start.0 as usize + 1, it.start.1 as usize), it.end.0 as usize + 1));
+    let merged = merged.filter(|((first, _), _)| *first > fit.header.number).collect();
+    table::read(fit, unmerged(Rows::of(&mut workbook, name)?, merged), None)
+}
+
+/// Repeats each merged cell in the rows that it covers. `last_rows` is by a cell's row and place.
+fn unmerged<'a>(
+    rows: Rows<'a, '_>,
+    last_rows: BTreeMap<(usize, usize), usize>,
+) -> impl Iterator<Item = Result<Row<'a>, Fault>> {
+    let mut open: BTreeMap<usize, (usize, row::Cell<'a>)> = BTreeMap::new();
+    rows.map(move |row| {
+        let mut row = row?;
+        open.retain(|_, (last, _)| *last >= row.number);
+        // A spreadsheet may keep what a merged cell hides.
+        row.cells.retain(|cell| !open.contains_key(&cell.place));
+        for (_, cell) in open.values() {
+            row.bytes += cell.text.len();
+            row.cells.push(row::Cell { is_repeated: true, ..cell.clone() });
+        }
+        row.cells.sort_by_key(|cell| cell.place);
+        for cell in &row.cells {
+            let last = last_rows.get(&(row.number, cell.place));
+            open.extend(last.map(|last| (cell.place, (*last, cell.clone()))));
+        }
+        Ok(row)
+    })
 }
 
 fn damaged() -> Fault {

@@ -138,8 +138,10 @@ impl SmtpTransport {
         connection: &mut AsyncSmtpConnection,
         message: &[u8],
     ) -> Result<Response, MailError> {
-        match timeout(self.data_timeout, connection.command(terminated(message))).await {
-            Ok(Ok(reply)) => Ok(reply),
+        match timeout(self.data_timeout, connection.message(message)).await {
+            Ok(Ok(reply)) if u16::from(reply.code()) < 300 => Ok(reply),
+            // lettre takes "go on" for success too.
+            Ok(Ok(reply)) => Err(MailError::server("smtp_broken").with_reply(reply.code().into())),
             Ok(Err(error)) if error.status().is_some() => {
                 Err(classify(Step::Content, &error).in_transaction())
             }
@@ -210,12 +212,6 @@ async fn announce(
     }
     connection.command(Data).await.map_err(|error| classify(Step::Content, &error))?;
     Ok(())
-}
-
-/// A message with its leading dots doubled and the final dot, for one write. lettre writes that dot
-/// apart, where Nagle's algorithm and a delayed ACK hold it back for 40 ms.
-fn terminated(message: &[u8]) -> String {
-    String::from_utf8_lossy(message).replace("\r\n.", "\r\n..") + "\r\n.\r\n"
 }
 
 /// What an error at this step is about.

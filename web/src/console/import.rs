@@ -3,27 +3,30 @@
 //! The report carries the file in a hidden field, so nobody has to choose it twice and no node has to
 //! keep it.
 
+mod mapping;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use firstcome_api_types::file::{ProductFile, ShipmentFile};
-use firstcome_api_types::import::ImportBody;
+use firstcome_api_types::import::{ImportBody, ImportedFile, MAPPING_HINT};
 use firstcome_api_types::op;
 use firstcome_i18n::text;
 use firstcome_input::sheet::limits::FILE_BYTES_MAX;
 use maud::{Markup, html};
 use tokio::sync::Semaphore;
 
+use self::mapping::Mapping;
 use super::{cell, link, or_dash, refused, require_staff, table, titled, unfolding};
 use crate::error::PageError;
 use crate::page::Page;
 use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::words::{lookup, word};
-use crate::{form, multipart};
+use crate::{form, format, multipart};
 
-/// The API's limit for a file, in Base64, and room for the rest of the form.
-const UPLOAD_BYTES_MAX: usize = FILE_BYTES_MAX / 3 * 4 + 64 * 1024;
+/// The API's limit for a file, in Base64.
+const UPLOAD_BYTES_MAX: usize = FILE_BYTES_MAX.div_ceil(3) * 4;
 /// The choices of the API's `same_name`. The first is its default.
 const SAME_NAME: [&str; 3] = ["refuse", "update", "create"];
 /// Lines that a report lists.
@@ -83,29 +86,50 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
         ))
     };
     let Some((body, media)) = v.take_upload() else { return unreadable() };
-    let Ok(body) = v.host.read_body(body, UPLOAD_BYTES_MAX).await else { return unreadable() };
-    let field = |name| multipart::field(media, &body, name);
+    let parts = multipart::parts(media, body, UPLOAD_BYTES_MAX, UPLOAD_BYTES_MAX).await;
+    let Some(parts) = parts else { return unreadable() };
+    let field = |name| parts.iter().find(|part| part.name == name)?.content.clone();
     let decoded = || STANDARD.decode(field("file_base64")?).ok().map(Bytes::from);
-    let file = field("file").map(|file| body.slice_ref(file)).or_else(decoded);
+    let file = field("file").or_else(decoded).filter(|file| file.len() <= FILE_BYTES_MAX);
     let Some(file) = file else { return unreadable() };
-    let dry_run = field("confirmed").is_none();
+    let (mapping, is_checked) = Mapping::sent(&parts);
+    let dry_run = field("confirmed").is_none() || field("check").is_some() || !is_checked;
     let sent = field("same_name").filter(|_| what == "products");
-    let chosen = SAME_NAME.into_iter().find(|choice| Some(choice.as_bytes()) == sent);
+    let chosen = SAME_NAME.into_iter().find(|choice| Some(choice.as_bytes()) == sent.as_deref());
 
     let same_name = chosen.unwrap_or(SAME_NAME[0]);
     let import = match what {
         "products" => op::import_products(&ProductFile(file.clone())),
         _ => op::import_shipments(&ShipmentFile(file.clone())),
     };
+    let import = mapping
+        .columns
+        .iter()
+        .fold(import, |import, pair| import.query("column", pair))
+        .filter("sheet", mapping.sheet.as_ref());
+    let again = |content: &Markup, outline: &ImportedFile| {
+        html! {
+            form method="post" action=(v.path()) enctype="multipart/form-data" {
+                (form::hidden("same_name", same_name)) (carried(&file)) (content) (mapping.inputs(v, outline))
+            }
+        }
+    };
     match v.send(import.query("dry_run", dry_run).filter("same_name", chosen)).await {
-        Ok(done) => Ok(titled(&title, &report(v, &done, &file, same_name))),
+        Ok(done) if dry_run => Ok(titled(&title, &again(&report(v, &done), &done.file))),
+        Ok(done) => Ok(titled(&title, &report(v, &done))),
         Err(PageError::Refused(mut problem)) if matches!(problem.status, 409 | 413 | 422) => {
             let wrong = wrong_lines(v, &problem);
             if !std::mem::take(&mut problem.body.errors).is_empty() {
                 problem.body.title = text!(v, "console-import-nothing");
                 problem.body.detail = Some(text!(v, "console-import-fix"));
             }
-            Ok(refused(v, &title, &problem, &html! { (wrong) (upload_form(v, what, same_name)) }))
+            let outline =
+                problem.file.as_ref().filter(|it| it.columns.len() + it.ignored_sheets.len() > 0);
+            let body = html! {
+                @if let Some(outline) = outline { (again(&wrong, outline)) h2 { (text!(v, "console-import-other-file")) } } @else { (wrong) }
+                (upload_form(v, what, same_name))
+            };
+            Ok(refused(v, &title, &problem, &body))
         }
         Err(error) => Err(error),
     }
@@ -116,12 +140,14 @@ fn wrong_lines(v: &Visit, problem: &Problem) -> Markup {
     let rows = problem.errors.iter().map(|error| {
         let mut place = error.pointer.split('/').skip(2);
         let (line, column) = (place.next(), place.next());
-        [or_dash(line), or_dash(column.map(|name| html! { code { (name) } })), cell(&error.detail)]
+        // The page has the inputs that this advice points to.
+        let detail = error.detail.trim_end_matches(MAPPING_HINT);
+        [or_dash(line), or_dash(column.map(|name| html! { code { (name) } })), cell(detail)]
     });
     html! { @if !problem.errors.is_empty() { (table(v, ["line", "column", "problem"], rows)) } }
 }
 
-fn report(v: &Visit, done: &ImportBody, file: &[u8], same_name: &str) -> Markup {
+fn report(v: &Visit, done: &ImportBody) -> Markup {
     let imported = if done.dry_run { "to_import" } else { "imported" };
     let refused = done.refused.iter().map(|it| {
         let title = v.locale.lookup(&format!("problem-{}-title", it.code), None);
@@ -139,10 +165,8 @@ fn report(v: &Visit, done: &ImportBody, file: &[u8], same_name: &str) -> Markup 
         }
         (notes(v, done))
         @if done.dry_run && done.imported > 0 {
-            form.steps method="post" action=(v.path()) enctype="multipart/form-data" {
+            div.steps {
                 (form::hidden("confirmed", "true"))
-                (form::hidden("same_name", same_name))
-                (carried(file))
                 button { (text!(v, "console-import-title")) }
                 a.button.quiet href="/console/files" { (text!(v, "console-edit-discard")) }
             }
@@ -168,12 +192,16 @@ fn carried(file: &[u8]) -> Markup {
 
 /// What was skipped or ignored.
 fn notes(v: &Visit, done: &ImportBody) -> Markup {
-    let rows = done.notes.iter().map(|note| {
+    let notes = done.notes.iter().filter(|note| !note.lines.is_empty());
+    let rows = notes.clone().map(|note| {
         let text = lookup(v, &format!("import-note-{}", note.code));
         [cell(note.line_ranges()), cell(text.as_ref().unwrap_or(&note.detail))]
     });
     html! {
-        @if !done.notes.is_empty() { (table(v, ["import_lines", "import_note"], rows)) }
+        @if notes.count() > 0 { (table(v, ["import_lines", "import_note"], rows)) }
+        @if !done.file.ignored_sheets.is_empty() {
+            p { strong { (text!(v, "console-import-other-sheets")) " " (done.file.ignored_sheets.join(", ")) } }
+        }
         @if !done.ignored_columns.is_empty() {
             p.hint { (text!(v, "console-import-ignored")) " " (done.ignored_columns.join(", ")) }
         }
@@ -191,14 +219,21 @@ fn lines(v: &Visit, done: &ImportBody) -> Markup {
             cell(line.line),
             cell(word(v, format!("import_{}", line.action))),
             html! { (line.name) @if exists { " " (link(&line.id)) } },
+            or_dash(line.price.as_ref().map(|price| format::money(v, price))),
+            or_dash(line.stock.map(|units| format::number(v, units))),
+            or_dash(line.visibility.as_ref().map(|it| word(v, format!("import_{it}")))),
             or_dash((!changed.is_empty()).then(|| changed.join(", "))),
         ]
     });
     let is_of_orders = lines.iter().any(|line| line.id.starts_with("ord_"));
-    let what = if is_of_orders { "tracking_no" } else { "product_id" };
+    let [what, price, stock, seen] = if is_of_orders {
+        ["tracking_no", "", "", ""]
+    } else {
+        ["product_id", "price", "stock", "import_visibility"]
+    };
     let more = lines.len().saturating_sub(LINES_SHOWN_MAX);
     html! {
-        @if !lines.is_empty() { (table(v, ["line", "action", what, "import_changed"], rows)) }
+        @if !lines.is_empty() { (table(v, ["line", "action", what, price, stock, seen, "import_changed"], rows)) }
         @if more > 0 { p.hint { (text!(v, "console-import-more", count = more)) } }
     }
 }

@@ -14,6 +14,7 @@ use firstcome_domain::image::{
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Done, ImageId, Outcome, Permission, View};
+use firstcome_input::location;
 use firstcome_storage::query::ReadView;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sha2::{Digest as _, Sha256};
@@ -38,7 +39,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 const UPLOAD: Spec = Spec {
     operation: op::upload_image::OPERATION,
     tag: "staff: products",
-    summary: "Stores a picture. The same file gets the same ID, and is stored once.",
+    summary: "Stores a picture, without the coordinates of where it was taken. The same file gets the same ID, and is stored once.",
     query: &[parameter(
         "small_of",
         Form::Id("image"),
@@ -79,6 +80,10 @@ pub(crate) fn register(routes: Routes) -> Routes {
 }
 
 async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
+    let file = call.body.clone();
+    let clean =
+        tokio::task::spawn_blocking(move || location::removed(&file).map_or(file, Into::into));
+    call.body = clean.await.map_err(|_| Problem::new(Code::Internal))?;
     let add = picture::recognise(&call.body)?;
     let full: Option<ImageId> = call.query.typed("small_of", "the id of a picture")?;
     if full.is_some() {
@@ -134,14 +139,31 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
         call.page_of(ListName::new("images"), &[])?;
     let page = |rows: &ReadView| {
         let page = rows.images(direction, after, limit);
-        let listed = page.items.iter().filter(|it| full_sizes(rows, it.id) == 0).map(|image| {
-            ListedImageBody { image: ImageBody::of(image), in_use: is_in_use(rows, image.id) }
-        });
+        let listed = page.items.iter().filter(|it| full_sizes(rows, it.id) == 0);
+        let listed = listed.map(|image| (**image, is_in_use(rows, image.id)));
         (listed.collect::<Vec<_>>(), page.next)
     };
     let read = call.read(|rows| (rows.level() >= Level::SECOND).then(|| page(rows))).await?;
     let (items, next) = read.value.ok_or_else(unavailable)?;
+    let node = call.app.node.clone();
+    let body = move |(image, in_use)| {
+        let has_location = node.read(|rows| has_location(rows, &image))?;
+        Ok(ListedImageBody { image: ImageBody::of(&image), in_use, has_location })
+    };
+    let items = tokio::task::spawn_blocking(|| {
+        items.into_iter().map(body).collect::<Result<Vec<_>, Problem>>()
+    });
+    let items = items.await.map_err(|_| Problem::new(Code::Internal))??;
     call.page(&list, &items, next.as_ref(), read.revision)
+}
+
+/// Release 0.2.0 stored pictures as they came, so only their bytes can tell.
+fn has_location(rows: &ReadView, image: &Image) -> bool {
+    let mut file = Vec::new();
+    for chunk in image.chunks().filter_map(|at| rows.get::<ImageChunk>((image.id, at))) {
+        file.extend_from_slice(&chunk.bytes.0);
+    }
+    location::removed(&file).is_some()
 }
 
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {

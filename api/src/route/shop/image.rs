@@ -24,7 +24,7 @@ use crate::route::routes::Routes;
 const GET: Spec = Spec {
     operation: op::get_image::OPERATION,
     tag: "catalogue",
-    summary: "Returns a picture as it was uploaded. It never changes, so caches may keep it for good.",
+    summary: "Returns a picture. It never changes, so caches may keep it for good.",
     // A token would make the response private.
     permission: Permission::Open,
     budget: Budget::Image,

@@ -24,7 +24,10 @@ async fn a_changed_line_with_a_known_name_must_say_what_it_wants() {
 
     for (file, description) in [(&*mended, "blue"), (first, "bleu"), (&mended, "blue")] {
         let done = imported(&site, "products?same_name=update", file).await;
-        let line = json!({ "line": 2, "action": "update", "id": id, "name": "Vase", "changed": ["description"] });
+        let line = json!({
+            "line": 2, "action": "update", "id": id, "name": "Vase", "changed": ["description"],
+            "price": { "amount": 900, "currency": "EUR" }, "stock": 4, "visibility": "listed",
+        });
         assert_eq!((counts(&done), &done["lines"]), ([1, 1, 0], &json!([line])));
         let products = catalogue(&site, "name,available,description").await;
         assert_eq!(products, ["Jug|2|".to_owned(), format!("Vase|4|{description}")]);

@@ -1,6 +1,8 @@
 //! What the lines of an import mean.
 
 mod damage;
+mod guesses;
+mod mapping;
 mod matching;
 mod other_shops;
 mod round_trip;
@@ -33,6 +35,15 @@ fn notes(report: &Value) -> Vec<String> {
         format!("{} {}", note["code"].as_str().unwrap(), note["lines"])
     };
     report["notes"].as_array().unwrap().iter().map(note).collect()
+}
+
+/// Name, price, stock and visibility of each line of a report.
+fn offers(report: &Value) -> Vec<String> {
+    let offer = |it: &Value| {
+        format!("{} {} {} {}", it["name"], it["price"]["amount"], it["stock"], it["visibility"])
+            .replace('"', "")
+    };
+    report["lines"].as_array().unwrap().iter().map(offer).collect()
 }
 
 /// These columns of each exported product, sorted.

@@ -81,3 +81,38 @@ async fn woocommerce_products_arrive_with_variations_and_todays_price() {
     assert_eq!(catalogue(&site, "description").await[5], "Glass.\n\nTight lid.\nNo lead.");
     assert_eq!(counts(&imported(&site, "products", file).await), [0, 6, 1]);
 }
+
+#[tokio::test]
+async fn an_odd_cell_refuses_an_export_only_if_it_is_about_money() {
+    let site = shop_in("EUR").await;
+    let long = "with a very long description of its finish";
+    let file = format!("Handle,Title,Body (HTML),Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price,Status
+a,Frame,Call \u{202a}555\u{202c} now,{long} oak {long},4.00638E+12,shopify,2,9.00,active
+a,,,{long} ash {long},{long}{long},shopify,1.5,9.00,
+b,Print,#NAME?,,,,0,5.00,scheduled
+c,Box,<p>2*3*4 cm</p><p># 1 _a_</p><ul><li>[b](c)</li></ul>,,,,3,7.00,active
+");
+    assert_eq!(
+        errors(&import(&site, "products", &file.replace("5.00", "ask")).await)[0].0,
+        "/lines/4/price"
+    );
+    let done = imported(&site, "products", &file).await;
+    assert_eq!(
+        notes(&done),
+        [
+            "stock_unknown [3,4]",
+            "shortened [2,3]",
+            "cleaned [2]",
+            "left_out [2,3,4]",
+            "unclear_status [4]"
+        ]
+    );
+    let products = catalogue(&site, "name,available,draft,description").await;
+    assert_eq!(products[0], "Box|3|false|2\\*3\\*4 cm\n\n\\# 1 \\_a\\_\n\n'- \\[b](c)");
+    assert_eq!(products[3..], ["Frame|2|false|Call 555 now", "Print|0|true|"]);
+    assert_eq!(counts(&imported(&site, "products", &file).await), [0, 4, 0]);
+
+    let wide =
+        format!("TITLE,PRICE,QUANTITY,TAGS,MATERIALS,IMAGE1,IMAGE2,IMAGE3\n{},4,1", long.repeat(3));
+    assert_eq!(notes(&imported(&site, "products", &wide).await), ["shortened [2]"]);
+}

@@ -50,6 +50,14 @@ async fn an_upload_is_checked_first_and_imported_when_confirmed() {
     for role in [Role::Customer, Role::Support] {
         assert_eq!(upload(role, &confirmed).await.0, 403);
     }
+    let remapped = multipart(&[("confirmed", "true"), ("file", file), ("column", "stock=")]);
+    assert!(
+        upload(Role::Operator, &remapped).await.1.contains("To import"),
+        "nobody has seen that yet"
+    );
+    let (status, page) =
+        upload(Role::Operator, &multipart(&[("file", &"x".repeat(20 << 20))])).await;
+    assert!(status == 422 && page.contains("larger than 10 MiB"), "{page}");
     assert_eq!(count().await, 0);
 
     let (_, page) = upload(Role::Operator, &confirmed).await;

@@ -130,9 +130,9 @@ fn each_limit_is_named_with_its_number() {
     assert_eq!(shown(format!("{HEAD}{full},,\n\n")).unwrap().len(), LINES_MAX);
     let cell = "x".repeat(CELL_BYTES_MAX);
     for (file, fault) in [
-        (format!("{HEAD}{full}b,9EUR,1\n"), "10002 -: a file has at most 10000 lines"),
-        (format!("{HEAD}{}", "a\"\n".repeat(2 * LINES_MAX)), "10002 -: a file has at most 10000"),
-        (format!("{HEAD}{}", "\n".repeat(ROWS_MAX)), "1048577 -: a file has at most 10000"),
+        (format!("{HEAD}{full}b,9EUR,1\n"), "50002 -: a file has at most 50000 lines"),
+        (format!("{HEAD}{}", "a\"\n".repeat(2 * LINES_MAX)), "50002 -: a file has at most 50000"),
+        (format!("{HEAD}{}", "\n".repeat(ROWS_MAX)), "1048577 -: a file has at most 50000"),
         ("a,".repeat(1001), "1 -: a line has at most 1000 cells"),
         (format!("{HEAD}{}", ",".repeat(20_000)), "2 -: a line has at most 1000 cells"),
         (format!("{HEAD}{cell}x"), "2 -: a cell has at most 128 KiB"),

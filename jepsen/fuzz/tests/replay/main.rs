@@ -2,12 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::io::Cursor;
 use std::path::{Path, PathBuf};
 
 use firstcome_domain::Action;
 use firstcome_domain::registry::TABLES;
 use firstcome_fuzz::{Reached, Records, TARGETS};
+use firstcome_input::location;
 use firstcome_storage::codec::decode_command;
+use image::{DynamicImage, ImageDecoder as _, ImageReader};
 
 /// Seeds without which a target is not worth its name.
 const FILES_MIN: usize = 6;
@@ -88,5 +91,31 @@ fn every_target_has_a_program_and_a_corpus_and_nothing_is_left_over() {
     let manifest = fs::read_to_string(here.join("Cargo.toml")).unwrap();
     for target in targets {
         assert!(manifest.contains(&format!("path = \"fuzz_targets/{target}.rs\"")), "{target}");
+    }
+}
+
+/// The pictures were written by Pillow. All but those called `none` are at 47 degrees north.
+#[test]
+fn a_picture_loses_its_location_and_keeps_its_pixels_and_orientation() {
+    let decoded = |file: &[u8]| {
+        let mut decoder = ImageReader::new(Cursor::new(file))
+            .with_guessed_format()
+            .unwrap()
+            .into_decoder()
+            .unwrap();
+        (decoder.orientation().unwrap(), DynamicImage::from_decoder(decoder).unwrap())
+    };
+    let traces: [&[u8]; 6] =
+        [b"\0\0\0\x2f\0\0\0\x01", b"\x2f\0\0\0\x01\0\0\0", b"47,11", b"+47.", b"zTXt", b"iTXt"];
+    let has_trace =
+        |file: &[u8]| traces.iter().any(|it| file.windows(it.len()).any(|part| part == *it));
+    for path in corpus("picture_location").iter().filter(|path| path.extension().is_some()) {
+        let file = fs::read(path).unwrap();
+        let clean = location::removed(&file);
+        assert_eq!(clean.is_none(), path.file_stem().unwrap() == "none", "{path:?}");
+        let Some(clean) = clean else { continue };
+        assert!(has_trace(&file) && !has_trace(&clean), "{path:?}");
+        assert!(decoded(&file) == decoded(&clean), "{path:?}");
+        assert_eq!(location::removed(&clean), None, "{path:?}");
     }
 }

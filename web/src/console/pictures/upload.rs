@@ -9,7 +9,7 @@ use firstcome_domain::Feature;
 use firstcome_domain::image::IMAGE_BYTES_MAX;
 use firstcome_domain::value::IMAGES_MAX;
 use firstcome_i18n::text;
-use firstcome_input::number;
+use firstcome_input::{format, number};
 use tokio::sync::Semaphore;
 
 use super::{Kind, Picture};
@@ -123,6 +123,9 @@ async fn add(
     }
     let too_large = || text!(v, "pictures-too-large", file = file);
     let content = part.content.clone().ok_or_else(too_large)?;
+    if let Some(format) = format::unsupported(&content) {
+        return Err(text!(v, "pictures-other-format", file = file, format = format));
+    }
     let ImageBody { id, .. } =
         v.send(op::upload_image(&ImageFile(content))).await.map_err(|error| match error {
             PageError::Refused(problem) if problem.status == 413 => too_large(),

@@ -31,10 +31,20 @@ const SAME_NAME: Parameter = parameter(
     Form::Words(&["refuse", "update", "create"]),
     "For a changed line that has the name of a product, but not its ID or SKU: `refuse` the file (the default), `update` that product, or `create` another.",
 );
+const COLUMN: Parameter = parameter(
+    "column",
+    Form::Texts,
+    "`TITLE=FIELD` reads the column with this title as that field, and `TITLE=` leaves it out. Repeat it for each column; the others are detected.",
+);
+const SHEET: Parameter = parameter(
+    "sheet",
+    Form::Text,
+    "The sheet of a workbook; by default the first visible one with a header.",
+);
 const IMPORT: Spec = Spec {
     tag: "staff: files",
     budget: Budget::Import,
-    query: &[DRY_RUN],
+    query: &[DRY_RUN, COLUMN, SHEET],
     // What a line says is its key.
     key: KeyRule::Unused,
     body_bytes_max: sheet::FILE_BYTES_MAX,
@@ -46,7 +56,7 @@ const PRODUCTS: Spec = Spec {
     operation: op::import_products::OPERATION,
     summary: "Creates the products of a file, and updates those whose ID or SKU exists. An update never changes stock, and a line that was imported before changes nothing.",
     permission: Permission::ProductsWrite,
-    query: &[DRY_RUN, SAME_NAME],
+    query: &[DRY_RUN, COLUMN, SHEET, SAME_NAME],
     codes: &[Code::FeatureUnavailable],
     ..IMPORT
 };

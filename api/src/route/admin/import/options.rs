@@ -45,7 +45,8 @@ pub(super) fn read(cell: &str) -> Option<Vec<(String, String)>> {
                 } else if part.starts_with(|c: char| c.is_ascii_digit()) && separator == ',' {
                     // A decimal comma: `Volume: 1,5 l`.
                     let (_, value) = options.last_mut()?;
-                    value.ends_with(|c: char| c.is_ascii_digit()).then_some(())?;
+                    let before = value.trim_end_matches(|c: char| c.is_ascii_digit());
+                    (before.len() < value.len() && !before.ends_with(',')).then_some(())?;
                     value.push(',');
                     value.push_str(&part);
                 } else if !part.trim().is_empty() {

@@ -3,14 +3,12 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use firstcome_api_types::import::{ImportBody, ImportNote, ImportedLine, RefusedLine};
+use firstcome_api_types::import::{
+    ImportBody, ImportNote, ImportedFile, ImportedLine, RefusedLine,
+};
 use firstcome_i18n::Locale;
 
 use crate::problem::Code;
-use crate::request::sheet::{Layout, Table};
-
-/// How much of a column's title is repeated.
-const TITLE_CHARS_MAX: usize = 60;
 
 /// A remark on a line that is not wrong. Its text is `word-import-note-CODE` in the catalogue.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,6 +31,11 @@ pub(super) enum Note {
     Shortened,
     BadPicture,
     MorePictures,
+    RowOfSums,
+    OptionList,
+    Cleaned,
+    LeftOut,
+    UnclearStatus,
 }
 
 impl Note {
@@ -56,62 +59,35 @@ impl Note {
             Self::Shortened => "shortened",
             Self::BadPicture => "bad_picture",
             Self::MorePictures => "more_pictures",
+            Self::RowOfSums => "row_of_sums",
+            Self::OptionList => "option_list",
+            Self::Cleaned => "cleaned",
+            Self::LeftOut => "left_out",
+            Self::UnclearStatus => "unclear_status",
         }
     }
 }
 
 /// What a line does.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Verb {
-    Create,
-    Update,
-    Ship,
-    Correct,
-}
-
-impl Verb {
-    const fn as_str(self) -> &'static str {
-        match self {
-            Self::Create => "create",
-            Self::Update => "update",
-            Self::Ship => "ship",
-            Self::Correct => "correct",
-        }
-    }
-}
-
-/// What a line does to a product or an order.
-#[derive(Clone)]
-pub(super) struct Summary {
-    pub(super) line: usize,
-    pub(super) verb: Verb,
-    pub(super) id: String,
-    pub(super) name: String,
-    pub(super) changed: Vec<&'static str>,
-}
+pub(super) const CREATE: &str = "create";
+pub(super) const UPDATE: &str = "update";
+pub(super) const SHIP: &str = "ship";
+pub(super) const CORRECT: &str = "correct";
 
 /// Collects the result of an import.
 #[derive(Default)]
 pub(super) struct Report {
-    ignored_columns: Vec<String>,
+    pub(super) file: ImportedFile,
     read: BTreeSet<usize>,
     skipped: BTreeSet<usize>,
-    imported: BTreeMap<usize, Summary>,
+    imported: BTreeMap<usize, ImportedLine>,
     refused: BTreeMap<usize, Code>,
     notes: BTreeMap<Note, BTreeSet<usize>>,
 }
 
 impl Report {
-    /// The report of a table that was read with one of these layouts.
-    pub(super) fn new(table: &Table, layouts: &[Layout]) -> Self {
-        let layout = layouts.get(table.layout).into_iter();
-        let columns = layout.flat_map(|layout| layout.required.iter().chain(layout.optional));
-        let mut named: BTreeSet<&str> =
-            columns.filter_map(|column| table.header.title(column.name)).collect();
-        let ignored =
-            table.header.titles().filter(|title| !title.is_empty() && named.insert(title));
-        let ignored = ignored.map(|title| title.chars().take(TITLE_CHARS_MAX).collect());
-        Self { ignored_columns: ignored.collect(), ..Self::default() }
+    pub(super) fn new(file: ImportedFile) -> Self {
+        Self { file, ..Self::default() }
     }
 
     /// Counts a line. It is unchanged unless it is imported or refused later.
@@ -129,20 +105,20 @@ impl Report {
     }
 
     /// Records what a line did. One line can stand for a product and for its first variant.
-    pub(super) fn imported(&mut self, summary: &Summary) {
+    pub(super) fn imported(&mut self, summary: &ImportedLine) {
         match self.imported.entry(summary.line) {
             Entry::Vacant(place) => {
                 place.insert(summary.clone());
             }
             Entry::Occupied(mut place) => {
                 let first = place.get_mut();
-                if first.verb == Verb::Create && summary.verb == Verb::Update {
+                if first.action == CREATE && summary.action == UPDATE {
                     return;
                 }
                 let mut changed = std::mem::take(&mut first.changed);
                 changed.retain(|field| !summary.changed.contains(field));
-                changed.extend(&summary.changed);
-                *first = Summary { changed, ..summary.clone() };
+                changed.extend_from_slice(&summary.changed);
+                *first = ImportedLine { changed, ..summary.clone() };
             }
         }
     }
@@ -157,7 +133,7 @@ impl Report {
     }
 
     pub(super) fn into_body(self, dry_run: bool) -> ImportBody {
-        let Self { ignored_columns, read, skipped, imported, refused, notes } = self;
+        let Self { file, read, skipped, imported, refused, notes } = self;
         let is_unchanged =
             |line: &&usize| !imported.contains_key(line) && !refused.contains_key(line);
         let unchanged = read.iter().filter(is_unchanged).count();
@@ -169,21 +145,27 @@ impl Report {
             let (detail, lines) = (detail.unwrap_or_default(), lines.into_iter().collect());
             ImportNote { code: note.code().into(), detail, lines }
         });
-        let line = |Summary { line, verb, id, name, changed }| {
-            let changed = changed.into_iter().map(Into::into).collect();
-            ImportedLine { line, action: verb.as_str().into(), id, name, changed }
+        let sheets = (!file.ignored_sheets.is_empty()).then(|| ImportNote {
+            code: "other_sheets".into(),
+            detail: format!("Sheets that are not read: {}.", file.ignored_sheets.join(", ")),
+            lines: Vec::new(),
+        });
+        let ignored = || file.columns.iter().filter(|it| it.field.is_none()).map(|it| &it.title);
+        let is_repeat = |title: &str| {
+            title.rsplit_once(" #").is_some_and(|(first, _)| ignored().any(|it| it == first))
         };
         ImportBody {
             object: "import".into(),
             dry_run,
             imported: imported.len(),
-            corrected: imported.values().filter(|it| it.verb == Verb::Correct).count(),
+            corrected: imported.values().filter(|it| it.action == CORRECT).count(),
             unchanged,
             skipped: skipped.len(),
             refused: refused.collect(),
-            lines: imported.into_values().map(line).collect(),
-            notes: notes.collect(),
-            ignored_columns,
+            lines: imported.into_values().collect(),
+            notes: notes.chain(sheets).collect(),
+            ignored_columns: ignored().filter(|title| !is_repeat(title)).cloned().collect(),
+            file,
         }
     }
 }

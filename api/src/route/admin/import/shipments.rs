@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use firstcome_api_types::import::ImportedLine;
 use firstcome_domain::command::OrderShip;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::kernel::version::Level;
@@ -13,12 +14,12 @@ use firstcome_domain::{Action, View as _};
 use firstcome_input::{blank, code, tracking};
 use firstcome_storage::query::ReadView;
 
-use super::report::{Note, Report, Summary, Verb};
+use super::report::{CORRECT, Note, Report, SHIP};
 use super::step::{self, Effect, Step, key_of};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::request::fields::Fields;
-use crate::request::sheet::{self, Column, Layout, Line};
+use crate::request::sheet::{self, Column, Layout, Line, Several, THEN};
 use crate::response::success::ApiResponse;
 
 /// A courier has order numbers of its own, so the titles that can only mean ours come first.
@@ -30,11 +31,12 @@ const ORDER: Column = Column::new("order_id", &[
 ]);
 #[rustfmt::skip]
 const TRACKING_NO: Column = Column::new("tracking_no", &[
-    "tracking number", "tracking nr", "tracking num", "tracking code", "tracking id", "tracking",
-    "waybill", "waybill number", "waybill no", "awb", "awb number", "awb no",
-    "consignment number", "parcel number", "shipment number", "운송장번호", "송장번호", "운송장",
-    "송장", "등기번호", "택배송장번호", "배송번호",
-]);
+    "tracking number", "tracking nr", "tracking num", "tracking code", "tracking id", THEN,
+    "tracking", THEN,
+    "waybill", "waybill number", "waybill no", "awb", "awb number", "awb no", THEN,
+    "consignment number", "parcel number", "shipment number", THEN,
+    "운송장번호", "송장번호", "운송장", "송장", "등기번호", "택배송장번호", THEN, "배송번호",
+]).if_several(Several::MustAgree);
 #[rustfmt::skip]
 const CARRIER: Column = Column::words("carrier", &[
     "carrier name", "courier", "courier name", "shipping carrier", "shipping company",
@@ -52,13 +54,13 @@ const LAYOUTS: &[Layout] = &[Layout {
 const PLACEHOLDERS: [&str; 6] = ["", "-", "--", "n/a", "없음", "미발송"];
 
 struct Shipment {
-    summary: Summary,
+    summary: ImportedLine,
     key: [u8; 32],
     action: Action,
 }
 
 impl Step for Shipment {
-    fn summary(&self) -> &Summary {
+    fn summary(&self) -> &ImportedLine {
         &self.summary
     }
 
@@ -68,14 +70,13 @@ impl Step for Shipment {
 }
 
 pub(super) async fn import(call: Call) -> Result<ApiResponse, Problem> {
-    let mut fields = Fields::default();
-    let table = sheet::read(&call.headers, &call.body, LAYOUTS, &mut fields).await?;
+    let (table, file, fields) = sheet::read(&call, LAYOUTS).await?;
     let checked = step::check(&call, move |rows| {
-        let report = Report::new(&table, LAYOUTS);
+        let report = Report::new(file);
         let mut check = Check { rows, fields, report, seen: BTreeMap::new() };
         let shipments = table.lines.iter().filter_map(|line| check.line(line));
         let sequences: Vec<_> = shipments.map(|shipment| vec![shipment]).collect();
-        check.fields.finish()?;
+        check.fields.finish().map_err(|problem| sheet::refusal(problem, &check.report.file))?;
         Ok((sequences, check.report))
     });
     let (sequences, report) = checked.await?;
@@ -171,8 +172,8 @@ fn shipment(line: usize, order: &Order, ship: OrderShip) -> Option<Shipment> {
         (is_new_number && order.tracking_no.is_some()).then_some("tracking_no"),
         (is_new_carrier && order.extra.carrier.is_some()).then_some("carrier"),
     ];
-    let changed: Vec<_> = replaced.into_iter().flatten().collect();
-    let verb = if changed.is_empty() { Verb::Ship } else { Verb::Correct };
+    let changed: Vec<_> = replaced.into_iter().flatten().map(Into::into).collect();
+    let action = if changed.is_empty() { SHIP } else { CORRECT }.into();
     let name = ship.tracking_no.clone().unwrap_or_default();
     // With the version, a correction back to an earlier number is not taken for a repeat.
     let key = key_of(&[
@@ -182,6 +183,13 @@ fn shipment(line: usize, order: &Order, ship: OrderShip) -> Option<Shipment> {
         name.clone(),
         ship.carrier.clone().unwrap_or_default(),
     ]);
-    let summary = Summary { line, verb, id: order.id.to_string(), name, changed };
+    let summary = ImportedLine {
+        line,
+        action,
+        id: order.id.to_string(),
+        name,
+        changed,
+        ..ImportedLine::default()
+    };
     Some(Shipment { summary, key, action: Action::OrderShip(ship) })
 }

@@ -2,13 +2,14 @@
 
 use std::time::{Duration, Instant};
 
+use firstcome_api_types::import::ImportedLine;
 use firstcome_domain::Action;
 use firstcome_raft::Executed;
 use firstcome_storage::query::ReadView;
 use futures_util::future::join_all;
 use sha2::{Digest as _, Sha256};
 
-use super::report::{Report, Summary};
+use super::report::Report;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
@@ -21,7 +22,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 
 /// One command of an import.
 pub(super) trait Step: Sync {
-    fn summary(&self) -> &Summary;
+    fn summary(&self) -> &ImportedLine;
 
     /// Has the command decided. An error stops the import.
     fn take(&self, call: &Call) -> impl Future<Output = Result<Effect, Problem>> + Send;
@@ -91,7 +92,7 @@ pub(super) async fn carry_out<S: Step>(
 async fn take_all<'s, S: Step>(
     call: &Call,
     steps: &'s [S],
-) -> Vec<(&'s Summary, Result<Effect, Problem>)> {
+) -> Vec<(&'s ImportedLine, Result<Effect, Problem>)> {
     let mut taken = Vec::new();
     for step in steps {
         let effect = step.take(call).await;

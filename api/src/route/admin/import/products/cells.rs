@@ -1,11 +1,14 @@
 //! Reads the cells of a product, and reports those that are wrong.
 
+use std::collections::BTreeMap;
 use std::fmt::{Display, Write as _};
 
 use firstcome_api_types::product_flag::PRODUCT_FLAGS;
 use firstcome_domain::field;
 use firstcome_domain::product::Options;
-use firstcome_domain::value::{Currency, IMAGE_URL_CHARS_MAX, Money, SKU_CHARS_MAX};
+use firstcome_domain::value::{
+    Currency, DESCRIPTION_CHARS_MAX, IMAGE_URL_CHARS_MAX, Money, NAME_CHARS_MAX, SKU_CHARS_MAX,
+};
 use firstcome_input::flag::{self, FlagError};
 use firstcome_input::{number, price};
 
@@ -17,10 +20,22 @@ use crate::request::sheet::{self, Line, Table};
 /// Characters of a cell that an error repeats.
 const SHOWN_CHARS_MAX: usize = 40;
 
+/// Whom a file was made for. Only in our own is every odd cell an error; see [`super::foreign`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    Own,
+    Foreign,
+    /// Foreign, and staff have said what its columns are.
+    Mapped,
+}
+
 /// Reads the cells of one file. Each function gives `None` for a cell that is empty or wrong.
 pub(super) struct Reader<'a> {
     pub(super) fields: &'a mut Fields,
     pub(super) report: &'a mut Report,
+    pub(super) origin: Origin,
+    /// The options that were too long, by what is left of them.
+    pub(super) long_options: BTreeMap<String, BTreeMap<String, usize>>,
     /// Of a price without one: that in the title of its column, or else the shop's.
     currency: Option<Currency>,
     /// The file has O for yes, so X is no.
@@ -30,6 +45,7 @@ pub(super) struct Reader<'a> {
 impl<'a> Reader<'a> {
     pub(super) fn new(
         table: &Table,
+        origin: Origin,
         shop: Option<Currency>,
         fields: &'a mut Fields,
         report: &'a mut Report,
@@ -43,9 +59,17 @@ impl<'a> Reader<'a> {
             Some(Err(error)) if error.needs_currency() => None,
             _ => shop,
         };
-        let flags = || PRODUCT_FLAGS.iter().map(|flag| flag.name).chain(["requires_shipping"]);
+        let flags =
+            || PRODUCT_FLAGS.iter().map(|flag| flag.name).chain(["requires_shipping", "published"]);
         let is_circled = |line: &Line| flags().any(|name| flag::is_circle(line.cell(name)));
-        Self { fields, report, currency, has_circles: table.lines.iter().any(is_circled) }
+        Self {
+            fields,
+            report,
+            origin,
+            long_options: BTreeMap::new(),
+            currency,
+            has_circles: table.lines.iter().any(is_circled),
+        }
     }
 
     /// The entry that `read` makes of a line.
@@ -68,27 +92,46 @@ impl<'a> Reader<'a> {
         read: impl FnOnce(&str) -> Result<T, E>,
     ) -> Option<T> {
         let cell = line.filled(column)?;
-        let wrong = |error: &E| {
-            let shown: String = cell.chars().take(SHOWN_CHARS_MAX).collect();
-            self.wrong(line, column, code, &format!("cannot read {shown:?}: {error}"));
-        };
-        read(cell).inspect_err(wrong).ok()
+        read(cell).inspect_err(|error| self.unreadable(line, column, code, cell, error)).ok()
     }
 
-    pub(super) fn text(&mut self, line: &Line, column: &str, chars_max: usize) -> Option<String> {
+    pub(super) fn unreadable(
+        &mut self,
+        line: &Line,
+        column: &str,
+        code: &'static str,
+        cell: &str,
+        why: &impl Display,
+    ) {
+        let shown: String = cell.chars().take(SHOWN_CHARS_MAX).collect();
+        self.wrong(line, column, code, &format!("cannot read {shown:?}: {why}"));
+    }
+
+    /// A name or a description.
+    pub(super) fn text(&mut self, line: &Line, column: &str, text: &str) -> Option<String> {
         let is_multiline = column == "description";
-        Some(self.fields.text(pointer(line, column), line.filled(column)?, chars_max, is_multiline))
+        let max = if is_multiline { DESCRIPTION_CHARS_MAX } else { NAME_CHARS_MAX };
+        let text = self.fitted(line, text, max, is_multiline);
+        self.fields.optional_text(pointer(line, column), Some(text), max, is_multiline)
     }
 
     pub(super) fn flag(&mut self, line: &Line, column: &str) -> Option<bool> {
-        let has_circles = self.has_circles;
-        self.value(line, column, "invalid_type", |cell| match flag::read(cell) {
-            Err(FlagError::Cross) if has_circles => Ok(false),
+        let read = self.yes_or_no(line.filled(column)?);
+        self.value(line, column, "invalid_type", |_| read)
+    }
+
+    pub(super) fn yes_or_no(&self, cell: &str) -> Result<bool, FlagError> {
+        match flag::read(cell) {
+            Err(FlagError::Cross) if self.has_circles => Ok(false),
             read => read,
-        })
+        }
     }
 
     pub(super) fn stock(&mut self, line: &Line) -> Option<u64> {
+        if line.is_repeated("stock") {
+            let detail = "is merged with the cell above, so the units could be for each line or for all; give each line its own";
+            self.wrong(line, "stock", "merged", detail);
+        }
         let units = self.value(line, "stock", "invalid_type", |cell| {
             number::count(cell).map_err(|error| format!("must be a whole number of units: {error}"))
         })?;
@@ -122,6 +165,10 @@ impl<'a> Reader<'a> {
     }
 
     pub(super) fn sku(&mut self, line: &Line) -> Option<String> {
+        self.or_left_out(line, |reader| reader.exact_sku(line))
+    }
+
+    fn exact_sku(&mut self, line: &Line) -> Option<String> {
         let is_digits = |text: &str| {
             !text.is_empty() && text.chars().all(|c| c.is_ascii_digit() || c == '.' || c == ',')
         };
@@ -132,7 +179,7 @@ impl<'a> Reader<'a> {
                           and enter it again";
             self.wrong(line, "sku", "invalid", detail);
         }
-        self.text(line, "sku", SKU_CHARS_MAX)
+        Some(self.fields.text(pointer(line, "sku"), line.filled("sku")?, SKU_CHARS_MAX, false))
     }
 
     /// The options with these names and values.
@@ -140,6 +187,8 @@ impl<'a> Reader<'a> {
         if pairs.is_empty() {
             return Options::new();
         }
+        let mut fit = |text| self.fitted_option(line, text);
+        let pairs: Vec<_> = pairs.iter().map(|(name, value)| (fit(name), fit(value))).collect();
         self.fields.options(&pointer(line, "options"), pairs.iter().map(|(name, it)| (name, it)))
     }
 

@@ -104,7 +104,7 @@ pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
 pub(super) fn applied(entry: &Entry, product: &Product) -> Product {
     let sku = new_sku(entry, product).map(str::to_owned);
     let mut flags = ProductUpdate::none(product);
-    for flag in PRODUCT_FLAGS {
+    for flag in PRODUCT_FLAGS.iter().filter(|_| product.extra.parent.is_none()) {
         entry.flags.get(flag.name).inspect(|value| (flag.set)(&mut flags, **value));
     }
     let (entry, mut old) = (entry.clone(), product.clone());

@@ -1,8 +1,9 @@
 //! The columns of a file that was written by hand, or by our export.
 
+use super::visibility::{DRAFT, PUBLISHED};
 use crate::problem::Problem;
 use crate::request::fields::Fields;
-use crate::request::sheet::{self, Column, Layout, Table};
+use crate::request::sheet::{self, Column, Layout, MAPPING_HINT, Several, THEN, Table};
 
 #[rustfmt::skip]
 const NAME: Column = Column::words("name", &[
@@ -11,17 +12,19 @@ const NAME: Column = Column::words("name", &[
 ]);
 #[rustfmt::skip]
 const PRICE: Column = Column::number("price", &[
-    "unit price", "selling price", "sale price", "sales price", "retail price", "regular price",
+    "selling price", "sale price", "sales price",
+    "판매가", "판매 가격", "판매 단가", "판매가 원", "판매 가격 원", "판매가 KRW", THEN,
+    "unit price", "retail price", "regular price",
     "price KRW", "price EUR", "price USD", "price GBP", "price JPY",
-    "판매가", "판매 가격", "가격", "상품 가격", "단가", "판매 단가", "금액",
-    "판매가 원", "판매 가격 원", "가격 원", "단가 원", "판매가 KRW", "가격 KRW",
-]);
+    "가격", "상품 가격", "단가", "가격 원", "단가 원", "가격 KRW", THEN,
+    "금액",
+]).if_several(Several::MustAgree);
 const ID: Column = Column::new("product_id", &["상품 ID"]);
 #[rustfmt::skip]
 const SKU: Column = Column::new("sku", &[
     "sku code", "product code", "item code", "article number", "item number",
     "상품 코드", "판매자 상품 코드", "자체 상품 코드", "품목 코드", "제품 코드", "품번",
-]);
+]).minor();
 
 pub(super) const CURRENCY: Column = Column::new("currency", &["currency code", "통화", "화폐"]);
 /// The columns of the name and the value of each option.
@@ -41,24 +44,25 @@ macro_rules! layout {
                 $($optional,)*
                 CURRENCY,
                 Column::number("stock", &[
-                    "stock quantity", "stock qty", "inventory", "inventory quantity", "quantity",
-                    "qty", "units", "available",
-                    "재고", "재고 수량", "재고량", "재고 개", "수량", "수량 개",
-                ]),
+                    "stock quantity", "stock qty", "inventory", "inventory quantity",
+                    "재고", "재고 수량", "재고량", "재고 개", THEN,
+                    "quantity", "qty", "available", "수량", "수량 개", THEN, "units",
+                ]).if_several(Several::MustAgree),
                 Column::words("description", &[
                     "product description", "desc", "details", "설명", "상품 설명", "상세 설명",
-                ]),
+                ]).minor(),
                 Column::new("image_url", &[
                     "image", "image link", "picture", "picture url", "photo", "photo url",
                     "이미지", "이미지 URL", "이미지 주소", "대표 이미지", "사진", "사진 주소",
-                ]),
+                ]).minor(),
                 Column::new("no_shipping", &["배송 없음", "배송 불필요"]),
                 Column::new("requires_shipping", &["needs shipping", "배송 필요"]),
                 Column::new("waitlist", &["waiting list", "대기", "대기열", "대기 목록", "대기 명단"]),
                 Column::new("returnable", &["반품 가능", "반품 가능 여부"]),
                 Column::new("ships_from", &["발송 시작일", "배송 시작일", "발송 예정일"]),
                 Column::new("cancel_until", &["취소 기한"]),
-                Column::new("draft", &["초안", "임시 저장", "비공개"]),
+                DRAFT,
+                PUBLISHED,
                 Column::new("sale_only", &["판매 전용"]),
                 Column::new("status", &["판매 상태"]),
                 Column::new("tax_basis_points", &[]),
@@ -89,15 +93,18 @@ pub(super) fn check(table: &Table, creates_by_name: bool) -> Result<(), Problem>
     let at = sheet::pointer(header.number);
     for title in &table.unknown {
         let columns = BY_NAME.required.iter().chain(BY_NAME.optional).map(|column| column.name);
-        let mut absent = columns.filter(|name| !header.has(name));
+        // "Publisher" is a word of its own.
+        let mut absent = columns.filter(|name| !header.has(name) && *name != PUBLISHED.name);
         if let Some(meant) = absent.find(|name| is_misspelled(title, name)) {
-            let detail = format!("the column {title:?} is unknown; did you mean {meant}?");
+            let detail =
+                format!("the column {title:?} is unknown (did you mean {meant}?){MAPPING_HINT}");
             fields.wrong(&at, "unknown_field", &detail);
         }
     }
     let has_key = header.has("product_id") || header.has("sku");
     if creates_by_name && !has_key && !header.has("stock") {
-        let detail = "this column is missing in the line that names the columns";
+        let detail =
+            &format!("this column is missing in the line that names the columns{MAPPING_HINT}");
         fields.wrong(format!("{at}/stock"), "required", detail);
     }
     fields.finish()

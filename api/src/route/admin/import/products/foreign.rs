@@ -5,32 +5,84 @@
 
 use std::collections::BTreeMap;
 
-use firstcome_domain::value::{DESCRIPTION_CHARS_MAX, NAME_CHARS_MAX};
-use firstcome_input::{blank, number};
+use firstcome_domain::value::{OPTION_CHARS_MAX, is_allowed};
+use firstcome_input::blank;
 
 use super::super::report::Note;
-use super::cells::{Reader, encoded, is_url, pointer};
+use super::cells::{Origin, Reader, encoded, is_url};
 use super::entry::{Entry, Family};
+use super::html;
 use crate::request::sheet::Line;
 
 impl Reader<'_> {
     pub(super) fn foreign_name(&mut self, line: &Line, name: &str) -> Option<String> {
         let name = name.split_whitespace().collect::<Vec<_>>().join(" ");
-        self.shortened(line, "name", &name, NAME_CHARS_MAX)
+        self.text(line, "name", &name)
     }
 
+    /// A description from plain text, which the storefront will read as Markdown.
     pub(super) fn foreign_description(&mut self, line: &Line, text: &str) -> Option<String> {
-        self.shortened(line, "description", text, DESCRIPTION_CHARS_MAX)
+        self.text(line, "description", &html::as_markdown(text))
     }
 
-    fn shortened(&mut self, line: &Line, column: &str, text: &str, max: usize) -> Option<String> {
-        blank::filled(text)?;
-        let mut text = text.to_owned();
+    /// A text without the characters that no text may have, and cut to `max`.
+    pub(super) fn fitted(
+        &mut self,
+        line: &Line,
+        text: &str,
+        max: usize,
+        multiline: bool,
+    ) -> String {
+        let mut text = blank::trim(text).to_owned();
+        if self.origin == Origin::Own {
+            return text;
+        }
+        let is_refused = |c| !is_allowed(c, multiline);
+        if text.contains(is_refused) {
+            text =
+                text.replace(|c| is_refused(c) && c.is_whitespace(), " ").replace(is_refused, "");
+            self.report.note(line.number, Note::Cleaned);
+        }
         if text.chars().count() > max {
             text = text.chars().take(max - 1).chain(['…']).collect();
             self.report.note(line.number, Note::Shortened);
         }
-        Some(self.fields.text(pointer(line, column), &text, max, column == "description"))
+        text
+    }
+
+    /// The same for an option. It loses its middle, and gets a number if that made it different.
+    pub(super) fn fitted_option(&mut self, line: &Line, text: &str) -> String {
+        let text = self.fitted(line, text, usize::MAX, false);
+        let chars: Vec<char> = text.chars().collect();
+        if self.origin == Origin::Own || chars.len() <= OPTION_CHARS_MAX {
+            return text;
+        }
+        self.report.note(line.number, Note::Shortened);
+        let short = String::from_iter([&chars[..27], &['…'], &chars[chars.len() - 16..]].concat());
+        let alike = self.long_options.entry(short.clone()).or_default();
+        let next = alike.len() + 1;
+        match *alike.entry(text).or_insert(next) {
+            1 => short,
+            number => format!("{short} {number}"),
+        }
+    }
+
+    /// What `read` finds. In another shop's file, its errors become a note.
+    pub(super) fn or_left_out<T>(
+        &mut self,
+        line: &Line,
+        read: impl FnOnce(&mut Self) -> Option<T>,
+    ) -> Option<T> {
+        if self.origin == Origin::Own {
+            return read(self);
+        }
+        let others = std::mem::take(self.fields);
+        let value = read(self);
+        if std::mem::replace(self.fields, others).count() == 0 {
+            return value;
+        }
+        self.report.note(line.number, Note::LeftOut);
+        None
     }
 
     /// Makes a picture that of a product, unless it has one.
@@ -51,11 +103,17 @@ impl Reader<'_> {
     /// An entry with the stock of a line, which may be oversold or not counted.
     pub(super) fn foreign_stock(&mut self, line: &Line) -> Entry {
         let cell = line.cell("stock");
-        let is_stock_unknown = cell.is_empty()
-            || cell.eq_ignore_ascii_case("parent")
-            || number::signed(cell).is_ok_and(|units| units < 0);
-        let stock = if is_stock_unknown { None } else { self.stock(line) };
-        Entry { stock, is_stock_unknown, ..Entry::default() }
+        let stock = if cell.eq_ignore_ascii_case("parent") || cell.starts_with('-') {
+            None
+        } else if line.is_repeated("stock") {
+            self.stock(line)
+        } else {
+            self.or_left_out(line, |reader| reader.stock(line))
+        };
+        // Shopify writes 0 for what it sells without counting.
+        let is_untracked = line.has("tracker") && line.filled("tracker").is_none();
+        let stock = stock.filter(|units| *units > 0 || !is_untracked);
+        Entry { stock, is_stock_unknown: stock.is_none(), ..Entry::default() }
     }
 
     /// Gives a parent what its variants say about shipping.

@@ -1,7 +1,7 @@
 //! The text of a description that another shop has as HTML. Paragraphs, lines and list items stay;
-//! other markup goes. The result is plain text, and is escaped wherever it is shown.
+//! other markup goes. The result is plain text, which [`as_markdown`] keeps from being read as markup.
 
-use pulldown_cmark::{Event, Parser};
+use pulldown_cmark::{Event, Options, Parser};
 
 /// The longest name of a character, with `&` and `;`.
 const REFERENCE_BYTES_MAX: usize = 33;
@@ -38,6 +38,29 @@ pub(super) fn text(html: &str, keeps_lines: bool) -> String {
     }
     text.words(&html[at..]);
     text.done
+}
+
+/// Markdown that shows this text. Staff edit it later, so it gets backslashes only if it needs them.
+pub(super) fn as_markdown(text: &str) -> String {
+    let lines = text.lines().map(|line| line.split_at(if line.starts_with("- ") { 2 } else { 0 }));
+    let mut shown = String::new();
+    for event in Parser::new_ext(text, Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH) {
+        if let Event::Text(part) = event {
+            shown.push_str(&part);
+        }
+    }
+    if lines.clone().flat_map(|(_, words)| words.chars()).eq(shown.chars()) {
+        return text.to_owned();
+    }
+    let escaped = lines.map(|(bullet, words)| {
+        let digits = words.bytes().take_while(u8::is_ascii_digit).count();
+        let chars = words.char_indices().flat_map(|(at, c)| {
+            let is_markup = r"\`*_[<~|&".contains(c) || (at == digits && "#>+-=.):".contains(c));
+            is_markup.then_some('\\').into_iter().chain([c])
+        });
+        bullet.chars().chain(chars).collect::<String>()
+    });
+    escaped.collect::<Vec<_>>().join("\n")
 }
 
 /// Where the next tag begins. The `<` of `a < b` begins none.

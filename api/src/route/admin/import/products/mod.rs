@@ -15,7 +15,9 @@ mod own;
 mod plan;
 mod planner;
 mod shopify;
+mod sums;
 mod variants;
+mod visibility;
 mod woocommerce;
 mod work;
 
@@ -23,13 +25,12 @@ use firstcome_domain::View as _;
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::version::Level;
 
-use self::cells::Reader;
+use self::cells::{Origin, Reader};
 use self::matching::SameName;
-use super::report::Report;
+use super::report::{Note, Report};
 use super::step;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
-use crate::request::fields::Fields;
 use crate::request::sheet::{self, Layout};
 use crate::response::success::ApiResponse;
 
@@ -38,31 +39,56 @@ const LAYOUTS: &[Layout] =
 /// Places in [`LAYOUTS`].
 const SHOPIFY: usize = 3;
 const WOOCOMMERCE: usize = 4;
+/// A file with this many unknown columns was not written for this shop.
+const FOREIGN_COLUMNS_MIN: usize = 5;
 
 pub(super) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let words =
         [("refuse", SameName::Refuse), ("update", SameName::Update), ("create", SameName::Create)];
     let same_name = call.query.word("same_name", &words)?.unwrap_or(SameName::Refuse);
-    let mut fields = Fields::default();
-    let table = sheet::read(&call.headers, &call.body, LAYOUTS, &mut fields).await?;
+    let (mut table, mut file, mut fields) = sheet::read(&call, LAYOUTS).await?;
+    if table.layout == WOOCOMMERCE
+        && !woocommerce::has_types(&table)
+        && !table.header.has("sale_price")
+    {
+        (table, file, fields) = sheet::read(&call, &LAYOUTS[..SHOPIFY]).await?;
+    }
+    let origin = if call.query.get("column").is_some() {
+        Origin::Mapped
+    } else if table.layout >= SHOPIFY || table.unknown.len() >= FOREIGN_COLUMNS_MIN {
+        Origin::Foreign
+    } else {
+        Origin::Own
+    };
     let today = Date::of(call.now());
     let checked = step::check(&call, move |rows| {
-        let mut report = Report::new(&table, LAYOUTS);
+        let mut report = Report::new(file.clone());
+        let refusal = |problem| sheet::refusal(problem, &file);
+        if origin == Origin::Own {
+            sheet::report(std::mem::take(&mut table.lost), &mut fields);
+        }
+        for fault in &table.lost {
+            report.note(fault.line, Note::LeftOut);
+        }
         let currency = rows.shop().profile.currency;
-        let mut reader = Reader::new(&table, currency, &mut fields, &mut report);
+        let mut reader = Reader::new(&table, origin, currency, &mut fields, &mut report);
         let mut families = match table.layout {
             SHOPIFY => shopify::read(&table, &mut reader),
             WOOCOMMERCE => woocommerce::read(&table, today, &mut reader),
             _ => {
-                columns::check(&table, same_name != SameName::Update)?;
+                columns::check(&table, same_name != SameName::Update && origin != Origin::Mapped)
+                    .map_err(refusal)?;
                 own::read(&table, &mut reader)
             }
         };
+        if origin != Origin::Own && table.header.has("name") {
+            reader.drop_shared_skus(&mut families);
+        }
         drop(table);
         families.retain(|family| family.entries().all(|entry| !entry.is_wrong));
         let targets = matching::targets(rows, &families, same_name, &mut fields, &mut report);
         let rounds = plan::rounds(rows, families, targets, &mut fields, &mut report);
-        fields.finish()?;
+        fields.finish().map_err(refusal)?;
         if rounds.iter().flatten().flatten().any(|work| work.since > rows.level()) {
             return Err(Problem::new(Code::FeatureUnavailable).member("level", Level::SECOND.0));
         }

@@ -1,4 +1,4 @@
-//! Reads a file that was written by hand, or by our export.
+//! Reads a file that was written by hand, by our export, or by a shop that we do not know.
 //!
 //! A line with options is a variant: of the product that `parent_id` names by its id or SKU, or else of
 //! the one with its name, which needs no line of its own.
@@ -9,13 +9,15 @@ use firstcome_api_types::product_flag::PRODUCT_FLAGS;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::id::ProductId;
 use firstcome_domain::product::Options;
-use firstcome_domain::value::{DESCRIPTION_CHARS_MAX, NAME_CHARS_MAX, TAX_BASIS_POINTS_MAX};
-use firstcome_input::{code, date, number};
+use firstcome_domain::value::TAX_BASIS_POINTS_MAX;
+use firstcome_input::{code, date, flag, number};
 
 use super::super::options;
-use super::cells::Reader;
+use super::super::report::Note;
+use super::cells::{Origin, Reader};
 use super::columns::OPTION_COLUMNS;
 use super::entry::{Entry, Family};
+use super::{html, sums};
 use crate::request::sheet::{Line, Table};
 
 /// The columns whose value a product can be without.
@@ -33,8 +35,10 @@ enum Parent {
 pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
     let (mut families, mut variants) = (Vec::new(), Vec::new());
     let mut places = BTreeMap::new();
-    for line in &table.lines {
-        let entry = reader.entry(line, |reader| entry(line, reader));
+    let read = |line| (line, reader.entry(line, |reader| entry(table, line, reader)));
+    let mut entries = table.lines.iter().map(read).collect();
+    sums::remove(&mut entries, reader);
+    for (line, entry) in entries {
         if let Some(parent) = parent_of(line, &entry) {
             variants.push((parent, entry));
             continue;
@@ -51,7 +55,18 @@ pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
             families.push(family_without_line(parent, &mut variant));
             families.len() - 1
         });
-        families[place].variants.push(variant);
+        let family = &mut families[place];
+        // A variant cannot be a draft by itself. In our export, it only repeats its parent's flag.
+        let is_draft = |entry: &Entry| entry.flags.get("draft") == Some(&true);
+        if is_draft(&variant)
+            && !is_draft(&family.head)
+            && variant.id.is_none()
+            && !family.is_reference
+        {
+            variant.flags.remove("draft");
+            variant.discontinued = Some(true);
+        }
+        family.variants.push(variant);
     }
     families.sort_by_key(|family| family.head.line);
     families
@@ -80,22 +95,24 @@ fn id_in(cell: &str) -> Option<ProductId> {
     code::id(cell).parse().ok().filter(|id: &ProductId| id.get() != 0)
 }
 
-fn entry(line: &Line, reader: &mut Reader<'_>) -> Entry {
+fn entry(table: &Table, line: &Line, reader: &mut Reader<'_>) -> Entry {
     let id = reader.value(line, "product_id", "invalid", |cell| {
         id_in(cell).ok_or("must be an ID such as prd_...; put your own code in the column sku")
     });
     let needs_shipping = reader.flag(line, "requires_shipping");
     let is_empty = |column: &&str| line.has(column) && line.filled(column).is_none();
+    let is_mapped = reader.origin == Origin::Mapped;
     let mut entry = Entry {
         id,
         sku: reader.sku(line),
-        name: reader.text(line, "name", NAME_CHARS_MAX),
-        description: reader.text(line, "description", DESCRIPTION_CHARS_MAX),
-        image_url: reader.image_url(line),
+        name: reader.text(line, "name", line.cell("name")),
+        description: description(line, reader),
+        image_url: reader.or_left_out(line, |it| it.image_url(line)),
         price: reader.price(line, "price", false),
-        stock: reader.stock(line),
+        stock: (!is_mapped).then(|| reader.stock(line)).flatten(),
         flags: PRODUCT_FLAGS
             .iter()
+            .filter(|it| it.name != "draft")
             .filter_map(|it| Some((it.name, reader.flag(line, it.name)?)))
             .collect(),
         ships_from: reader.value(line, "ships_from", "invalid", date::read),
@@ -105,10 +122,15 @@ fn entry(line: &Line, reader: &mut Reader<'_>) -> Entry {
                 .ok_or("must be a time with its zone, such as 2027-03-01T10:00:00+01:00")
         }),
         tax_basis_points: tax(line, reader),
-        options: options_of(line, reader),
+        options: options_of(table, line, reader),
         empty: REMOVABLE.into_iter().filter(is_empty).collect(),
         ..Entry::default()
-    };
+    }
+    .with("draft", reader.is_draft(line, &[]));
+    if is_mapped {
+        Entry { stock: entry.stock, is_stock_unknown: entry.is_stock_unknown, .. } =
+            reader.foreign_stock(line);
+    }
     if let Some(needs) = needs_shipping {
         entry.flags.entry("no_shipping").or_insert(!needs);
     }
@@ -122,6 +144,15 @@ fn entry(line: &Line, reader: &mut Reader<'_>) -> Entry {
         Some(Status::Draft) => entry.with("draft", Some(true)),
         None => entry,
     }
+}
+
+fn description(line: &Line, reader: &mut Reader<'_>) -> Option<String> {
+    let cell = line.cell("description");
+    if reader.origin == Origin::Mapped && ["</", "<br", "<img"].iter().any(|tag| cell.contains(tag))
+    {
+        return reader.foreign_description(line, &html::text(cell, false));
+    }
+    reader.text(line, "description", cell)
 }
 
 enum Status {
@@ -139,7 +170,11 @@ fn status(cell: &str) -> Result<Status, &'static str> {
         "discontinued" | "archived" | "inactive" | "판매중지" | "판매종료" | "단종" => {
             Ok(Status::Discontinued)
         }
-        _ => Err("must be available, draft or discontinued"),
+        _ => match flag::read(cell) {
+            Ok(true) => Ok(Status::Offered),
+            Ok(false) => Ok(Status::Draft),
+            Err(_) => Err("must be available, draft or discontinued"),
+        },
     }
 }
 
@@ -156,18 +191,51 @@ fn tax(line: &Line, reader: &mut Reader<'_>) -> Option<u16> {
     points.or(rate)
 }
 
-fn options_of(line: &Line, reader: &mut Reader<'_>) -> Options {
+fn options_of(table: &Table, line: &Line, reader: &mut Reader<'_>) -> Options {
     let pairs = reader.value(line, "options", "invalid", |cell| {
         options::read(cell)
             .ok_or("write a name and a value for each, such as Colour: Red, Size: 42")
     });
     let mut pairs = pairs.unwrap_or_default();
     for (name, value) in OPTION_COLUMNS {
-        match (line.filled(name), line.filled(value)) {
+        check_one_value(line, value, reader);
+        // A column "Size" that is mapped to a value names its option itself.
+        let title = table
+            .header
+            .title(value)
+            .filter(|_| reader.origin == Origin::Mapped && !line.has(name));
+        match (line.filled(name).or(title), line.filled(value)) {
             (Some(name), Some(value)) => pairs.push((name.to_owned(), value.to_owned())),
             (None, Some(_)) => reader.wrong(line, name, "required", "must name the option: Size"),
             (_, None) => {}
         }
     }
     reader.options(line, &pairs)
+}
+
+/// Refuses `S,M,L`, whose stock could be for each size or for all, and notes `Red, white and blue`.
+fn check_one_value(line: &Line, column: &str, reader: &mut Reader<'_>) {
+    let cell = line.cell(column);
+    let parts: Vec<_> = cell.split([',', ';', '|']).collect();
+    let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).count();
+    let is_list = match *parts {
+        [_] if cell.matches('/').count() < 2 => return,
+        [_] => false,
+        // `1,5 l` is a number, and `41,42` may be one.
+        [whole, fraction]
+            if digits(fraction) > 0 && (digits(whole) < 2 || digits(fraction) != 2) =>
+        {
+            return;
+        }
+        [_, fraction] if digits(fraction) > 0 => false,
+        _ => {
+            !cell.contains(' ') || (parts.len() > 2 && parts.iter().all(|it| it.trim().len() <= 3))
+        }
+    };
+    if is_list {
+        let why = r"this is a list; give each variant its own line and stock, or write one value in the column options, as in Size: S\,M";
+        reader.unreadable(line, column, "option_list", cell, &why);
+    } else {
+        reader.report.note(line.number, Note::OptionList);
+    }
 }

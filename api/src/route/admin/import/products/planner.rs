@@ -4,6 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use firstcome_api_types::import::ImportedLine;
+use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::id::ProductId;
 use firstcome_domain::kernel::version::Level;
@@ -12,7 +14,7 @@ use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Action, View as _};
 use firstcome_storage::query::ReadView;
 
-use super::super::report::{Note, Report, Summary, Verb};
+use super::super::report::{CREATE, Note, Report, UPDATE};
 use super::changes;
 use super::entry::Entry;
 use super::matching::owner_of;
@@ -60,8 +62,14 @@ impl<'a> Planner<'a> {
             ("price", entry.price.is_none()),
             ("stock", lacks_stock),
         ] {
-            let detail = format!("must not be empty{why}");
-            self.fields.check(!is_missing, &entry.pointer(column), "required", &detail);
+            if !is_missing {
+                continue;
+            }
+            let has_column =
+                self.report.file.columns.iter().any(|it| it.field.as_deref() == Some(column));
+            let hint = if has_column { "" } else { sheet::MAPPING_HINT };
+            let detail = format!("must not be empty{why}{hint}");
+            self.fields.wrong(entry.pointer(column), "required", &detail);
         }
         if is_parent && entry.stock.is_some_and(|units| units > 0) {
             let detail = "must be 0 or empty: the units of a product with variants are theirs";
@@ -81,14 +89,23 @@ impl<'a> Planner<'a> {
         }
         let product = changes::applied(entry, &changes::plain(id, price));
         let action = work::create(product.clone(), entry.stock.unwrap_or_default());
-        self.insert(entry, &product, action);
+        self.insert(entry, &product, action, is_parent);
         Some(Arc::new(Product { discontinued: entry.discontinued == Some(true), ..product }))
     }
 
     /// Plans the command that creates a product or a variant, and the one that discontinues it.
-    pub(super) fn insert(&mut self, entry: &Entry, product: &Product, action: Action) {
+    pub(super) fn insert(
+        &mut self,
+        entry: &Entry,
+        product: &Product,
+        action: Action,
+        is_parent: bool,
+    ) {
         let revision = self.rows.applied().revision.unwrap_or_default();
-        let (summary, since) = (summary(entry, product, Verb::Create, Vec::new()), action.since());
+        let stock = (!is_parent).then(|| entry.stock.unwrap_or_default());
+        let summary =
+            ImportedLine { action: CREATE.into(), stock, ..self.summary(entry, product, &[]) };
+        let since = action.since();
         let task = Task::Create(Box::new(action), revision);
         self.steps.push(Work { summary, since, task });
         if entry.discontinued == Some(true) && !product.discontinued {
@@ -97,7 +114,7 @@ impl<'a> Planner<'a> {
     }
 
     fn set_status(&mut self, entry: &Entry, product: &Product, discontinued: bool) {
-        let summary = summary(entry, product, Verb::Update, vec!["status"]);
+        let summary = self.summary(entry, product, &["status"]);
         let task = Task::SetStatus { id: product.id, discontinued };
         self.steps.push(Work { summary, since: Level::FIRST, task });
     }
@@ -140,7 +157,7 @@ impl<'a> Planner<'a> {
         let mut after = changes::applied(entry, &product);
         after.discontinued = status.unwrap_or(product.discontinued);
         if !changes.columns.is_empty() {
-            let summary = summary(entry, &after, Verb::Update, changes.columns);
+            let summary = self.summary(entry, &after, &changes.columns);
             let since = Action::ProductUpdate(changes.update).since();
             let task = Task::Update(product.id, Box::new(entry.clone()));
             self.steps.push(Work { summary, since, task });
@@ -197,9 +214,26 @@ impl<'a> Planner<'a> {
         }
         Some(())
     }
-}
 
-fn summary(entry: &Entry, product: &Product, verb: Verb, changed: Vec<&'static str>) -> Summary {
-    let name = full_name(&product.name, &product.extra.options);
-    Summary { line: entry.line, verb, id: product.id.to_string(), name, changed }
+    /// An update that leaves a product like this.
+    fn summary(&self, entry: &Entry, product: &Product, changed: &[&'static str]) -> ImportedLine {
+        let visibility = match &product.extra {
+            _ if product.discontinued || entry.discontinued == Some(true) => "discontinued",
+            extra if extra.is_draft => "draft",
+            extra if extra.is_sale_only => "sale_only",
+            _ => "listed",
+        };
+        let price = entry.price.unwrap_or(product.price);
+        let stock = || pool_of(self.rows, PoolId::Product(product.id)).balances.available;
+        ImportedLine {
+            line: entry.line,
+            action: UPDATE.into(),
+            id: product.id.to_string(),
+            name: full_name(&product.name, &product.extra.options),
+            changed: changed.iter().copied().map(Into::into).collect(),
+            price: Some(MoneyBody::of(price.amount, price.currency)),
+            stock: (!product.is_parent()).then(stock),
+            visibility: Some(visibility.into()),
+        }
+    }
 }

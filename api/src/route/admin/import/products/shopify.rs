@@ -10,6 +10,7 @@ use super::cells::Reader;
 use super::columns::{CURRENCY, OPTION_COLUMNS};
 use super::entry::{Entry, Family};
 use super::html;
+use super::visibility::{DRAFT, PUBLISHED};
 use crate::request::sheet::{Column, Layout, Line, Table};
 
 pub(super) const LAYOUT: Layout = Layout {
@@ -19,14 +20,16 @@ pub(super) const LAYOUT: Layout = Layout {
         Column::number("price", &["Variant Price"]),
     ],
     optional: &[
-        Column::words("description", &["Body (HTML)"]),
-        Column::new("published", &["Published on online store"]),
+        Column::words("description", &["Body (HTML)"]).minor(),
+        PUBLISHED,
+        DRAFT,
+        Column::new("tracker", &["Variant Inventory Tracker", "Inventory tracker"]),
         Column::new("status", &[]),
-        Column::new("sku", &["Variant SKU"]),
+        Column::new("sku", &["Variant SKU"]).minor(),
         Column::number("stock", &["Variant Inventory Qty", "Inventory quantity"]),
         Column::new("requires_shipping", &["Variant Requires Shipping"]),
-        Column::new("image_url", &["Image Src", "Product image URL"]),
-        Column::new("variant_image", &["Variant image URL"]),
+        Column::new("image_url", &["Image Src", "Product image URL"]).minor(),
+        Column::new("variant_image", &["Variant image URL"]).minor(),
         Column::new("option1_name", &[]),
         Column::new("option1_value", &[]),
         Column::new("option2_name", &[]),
@@ -49,9 +52,7 @@ pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
         products.resize_with(places.len(), Vec::new);
         products[place].push(line);
     }
-    let mut families: Vec<_> = products.iter().filter_map(|lines| family(lines, reader)).collect();
-    reader.drop_shared_skus(&mut families);
-    families
+    products.iter().filter_map(|lines| family(lines, reader)).collect()
 }
 
 fn family(lines: &[&Line], reader: &mut Reader<'_>) -> Option<Family> {
@@ -87,18 +88,11 @@ fn family(lines: &[&Line], reader: &mut Reader<'_>) -> Option<Family> {
 }
 
 fn product(line: &Line, reader: &mut Reader<'_>) -> Entry {
-    let is_active =
-        reader.value(line, "status", "invalid", |cell| match cell.to_lowercase().as_str() {
-            "active" => Ok(true),
-            "draft" | "archived" | "unlisted" => Ok(false),
-            _ => Err("must be active, draft, unlisted or archived"),
-        });
-    let is_shown = [is_active, reader.flag(line, "published")].into_iter().flatten().min();
     let body = line.cell("description");
     Entry {
         name: reader.foreign_name(line, line.cell("name")),
         description: reader.foreign_description(line, &html::text(body, !body.contains('<'))),
-        ..Entry::default().with("draft", is_shown.map(|is_shown| !is_shown))
+        ..Entry::default().with("draft", reader.is_draft(line, &["status"]))
     }
 }
 
@@ -119,5 +113,8 @@ fn variant(line: &Line, first: &Line, reader: &mut Reader<'_>) -> Entry {
         options: reader.options(line, &pairs),
         ..reader.foreign_stock(line)
     }
-    .with("no_shipping", reader.flag(line, "requires_shipping").map(|requires| !requires))
+    .with(
+        "no_shipping",
+        reader.or_left_out(line, |it| it.flag(line, "requires_shipping")).map(|requires| !requires),
+    )
 }

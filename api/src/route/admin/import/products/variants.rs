@@ -93,5 +93,5 @@ fn create(planner: &mut Planner<'_>, id: ProductId, entry: &Entry, parent: &Prod
     if entry.is_stock_unknown {
         planner.report.note(entry.line, Note::StockUnknown);
     }
-    planner.insert(entry, &variant, work::create_variant(id, entry, parent));
+    planner.insert(entry, &variant, work::create_variant(id, entry, parent), false);
 }

@@ -13,6 +13,7 @@ use super::cells::Reader;
 use super::columns::CURRENCY;
 use super::entry::{Entry, Family};
 use super::html;
+use super::visibility::{DRAFT, PUBLISHED};
 use crate::request::sheet::{Column, Layout, Line, Table};
 
 pub(super) const LAYOUT: Layout = Layout {
@@ -23,15 +24,17 @@ pub(super) const LAYOUT: Layout = Layout {
     ],
     optional: &[
         Column::new("id", &["아이디"]),
-        Column::new("sku", &[]),
-        Column::new("published", &["게시됨", "발행됨"]),
-        Column::words("short_description", &["요약 설명", "짧은 설명"]),
-        Column::words("description", &["설명"]),
+        Column::new("sku", &[]).minor(),
+        PUBLISHED,
+        DRAFT,
+        Column::new("status", &[]),
+        Column::words("short_description", &["요약 설명", "짧은 설명"]).minor(),
+        Column::words("description", &["설명"]).minor(),
         Column::number("stock", &["재고"]),
         Column::number("sale_price", &["할인 가격"]),
         Column::new("sale_starts", &["Date sale price starts"]),
         Column::new("sale_ends", &["Date sale price ends"]),
-        Column::new("images", &["이미지"]),
+        Column::new("images", &["이미지"]).minor(),
         Column::new("parent", &["상위", "부모"]),
         Column::new("attribute_1_name", &["속성 1 이름"]),
         Column::new("attribute_1_values", &["속성 1 값"]),
@@ -43,7 +46,7 @@ pub(super) const LAYOUT: Layout = Layout {
         Column::new("attribute_4_values", &["속성 4 값"]),
         CURRENCY,
     ],
-    ignored: &["Is featured?", "Visibility in catalog", "Tax status", "In stock?", "Categories"],
+    ignored: &["Is featured?", "Tax status", "In stock?", "Categories"],
     ignores_others: true,
 };
 /// One more than a variant may have, so that it is refused and not cut.
@@ -51,13 +54,26 @@ const ATTRIBUTES: usize = 4;
 /// Types that are not one thing at one price.
 const NOT_FOR_SALE: [&str; 5] = ["grouped", "external", "bundle", "composite", "subscription"];
 
+/// Whether the column "Type" has the types of `WooCommerce`, and not a seller's own categories.
+pub(super) fn has_types(table: &Table) -> bool {
+    let is_type = |word: &str| {
+        ["simple", "variable", "variation", "grouped", "external"]
+            .iter()
+            .any(|it| word.trim().eq_ignore_ascii_case(it))
+    };
+    table.header.has("id") && table.header.has("sale_price")
+        || table.lines.iter().any(|line| line.cell("type").split(',').any(is_type))
+}
+
 pub(super) fn read(table: &Table, today: Date, reader: &mut Reader<'_>) -> Vec<Family> {
     let (mut families, mut variations) = (Vec::new(), Vec::new());
     let mut parents = BTreeMap::new();
+    let has_types = has_types(table);
     for line in &table.lines {
         let is_priced = ["regular_price", "sale_price"].iter().any(|it| line.filled(it).is_some());
         let is_variable = is_of_type(line, "variable");
-        if NOT_FOR_SALE.iter().any(|kind| is_of_type(line, kind)) || !(is_priced || is_variable) {
+        let is_no_product = has_types && NOT_FOR_SALE.iter().any(|kind| is_of_type(line, kind));
+        if is_no_product || !(is_priced || is_variable) {
             reader.report.skip(line.number, Note::NotForSale);
         } else if is_of_type(line, "variation") {
             variations.push(line);
@@ -104,7 +120,6 @@ pub(super) fn read(table: &Table, today: Date, reader: &mut Reader<'_>) -> Vec<F
         }
         kept.push(family);
     }
-    reader.drop_shared_skus(&mut kept);
     kept
 }
 
@@ -121,7 +136,7 @@ fn product(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
         description: reader.foreign_description(line, description.trim()),
         ..offer(line, today, reader)
     }
-    .with("draft", is_published(line, reader).map(|is_published| !is_published));
+    .with("draft", reader.is_draft(line, &["status"]));
     pictures(line, &mut entry, reader);
     entry
 }
@@ -142,7 +157,7 @@ fn variant(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
     Entry {
         options: reader.options(line, &pairs),
         // 0 is a variation that is switched off; -1 says that its parent is a draft.
-        discontinued: (line.cell("published") == "0").then_some(true),
+        discontinued: line.all("published").any(|it| it == "0").then_some(true),
         ..offer(line, today, reader)
     }
 }
@@ -166,14 +181,6 @@ fn offer(line: &Line, today: Date, reader: &mut Reader<'_>) -> Entry {
         // The export has the decimal separator of the shop's locale, and none for thousands.
         price: reader.price(line, column, !line.cell(column).contains(',')),
         ..reader.foreign_stock(line).with("no_shipping", Some(is_of_type(line, "virtual")))
-    }
-}
-
-/// 1 is published, 0 private, -1 a draft, and 2 waits for a review.
-fn is_published(line: &Line, reader: &mut Reader<'_>) -> Option<bool> {
-    match line.cell("published") {
-        "-1" | "2" => Some(false),
-        _ => reader.flag(line, "published"),
     }
 }
 

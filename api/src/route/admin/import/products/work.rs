@@ -3,13 +3,13 @@
 //! A new product has a fixed id, and a change is made against the product as it is at that moment. So
 //! neither has an effect twice, even if several people send the file.
 
+use firstcome_api_types::import::ImportedLine;
 use firstcome_domain::command::{ProductCreate, ProductSetStatus, VariantCreate};
 use firstcome_domain::id::ProductId;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::Product;
 use firstcome_domain::{Action, Revision, View as _};
 
-use super::super::report::Summary;
 use super::super::step::{self, Effect, Step, key_of};
 use super::changes;
 use super::entry::Entry;
@@ -21,7 +21,7 @@ const ATTEMPTS_MAX: usize = 5;
 
 /// One command for a product.
 pub(super) struct Work {
-    pub(super) summary: Summary,
+    pub(super) summary: ImportedLine,
     /// The feature level that it needs.
     pub(super) since: Level,
     pub(super) task: Task,
@@ -38,7 +38,7 @@ pub(super) enum Task {
 }
 
 impl Step for Work {
-    fn summary(&self) -> &Summary {
+    fn summary(&self) -> &ImportedLine {
         &self.summary
     }
 

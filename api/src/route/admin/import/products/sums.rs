@@ -1,0 +1,80 @@
+//! Finds the rows of sums in a list of products.
+//!
+//! A row is skipped if both its label and its numbers show that it is one. If only one of them does,
+//! it may be a product after all, so the file is refused.
+
+use super::super::report::Note;
+use super::cells::Reader;
+use super::entry::Entry;
+
+const LABELS: &str = "total totals subtotal grandtotal sum 합계 총계 소계 총합 총합계 계 summe gesamt gesamtsumme zwischensumme totale totaal suma 合計 合计";
+
+/// The lines, prices and units of some entries.
+#[derive(Clone, Copy, Default)]
+struct Sum {
+    lines: usize,
+    price: i128,
+    stock: u128,
+}
+
+impl Sum {
+    fn plus(self, entry: &Entry) -> Self {
+        Self {
+            lines: self.lines + 1,
+            price: self.price + i128::from(entry.price.map_or(0, |price| price.amount)),
+            stock: self.stock + u128::from(entry.stock.unwrap_or_default()),
+        }
+    }
+
+    /// In how many of its two numbers an entry is this sum, if that has enough lines.
+    fn matches(self, entry: &Entry, lines_min: usize) -> usize {
+        let own = Self::default().plus(entry);
+        let same =
+            [own.price > 0 && own.price == self.price, own.stock > 0 && own.stock == self.stock];
+        same.into_iter().filter(|same| *same && self.lines >= lines_min).count()
+    }
+}
+
+/// Removes the rows of sums from the entries of a file, which are in the order of its lines.
+pub(super) fn remove<T>(entries: &mut Vec<(T, Entry)>, reader: &mut Reader<'_>) {
+    let last = entries.last().map(|(_, entry)| entry.line);
+    let name = |entry: &Entry| entry.name.clone().unwrap_or_default();
+    let goods = entries.iter().map(|(_, entry)| entry).filter(|entry| !is_label(&name(entry)));
+    let all = goods.fold(Sum::default(), Sum::plus);
+    let (mut above, mut section) = (Sum::default(), Sum::default());
+    entries.retain(|(_, entry)| {
+        let (name, is_last) = (name(entry), Some(entry.line) == last);
+        let matches = |lines| above.matches(entry, lines).max(section.matches(entry, lines));
+        let (is_certain, is_likely) =
+            if entry.id.is_some() || entry.sku.is_some() || !entry.options.is_empty() {
+                (false, false)
+            } else if is_label(&name) {
+                (
+                    matches(1) == 2 || matches(2) > 0 || all.matches(entry, 2) > 0,
+                    is_last && above.lines > 1,
+                )
+            } else if name.split(' ').any(is_label) {
+                (matches(2) == 2, matches(2) > 0)
+            } else {
+                (false, is_last && matches(3) == 2)
+            };
+        if is_certain {
+            reader.report.skip(entry.line, Note::RowOfSums);
+            section = Sum::default();
+            return false;
+        }
+        if is_likely {
+            let detail = format!(
+                "{name:?} looks like a row of sums; delete it, or give it a sku if it is a product"
+            );
+            reader.fields.wrong(entry.pointer("name"), "row_of_sums", &detail);
+        }
+        (above, section) = (above.plus(entry), section.plus(entry));
+        true
+    });
+}
+
+fn is_label(text: &str) -> bool {
+    let letters = text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+    LABELS.split(' ').any(|label| label == letters)
+}

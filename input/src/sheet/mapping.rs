@@ -1,0 +1,55 @@
+//! What staff say about a file, and the outline from which they choose.
+
+use std::collections::BTreeMap;
+
+use unicode_normalization::UnicodeNormalization as _;
+
+use super::row::Row;
+use crate::blank;
+
+/// How much of a title is shown and compared.
+const LABEL_CHARS_MAX: usize = 60;
+
+/// Choices that replace detection. Whatever they leave open is still detected.
+#[derive(Clone, Default, Debug)]
+pub struct Mapping {
+    /// The sheet of a workbook.
+    pub sheet: Option<String>,
+    /// Titles, each with the name of its column. An empty name means that it is not read.
+    pub columns: Vec<(String, String)>,
+}
+
+/// How a file was understood, even if it is refused.
+#[derive(Clone, Default, Debug)]
+pub struct Outline {
+    /// The sheet that was read.
+    pub sheet: Option<String>,
+    /// The workbook's other sheets.
+    pub other_sheets: Vec<String>,
+    /// Each title, with the column that it became.
+    pub columns: Vec<(String, Option<&'static str>)>,
+    /// The columns that this kind of file can have.
+    pub fields: Vec<&'static str>,
+}
+
+/// The titles of a row as people refer to them: short, on one line, and `Price #2` for a repeat.
+pub(super) fn labels(row: &Row<'_>) -> Vec<String> {
+    let mut seen = BTreeMap::new();
+    let labels = row.cells.iter().map(|cell| {
+        let title = shown(&cell.text);
+        let count = seen.entry(folded(&title)).and_modify(|count| *count += 1).or_insert(1);
+        if *count > 1 { format!("{title} #{count}") } else { title }
+    });
+    labels.collect()
+}
+
+/// A title as a message repeats it.
+pub(super) fn shown(title: &str) -> String {
+    let chars = blank::trim(title).chars().take(LABEL_CHARS_MAX);
+    chars.map(|c| if c.is_control() { ' ' } else { c }).collect()
+}
+
+/// A label or a sheet's name, in any case and with any blanks.
+pub(super) fn folded(label: &str) -> String {
+    label.nfc().filter(|c| !blank::is_blank(*c)).flat_map(char::to_lowercase).collect()
+}

@@ -1,0 +1,299 @@
+//! Finds the line that names the columns, and what its titles mean.
+//!
+//! Titles and notes may stand above it, so it is the one among the first lines that fits a layout
+//! best: it has the mapped titles, all required columns, and the most known titles.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::fault::{Cause, Fault};
+use super::header::Header;
+use super::layout::{Column, Layout, Several, THEN, key};
+use super::limits::HEADER_ROWS_MAX;
+use super::mapping::{Mapping, Outline, folded, labels, shown};
+use super::number::is_currency;
+use super::row::Row;
+
+/// How many titles a message repeats.
+const SHOWN_TITLES_MAX: usize = 30;
+
+/// How good a title is for its column; the best comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Mapped,
+    /// The column's name, in any case.
+    Name,
+    Alias {
+        tier: usize,
+        place: usize,
+    },
+}
+
+/// A cell of a row that may be the header.
+struct Title {
+    place: usize,
+    text: String,
+    /// For comparing it with aliases.
+    key: String,
+    label: String,
+    /// For comparing it with the mapping.
+    folded: String,
+}
+
+/// A title that means a column.
+struct Claim<'r> {
+    column: &'static Column,
+    rank: Rank,
+    place: usize,
+    title: &'r str,
+}
+
+impl Claim<'_> {
+    /// `None` if it is no guess: staff have mapped it, or it is spelled exactly as documented.
+    fn tier(&self) -> Option<usize> {
+        match self.rank {
+            Rank::Mapped => None,
+            Rank::Name => (self.title != self.column.name).then_some(0),
+            Rank::Alias { tier, .. } => Some(tier),
+        }
+    }
+}
+
+/// A row, taken for the header of a layout.
+pub(super) struct Fit {
+    pub(super) header: Header,
+    pub(super) layout: Layout,
+    /// Which of the layouts it is.
+    pub(super) index: usize,
+    /// Titles that the layout does not have, each once.
+    pub(super) unknown: Vec<String>,
+    /// A column, its place, and the place of a title that must agree with it.
+    pub(super) rivals: Vec<(&'static str, usize, usize)>,
+    known: usize,
+    /// Without any known title: how many cells look like one.
+    likely: usize,
+    /// Mapped titles that it lacks.
+    absent: Vec<String>,
+    missing: Vec<&'static str>,
+    doubled: Vec<&'static str>,
+}
+
+impl Fit {
+    /// Whether there is no need to look further. A single title may be a heading.
+    pub(super) fn is_certain(&self) -> bool {
+        self.missing.is_empty() && self.absent.is_empty() && self.known > 1
+    }
+
+    pub(super) fn is_better_than(&self, other: Option<&Self>) -> bool {
+        let score = |fit: &Self| {
+            (
+                Reverse(fit.absent.len()),
+                fit.is_certain(),
+                fit.known,
+                fit.missing.is_empty(),
+                fit.likely,
+            )
+        };
+        other.is_none_or(|other| score(self) > score(other))
+    }
+
+    pub(super) fn describe(&self, outline: &mut Outline) {
+        let Header { titles, columns, .. } = &self.header;
+        let field = |place| columns.iter().find(|(at, _)| at == place).map(|(_, it)| it.name);
+        outline.columns = titles.iter().map(|(at, title)| (title.clone(), field(at))).collect();
+        outline.fields = self.layout.columns().map(|column| column.name).collect();
+    }
+
+    /// Why the lines below it cannot be read; nothing if they can.
+    pub(super) fn faults(&self) -> Vec<Fault> {
+        let line = self.header.number;
+        if let Some(title) = self.absent.first() {
+            let cause = Cause::NoSuchTitle(shown(title), quoted(self.header.titles.values()));
+            return Fault::of_line(line, cause).into();
+        }
+        if self.known == 0 {
+            return Fault::of_line(line, Cause::NoHeader(names(&self.layout))).into();
+        }
+        let of = |name: &&'static str, cause| Fault { line, column: Some(*name), cause };
+        let mut faults = Vec::new();
+        // A missing column may be among the unknown ones.
+        if !self.unknown.is_empty() && (!self.layout.ignores_others || !self.missing.is_empty()) {
+            let unknown = quoted(&self.unknown);
+            let cause = Cause::UnknownColumns { unknown, known: names(&self.layout) };
+            faults.push(Fault::of_line(line, cause));
+        }
+        faults.extend(self.doubled.iter().map(|name| of(name, Cause::DuplicateColumn)));
+        faults.extend(self.missing.iter().map(|name| of(name, Cause::MissingColumn)));
+        faults
+    }
+}
+
+/// Looks for the header in the ways of reading a file: with each separator, or on each sheet.
+pub(super) struct Search<'l> {
+    layouts: &'l [Layout],
+    /// The mapping, by folded title.
+    mapped: BTreeMap<String, &'l (String, String)>,
+    /// For each layout, what a key means: a column and how good a title it is, or an ignored one.
+    meanings: Vec<BTreeMap<String, Option<(&'static Column, Rank)>>>,
+    /// What stopped the first search that was stopped.
+    stopped: Option<Fault>,
+}
+
+impl<'l> Search<'l> {
+    pub(super) fn new(layouts: &'l [Layout], mapping: &'l Mapping) -> Self {
+        let meanings = layouts.iter().map(|layout| {
+            let first = Rank::Alias { tier: 0, place: 0 };
+            let names = layout.columns().map(|column| (column.name, Some((column, first))));
+            let aliases = layout.columns().flat_map(|column| {
+                column.aliases.iter().zip(1..).scan(0, move |tier, (alias, place)| {
+                    *tier += usize::from(*alias == THEN);
+                    Some((*alias, Some((column, Rank::Alias { tier: *tier, place }))))
+                })
+            });
+            let mut meanings = BTreeMap::new();
+            let ignored = layout.ignored.iter().map(|title| (*title, None));
+            for (title, meaning) in names.chain(aliases).chain(ignored) {
+                meanings.entry(key(title)).or_insert(meaning);
+            }
+            meanings.remove("");
+            meanings
+        });
+        let mapped = mapping.columns.iter().map(|pair| (folded(&pair.0), pair)).collect();
+        Self { layouts, mapped, meanings: meanings.collect(), stopped: None }
+    }
+
+    /// The best header among the first of these rows.
+    pub(super) fn among<'a>(
+        &mut self,
+        rows: impl Iterator<Item = Result<Row<'a>, Fault>>,
+    ) -> Option<Fit> {
+        let mut best = None;
+        for row in rows.take(HEADER_ROWS_MAX) {
+            let row = match row {
+                Ok(row) => row,
+                Err(fault) => {
+                    self.stopped.get_or_insert(fault);
+                    return best.filter(|fit: &Fit| fit.known > 0);
+                }
+            };
+            let titles = row.cells.iter().zip(labels(&row)).map(|(cell, label)| Title {
+                place: cell.place,
+                text: shown(&cell.text),
+                key: title_key(&cell.text),
+                folded: folded(&label),
+                label,
+            });
+            let titles: Vec<_> = titles.collect();
+            for index in 0..self.layouts.len() {
+                if let Some(fit) = self.fit(&row, &titles, index)
+                    && fit.is_better_than(best.as_ref())
+                {
+                    best = Some(fit);
+                }
+            }
+        }
+        best
+    }
+
+    /// Why no header was found.
+    pub(super) fn failure(self) -> Fault {
+        self.stopped.unwrap_or_else(|| {
+            let expected = self.layouts.first().map(names).unwrap_or_default();
+            Fault::of_file(Cause::NoHeader(expected))
+        })
+    }
+
+    /// `None` if the layout lacks a column that is mapped.
+    fn fit(&self, row: &Row<'_>, titles: &[Title], index: usize) -> Option<Fit> {
+        let (layout, meanings) = (*self.layouts.get(index)?, self.meanings.get(index)?);
+        let mut header = Header { number: row.number, width: row.width, ..Header::default() };
+        let (mut claims, mut unknown, mut known) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let mut absent = self.mapped.clone();
+        for &Title { place, text: ref title, ref key, ref label, ref folded } in titles {
+            header.titles.insert(place, label.clone());
+            header.places.entry(key.clone()).or_insert(place);
+            let meaning = match (absent.remove(folded), meanings.get(key)) {
+                (Some((_, name)), _) if name.is_empty() => None,
+                (Some((_, name)), _) => {
+                    Some((layout.columns().find(|it| it.name == name)?, Rank::Mapped))
+                }
+                (None, Some(Some((it, _)))) if title.eq_ignore_ascii_case(it.name) => {
+                    Some((*it, Rank::Name))
+                }
+                (None, Some(meaning)) => *meaning,
+                (None, None) => {
+                    unknown.push((place, title.as_str()));
+                    continue;
+                }
+            };
+            known.insert(key);
+            claims.extend(meaning.map(|(column, rank)| Claim { column, rank, place, title }));
+        }
+        claims.sort_by_key(|it| (it.column.name, it.rank, it.place));
+        let (mut doubled, mut rivals) = (Vec::new(), Vec::new());
+        for claims in claims.chunk_by(|one, other| one.column.name == other.column.name) {
+            let (best, others) = claims.split_first()?;
+            let Column { name, several, .. } = *best.column;
+            header.columns.push((best.place, best.column));
+            if several == Several::All {
+                header.columns.extend(others.iter().map(|it| (it.place, it.column)));
+            } else if others.first().is_some_and(|it| it.rank == best.rank) {
+                doubled.push(name);
+            } else {
+                unknown.extend(others.iter().map(|it| (it.place, it.title)));
+                let tier = best.tier().filter(|_| several == Several::MustAgree);
+                let equals = others.iter().filter(|it| tier.is_some() && it.tier() == tier);
+                rivals.extend(equals.map(|it| (name, best.place, it.place)));
+            }
+        }
+        header.columns.sort_by_key(|(place, _)| *place);
+        unknown.sort_unstable();
+        let mut seen = BTreeSet::new();
+        unknown.retain(|(_, title)| seen.insert(title.to_lowercase()));
+        let required = layout.required.iter().map(|column| column.name);
+        Some(Fit {
+            unknown: unknown.into_iter().map(|(_, title)| title.to_owned()).collect(),
+            known: known.len(),
+            likely: row
+                .cells
+                .iter()
+                .filter(|it| known.is_empty() && is_likely_title(&it.text))
+                .count(),
+            absent: absent.into_values().map(|(title, _)| title.clone()).collect(),
+            missing: required.filter(|name| !header.has(name)).collect(),
+            header,
+            layout,
+            index,
+            rivals,
+            doubled,
+        })
+    }
+}
+
+/// Values begin with a digit, and the pieces of a sentence that was split at its commas with a space.
+fn is_likely_title(text: &str) -> bool {
+    text.starts_with(char::is_alphabetic) && !text.contains([';', '\t'])
+}
+
+pub(super) fn quoted<'t>(titles: impl IntoIterator<Item = &'t String>) -> String {
+    listed(titles.into_iter().map(|title| format!("\"{title}\"")))
+}
+
+fn names(layout: &Layout) -> String {
+    listed(layout.columns().map(|column| column.name.to_owned()))
+}
+
+fn listed(mut titles: impl Iterator<Item = String>) -> String {
+    let first = titles.by_ref().take(SHOWN_TITLES_MAX).collect::<Vec<_>>().join(", ");
+    match titles.count() {
+        0 => first,
+        more => format!("{first} and {more} more"),
+    }
+}
+
+/// The key of a title, without the currency of a price: `Price (CAD)` is a price.
+fn title_key(title: &str) -> String {
+    let parts = title.trim().strip_suffix(')').and_then(|rest| rest.rsplit_once('('));
+    let head = parts.filter(|(_, unit)| is_currency(unit.trim())).map(|(head, _)| key(head));
+    head.filter(|head| head.ends_with("price")).unwrap_or_else(|| key(title))
+}

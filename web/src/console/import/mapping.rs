@@ -1,0 +1,71 @@
+//! The inputs with which staff choose a file's sheet, and say what its columns are.
+
+use firstcome_api_types::import::ImportedFile;
+use firstcome_i18n::text;
+use maud::{Markup, html};
+
+use crate::form;
+use crate::multipart::Part;
+use crate::visit::Visit;
+
+/// The values of the API's `sheet` and `column`.
+#[derive(PartialEq, Eq)]
+pub(super) struct Mapping {
+    pub(super) sheet: Option<String>,
+    pub(super) columns: Vec<String>,
+}
+
+impl Mapping {
+    /// What a form has chosen, and whether that is what its report showed.
+    pub(super) fn sent(parts: &[Part]) -> (Self, bool) {
+        let texts = |name: &'static str| {
+            let sent =
+                parts.iter().filter(move |it| it.name == name).filter_map(|it| it.content.as_ref());
+            sent.filter(|it| !it.is_empty()).map(|it| String::from_utf8_lossy(it).into_owned())
+        };
+        let read =
+            |sheet, column| Self { sheet: texts(sheet).next(), columns: texts(column).collect() };
+        let (mut chosen, checked) =
+            (read("sheet", "column"), read("checked_sheet", "checked_column"));
+        if chosen.sheet != checked.sheet {
+            // Another sheet has other columns.
+            chosen.columns.clear();
+        }
+        let is_checked = chosen == checked;
+        (chosen, is_checked)
+    }
+
+    pub(super) fn inputs(&self, v: &Visit, file: &ImportedFile) -> Markup {
+        let unread = text!(v, "console-import-unread");
+        html! {
+            @if let Some(name) = &self.sheet { (form::hidden("checked_sheet", name)) }
+            @for pair in &self.columns { (form::hidden("checked_column", pair)) }
+            @if file.sheet.is_some() || !file.ignored_sheets.is_empty() {
+                label { (text!(v, "console-import-sheet"))
+                    select name="sheet" {
+                        option value=(self.sheet.as_deref().unwrap_or_default()) { (file.sheet.as_deref().unwrap_or("–")) }
+                        @for name in &file.ignored_sheets { option value=(name) { (name) } }
+                    }
+                }
+            }
+            h2 { (text!(v, "console-import-columns")) }
+            p.hint { (text!(v, "console-import-columns-hint")) }
+            div.mapping { @for column in &file.columns {
+                @let pair = |field: &str| format!("{}={field}", column.title);
+                @let chosen = self.columns.iter().find(|it| it.rsplit_once('=').is_some_and(|(title, _)| title == column.title));
+                label { (column.title)
+                    select name="column" {
+                        option value="" { @match column.field.as_deref().filter(|_| chosen.is_none()) {
+                            Some(field) => (text!(v, "console-import-detected", field = field)),
+                            None => "–",
+                        } }
+                        @for field in std::iter::once("").chain(file.fields.iter().map(AsRef::as_ref)) {
+                            option value=(pair(field)) selected[chosen == Some(&pair(field))] { (if field.is_empty() { &unread } else { field }) }
+                        }
+                    }
+                }
+            } }
+            button.quiet name="check" value="true" { (text!(v, "console-import-check-again")) }
+        }
+    }
+}
