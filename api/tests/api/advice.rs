@@ -138,3 +138,12 @@ async fn a_test_mail_reports_what_the_relay_said_also_at_level_1() {
     assert_eq!((&taken["accepted"], &taken["reply"]), (&json!(true), &json!("250 fine")));
     assert_eq!(*relay.accepted.lock(), ["ann@example.com"]);
 }
+
+#[tokio::test]
+async fn the_checklist_asks_for_spf_dkim_and_dmarc() {
+    let (site, _relay) = crate::mail::start_at(Level::KNOWN, |api| {
+        api.mail.from = "shop@shop.example".parse().unwrap();
+    })
+    .await;
+    assert!(missing(&site).await.contains(&"mail: dns".to_owned()));
+}

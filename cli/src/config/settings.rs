@@ -210,6 +210,7 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "mail.shop_name" => Parsed(mail.shop_name);
     "mail.reset_url" => Parsed(mail.reset_url);
     "mail.connections" => Count(mail.connections, 1);
+    "mail.dns_checked" => Flag(mail.dns_checked);
     "mail.notices_per_day" => Count(mail.notices_per_day, 0);
     "mail.smtp.host" => Trimmed(mail.smtp.host);
     "mail.smtp.port" => Count(mail.smtp.port, 0);

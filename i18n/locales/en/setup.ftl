@@ -47,6 +47,7 @@ checklist-no-registration = The register or tax number is missing.
 checklist-no-terms = The terms are missing.
 checklist-no-privacy = The privacy notice is missing.
 checklist-no-returns = The returns policy is missing.
+checklist-no-dns = Set up SPF, DKIM and DMARC for the sender’s domain, and check that a test mail passes all three. Without them, Gmail and Outlook reject your mail.
 checklist-ships-by-timer = A paid order counts as shipped after a while, even if nobody shipped it.
 checklist-delivers-early = An order counts as delivered after less than 7 days, perhaps while it is on its way.
 checklist-short-returns = Buyers have less than 14 days to return an order.

@@ -47,6 +47,7 @@ checklist-no-registration = 사업자등록번호가 없습니다.
 checklist-no-terms = 이용약관이 없습니다.
 checklist-no-privacy = 개인정보 처리방침이 없습니다.
 checklist-no-returns = 반품 정책이 없습니다.
+checklist-no-dns = 발신 도메인에 SPF, DKIM, DMARC를 설정하고 테스트 메일이 모두 통과하는지 확인하세요. 설정하지 않으면 Gmail과 Outlook이 메일을 거부합니다.
 checklist-ships-by-timer = 결제된 주문이 실제로 발송되지 않아도 일정 시간 뒤 발송 처리됩니다.
 checklist-delivers-early = 7일이 지나기 전에 배송 완료로 처리되어, 배송 중에 반품 기간이 시작될 수 있습니다.
 checklist-short-returns = 반품 가능 기간이 14일보다 짧습니다.

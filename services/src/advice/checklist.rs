@@ -106,11 +106,18 @@ fn payments(
 fn relay(options: &MailOptions, held: Option<String>) -> Vec<ChecklistFinding> {
     if options.transport != MailTransport::Smtp {
         let advice = "No mail is sent, so buyers cannot sign up: set mail.transport = \"smtp\", \
-                      mail.from and mail.smtp.* (docs/sell/mail.md).";
+                      mail.from and mail.smtp.*, then SPF, DKIM and DMARC (docs/sell/mail.md).";
         return vec![finding("relay", advice)];
     }
-    let sender = (options.from == Sender::default())
-        .then(|| finding("sender", "Mail is from no-reply@localhost: set mail.from."));
+    let sender = (options.from == Sender::default()).then(|| {
+        finding(
+            "sender",
+            "Mail is from no-reply@localhost: set mail.from, with SPF, DKIM and DMARC.",
+        )
+    });
+    let advice = "Gmail and Outlook reject mail without SPF, DKIM and DMARC, and the shop cannot see that: \
+                  set them up (docs/sell/mail.md), then set mail.dns_checked = true.";
+    let sender = sender.or((!options.dns_checked).then(|| finding("dns", advice)));
     let held = held.map(|why| {
         finding("held", format!("Mail waits, as {why}. Run `firstcome mail test --to ADDRESS`."))
     });

@@ -33,6 +33,8 @@ pub struct MailOptions {
     pub smtp: SmtpOptions,
     /// The most mails that are sent at once.
     pub connections: u64,
+    /// The operator has seen a mail of the shop pass SPF, DKIM and DMARC.
+    pub dns_checked: bool,
     /// The most notices and messages to many people that are queued in 24 hours; 0: any number.
     pub notices_per_day: u64,
 }
@@ -46,6 +48,7 @@ impl Default for MailOptions {
             reset_url: ResetUrl::default(),
             smtp: SmtpOptions::default(),
             connections: 16,
+            dns_checked: false,
             notices_per_day: 0,
         }
     }

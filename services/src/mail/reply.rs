@@ -23,6 +23,7 @@ pub(super) enum Step {
 const RATE: &[&str] = &[
     "too many con",
     "too many sim",
+    "too many login",
     "concurrent",
     "sending rate",
     "rate limit",
@@ -77,6 +78,10 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
         _ if code == 421 => MailError::busy(),
         Step::Login => MailError::setup("smtp_login"),
         _ if matches!(code, 530 | 534 | 535 | 538) => MailError::setup("smtp_login"),
+        // Microsoft could not take the mail from the sender's own mailbox, which may be full.
+        _ if reply.says(&["storedrv.submission"]) && !reply.says(&["invalidrecipient", "size"]) => {
+            account
+        }
         _ if reply.says(ACCOUNT) => account,
         Step::Greeting | Step::Sender if is_final || reply.says(SENDER) => account,
         Step::Greeting | Step::Sender => MailError::server("smtp_busy"),
@@ -102,7 +107,8 @@ impl Reply {
     fn new(text: &str) -> Self {
         let is_name = |word: &str| {
             let inner = word.trim_matches(|c: char| !c.is_alphanumeric());
-            word.contains('@') || inner.contains('.') && inner.contains(char::is_alphabetic)
+            let is_host = inner.contains('.') && inner.contains(char::is_alphabetic);
+            word.contains('@') || is_host && !word.starts_with("STOREDRV.")
         };
         let words: Vec<_> = text.split_whitespace().filter(|word| !is_name(word)).collect();
         Self(words.join(" ").to_lowercase())

@@ -487,3 +487,27 @@ fn files_that_cannot_be_used_are_named_at_start() {
     options.smtp.password_file = missing;
     assert!(message(&options).contains("mail.smtp.password_file"), "{}", message(&options));
 }
+
+#[tokio::test]
+async fn a_reply_needs_no_text() {
+    let replies = &[("MAIL", "250"), ("RCPT", "250")];
+    let server =
+        Server::start(Script { replies, after_data: AfterData::Says("250"), ..Script::default() })
+            .await;
+    mailer(&plain(&server)).send(EFFECT, &letter()).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_full_mailbox_of_the_sender_or_an_odd_status_holds_all_mail() {
+    let full = "554 5.2.2 mailbox full; STOREDRV.Submission.Exception:QuotaExceededException.MapiExceptionShutoffQuotaExceeded";
+    for reply in [full, "354 go on"] {
+        let server =
+            Server::start(Script { after_data: AfterData::Says(reply), ..Script::default() }).await;
+        assert!(error_of(&plain(&server)).await.is_hold(), "{reply}");
+    }
+}
+
+#[test]
+fn too_many_logins_lower_the_connections() {
+    assert!(reply::classify(reply::Step::Login, 454, "4.7.0 Too many login attempts").is_overload);
+}

@@ -106,9 +106,10 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
         |part: &str| link(&format!("/console/shop#{part}"), text!(v, "checklist-edit-shop"));
     match name {
         "payments" => (text!(v, "checklist-payments"), in_file(&["payments.*"])),
-        "mail" => {
-            (text!(v, "checklist-mail"), in_file(&["mail.transport", "mail.from", "mail.smtp.*"]))
-        }
+        "mail" => (
+            text!(v, "checklist-mail"),
+            in_file(&["mail.transport", "mail.from", "mail.smtp.*", "mail.dns_checked"]),
+        ),
         "backups" => (text!(v, "checklist-backups"), in_file(&["backup.dir"])),
         "shop" => (text!(v, "checklist-shop"), in_profile("brand")),
         "seller" => (text!(v, "checklist-seller"), in_profile("seller")),
@@ -137,6 +138,7 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
         "test_keys" => text!(v, "checklist-test-keys"),
         "relay" => text!(v, "checklist-no-relay"),
         "sender" => text!(v, "checklist-no-sender"),
+        "dns" => text!(v, "checklist-no-dns"),
         "held" => text!(v, "checklist-mail-held"),
         "schedule" => text!(v, "checklist-no-backups"),
         "url" => text!(v, "checklist-no-url"),

@@ -43,6 +43,7 @@ pub(super) enum Greeting {
 pub(super) enum AfterData {
     #[default]
     Accepts,
+    Says(&'static str),
     Hangs,
     Drops,
 }
@@ -196,6 +197,7 @@ impl Talk {
                     mails += 1;
                     match self.script.after_data {
                         AfterData::Accepts => "250 queued".to_owned(),
+                        AfterData::Says(reply) => reply.to_owned(),
                         AfterData::Hangs => std::future::pending().await,
                         AfterData::Drops => return Ok(()),
                     }
