@@ -80,7 +80,7 @@ fn png(file: &[u8]) -> Option<Vec<u8>> {
                 }
             }
             b"tEXt" | b"zTXt" | b"iTXt" if has_location(kind, data, &mut budget) => {
-                clean.truncate(start)
+                clean.truncate(start);
             }
             b"IEND" => {
                 clean.extend_from_slice(next);
