@@ -126,6 +126,8 @@ named! {
         CommitWithoutQuorum = "commit_without_quorum",
         /// A logout is remembered by the node that answered it, and by no other.
         RevocationOnOneNode = "revocation_on_one_node",
+        /// A closed session stays in the cache of signed-in buyers.
+        ClosedSessionStaysCached = "closed_session_stays_cached",
         /// A second renewal within the grace period counts as reuse.
         GraceForgotten = "grace_forgotten",
         /// Each node counts the wrong tries of a code that were typed at it.

@@ -191,6 +191,7 @@ pub const ROWS: &[Row] = &[
     simulated("wiped_node_keeps_id", "membership"),
     simulated("commit_without_quorum", "decided on a quorum"),
     live("revocation_on_one_node", "accounts", "kill", "revocation"),
+    live("closed_session_stays_cached", "accounts", "kill", "revocation"),
     rule("grace_forgotten", "users::tabs_that_renew_at_once_get_the_same_successor"),
     live("grace_forgotten", "accounts", "kill", "renewal"),
     rule("tries_per_node", "users::a_code_expires_counts_its_tries_and_survives_a_restart"),

@@ -6,14 +6,20 @@
 //!
 //! Anybody can ask for ids that do not exist, as many as they like. So the absence of a row
 //! is kept only for tables with a single row, such as the settings.
+//!
+//! Signed-in buyers have a part of their own, so that a crowd evicts no sale: see [`BuyerCache`].
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, Hasher, RandomState};
+use std::sync::Arc;
 
 use firstcome_domain::kernel::key::Key;
-use firstcome_domain::kernel::row::TableId;
-use firstcome_domain::registry::AnyRow;
+use firstcome_domain::kernel::row::{Row, TableId};
+use firstcome_domain::registry::{AnyRow, Declared};
 use parking_lot::RwLock;
+
+use super::buyer_cache::BuyerCache;
+use super::memtable::RowKey;
 
 /// Memory for rows, estimated from their encoded length: room for far more sales than run at once.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -22,7 +28,7 @@ const BYTES_MAX: usize = 32 * 1024 * 1024;
 const ROW_OVERHEAD_BYTES: usize = 512;
 
 /// One row as apply last read or wrote it.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct CachedRow {
     /// `None`: there is no such row.
     pub(crate) row: Option<AnyRow>,
@@ -35,6 +41,10 @@ pub(crate) struct CachedRow {
 }
 
 impl CachedRow {
+    pub(crate) fn typed<R: Declared>(&self) -> Option<Arc<R>> {
+        self.row.as_ref().and_then(R::from_any).cloned()
+    }
+
     const fn cost(&self) -> usize {
         self.bytes + ROW_OVERHEAD_BYTES
     }
@@ -42,46 +52,62 @@ impl CachedRow {
 
 /// Decoded rows by table and key.
 #[derive(Default)]
-pub(crate) struct RowCache(RwLock<Entries>);
-
-#[derive(Default)]
-struct Entries {
-    rows: HashMap<(TableId, Key), CachedRow, KeyHashBuilder>,
-    /// The keys of all rows; the oldest entry is evicted first. The order of the map differs
-    /// between processes, and so would what is read from disk.
-    order: VecDeque<(TableId, Key)>,
-    bytes: usize,
+pub(crate) struct RowCache {
+    hot: RwLock<Entries>,
+    pub(crate) buyers: BuyerCache,
 }
 
 impl RowCache {
-    pub(crate) fn get(&self, table: TableId, key: &Key) -> Option<CachedRow> {
-        self.0.read().rows.get(&(table, *key)).cloned()
+    pub(crate) fn get<R: Row>(&self, key: &Key) -> Option<CachedRow> {
+        if R::HOT { self.hot.read().get(&(R::TABLE, *key)) } else { self.buyers.get::<R>(key) }
     }
 
     /// Only apply calls this, so what it keeps is never older than what is there.
     pub(crate) fn insert(&self, table: TableId, key: Key, row: CachedRow) {
-        self.0.write().insert((table, key), row, BYTES_MAX);
+        if row.row.is_none() && key != Key::EMPTY {
+            self.hot.write().remove(&(table, key));
+        } else {
+            self.hot.write().insert((table, key), row, BYTES_MAX);
+        }
     }
 }
 
+/// Rows within a budget of bytes; the oldest entry is evicted first.
+#[derive(Default)]
+pub(super) struct Entries {
+    /// Each with its place in `order`.
+    rows: HashMap<RowKey, (CachedRow, u64), KeyHashBuilder>,
+    /// The order of the map differs between processes, and so would what is read from disk.
+    order: BTreeMap<u64, RowKey>,
+    bytes: usize,
+}
+
 impl Entries {
-    fn insert(&mut self, key: (TableId, Key), row: CachedRow, bytes_max: usize) {
-        if row.row.is_none() && key.1 != Key::EMPTY {
-            if let Some(old) = self.rows.remove(&key) {
-                self.bytes -= old.cost();
-                self.order.retain(|kept| *kept != key);
-            }
-            return;
+    pub(super) fn get(&self, key: &RowKey) -> Option<CachedRow> {
+        self.rows.get(key).map(|(row, _)| row.clone())
+    }
+
+    pub(super) fn remove(&mut self, key: &RowKey) {
+        if let Some((old, place)) = self.rows.remove(key) {
+            self.bytes -= old.cost();
+            self.order.remove(&place);
         }
+    }
+
+    /// A row that is there already keeps its age.
+    pub(super) fn insert(&mut self, key: RowKey, row: CachedRow, bytes_max: usize) {
         self.bytes += row.cost();
-        match self.rows.insert(key, row) {
-            Some(old) => self.bytes -= old.cost(),
-            None => self.order.push_back(key),
+        if let Some((old, _)) = self.rows.get_mut(&key) {
+            self.bytes -= std::mem::replace(old, row).cost();
+        } else {
+            let place = self.order.last_key_value().map_or(0, |(last, _)| last + 1);
+            self.order.insert(place, key);
+            self.rows.insert(key, (row, place));
         }
         while self.bytes > bytes_max
-            && let Some(first) = self.order.pop_front()
+            && let Some((_, oldest)) = self.order.pop_first()
         {
-            self.bytes -= self.rows.remove(&first).map_or(0, |row| row.cost());
+            self.remove(&oldest);
         }
     }
 }
@@ -144,9 +170,6 @@ impl Hasher for KeyHasher {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
-    use firstcome_domain::registry::Declared as _;
     use firstcome_domain::settings::row::Settings;
 
     use super::*;
@@ -164,17 +187,19 @@ mod tests {
     #[test]
     fn absent_rows_take_no_room() {
         let absent = || CachedRow { row: None, bytes: 0, ..row(0) };
-        let mut kept = Entries::default();
-        kept.insert(key(1), row(100), BYTES_MAX);
+        let cache = RowCache::default();
+        let insert = |(table, key), row| cache.insert(table, key, row);
+        insert(key(1), row(100));
         for n in 2..100 {
-            kept.insert(key(n), absent(), BYTES_MAX);
+            insert(key(n), absent());
         }
-        assert_eq!((kept.rows.len(), kept.order.len()), (1, 1));
+        assert_eq!(cache.hot.read().rows.len(), 1);
         // Nearly every decision asks for the settings, set or not.
-        kept.insert((TableId(1), Key::EMPTY), absent(), BYTES_MAX);
-        assert_eq!(kept.rows.len(), 2);
+        insert((TableId(1), Key::EMPTY), absent());
+        assert_eq!(cache.hot.read().rows.len(), 2);
         // A row that is removed must not be found any more.
-        kept.insert(key(1), absent(), BYTES_MAX);
+        insert(key(1), absent());
+        let kept = cache.hot.read();
         assert!(!kept.rows.contains_key(&key(1)));
         assert_eq!((kept.order.len(), kept.bytes), (1, ROW_OVERHEAD_BYTES));
     }
@@ -194,7 +219,7 @@ mod tests {
         assert!(!kept.rows.contains_key(&key(0)) && kept.rows.contains_key(&key(ROWS)));
         kept.insert(key(5), row(3000), bytes_max);
         assert!(kept.bytes <= bytes_max && kept.rows.contains_key(&key(5)));
-        let cost: usize = kept.rows.values().map(CachedRow::cost).sum();
+        let cost: usize = kept.rows.values().map(|(row, _)| row.cost()).sum();
         assert_eq!((kept.bytes, kept.order.len()), (cost, kept.rows.len()));
     }
 

@@ -44,6 +44,21 @@ impl RowReader<'_> {
         row.map(Arc::new).map_err(|error| Error::undecodable(self.path(), error))
     }
 
+    /// Reads a row from the layers, as the cache keeps one that stands from `since` on.
+    pub(crate) fn load<R: Declared>(
+        &self,
+        key: &Key,
+        since: u64,
+        scratch: &mut Vec<u8>,
+    ) -> Result<CachedRow, Error> {
+        let Some(found) = self.get(R::TABLE, key)? else {
+            return Ok(CachedRow { since, ..CachedRow::default() });
+        };
+        let hash = row_hash(scratch, R::TABLE, key.as_slice(), found.bytes());
+        let row = Some(R::into_any(self.decode(found.bytes())?));
+        Ok(CachedRow { row, hash, since, bytes: found.bytes().len() })
+    }
+
     pub(crate) fn scan(
         &self,
         table: Table,
@@ -177,25 +192,14 @@ impl<'a> ApplyView<'a> {
 
     fn read<R: Declared>(&self, key: Key) -> Result<Option<Arc<R>>, Error> {
         let see = |hash| self.seen.borrow_mut().push((R::TABLE, key, hash));
-        if R::HOT
-            && let Some(cache) = self.rows.cache.get(R::TABLE, &key)
-        {
-            see(cache.hash);
-            return Ok(cache.row.as_ref().and_then(R::from_any).cloned());
+        if let Some(cached) = self.rows.cache.get::<R>(&key) {
+            see(cached.hash);
+            return Ok(cached.typed());
         }
-        let found = self.rows.get(R::TABLE, &key)?;
-        let (mut hash, mut bytes) = (0, 0);
-        let mut row = None;
-        if let Some(found) = found {
-            bytes = found.bytes().len();
-            let mut scratch = self.scratch.borrow_mut();
-            hash = row_hash(&mut scratch, R::TABLE, key.as_slice(), found.bytes());
-            see(hash);
-            row = Some(self.rows.decode::<R>(found.bytes())?);
-        }
+        let loaded = self.rows.load::<R>(&key, self.applied, &mut self.scratch.borrow_mut())?;
+        let row = loaded.typed().inspect(|_| see(loaded.hash));
         if R::HOT {
-            let (any, since) = (row.clone().map(R::into_any), self.applied);
-            self.rows.cache.insert(R::TABLE, key, CachedRow { row: any, hash, since, bytes });
+            self.rows.cache.insert(R::TABLE, key, loaded);
         }
         Ok(row)
     }
@@ -287,11 +291,10 @@ impl ReadView {
 
     fn read<R: Declared>(&self, key: Key) -> Result<Option<Arc<R>>, Error> {
         let rows = self.rows();
-        if R::HOT
-            && let Some(cache) = self.cache.get(R::TABLE, &key)
-            && cache.since <= rows.revision
+        if let Some(cached) = self.cache.get::<R>(&key)
+            && cached.since <= rows.revision
         {
-            return Ok(cache.row.as_ref().and_then(R::from_any).cloned());
+            return Ok(cached.typed());
         }
         rows.get(R::TABLE, &key)?.map(|found| rows.decode(found.bytes())).transpose()
     }

@@ -28,6 +28,8 @@ use crate::inspect::Inspection;
 use crate::memory::memtable::NEWEST;
 use crate::{Identity, LogOptions};
 
+mod buyers;
+
 /// Longest wait for anything in these tests.
 const DEADLINE: Duration = Duration::from_secs(30);
 

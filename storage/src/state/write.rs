@@ -23,10 +23,11 @@ use crate::db::hash::row_hash;
 use crate::db::stored::{StateHash, StateMeta};
 use crate::db::table::{self, Table};
 use crate::error::Error;
+use crate::memory::buyer_cache::BuyerChange;
 use crate::memory::memtable::{NEWEST, ReadHorizon, RowKey, Slot};
 use crate::memory::row_cache::{CachedRow, RowCache};
 use crate::read::scan::Layers;
-use crate::read::view::ReadSet;
+use crate::read::view::{ReadSet, RowReader};
 use crate::state::index_file::Changes;
 
 /// Hashes remembered for comparing nodes: a few seconds at full speed, a few megabytes.
@@ -145,6 +146,7 @@ impl Applier {
         }
         let level = Level(self.meta.level);
         let at = revision.get();
+        let of_buyers: Vec<_> = changes.iter().filter_map(BuyerChange::of).collect();
         let mut writes = std::mem::take(&mut self.writes);
         for Change { table, key, before, after } in changes {
             let old_hash = match &before {
@@ -196,7 +198,8 @@ impl Applier {
         }
         drop(active);
         self.writes = writes;
-        Ok(())
+        let rows = RowReader { layers: &self.layers, cache: &self.cache, revision: NEWEST };
+        of_buyers.into_iter().try_for_each(|change| self.cache.buyers.follow(change, &rows, at))
     }
 
     fn encode(&mut self, row: &AnyRow, level: Level, is_new: bool) -> Bytes {

@@ -1,17 +1,48 @@
 //! A customer's saved addresses.
 
+use std::ops::Bound;
 use std::sync::Arc;
 
 use firstcome_domain::address::Address;
 use firstcome_domain::address::row::AddressesByCustomer;
 use firstcome_domain::id::{AddressId, UserId};
+use firstcome_domain::kernel::key::Key;
+use firstcome_domain::kernel::row::REVISIONS;
 use firstcome_domain::value::ADDRESSES_MAX;
 
 use super::page::{Cursor, Page};
+use crate::error::Error;
+use crate::memory::row_cache::CachedRow;
 use crate::read::scan::Direction;
-use crate::read::view::ReadView;
+use crate::read::view::{ReadView, RowReader};
+
+impl RowReader<'_> {
+    /// Like [`Self::load`], for a customer's default address.
+    pub(crate) fn default_address(&self, customer: UserId, since: u64) -> Result<CachedRow, Error> {
+        let end =
+            |revision, id| Bound::Included(Key::of(&(customer, revision, AddressId::new(id))));
+        let (low, high) = (end(REVISIONS.0, 0), end(REVISIONS.1, u128::MAX));
+        for (.., id) in
+            self.keys::<AddressesByCustomer>(low, high, Direction::Ascending, ADDRESSES_MAX)?
+        {
+            let row = self.load::<Address>(&Key::of(&(customer, id)), since, &mut Vec::new())?;
+            if row.typed::<Address>().is_some_and(|it| it.is_default) {
+                return Ok(row);
+            }
+        }
+        Ok(CachedRow { since, ..CachedRow::default() })
+    }
+}
 
 impl ReadView {
+    /// A customer's default address; from memory if they are signed in.
+    pub fn default_address(&self, customer: UserId) -> Option<Arc<Address>> {
+        let rows = self.rows();
+        let cached =
+            rows.cache.buyers.default_address(customer).filter(|it| it.since <= rows.revision);
+        cached.or_else(|| self.ok(rows.default_address(customer, rows.revision)))?.typed()
+    }
+
     /// A customer's saved addresses, by the entry that added them.
     pub fn addresses(
         &self,
