@@ -109,8 +109,13 @@ async fn serve(
     let options =
         setup::raft_options(launch, config, (api_address, addresses.peer), shared_key.as_ref());
     let peer_keys = options.peer_keys.with_certificate(services.certificates.of_node());
-    let options =
-        Options { join, peer_keys, certificates: Some(services.certificates.clone()), ..options };
+    let options = Options {
+        join,
+        peer_keys,
+        idle_threads: Some(runtimes.idle_threads.clone()),
+        certificates: Some(services.certificates.clone()),
+        ..options
+    };
     let data_dir = options.data_dir.clone();
     check_clock(launch, &data_dir)?;
     announce(config, api_address, options.peer_listen, &data_dir);

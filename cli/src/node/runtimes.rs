@@ -9,8 +9,10 @@
 //! it are held for microseconds.
 
 use std::future::Future;
+use std::sync::Arc;
 
 use anyhow::Context as _;
+use firstcome_raft::options::IdleThreads;
 use tokio::runtime::{Builder, Runtime};
 
 use crate::config::settings::Settings;
@@ -19,6 +21,8 @@ use crate::config::settings::Settings;
 pub(super) struct Runtimes {
     raft: Runtime,
     api: Runtime,
+    /// Of the `api` runtime.
+    pub(super) idle_threads: Arc<IdleThreads>,
 }
 
 impl Runtimes {
@@ -30,9 +34,14 @@ impl Runtimes {
         if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
             tracing::debug!(%error, "transparent huge pages stay on");
         }
+        let idle_threads = Arc::<IdleThreads>::default();
+        let (parking, unparking) = (Arc::clone(&idle_threads), Arc::clone(&idle_threads));
+        let mut api = Builder::new_multi_thread();
+        api.on_thread_park(move || parking.park()).on_thread_unpark(move || unparking.unpark());
         Ok(Self {
-            raft: runtime("raft", settings.raft_workers())?,
-            api: runtime("api", settings.api_workers())?,
+            raft: runtime(Builder::new_multi_thread(), "raft", settings.raft_workers())?,
+            api: runtime(api, "api", settings.api_workers())?,
+            idle_threads,
         })
     }
 
@@ -56,8 +65,8 @@ impl Runtimes {
     }
 }
 
-fn runtime(name: &str, workers: usize) -> anyhow::Result<Runtime> {
-    Builder::new_multi_thread()
+fn runtime(mut builder: Builder, name: &str, workers: usize) -> anyhow::Result<Runtime> {
+    builder
         .worker_threads(workers)
         .thread_name(name)
         .enable_all()

@@ -2,12 +2,15 @@
 //!
 //! Much of a command's cost is per batch: a sync on each node, frames, acknowledgements, wake-ups. With
 //! fast disks, batches that form by themselves stay small and use up the CPU. So while a batch is
-//! undecided, what arrives forms the next one. An idle node waits for nothing.
+//! undecided, what arrives forms the next one. A batch also stays open while the threads that
+//! take requests have more to do, as Redis syncs once per turn of its loop. An idle node waits for nothing.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use tokio::sync::{Semaphore, mpsc};
+use openraft::async_runtime::WatchReceiver as _;
+use tokio::sync::{Notify, Semaphore, mpsc};
 
 use crate::format::type_config::{Callback, WriteResult};
 use crate::format::types::Proposal;
@@ -21,19 +24,62 @@ const UNDECIDED_MAX: usize = 1;
 /// pipeline.
 const WAIT_MAX: Duration = Duration::from_millis(4);
 
+/// The longest that a batch then waits for busy threads to add to it.
+const FILL_MAX: Duration = Duration::from_millis(10);
+
 /// Proposals that may wait, and the size of the largest batch.
 pub(crate) const QUEUE_MAX: usize = 4096;
 
 /// A proposal, and what to call with its result.
 pub(crate) type Queued = (Proposal, Box<dyn FnOnce(WriteResult) + Send>);
 
+/// Counts the idle ones of the threads that take requests. Their runtime calls it.
+#[derive(Debug, Default)]
+pub struct IdleThreads {
+    count: AtomicUsize,
+    parked: Notify,
+}
+
+impl IdleThreads {
+    /// A thread has run out of work.
+    pub fn park(&self) {
+        self.count.fetch_add(1, Ordering::SeqCst);
+        self.parked.notify_waiters();
+    }
+
+    /// It has work again.
+    pub fn unpark(&self) {
+        self.count.fetch_sub(1, Ordering::SeqCst);
+    }
+
+    /// Waits until one is idle, for [`FILL_MAX`] at most.
+    async fn any(&self) {
+        let parked = self.parked.notified();
+        if self.count.load(Ordering::SeqCst) == 0 {
+            tokio::time::timeout(FILL_MAX, parked).await.ok();
+        }
+    }
+}
+
 /// Passes proposals on in their order, for as long as the node runs.
-pub(crate) async fn run(raft: Raft, mut queue: mpsc::Receiver<Queued>) {
+pub(crate) async fn run(
+    raft: Raft,
+    mut queue: mpsc::Receiver<Queued>,
+    idle: Option<Arc<IdleThreads>>,
+) {
     let turns = Arc::new(Semaphore::new(UNDECIDED_MAX));
     let mut batch = Vec::new();
     while let Some(first) = queue.recv().await {
         let mut turn =
             tokio::time::timeout(WAIT_MAX, Arc::clone(&turns).acquire_owned()).await.ok();
+        // A single node has little cost per batch, and would only leave a core idle.
+        let has_peers =
+            || raft.metrics().borrow_watched().membership_config.nodes().nth(1).is_some();
+        if let Some(idle) = &idle
+            && has_peers()
+        {
+            idle.any().await;
+        }
         let waiting = std::iter::from_fn(|| queue.try_recv().ok());
         batch.extend(std::iter::once(first).chain(waiting).take(QUEUE_MAX));
         for (proposal, answer) in batch.drain(..) {
@@ -45,5 +91,25 @@ pub(crate) async fn run(raft: Raft, mut queue: mpsc::Receiver<Queued>) {
             });
             drop(raft.client_write_ff(proposal, Some(responder)).await);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_batch_waits_only_while_every_thread_is_busy() {
+        let idle = IdleThreads::default();
+        let mut waiting = std::pin::pin!(idle.any());
+        let was_waiting = (&mut waiting).now_or_never().is_none();
+        idle.park();
+        assert!(idle.any().now_or_never().is_some(), "a lone purchase");
+        idle.unpark();
+        assert!(was_waiting && waiting.now_or_never().is_some(), "however short the pause");
+        let busy_for_good = tokio::time::timeout(Duration::from_secs(30), idle.any());
+        assert!(busy_for_good.await.is_ok());
     }
 }

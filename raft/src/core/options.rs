@@ -9,6 +9,7 @@ use firstcome_domain::kernel::version::Level;
 use firstcome_storage::{Disk, PageCheck, system_disk};
 use parking_lot::Mutex;
 
+pub use crate::core::batcher::IdleThreads;
 use crate::interface::status::CertificateStore;
 pub use crate::network::addresses::Peer;
 use crate::network::tls::PeerKeys;
@@ -151,6 +152,8 @@ pub struct Options {
     pub follows_test_clock: bool,
     /// Where the node says what its start is waiting for.
     pub starting: StartupProgress,
+    /// With this, a batch of proposals stays open while all of these threads are busy.
+    pub idle_threads: Option<Arc<IdleThreads>>,
 }
 
 impl Options {
@@ -199,6 +202,7 @@ impl Options {
             clock_offset_ms: 0,
             follows_test_clock: true,
             starting: StartupProgress::default(),
+            idle_threads: None,
         }
     }
 }

@@ -178,7 +178,11 @@ impl Node {
             application,
         });
         let mut tasks = vec![
-            tokio::spawn(batcher::run(core.raft.clone(), proposed)),
+            tokio::spawn(batcher::run(
+                core.raft.clone(),
+                proposed,
+                core.options.idle_threads.clone(),
+            )),
             tokio::spawn(read_index::run(Arc::clone(&core), rounds)),
             tokio::spawn(feature_level::run(Arc::clone(&core))),
             tokio::spawn(outage::run(Arc::clone(&core))),
