@@ -3,20 +3,27 @@
 use std::sync::Arc;
 
 use axum::body::Body;
+use axum::response::Response;
 use bytes::Bytes;
 use firstcome_api_types::country::Country;
 use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::row::Shop;
-use firstcome_domain::{ImageId, Millis};
+use firstcome_domain::value::CountryCode;
+use firstcome_domain::{AddressId, ImageId, Millis};
 use futures_util::future::BoxFuture;
-use http::StatusCode;
+use http::{Request, StatusCode};
 
 use crate::{BrowserTokens, Priority};
 
 /// What pages ask of the node that serves them.
 pub trait Host: Send + Sync {
+    /// Responds to a call of the API.
+    fn call(&self, request: Request<Body>) -> BoxFuture<'_, Response>;
+    /// The default address of the buyer with this access token, in this node's rows. `None` if only
+    /// the API can tell, or say why not.
+    fn default_address<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<DefaultAddress>>;
     /// Waits for the turn of a purchase or an entry.
     fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
     /// Waits for the turn of any other form.
@@ -47,6 +54,14 @@ pub trait Host: Send + Sync {
     fn peer_metrics<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Bytes>>;
     /// The public chain of drand.
     fn quicknet(&self) -> Chain;
+}
+
+/// All that a click needs of the buyer's addresses. None of it is encrypted.
+pub enum DefaultAddress {
+    /// They have none.
+    Missing,
+    /// This one, in that country.
+    Saved(AddressId, CountryCode),
 }
 
 /// What every page needs of the rows.

@@ -1,6 +1,6 @@
 //! The storefront and the console.
 //!
-//! A page is a client of the REST API: it calls its own node's router as the visitor. So the API's
+//! A page is a client of the REST API: it calls its own node as the visitor. So the API's
 //! rules and limits apply, and no page can do what another client cannot.
 //! The little else that it needs of the node, such as the shop's public [`profile`], is its [`Host`].
 //! Everything works with links and forms; scripts add countdowns and live stock.
@@ -50,7 +50,6 @@ use axum::response::Response;
 use axum::routing::{any, get};
 use firstcome_http::{Accept, Host};
 use http::{HeaderValue, Method, Request, header};
-use tower::ServiceExt as _;
 
 pub use crate::console::console_form_fields;
 pub use crate::cookies::browser_tokens;
@@ -77,7 +76,6 @@ pub struct Faces {
 
 /// What all pages of a node share.
 struct Pages {
-    api: Router,
     host: Arc<dyn Host>,
     profile: ProfileSource,
     cache: PageCache,
@@ -102,7 +100,7 @@ pub fn router(api: Router, host: Arc<dyn Host>, faces: Faces) -> Router {
         routes = routes.route("/favicon.ico", get(icon));
     }
     let cache = PageCache::default();
-    let pages = Arc::new(Pages { api: api.clone(), host, profile, cache });
+    let pages = Arc::new(Pages { host, profile, cache });
     let merged = api.merge(routes.with_state(Arc::clone(&pages)));
     if faces.store {
         merged.fallback(move |request: Request<Body>| unknown(Arc::clone(&pages), request))
@@ -117,8 +115,7 @@ async fn unknown(pages: Arc<Pages>, request: Request<Body>) -> Response {
     let is_browser = accepted.is_some_and(|media| media.contains("text/html"));
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
     if !is_browser || !is_read || request.uri().path().split('/').nth(1) == Some("v1") {
-        let Ok(response) = pages.api.clone().oneshot(request).await;
-        return response;
+        return pages.host.call(request).await;
     }
     let accept = Accept::of(request.method(), request.headers());
     match Visit::from_request(&pages, request).await {
@@ -133,8 +130,7 @@ async fn icon(State(pages): State<Arc<Pages>>, mut request: Request<Body>) -> Re
     let mut response = match shop.details.logo_url.as_ref().and_then(|path| path.parse().ok()) {
         Some(logo) => {
             *request.uri_mut() = logo;
-            let Ok(response) = pages.api.clone().oneshot(request).await;
-            response
+            pages.host.call(request).await
         }
         None => assets::response(&assets::icon_path(shop.accent), &Accept::default()),
     };

@@ -5,7 +5,6 @@ mod refusal;
 
 use std::sync::{Arc, OnceLock};
 
-use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use firstcome_api_types::list::List;
@@ -38,7 +37,6 @@ pub(super) const INTERVENE: &str = "intervene";
 
 /// A request for a page.
 pub(super) struct Visit {
-    api: Router,
     pub(super) host: Arc<dyn Host>,
     /// What its calls of the API carry. With `None` it is shed, and may make none.
     pub(super) priority: Option<Priority>,
@@ -100,7 +98,6 @@ impl Visit {
         let peer: Option<PeerAddress> = parts.extensions.get().copied();
         let may_hide_tls = is_form && peer.is_some_and(|peer| peer.bare_proxy == BareProxy::Yes);
         Ok(Self {
-            api: pages.api.clone(),
             host: Arc::clone(&pages.host),
             priority: None,
             is_resumed: false,

@@ -17,6 +17,7 @@ use crate::app::App;
 use crate::openapi::spec::Spec;
 
 /// All that a node responds to.
+#[derive(Clone)]
 pub struct Endpoints {
     /// Has every route.
     pub router: Router,
@@ -55,6 +56,7 @@ impl Pattern {
 }
 
 /// One of these routes.
+#[derive(Clone)]
 pub(crate) struct DirectRoute {
     pub(crate) app: Arc<App>,
     pub(crate) spec: &'static Spec,

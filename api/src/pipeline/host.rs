@@ -3,12 +3,15 @@
 use std::sync::{Arc, LazyLock};
 
 use axum::body::Body;
+use axum::response::Response;
 use bytes::Bytes;
 use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::image::Image;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{ImageId, Millis, View as _};
-use firstcome_http::{BrowserTokens, Host, Priority, ProviderRate, ShopDefaults, ShopState};
+use firstcome_http::{
+    BrowserTokens, DefaultAddress, Host, Priority, ProviderRate, ShopDefaults, ShopState,
+};
 use firstcome_secrets::seal;
 use firstcome_services::outbound::{self, Connection, WebUrl};
 use futures_util::future::BoxFuture;
@@ -16,7 +19,8 @@ use http::{Request, StatusCode};
 use http_body_util::{BodyExt as _, Limited};
 use tokio_rustls::TlsConnector;
 
-use super::{polling, priority};
+use super::direct::Endpoints;
+use super::{bearer, identity, polling, priority};
 use crate::app::App;
 use crate::request::body;
 
@@ -25,35 +29,56 @@ const METRICS_BYTES_MAX: usize = 4 << 20;
 
 static TLS: LazyLock<Option<TlsConnector>> = LazyLock::new(outbound::tls);
 
-pub(crate) struct NodeHost(pub(crate) Arc<App>);
+pub(crate) struct NodeHost {
+    pub(crate) app: Arc<App>,
+    /// Without the pages.
+    pub(crate) api: Endpoints,
+}
 
 impl Host for NodeHost {
+    fn call(&self, request: Request<Body>) -> BoxFuture<'_, Response> {
+        Box::pin(self.api.respond(request))
+    }
+
+    fn default_address<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<DefaultAddress>> {
+        Box::pin(async move {
+            let app = &self.app;
+            let bearer = bearer::verify(&app.keys, &app.options.issuers, token).ok()?;
+            let caller = identity::caller(app, bearer, || None).await.ok()?;
+            Some(match app.node.read(|rows| rows.default_address(caller.id)).ok()? {
+                // At feature level 1, the country is encrypted with the rest.
+                Some(address) => DefaultAddress::Saved(address.id, address.country?),
+                None => DefaultAddress::Missing,
+            })
+        })
+    }
+
     fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority> {
-        Box::pin(priority::purchase(&self.0, tokens))
+        Box::pin(priority::purchase(&self.app, tokens))
     }
 
     fn admit_form<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority> {
-        Box::pin(priority::form(&self.0, tokens))
+        Box::pin(priority::form(&self.app, tokens))
     }
 
     fn admit_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Option<Priority>> {
-        Box::pin(priority::page(&self.0, tokens))
+        Box::pin(priority::page(&self.app, tokens))
     }
 
     fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()> {
-        Box::pin(priority::cached_page(&self.0, tokens))
+        Box::pin(priority::cached_page(&self.app, tokens))
     }
 
     fn hold_back(&self) -> BoxFuture<'_, ()> {
-        Box::pin(self.0.options.shedder.hold_back())
+        Box::pin(self.app.options.shedder.hold_back())
     }
 
     fn is_busy(&self) -> bool {
-        self.0.options.shedder.load() > 0
+        self.app.options.shedder.load() > 0
     }
 
     fn poll_seconds(&self, opens_at: Option<Millis>) -> u32 {
-        polling::interval_seconds(&self.0, opens_at)
+        polling::interval_seconds(&self.app, opens_at)
     }
 
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>> {
@@ -61,15 +86,15 @@ impl Host for NodeHost {
     }
 
     fn seal_form(&self, action: &str, plain: &[u8]) -> Option<Vec<u8>> {
-        Some(seal::seal_form(&self.0.keys, action, plain)?.0)
+        Some(seal::seal_form(&self.app.keys, action, plain)?.0)
     }
 
     fn open_form(&self, action: &str, sealed: Vec<u8>) -> Option<Vec<u8>> {
-        seal::open_form(&self.0.keys, action, &Sealed(sealed))
+        seal::open_form(&self.app.keys, action, &Sealed(sealed))
     }
 
     fn shop(&self) -> Option<ShopState> {
-        let read = self.0.node.read(|rows| ShopState {
+        let read = self.app.node.read(|rows| ShopState {
             shop: rows.shop(),
             level: rows.level(),
             pay_within_seconds: rows.settings().pay_within_ms / 1000,
@@ -79,11 +104,11 @@ impl Host for NodeHost {
     }
 
     fn picture_size(&self, id: ImageId) -> Option<(u32, u32)> {
-        self.0.node.read(|rows| rows.get::<Image>(id)).ok()?.map(|it| (it.width, it.height))
+        self.app.node.read(|rows| rows.get::<Image>(id)).ok()?.map(|it| (it.width, it.height))
     }
 
     fn defaults(&self) -> ShopDefaults {
-        let options = &self.0.options;
+        let options = &self.app.options;
         let (toss, stripe) = (&options.payment_options.toss, &options.payment_options.stripe);
         let (toss_key, stripe_key) = (&toss.secret_file, &stripe.secret_file);
         // A payment is one request at Toss, and one to each of two endpoints at Stripe.

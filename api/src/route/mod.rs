@@ -77,7 +77,8 @@ pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
 pub fn endpoints(node: Node, keys: &Keys, options: ApiOptions) -> (Endpoints, Arc<dyn Host>) {
     let routes = if options.bench_routes { all_routes() } else { routes() };
     let app = Arc::new(App::new(node, keys, options, specs()));
-    (routes.into_endpoints(Arc::clone(&app)), Arc::new(NodeHost(app)))
+    let api = routes.into_endpoints(Arc::clone(&app));
+    (api.clone(), Arc::new(NodeHost { app, api }))
 }
 
 #[cfg(test)]

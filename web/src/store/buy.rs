@@ -10,6 +10,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::operation::Request;
 use firstcome_api_types::order::{NewLine, NewOrder, OrderBody};
 use firstcome_domain::value::LINE_QUANTITY_MAX;
+use firstcome_http::DefaultAddress;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
@@ -119,7 +120,7 @@ pub(super) async fn order(
     let address = address.as_ref();
     let parcel_to = address.filter(|_| v.form_value("no_shipping").is_empty());
     let expected = shown.map(|subtotal| {
-        let fee = parcel_to.and_then(|it| v.shop.details.shipping_fee(country_of(v, it), subtotal));
+        let fee = parcel_to.and_then(|it| v.shop.details.shipping_fee(&it.country, subtotal));
         fee.map_or_else(|| subtotal.clone(), |fee| shipping::total(subtotal, &fee))
     });
     let first = |id, later| request(id, later, expected.clone());
@@ -163,9 +164,26 @@ fn new_price_page(v: &Visit, quantity: u32, shown: &MoneyBody, subtotal: &MoneyB
     Page::Html(HtmlPage { status: StatusCode::CONFLICT, ..HtmlPage::new(title, body) })
 }
 
-/// The buyer's default address, unless the shop does not deliver there.
-pub(super) async fn default_address(v: &Visit) -> Result<Option<AddressBody>, PageError> {
-    Ok(saved_default(v).await?.filter(|it| v.shop.serves(country_of(v, it))))
+/// Where a click's parcel goes.
+pub(super) struct Destination {
+    address_id: String,
+    pub(super) country: String,
+}
+
+/// The buyer's default address, unless the shop does not deliver there. A click has no time to list
+/// and decrypt their addresses.
+pub(super) async fn default_address(v: &Visit) -> Result<Option<Destination>, PageError> {
+    let token = v.cookies.lock().access.clone().unwrap_or_default();
+    let found = match v.host.default_address(&token).await {
+        Some(DefaultAddress::Missing) => None,
+        Some(DefaultAddress::Saved(id, country)) => {
+            Some(Destination { address_id: id.to_string(), country: country.as_str().to_owned() })
+        }
+        None => Box::pin(saved_default(v))
+            .await?
+            .map(|it| Destination { country: country_of(v, &it).to_owned(), address_id: it.id }),
+    };
+    Ok(found.filter(|it| v.shop.serves(&it.country)))
 }
 
 /// The buyer's default address, wherever it is.
@@ -183,10 +201,10 @@ pub(super) fn country_of<'a>(v: &Visit, address: &'a AddressBody) -> &'a str {
 pub(super) async fn post_with_address<T: DeserializeOwned>(
     v: &Visit,
     key: &str,
-    address: Option<&AddressBody>,
+    address: Option<&Destination>,
     request: impl Fn(Option<String>, bool) -> Request<T>,
 ) -> Result<T, PageError> {
-    let (id, is_later) = (address.map(|it| it.id.clone()), address.is_none());
+    let (id, is_later) = (address.map(|it| it.address_id.clone()), address.is_none());
     match v.send(request(id, is_later).key(key)).await {
         // Feature level 1 has no late addresses. This refusal does not use up the key.
         Err(PageError::Refused(problem))

@@ -50,7 +50,7 @@ async fn page(
     }
     let no_shipping = products.iter().flatten().all(|product| product.no_shipping);
     let address = if no_shipping { None } else { buy::default_address(v).await? };
-    let country = address.as_ref().map(|it| buy::country_of(v, it));
+    let country = address.as_ref().map(|it| it.country.as_str());
     let country = country.unwrap_or_else(|| v.shop.home_country().code());
     let body = html! {
         h1 { (text!(v, "common-wishlist")) }

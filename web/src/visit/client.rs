@@ -1,4 +1,4 @@
-//! The in-process API client: calls this node's router as the visitor, and refreshes the session.
+//! The in-process API client: calls this node as the visitor, and refreshes the session.
 
 use axum::body::Body;
 use axum::response::Response;
@@ -13,7 +13,6 @@ use firstcome_http::BrowserTokens;
 use http::{HeaderMap, header};
 use http_body_util::BodyExt as _;
 use serde::de::DeserializeOwned;
-use tower::ServiceExt as _;
 
 use crate::error::PageError;
 use crate::problem::Problem;
@@ -192,7 +191,7 @@ impl Visit {
         }
     }
 
-    /// Sends a call to the router of this node.
+    /// Sends a call to the API of this node.
     async fn open(&self, call: &Call, token: Option<&str>) -> Result<Response, PageError> {
         let priority = self.priority.ok_or(PageError::Busy)?;
         let asks_first = self.home() == "/console"
@@ -211,7 +210,7 @@ impl Visit {
         if let Some(peer) = self.peer {
             request.extensions_mut().insert(peer);
         }
-        let Ok(response) = self.api.clone().oneshot(request).await;
+        let response = self.host.call(request).await;
         if response.status().is_success() {
             Ok(response)
         } else {

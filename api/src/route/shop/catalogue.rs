@@ -45,6 +45,7 @@ pub(super) const READ: Spec = Spec {
 
 const TIME: Spec = Spec {
     operation: op::get_time::OPERATION,
+    is_direct: true,
     summary: "Returns log time, for countdowns.",
     is_cacheable: false,
     ..READ

@@ -59,6 +59,7 @@ const LEAVES_FILE: Spec = Spec {
 };
 const LINE: Spec = Spec {
     operation: op::get_line::OPERATION,
+    is_direct: true,
     summary: "Returns how the lines of a whole sale move, the same for every buyer. The ID of a variant's sale gives the whole sale.",
     is_polled: true,
     codes: &[Code::FeatureUnavailable],

@@ -88,6 +88,7 @@ const JOIN_PRODUCT: Spec = Spec {
 };
 const GET: Spec = Spec {
     operation: op::get_waitlist_entry::OPERATION,
+    is_direct: true,
     tag: TAG,
     summary: "Returns one of the caller's places with its position and address, and after a draw with its place and proof. Ended ones are kept for 30 days.",
     ..Spec::GET

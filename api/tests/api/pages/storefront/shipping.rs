@@ -118,3 +118,26 @@ async fn only_the_total_that_was_shown_is_paid_and_the_receipt_has_it_all() {
     browser.open(&returns).await;
     browser.shows("Lagerweg 2<br>20095 Hamburg");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_click_finds_the_default_address_without_listing_addresses() {
+    let site = nordkick().await;
+    let shoe = runner(&site, 1, json!({})).await;
+    let [mut winner, mut loser] = [1, 2].map(|user| Browser::of_customer(&site, user));
+    for (user, browser) in [(1, &mut winner), (2, &mut loser)] {
+        save_address(&site, user, "AT").await;
+        browser.open(&path(&shoe, "/products", "")).await;
+    }
+    winner.submit("/orders", &[]).await;
+    assert_eq!(winner.amount_of("Total"), "€109.90");
+
+    let calls = async || -> u32 {
+        let metrics = String::from_utf8(site.get("/metrics").send().await.body).unwrap();
+        let of_api = metrics.lines().filter(|it| it.contains("requests_total{route=\"/v1/"));
+        of_api.map(|it| it.rsplit(' ').next().unwrap().parse::<u32>().unwrap()).sum()
+    };
+    let before = calls().await;
+    loser.submit("/orders", &[]).await;
+    loser.shows("data-code=\"sold_out\"");
+    assert_eq!(calls().await, before + 1);
+}
