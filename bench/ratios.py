@@ -4,7 +4,8 @@
     bench/ratios.py target/release/firstcome [--rounds 5] [--seconds 3] [--only NAME,...] [--other BINARY]
 
 Needs cargo, wrk, redis-server, and the ports 7001, 8081 to 8083 and 9091 to 9093. Each run starts its
-servers anew, and has 64 connections. `wrk` has no warm-up, and asks one node: the leader.
+servers anew, and has 64 connections; `forms`, `sold-out` and `livez` have 500.
+`wrk` has no warm-up, and asks one node: the leader.
 """
 import argparse
 import base64
@@ -20,6 +21,7 @@ import tempfile
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 from statistics import median
@@ -31,6 +33,9 @@ BUYERS_PER_SECOND = 30_000
 RATIOS = [
     ("plain", "redis"),
     ("other", "redis"),
+    ("wrk", "redis"),
+    ("one", "redis"),
+    ("sold-out", "livez"),
     ("wrk", "noop"),
     ("wrk-other", "noop"),
     ("real", "plain"),
@@ -46,6 +51,18 @@ request = function()
   return wrk.format("POST", nil, {["Content-Type"] = "application/json",
     ["Authorization"] = "Bearer " .. file:read(), ["Idempotency-Key"] = key .. sent}, body)
 end
+"""
+# Buyers with a session and an address, who send the buy form in turn.
+CLICKERS = 1000
+CLICK = """
+local tokens, sent = {}, 0
+for token in io.lines("tokens") do tokens[#tokens + 1] = token end
+request = function()
+  sent = sent + 1
+  return wrk.format("POST", nil, {["Content-Type"] = "application/x-www-form-urlencoded",
+    ["Cookie"] = "fc_at=" .. tokens[sent %% #tokens + 1]}, "target=%s&price=15000&currency=KRW&key=k" .. sent)
+end
+response = function(status) if status ~= %d then os.exit(1) end end
 """
 
 
@@ -80,11 +97,11 @@ def server(port: int, *command: str | Path) -> Iterator[None]:
             process.send_signal(signal.SIGINT)
 
 
-def wrk(url: str, seconds: int, script: str = "") -> Run:
+def wrk(url: str, seconds: int, script: str = "", connections: int = 64) -> Run:
     Path("wrk.lua").write_text(script)
-    text = output("wrk", "-t1", "-c64", f"-d{seconds}s", "--latency", "-s", "wrk.lua", url)
+    text = output("wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--latency", "-s", "wrk.lua", url)
     rate, p99 = re.search(r"Requests/sec:\s+(\S+)", text), re.search(r"99%\s+([\d.]+)(\w+)", text)
-    if not rate or not p99 or "Non-2xx" in text or "Socket errors" in text:
+    if not rate or not p99 or ("Non-2xx" in text and "response =" not in script) or "Socket errors" in text:
         raise SystemExit(f"not every request succeeded:\n{text}")
     return Run(float(rate[1]), float(p99[1]) * {"us": 0.001, "ms": 1, "s": 1000}[p99[2]])
 
@@ -121,32 +138,63 @@ def tokens(role: str, count: int) -> Iterator[str]:
         yield f"{message}.{text(hmac.digest(key, message.encode(), 'sha256'))}"
 
 
-def call(path: str, body: Any = None, port: int = 8081) -> Any:
-    headers = {"Authorization": f"Bearer {next(tokens('admin', 1))}", "Content-Type": "application/json"}
+def call(path: str, body: Any = None, port: int = 8081, token: str = "") -> Any:
+    headers = {"Authorization": f"Bearer {token or next(tokens('admin', 1))}", "Content-Type": "application/json"}
     data = None if body is None else json.dumps(body).encode()
     request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, headers)
     with urllib.request.urlopen(request) as response:
         return json.load(response)
 
 
-def with_wrk(binary: Path, seconds: int, read: str = "") -> Run:
-    """Buys from a sale, or reads a path."""
-    with server(8081, binary, "cluster", "start"):
-        for port in range(8081, 8084):
+@contextlib.contextmanager
+def shop(binary: Path, nodes: int = 3, units: int = 1_000_000_000) -> Iterator[tuple[str, str]]:
+    """Runs a cluster with an open sale. Yields the leader's URL, and the sale's id."""
+    with server(8081, binary, "cluster", "start", "--nodes", str(nodes)):
+        for port in range(8081, 8081 + nodes):
             until(partial(call, "/readyz", port=port))
-        price, units = {"amount": 15000, "currency": "KRW"}, 1_000_000_000
+        price = {"amount": 15000, "currency": "KRW"}
         product = {"name": "Lamp", "price": price, "stock": units, "no_shipping": True}
         sale = {"product_id": call("/v1/admin/products", product)["id"], "title": "Drop", "units": units}
         opens_at = call("/v1/time")["now"]
         sale_id = call("/v1/admin/sales", sale | {"opens_at": opens_at, "per_customer_limit": 1})["id"]
         cluster = call("/v1/cluster")
         leader = next(it["api"] for it in cluster["members"] if it["name"] == cluster["leader"])
-        if read:
-            # For a second after a write, a busy node sheds anonymous reads.
-            time.sleep(1.5)
-            return wrk(f"http://{leader}{read.format(sale=sale_id)}", seconds)
+        yield f"http://{leader}", sale_id
+
+
+def buy(binary: Path, seconds: int, nodes: int = 3) -> Run:
+    with shop(binary, nodes) as (leader, sale):
         Path("tokens").write_text("\n".join(tokens("customer", seconds * BUYERS_PER_SECOND)))
-        return wrk(f"http://{leader}/v1/orders", seconds, BUY % ("tokens", "buy-", sale_id))
+        return wrk(f"{leader}/v1/orders", seconds, BUY % ("tokens", "buy-", sale))
+
+
+def read(binary: Path, seconds: int, path: str, connections: int = 64) -> Run:
+    with shop(binary) as (leader, sale):
+        # For a second after a write, a busy node sheds anonymous reads.
+        time.sleep(1.5)
+        return wrk(leader + path.format(sale=sale), seconds, connections=connections)
+
+
+def forms(binary: Path, seconds: int) -> Run:
+    with shop(binary) as (leader, sale):
+        Path("tokens").write_text("\n".join(tokens("customer", seconds * BUYERS_PER_SECOND)))
+        return wrk(f"{leader}/orders", seconds, CLICK % (sale, 303), 500)
+
+
+def sign_in(number: int) -> str:
+    token: str = call("/v1/admin/tokens", {"external_subject": str(number), "ttl_seconds": 600})["access_token"]
+    address = {"recipient": "Kim", "phone": "010-1234-5678", "postcode": "04524", "line1": "Sejong 1", "country": "KR"}
+    call("/v1/me/addresses", address, token=token)
+    return token
+
+
+def sold_out(binary: Path, seconds: int) -> Run:
+    with shop(binary, units=1) as (leader, sale), ThreadPoolExecutor(8) as pool:
+        output(binary, "order", "create", "--sale", sale, "--url", leader, "--key-file", "cluster/master.key")
+        Path("tokens").write_text("\n".join(pool.map(sign_in, range(CLICKERS))))
+        # Until a checkpoint has taken their rows.
+        time.sleep(1.5)
+        return wrk(f"{leader}/orders", seconds, CLICK % (sale, 409), 500)
 
 
 def main() -> None:
@@ -169,12 +217,16 @@ def main() -> None:
         "plain": partial(bench, binary, seconds),
         **({"other": partial(bench, args.other, seconds)} if args.other else {}),
         "real": partial(bench, binary, seconds, "--real-buyers", args.buyers),
-        "wrk": partial(with_wrk, binary, seconds),
-        **({"wrk-other": partial(with_wrk, args.other, seconds)} if args.other else {}),
+        "wrk": partial(buy, binary, seconds),
+        **({"wrk-other": partial(buy, args.other, seconds)} if args.other else {}),
+        "one": partial(buy, binary, seconds, 1),
+        "forms": partial(forms, binary, seconds),
+        "sold-out": partial(sold_out, binary, seconds),
+        "livez": partial(read, binary, seconds, "/livez", 500),
         "noop": partial(peer, peers, "noop", seconds),
-        "sale": partial(with_wrk, binary, seconds, "/v1/sales/{sale}"),
-        "sale-local": partial(with_wrk, binary, seconds, "/v1/sales/{sale}?consistency=local"),
-        "products": partial(with_wrk, binary, seconds, "/v1/products"),
+        "sale": partial(read, binary, seconds, "/v1/sales/{sale}"),
+        "sale-local": partial(read, binary, seconds, "/v1/sales/{sale}?consistency=local"),
+        "products": partial(read, binary, seconds, "/v1/products"),
     }
     runs: dict[str, list[Run]] = {name: [] for name in (args.only.split(",") if args.only else rows)}
     if not runs.keys() <= rows.keys():
