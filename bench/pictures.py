@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Uploads pictures to three nodes. Measures memory and elections, and checks restart and restore.
+"""Uploads pictures to three nodes. Measures memory and elections, and checks restart, restore and catching up.
 
     bench/pictures.py target/release/firstcome [--count 1000] [--kib 500]
 
-Needs Linux, and about 10 times the size of the pictures on disk. It fails if a node's memory has
+Needs Linux, and about 15 times the size of the pictures on disk. It fails if a node's memory has
 grown by more than 64 MiB at any moment, if the term has changed, or if a picture differs anywhere.
 """
 import argparse
@@ -107,7 +107,7 @@ class Bench:
             sys.exit(f"picture {number} was refused 10 times")
 
         with ThreadPoolExecutor(CLIENTS) as pool:
-            self.paths = list(pool.map(one, range(self.count)))
+            self.paths += list(pool.map(one, range(len(self.paths), len(self.paths) + self.count)))
 
     def compare(self, addresses: list[str]) -> None:
         for number, path in enumerate(self.paths):
@@ -155,6 +155,12 @@ def measure(bench: Bench) -> bool:
         bench.run("backup restore shop.backup --data-dir restored")
     with timed("compare each"), bench.nodes({apis[0]: f"--listen {apis[0]} --data-dir restored"}):
         bench.compare(apis[:1])
+    with bench.nodes({api: cluster[api] for api in apis[:2]}):
+        bench.upload(apis[:2])
+        with timed(f"n3 catches up with {bench.count} more"), bench.nodes({apis[2]: cluster[apis[2]]}) as (pid,):
+            bench.compare(apis[2:])
+            peaks.append(memory_mib(pid, "VmHWM") - before[2])
+            print(f"n3: {peaks[-1]:+.0f} MiB at most")
     return max(peaks) <= GROWTH_MIB_MAX and terms[0] == terms[1]
 
 

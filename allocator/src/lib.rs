@@ -1,11 +1,11 @@
-//! The program's allocator, and its one setting. This is a crate of its own because the setting takes
-//! a call into C, and all other crates forbid unsafe code.
+//! The program's allocator, and when it returns memory. This is a crate of its own because that takes
+//! calls into C, and all other crates forbid unsafe code.
 //!
 //! `docs/internals/adr/0018-speed-what-was-kept-and-rejected.md` says what both gain.
 
 use std::ffi::c_long;
 
-use libmimalloc_sys::{mi_option_set_default, mi_option_t};
+use libmimalloc_sys::{mi_collect, mi_option_set_default, mi_option_t};
 pub use mimalloc::MiMalloc as Allocator;
 
 /// `mi_option_purge_delay` in `mimalloc.h`, which the bindings leave out.
@@ -21,6 +21,13 @@ const PURGE_DELAY_MS: c_long = 10_000;
 pub fn delay_purges() {
     // SAFETY: it checks the option's number and stores an integer; no pointer is involved.
     unsafe { mi_option_set_default(PURGE_DELAY, PURGE_DELAY_MS) }
+}
+
+/// Returns freed memory to the kernel now.
+#[expect(unsafe_code, reason = "mimalloc has no other way to purge")]
+pub fn purge() {
+    // SAFETY: any thread may call it at any time, and it touches no block that is in use.
+    unsafe { mi_collect(true) }
 }
 
 #[cfg(test)]

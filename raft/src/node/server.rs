@@ -11,7 +11,7 @@ use futures_util::StreamExt;
 use futures_util::stream::BoxStream;
 use openraft::errors::Fatal;
 use openraft::raft::{TransferLeaderRequest, VoteRequest};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use crate::core::Core;
 use crate::format::stored::{Vote, log_id, raft_log_id};
@@ -38,6 +38,8 @@ use crate::write::propose;
 
 /// Appends read from one connection ahead of the log.
 const APPENDS_MAX: usize = 64;
+/// The same in bytes, for a follower that catches up with pictures.
+const APPENDS_BYTES_MAX: u32 = 4 << 20;
 
 /// The most responses in one frame. One that holds a product with the longest description takes 22
 /// KiB, and a frame of those stays below 16 MiB, which is the limit.
@@ -199,13 +201,17 @@ async fn serve_append(
     mut writer: FrameWriter,
 ) -> io::Result<()> {
     let (tx, rx) = mpsc::channel::<AppendRequest>(APPENDS_MAX);
+    let room = &Semaphore::new(usize::try_from(APPENDS_BYTES_MAX).map_err(io::Error::other)?);
     // What each append is, in the same order.
     let (due, mut next_due) = mpsc::unbounded_channel();
     let reading = async move {
         while let Some(mut append) = reader.read::<AppendRequest>().await? {
             drop_later_commit(&mut append);
             let heartbeat = append.entries.is_empty().then(|| Heartbeat::of(&append));
-            if due.send(heartbeat).is_err() || tx.send(append).await.is_err() {
+            let bytes: usize = append.entries.iter().map(|entry| entry.bytes().len()).sum();
+            let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(APPENDS_BYTES_MAX);
+            let taken = room.acquire_many(bytes).await;
+            if due.send((heartbeat, taken)).is_err() || tx.send(append).await.is_err() {
                 break;
             }
         }
@@ -218,7 +224,7 @@ async fn serve_append(
     let all = Box::pin(core.raft.stream_append(requests));
     let mut results = AppendResults { core, all, late: 0 };
     let responding = async {
-        while let Some(heartbeat) = next_due.recv().await {
+        while let Some((heartbeat, _taken)) = next_due.recv().await {
             let result = match heartbeat {
                 Some(heartbeat) => results.of_heartbeat(heartbeat).await,
                 None => results.next().await,

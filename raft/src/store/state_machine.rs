@@ -37,6 +37,9 @@ use crate::store::counters::Counters;
 /// the view that they have. What waits is the next request to Raft's state machine.
 const CHUNK_ENTRIES_MAX: usize = 256;
 
+/// Bytes that are read and applied at once. Pictures would otherwise make a chunk of any size.
+pub(super) const APPLY_BYTES_MAX: usize = 1 << 20;
+
 /// Room for the entries of a usual chunk, so that it is not moved while it grows.
 const CHUNK_ENTRIES_USUAL: usize = 64;
 
@@ -236,11 +239,12 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     {
         while let Some(first) = entries.next().await {
             let mut chunk = Vec::with_capacity(CHUNK_ENTRIES_USUAL);
-            chunk.push(first?);
-            while chunk.len() < CHUNK_ENTRIES_MAX {
-                match entries.next().now_or_never() {
-                    Some(Some(entry)) => chunk.push(entry?),
-                    Some(None) | None => break,
+            let (mut next, mut bytes) = (Some(first), 0);
+            while let Some(entry) = next.take().transpose()? {
+                bytes += entry.0.bytes().len();
+                chunk.push(entry);
+                if chunk.len() < CHUNK_ENTRIES_MAX && bytes < APPLY_BYTES_MAX {
+                    next = entries.next().now_or_never().flatten();
                 }
             }
             self.apply_chunk(chunk).map_err(|error| self.fail(error))?;

@@ -26,6 +26,8 @@ fn write_rows(db: &OpenFile, path: &Path, rows: &Memtable, meta: &StateMeta) -> 
         if table::has_blobs(id) {
             let names = db.blobs.store_rows(id, changed)?;
             write_table(&txn, path, table, names.iter().map(|(key, name)| (*key, name.as_ref())))?;
+            // Freed pictures would stay for ten seconds, and take as much as those in use.
+            firstcome_allocator::purge();
         } else {
             write_table(&txn, path, table, changed)?;
         }
