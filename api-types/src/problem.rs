@@ -68,8 +68,8 @@ pub struct FieldErrorBody {
     pub max: Option<i64>,
     /// Of an `invalid` text: `hidden_characters` if it has control characters, or none that can be seen.
     pub cause: Option<String>,
-    /// The line of the first character that the text may not have, from 1.
-    pub line: Option<u32>,
-    /// That character.
+    /// The first character that the text may not have.
     pub code_point: Option<u32>,
+    /// Its line, from 1, if the text may have several.
+    pub line: Option<u32>,
 }

@@ -39,12 +39,12 @@ pub struct Invalid {
     /// A stable word that says more than the code.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<&'static str>,
-    /// The line of the first character that a text may not have, from 1.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub line: Option<u32>,
-    /// That character.
+    /// The first character that a text may not have.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub code_point: Option<u32>,
+    /// Its line, from 1, if the text may have several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub line: Option<u32>,
 }
 
 impl Invalid {
@@ -164,7 +164,7 @@ impl Errors {
                     Some((number, u32::from(line.chars().find(|c| !is_allowed(*c, multiline))?)))
                 });
                 let (line, code_point) = refused.unzip();
-                Invalid { line, code_point, ..Invalid::hidden(pointer) }
+                Invalid { line: line.filter(|_| multiline), code_point, ..Invalid::hidden(pointer) }
             }
         })
     }

@@ -74,15 +74,9 @@ pub(super) fn sentence(locale: Locale, page: &str, error: &FieldErrorBody) -> St
         ("invalid", ..) => {
             let advice = invalid(locale, page, &field, error.cause.as_deref());
             let Some((line, code)) = error.line.zip(error.code_point) else { return advice };
-            format!(
-                "{advice} {}",
-                text!(
-                    locale,
-                    "field-invisible-at",
-                    line = line,
-                    character = format!("U+{code:04X}")
-                )
-            )
+            let character = format!("U+{code:04X}");
+            let place = text!(locale, "field-invisible-at", line = line, character = character);
+            format!("{advice} {place}")
         }
         _ => by_code(locale, code),
     }

@@ -29,13 +29,9 @@ impl From<Invalid> for FieldError {
 
 /// The sentence for this code at this field, or else for the code.
 fn detail(invalid: &Invalid, locale: Locale) -> String {
-    if let Some((line, code)) = invalid.line.zip(invalid.code_point) {
-        return text!(
-            locale,
-            "detail-refused-character",
-            line = line,
-            character = format!("U+{code:04X}")
-        );
+    if let Some(code) = invalid.code_point {
+        let (line, character) = (invalid.line.unwrap_or(0), format!("U+{code:04X}"));
+        return text!(locale, "detail-refused-character", line = line, character = character);
     }
     let limits = invalid.min.zip(invalid.max);
     let args = limits.map(|(min, max)| Args::from_iter([("min", min), ("max", max)]));

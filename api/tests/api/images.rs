@@ -214,4 +214,7 @@ async fn a_wrong_format_or_character_is_named() {
         let wrong = crate::files::errors(&refused);
         assert!(wrong[0].1.contains(cause), "{wrong:?}");
     }
+    let ask = site.ask("PATCH", "/v1/admin/shop").token(&site.admin()).header("if-match", "0");
+    let wrong = crate::files::errors(&ask.json(&json!({ "name": "A\u{1b}B" })).send().await);
+    assert!(wrong[0].1.ends_with("it has U+001B"), "a name has no lines: {wrong:?}");
 }

@@ -78,4 +78,7 @@ detail-other_price = has another price; refund the units and place a new order
 detail-password_required = staff need a password; have the user set one first
 detail-postponed_too_often = cannot be moved more than 100 times; close the sale and create a new one
 detail-too_many_lines = would give the order more than 20 lines; refund the units and place a new order
-detail-refused-character = must not have control characters: line { $line } has { $character }
+detail-refused-character = must not have control characters: { $line ->
+    [0] it
+   *[other] line { $line }
+} has { $character }

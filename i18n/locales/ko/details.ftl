@@ -78,4 +78,7 @@ detail-other_price = 가격이 다릅니다. 환불한 뒤 새로 주문하세�
 detail-password_required = 직원에게는 비밀번호가 필요합니다. 사용자가 먼저 비밀번호를 설정해야 합니다
 detail-postponed_too_often = 이 추첨은 최대 횟수인 100번 연기되었습니다. 판매를 종료하고 새로 만들어 주세요
 detail-too_many_lines = 주문 항목이 20개를 넘게 됩니다. 해당 수량을 환불하고 새로 주문해 주세요
-detail-refused-character = 제어 문자는 쓸 수 없습니다: { $line }번째 줄에 { $character } 문자가 있습니다
+detail-refused-character = 제어 문자는 쓸 수 없습니다: { $line ->
+    [0] 값에
+   *[other] { $line }번째 줄에
+} { $character } 문자가 있습니다
