@@ -22,7 +22,7 @@ const ROW_OVERHEAD_BYTES: usize = 96;
 const VERSION_OVERHEAD_BYTES: usize = size_of::<Version>();
 
 /// A blob counts this many times, so that pictures are saved sooner and take less memory than orders.
-const BLOB_WEIGHT: usize = 8;
+const BLOB_WEIGHT: usize = 32;
 
 /// The bytes of a row, or `None` for a removed one. An index row has no bytes.
 pub(crate) type Slot = Option<Bytes>;
