@@ -4,7 +4,8 @@
     bench/import-limits.py target/release/firstcome
 
 Needs Linux. Each file goes to a new node. It fails if a refusal takes 10 s or 1 GiB, if the node
-sells nothing afterwards, or if ten times the lines take more than 12 times the time or memory.
+sells nothing afterwards, or if ten times the lines take more than 12 times the time or memory,
+as medians of five runs in turn.
 """
 import argparse
 import io
@@ -17,7 +18,9 @@ import time
 import zipfile
 from collections.abc import Iterator
 from pathlib import Path
+from statistics import median
 
+ROUNDS = 5
 HEAD = "name,price,stock\n"
 RELATION = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
 
@@ -104,8 +107,8 @@ def main() -> None:
         if seconds >= 10 or mib >= 1024:
             failed.append(name)
     for kind in ["csv", "xlsx", "variants"]:
-        costs = []
-        for count in [5_000, 50_000]:
+        runs: dict[int, list[tuple[float, float]]] = {5_000: [], 50_000: []}
+        for count in [*runs] * ROUNDS:
             lines = [(f"Vase {number}", "9000KRW", "5") for number in range(count)]
             if kind == "csv":
                 file = (HEAD + "\n".join(",".join(line) for line in lines)).encode()
@@ -114,8 +117,11 @@ def main() -> None:
                 file = ("name,price,stock,options\n" + "".join(sizes)).encode()
             else:
                 file = workbook("".join(row(*line) for line in lines))
-            costs.append(measure(binary, f"{kind}: {count:,} right lines", file, 0))
-        if any(many > 12 * few for few, many in zip(*costs, strict=True)):
+            runs[count].append(measure(binary, f"{kind}: {count:,} right lines", file, 0))
+        few, many = ([median(costs) for costs in zip(*it, strict=True)] for it in runs.values())
+        times, memory = many[0] / few[0], many[1] / few[1]
+        print(f"{kind}: ten times the lines take {times:.1f} times as long, and {memory:.1f} times the memory")
+        if max(times, memory) > 12:
             failed.append(f"{kind}: ten times the lines")
     if failed:
         raise SystemExit(f"too slow or too large: {'; '.join(failed)}")
