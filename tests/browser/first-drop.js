@@ -102,7 +102,9 @@ async function ownerSendsATestMail({ owner, relay }) {
   await owner.goto("/console/checklist");
   await submit(owner, "/console/checklist");
   await until("the test mail", () => relay.mails.find((mail) => mail.includes(`To: ${ADMIN}`)));
-  for (const item of ["mail", "backups", "shop", "seller", "legal_pages", "timers"]) await owner.waitForSelector(`#${item} .is-succeeded`);
+  // Only the owner can say that the DNS records are there.
+  assert.match((await owner.locator("#mail li").allInnerTexts()).join("\n"), /^Set up SPF, DKIM and DMARC.*$/);
+  for (const item of ["backups", "shop", "seller", "legal_pages", "timers"]) await owner.waitForSelector(`#${item} .is-succeeded`);
   await record(owner, "console-test-mail");
 }
 
