@@ -60,7 +60,7 @@ pub struct OrdersRevealRequest {
     pub order_ids: Vec<String>,
     /// For the audit log. Required unless the setting `show_customers` is on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 200)]
+    #[schema(max_length = 200)]
     pub reason: Option<String>,
 }
 
