@@ -26,7 +26,7 @@ use std::time::{Duration, Instant};
 use axum::body::{Body, HttpBody as _};
 use axum::response::Response;
 use bytes::Bytes;
-use firstcome_api_types::operation::Verb;
+use firstcome_api_types::operation::{INTERVENTIONS, Verb};
 use firstcome_domain::{Permission, Revision};
 use firstcome_http::{Accept, HTML_POLICY, PeerAddress, Priority};
 use firstcome_i18n::Locale;
@@ -268,6 +268,12 @@ async fn admit<'a>(
     let body_size = body_size?;
     let query = Query::parse(parts.uri.query(), route)?;
     let key = idempotency::header(&parts.headers, route.key)?;
+    if route.operation.is_staff_write()
+        && parts.headers.get(INTERVENTIONS).is_some_and(|value| value != "refuse")
+    {
+        let pointer = format!("/header/{INTERVENTIONS}");
+        return Err(Problem::field(pointer, "invalid", "must be refuse"));
+    }
     wait_min_revision(app, route, caller.is_some(), &parts.headers).await?;
     if !has_keyring && route.operation.verb != Verb::Get {
         Box::pin(app.keyring.ensure()).await?;

@@ -125,13 +125,6 @@ impl Call {
     /// `draw_intervention` if the command would be one now. The rows may change before it is decided:
     /// this warns, and the outcome records.
     async fn refuse_intervention(&self, command: &Command) -> Result<(), Problem> {
-        if self.headers.get(INTERVENTIONS).is_some_and(|value| value != "refuse") {
-            return Err(Problem::field(
-                format!("/header/{INTERVENTIONS}"),
-                "invalid",
-                "must be refuse",
-            ));
-        }
         let read = self.read_current(|view| {
             let next = view.applied().revision.unwrap_or_default().get().saturating_add(1);
             let stamp = Stamp { revision: Revision::new(next), now: self.now() };

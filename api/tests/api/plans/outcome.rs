@@ -111,6 +111,9 @@ async fn staff_can_have_an_intervention_refused_and_then_repeat_it_with_the_same
     has(&shop.get(&path(&order, ORDERS, "")).await, &json!({ "status": "payment_pending" }));
     let wrong = cancel().header("x-draw-interventions", "no").send().await;
     is_invalid(&wrong, "/header/X-Draw-Interventions", "invalid");
+    let proposes_nothing = ask("/v1/admin/mail-tests".to_owned());
+    let wrong = proposes_nothing.header("x-draw-interventions", "no").send().await;
+    is_invalid(&wrong, "/header/X-Draw-Interventions", "invalid");
 
     ask(path(&sale, SALES, "/pauses"))
         .header("x-draw-interventions", "refuse")
