@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds target/pgo/firstcome with profile-guided optimisation: once with counters, which a few sales on
-# this machine fill, and again with what they counted. docs/operate/performance.md says what that gains.
+# this machine fill, and again with what they counted.
 #
 #   deploy/pgo.sh            also writes the counts, target/pgo/firstcome.profdata
 #   deploy/pgo.sh PROFILE    builds from those of an earlier run of the same commit
