@@ -5,7 +5,7 @@
 
 Needs Linux. Each file goes to a new node. It fails if a refusal takes 10 s or 1 GiB, if the node
 sells nothing afterwards, or if ten times the lines take more than 12 times the time or memory,
-as medians of five runs in turn.
+as medians of eleven runs in turn: single pairs range from 9 to 16.
 """
 import argparse
 import io
@@ -20,7 +20,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from statistics import median
 
-ROUNDS = 5
+ROUNDS = 11
 HEAD = "name,price,stock\n"
 RELATION = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
 

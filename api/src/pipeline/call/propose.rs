@@ -104,7 +104,11 @@ impl Call {
     }
 
     async fn decide(&self, command: Box<Command>) -> Result<Reply, Problem> {
-        if self.route.operation.is_staff_write() && self.headers.contains_key(INTERVENTIONS) {
+        // A new product is in no draw, and an import creates thousands.
+        if self.route.operation.is_staff_write()
+            && self.headers.contains_key(INTERVENTIONS)
+            && !matches!(command.action, Action::ProductCreate(_))
+        {
             Box::pin(self.refuse_intervention(&command)).await?;
         }
         let receipt = command.receipt;
