@@ -39,7 +39,7 @@ use crate::write::propose;
 /// Appends read from one connection ahead of the log.
 const APPENDS_MAX: usize = 64;
 /// The same in bytes, for a follower that catches up with pictures.
-const APPENDS_BYTES_MAX: u32 = 4 << 20;
+const APPENDS_BYTES_MAX: u32 = 1 << 20;
 
 /// The most responses in one frame. One that holds a product with the longest description takes 22
 /// KiB, and a frame of those stays below 16 MiB, which is the limit.

@@ -41,10 +41,10 @@ impl Op {
 /// An entry of this size is a chunk of a picture, or as rare.
 const LARGE_ENTRY_BYTES: usize = 32 << 10;
 
-/// What an entry takes of the cache. Large ones count four times, so that uploads cannot fill it all.
+/// What an entry takes of the cache. Large ones count 16 times, so that uploads cannot fill it all.
 fn weight(entry: &Entry) -> usize {
     let bytes = entry.bytes.len();
-    if bytes < LARGE_ENTRY_BYTES { bytes } else { 4 * bytes }
+    if bytes < LARGE_ENTRY_BYTES { bytes } else { 16 * bytes }
 }
 
 /// Entries of one append that are not durable yet.

@@ -26,8 +26,6 @@ fn write_rows(db: &OpenFile, path: &Path, rows: &Memtable, meta: &StateMeta) -> 
         if table::has_blobs(id) {
             let names = db.blobs.store_rows(id, changed)?;
             write_table(&txn, path, table, names.iter().map(|(key, name)| (*key, name.as_ref())))?;
-            // Freed pictures would stay for ten seconds, and take as much as those in use.
-            firstcome_allocator::purge();
         } else {
             write_table(&txn, path, table, changed)?;
         }
@@ -94,6 +92,12 @@ impl Shared {
             applier.layers.base = Arc::new(base);
             applier.layers.frozen = None;
             self.publish_layers(&applier);
+        }
+        let has_blobs = rows.read().newest().any(|(id, _)| table::has_blobs(id));
+        if has_blobs {
+            // Freed pictures would stay for ten seconds, and take as much as those in use.
+            drop(rows);
+            firstcome_allocator::purge();
         }
         let applied = meta.applied();
         saved.meta = meta;
