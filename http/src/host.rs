@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
 use firstcome_api_types::country::Country;
+use firstcome_domain::command::RequestedLine;
 use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::settings::SettingsExtra;
@@ -13,9 +14,9 @@ use firstcome_domain::shop::row::Shop;
 use firstcome_domain::value::CountryCode;
 use firstcome_domain::{AddressId, ImageId, Millis};
 use futures_util::future::BoxFuture;
-use http::{Request, StatusCode};
+use http::{HeaderMap, Request, StatusCode};
 
-use crate::{BrowserTokens, Priority};
+use crate::{BrowserTokens, PeerAddress, Priority};
 
 /// What pages ask of the node that serves them.
 pub trait Host: Send + Sync {
@@ -24,6 +25,8 @@ pub trait Host: Send + Sync {
     /// The default address of the buyer with this access token, in this node's rows. `None` if only
     /// the API can tell, or say why not.
     fn default_address<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<DefaultAddress>>;
+    /// Refuses a click as sold out, if the API would. With `false`, only the API can tell.
+    fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool>;
     /// Waits for the turn of a purchase or an entry.
     fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
     /// Waits for the turn of any other form.
@@ -54,6 +57,20 @@ pub trait Host: Send + Sync {
     fn peer_metrics<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Bytes>>;
     /// The public chain of drand.
     fn quicknet(&self) -> Chain;
+}
+
+/// A buy form without an access code.
+pub struct Click<'a> {
+    /// The buyer's access token.
+    pub token: &'a str,
+    /// The idempotency key of its order.
+    pub key: &'a str,
+    /// What it asks for.
+    pub line: RequestedLine,
+    /// Where it comes from, for the rate limits.
+    pub peer: Option<PeerAddress>,
+    /// The browser's, for the same.
+    pub headers: &'a HeaderMap,
 }
 
 /// All that a click needs of the buyer's addresses. None of it is encrypted.

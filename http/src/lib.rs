@@ -8,7 +8,7 @@ mod visitor;
 
 pub use accept::Accept;
 pub use content::Content;
-pub use host::{DefaultAddress, Host, ProviderRate, ShopDefaults, ShopState};
+pub use host::{Click, DefaultAddress, Host, ProviderRate, ShopDefaults, ShopState};
 pub use visitor::{BareProxy, BrowserTokens, PeerAddress, Priority};
 
 /// Only files of this site, no script inside a page, and no page inside that of another site.

@@ -79,6 +79,8 @@ struct Pages {
     host: Arc<dyn Host>,
     profile: ProfileSource,
     cache: PageCache,
+    /// The pages that say "sold out". Apart, so that forms evict no other page.
+    refusals: PageCache,
 }
 
 /// Adds the pages to the router of a node's API.
@@ -99,8 +101,8 @@ pub fn router(api: Router, host: Arc<dyn Host>, faces: Faces) -> Router {
     if faces.store || faces.console {
         routes = routes.route("/favicon.ico", get(icon));
     }
-    let cache = PageCache::default();
-    let pages = Arc::new(Pages { host, profile, cache });
+    let (cache, refusals) = Default::default();
+    let pages = Arc::new(Pages { host, profile, cache, refusals });
     let merged = api.merge(routes.with_state(Arc::clone(&pages)));
     if faces.store {
         merged.fallback(move |request: Request<Body>| unknown(Arc::clone(&pages), request))

@@ -11,6 +11,7 @@ use http::{Method, Request, StatusCode, header};
 
 use crate::error::PageError;
 use crate::page::Page;
+use crate::store::loser;
 use crate::visit::Visit;
 use crate::{
     Pages, assets, auth, console, intent, layout, response, retry_form, sealed_form, setup, store,
@@ -26,15 +27,15 @@ pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body
     if request.uri().path().starts_with("/assets/") {
         return assets::response(request.uri().path(), &accept);
     }
-    let mut visit = match Visit::from_request(&pages, request).await {
+    let visit = match Visit::from_request(&pages, request).await {
         Ok(visit) => visit,
         Err(refused) => return refused,
     };
-    if visit.method() != Method::POST {
-        return read(&pages, visit, &accept).await;
+    if visit.method() == Method::POST {
+        write(&pages, visit, &accept).await
+    } else {
+        read(&pages, visit, &accept).await
     }
-    let page = submit(&mut visit).await.unwrap_or_else(|error| error.page(&visit));
-    respond(&pages, &visit, &accept, page)
 }
 
 /// A page that is the same for everyone comes from the cache: fresh, or else in place of a refusal.
@@ -65,13 +66,33 @@ async fn read(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     respond(pages, &v, accept, page.unwrap_or_else(|error| error.page(&v)))
 }
 
-/// Forms wait for their turn, and are never shed. A login goes on to the click that waited for it.
-async fn submit(v: &mut Visit) -> Result<Page, PageError> {
+/// Forms wait for their turn, and are never shed.
+async fn write(pages: &Pages, mut v: Visit, accept: &Accept) -> Response {
     v.priority = Some(if store::is_purchase(v.path()) {
         v.host.admit_purchase(&v.tokens()).await
     } else {
         v.host.admit_form(&v.tokens()).await
     });
+    let key = loser::cache_key(&v);
+    if let Some(page) = key.as_ref().and_then(|key| pages.refusals.get(key))
+        && loser::refuse(&v).await.is_some()
+    {
+        return response::html(&v, accept, StatusCode::CONFLICT, page, false);
+    }
+    let result = submit(&mut v).await;
+    let key = key.filter(|_| result.as_ref().is_err_and(loser::is_shared));
+    match (result.unwrap_or_else(|error| error.page(&v)), key) {
+        (Page::Html(shown), Some(key)) => {
+            let page = Content::from(layout::document(&v, &shown)).shared();
+            pages.refusals.put(key, page.clone());
+            response::html(&v, accept, StatusCode::CONFLICT, page, false)
+        }
+        (page, _) => respond(pages, &v, accept, page),
+    }
+}
+
+/// A login goes on to the click that waited for it.
+async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     if v.path().starts_with("/console/") {
         // Files may take longer to arrive than a page may take.
         Box::pin(console::pictures::receive(v)).await?;

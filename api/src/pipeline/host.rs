@@ -5,12 +5,13 @@ use std::sync::{Arc, LazyLock};
 use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
+use firstcome_api_types::op;
 use firstcome_domain::draw::plan::Chain;
 use firstcome_domain::image::Image;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{ImageId, Millis, View as _};
 use firstcome_http::{
-    BrowserTokens, DefaultAddress, Host, Priority, ProviderRate, ShopDefaults, ShopState,
+    BrowserTokens, Click, DefaultAddress, Host, Priority, ProviderRate, ShopDefaults, ShopState,
 };
 use firstcome_secrets::seal;
 use firstcome_services::outbound::{self, Connection, WebUrl};
@@ -20,7 +21,7 @@ use http_body_util::{BodyExt as _, Limited};
 use tokio_rustls::TlsConnector;
 
 use super::direct::Endpoints;
-use super::{bearer, identity, polling, priority};
+use super::{bearer, identity, loser, polling, priority};
 use crate::app::App;
 use crate::request::body;
 
@@ -50,6 +51,16 @@ impl Host for NodeHost {
                 Some(address) => DefaultAddress::Saved(address.id, address.country?),
                 None => DefaultAddress::Missing,
             })
+        })
+    }
+
+    fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool> {
+        Box::pin(async move {
+            let name = op::create_order::OPERATION.name;
+            match self.api.direct.iter().find(|it| it.spec.operation.name == name) {
+                Some(orders) => loser::refuse(orders, click).await.is_some(),
+                None => false,
+            }
         })
     }
 

@@ -13,6 +13,7 @@ pub(crate) mod direct;
 pub(crate) mod host;
 pub(crate) mod idempotency;
 pub(crate) mod identity;
+mod loser;
 mod master_key;
 mod polling;
 pub(crate) mod priority;

@@ -248,6 +248,15 @@ impl Node {
         propose::propose(&self.core, command.borrow()).await
     }
 
+    /// The early answer that [`Self::propose`] would give, if it is wanted. Nothing enters the log.
+    pub async fn answer_early(
+        &self,
+        command: &Command,
+        is_wanted: propose::Wanted,
+    ) -> Option<Reply> {
+        propose::only_early(&self.core, command, is_wanted).await
+    }
+
     /// Makes sure that reads from now on see everything decided before the call; answers the
     /// revision that is applied here.
     pub async fn linearize(&self) -> Result<Revision, Failure> {

@@ -60,7 +60,7 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
     }
     let mut guard = command.receipt.map(|key| core.in_flight.enter(key.scope));
     if !guard.as_ref().is_some_and(InFlightGuard::is_repeat)
-        && let Some(reply) = early(core, command).await
+        && let Some(reply) = early(core, command, |_| true).await
     {
         return Ok(reply);
     }
@@ -86,6 +86,22 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
         outcome_unknown()
     })?;
     Ok(Reply { outcome, decided: decision.decided, replayed: decision.replayed, early: false })
+}
+
+/// Which outcomes a caller takes as an early answer.
+pub(crate) type Wanted = fn(&Outcome) -> bool;
+
+/// The early answer that [`propose`] would give, if it is wanted. Nothing enters the log.
+pub(crate) async fn only_early(
+    core: &Arc<Core>,
+    command: &Command,
+    is_wanted: Wanted,
+) -> Option<Reply> {
+    let guard = command.receipt.map(|key| core.in_flight.enter(key.scope));
+    if core.admission.is_draining() || guard.as_ref().is_some_and(InFlightGuard::is_repeat) {
+        return None;
+    }
+    early(core, command, is_wanted).await
 }
 
 /// Retries until there is a decision, the deadline has passed, or a retry could run the command
@@ -263,12 +279,13 @@ async fn unavailable(core: &Arc<Core>, command: &Command) -> Result<Option<Reply
 
 /// Answers a command without a log entry, if the application can do so from rows that were
 /// current at most [`EARLY_AGE_MAX`] ago, or for some answers: that are current.
-async fn early(core: &Arc<Core>, command: &Command) -> Option<Reply> {
+async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option<Reply> {
     let answer = || {
         core.read(|rows| {
             let clock = core.clock.is_fit().then(|| core.clock.now());
             let answer = core.application.answer_early(command, rows, clock)?;
-            Some((answer, rows.applied()))
+            let (EarlyAnswer::FromCurrent(outcome) | EarlyAnswer::FromRecent(outcome)) = &answer;
+            is_wanted(outcome).then(|| (answer, rows.applied()))
         })
         .ok()
         .flatten()

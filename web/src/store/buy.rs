@@ -62,6 +62,11 @@ pub(super) fn key(v: &Visit) -> String {
     v.chosen_variant().map_or_else(|| key.to_owned(), |variant| format!("{key}-{variant}"))
 }
 
+/// Another quantity is another order, also from a page that went back.
+pub(super) fn order_key(v: &Visit, quantity: u32) -> String {
+    format!("{}-{quantity}", key(v))
+}
+
 /// Places an order for one sale or product.
 pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     let (target, quantity) = (target(v)?, quantity(v)?);
@@ -87,8 +92,7 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
         };
         Ok(Some(times(&price, quantity)))
     };
-    // Another quantity is another order, also from a page that went back.
-    let key = format!("{}-{quantity}", key(v));
+    let key = order_key(v, quantity);
     let request = |id, later, total| op::create_order(&body(id, later, total));
     match order(v, &key, shown.as_ref(), request, current).await {
         Ok(Ordered::Placed(id)) => Ok(Page::Redirect(url::order(&id))),

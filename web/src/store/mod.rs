@@ -13,6 +13,7 @@ mod email_change;
 mod erasure;
 pub(crate) mod legal;
 mod load;
+pub(crate) mod loser;
 mod order;
 mod polling;
 mod product;

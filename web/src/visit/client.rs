@@ -9,7 +9,8 @@ use firstcome_api_types::op;
 use firstcome_api_types::operation::{Call, Document, JSON, Request, Verb};
 use firstcome_api_types::session::{LoginBody, TokensBody};
 use firstcome_client::{Client, decode, encode};
-use firstcome_http::BrowserTokens;
+use firstcome_domain::command::RequestedLine;
+use firstcome_http::{BrowserTokens, Click};
 use http::{HeaderMap, header};
 use http_body_util::BodyExt as _;
 use serde::de::DeserializeOwned;
@@ -109,6 +110,13 @@ impl Visit {
     /// Begins to read a file of any size as the logged-in user.
     pub(crate) async fn get_stream<T>(&self, request: Request<T>) -> Result<Body, PageError> {
         Ok(self.api(true).open(&request.call).await?.into_body())
+    }
+
+    /// Whether the node refuses an order with this key as sold out, without a call of the API.
+    pub(crate) async fn is_sold_out(&self, key: &str, line: RequestedLine) -> bool {
+        let token = &self.cookies.lock().access.clone().unwrap_or_default();
+        let click = Click { token, key, line, peer: self.peer, headers: &self.headers };
+        self.host.is_sold_out(click).await
     }
 
     /// What the last login left in this browser.

@@ -1,0 +1,53 @@
+//! Recognises a click that finds no units, without a call of the API. Most clicks of a rush are such.
+//!
+//! The rules judge it as they would judge its order: a repeat of a click that won, a buyer at their
+//! limit and a closed session are all left to the API. It is limited and counted like that order.
+
+use std::time::Instant;
+
+use firstcome_domain::command::{OrderCreate, ShipTo};
+use firstcome_domain::kernel::identity::Pass;
+use firstcome_domain::receipt::ReceiptKey;
+use firstcome_domain::{Action, Command, OrderId, Outcome, Refusal, Role};
+use firstcome_http::Click;
+use firstcome_secrets::token::access::Bearer;
+
+use super::direct::DirectRoute;
+use super::{ResponseContext, bearer, idempotency, identity, limited_address};
+use crate::problem::Code;
+
+/// `Some` if the click is refused as sold out. `orders` is the route that would take its order.
+pub(super) async fn refuse(orders: &DirectRoute, click: Click<'_>) -> Option<()> {
+    let (DirectRoute { app, spec, slot, .. }, since) = (orders, Instant::now());
+    let bearer = bearer::verify(&app.keys, &app.options.issuers, click.token).ok();
+    // A token of another issuer may name a person, who has a limit of their own.
+    let bearer = bearer.filter(|it| matches!(it, Bearer::Session(_)))?;
+    let caller = identity::caller(app, bearer, || None).await.ok()?;
+    let scope = idempotency::scope(caller.id.to_string().as_bytes(), spec, click.key.as_bytes());
+    let command = Command {
+        actor: caller.actor(Role::Customer),
+        // Any receipt under this key is left to the API, whatever its request was.
+        receipt: Some(ReceiptKey { scope, fingerprint: [0; 32] }),
+        newcomer: None,
+        action: Action::OrderCreate(OrderCreate {
+            id: OrderId::new(0),
+            lines: vec![click.line],
+            address: Some(ShipTo::Later),
+            expected_total: None,
+            pass: Pass::default(),
+        }),
+    };
+    let is_sold_out = |it: &Outcome| matches!(it, Outcome::Refused(Refusal::SoldOut { .. }));
+    app.node.answer_early(&command, is_sold_out).await?;
+
+    let limits = &app.options.limits;
+    if let Some(address) = click.peer.and_then(|it| limits.counted(it, click.headers, spec.budget))
+    {
+        let mut known = ResponseContext::default();
+        let ip = limited_address(spec, address);
+        known.keep_to(ip.and_then(|ip| app.limits.check_address(spec.budget, ip))).ok()?;
+        known.keep_to(app.limits.check_account(spec.budget, caller)).ok()?;
+    }
+    app.metrics.count(*slot, 409, Some(Code::SoldOut), since.elapsed());
+    Some(())
+}

@@ -1,0 +1,126 @@
+//! Those who find no units share a page, and each of them is still judged alone.
+
+use std::time::{Duration, Instant};
+
+use firstcome_api::{ApiOptions, Rate, RateLimits};
+use serde_json::{Value, json};
+
+use super::orders::staff;
+use super::{Browser, shop};
+use crate::site::Site;
+
+const SOLD_OUT: &str = "data-code=\"sold_out\"";
+
+/// A sale of one unit, with a waitlist.
+async fn last_unit(site: &Site, limit: Option<u32>) -> Value {
+    let product = site.product_of("Lamp", 5, &json!({ "no_shipping": true })).await;
+    let sale = json!({ "units": 1, "waitlist": true, "per_customer_limit": limit });
+    site.sale_of(&product, sale).await
+}
+
+async fn signed_in<'s>(site: &'s Site, name: &str) -> Browser<'s> {
+    let body = json!({ "external_subject": name, "ttl_seconds": 600 });
+    let token = staff(site, "/tokens", body).await["access_token"].as_str().unwrap().to_owned();
+    let mut browser = Browser::new(site);
+    browser.cookies.insert("__Host-fc_at".to_owned(), token);
+    browser
+}
+
+impl Browser<'_> {
+    async fn click(&mut self, sale: &Value, key: &str) {
+        let (id, price) = (sale["id"].as_str().unwrap(), &sale["price"]["amount"]);
+        "/orders".clone_into(&mut self.path);
+        self.request(Some(format!("target={id}&price={price}&currency=KRW&key={key}"))).await;
+    }
+
+    /// Loses until it gets one page twice, and returns how often. A page that is made anew has
+    /// another key in its form.
+    async fn lose(&mut self, sale: &Value) -> usize {
+        let deadline = Instant::now() + Duration::from_secs(30);
+        let mut clicks = 0;
+        loop {
+            let before = self.page.clone();
+            self.click(sale, &uuid::Uuid::now_v7().to_string()).await;
+            self.shows(SOLD_OUT);
+            assert_eq!(self.status, 409);
+            clicks += 1;
+            if clicks > 1 && self.page == before {
+                return clicks;
+            }
+            assert!(Instant::now() < deadline, "each page is made anew");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_winner_who_clicks_again_is_not_told_sold_out() {
+    for limit in [None, Some(1)] {
+        let site = shop().await;
+        let sale = last_unit(&site, limit).await;
+        let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
+        ann.click(&sale, "won").await;
+        let order = ann.path.clone();
+        assert!(order.starts_with("/orders/ord_"), "{}", ann.page);
+
+        bob.lose(&sale).await;
+        ann.click(&sale, "won").await;
+        assert_eq!(ann.path, order);
+        if limit.is_some() {
+            bob.lose(&sale).await;
+            ann.click(&sale, "another").await;
+            ann.lacks(SOLD_OUT);
+            assert_eq!(ann.status, 409);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_unit_that_comes_back_is_sold_at_once() {
+    let site = shop().await;
+    let sale = last_unit(&site, None).await;
+    let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
+    ann.click(&sale, "won").await;
+    bob.lose(&sale).await;
+    ann.submit(&format!("{}/cancellations", ann.path), &[]).await;
+    bob.click(&sale, "late").await;
+    assert!(bob.path.starts_with("/orders/ord_"), "{}", bob.page);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_ended_session_and_another_language_get_their_own_pages() {
+    let site = shop().await;
+    let sale = last_unit(&site, None).await;
+    let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
+    ann.click(&sale, "won").await;
+    bob.lose(&sale).await;
+    ann.language = "ko";
+    ann.click(&sale, "another").await;
+    ann.shows(SOLD_OUT);
+    ann.shows("<html lang=\"ko\"");
+
+    ann.language = "en";
+    let logout = site.post("/v1/auth/logout").token(&ann.cookies["__Host-fc_at"]);
+    assert_eq!(logout.send().await.status, 204);
+    bob.lose(&sale).await;
+    ann.click(&sale, "third").await;
+    assert!(ann.path.starts_with("/login"), "{}", ann.page);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_lost_click_is_counted_and_limited_as_an_order() {
+    let purchase_account = Some(Rate::new(20, Duration::from_hours(24)));
+    let limits =
+        RateLimits { purchase_account, purchase_ip: None, loopback: true, ..RateLimits::default() };
+    let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
+    let sale = last_unit(&site, None).await;
+    signed_in(&site, "ann").await.click(&sale, "won").await;
+    let mut bob = signed_in(&site, "bob").await;
+    for click in bob.lose(&sale).await..20 {
+        bob.click(&sale, &click.to_string()).await;
+        bob.shows(SOLD_OUT);
+    }
+    bob.click(&sale, "one-more").await;
+    assert_eq!(bob.status, 429);
+    let metrics = String::from_utf8(site.get("/metrics").send().await.body).unwrap();
+    assert!(metrics.contains("http_problems_total{code=\"sold_out\"} 20\n"), "{metrics}");
+}

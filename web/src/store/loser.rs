@@ -1,0 +1,35 @@
+//! Most clicks of a rush find no units. Those that send the same form get the same page, which is kept
+//! for a second. The node still judges each of them.
+
+use firstcome_api_types::code::Code;
+use firstcome_domain::command::RequestedLine;
+use firstcome_domain::stock::PoolId;
+
+use super::buy;
+use crate::error::PageError;
+use crate::page_cache::Key;
+use crate::visit::Visit;
+
+/// Under which the page of this form is kept, if it is a buy form: all of it but its idempotency key.
+pub(crate) fn cache_key(v: &Visit) -> Option<Key> {
+    if v.uri() != "/orders" || v.access_code().is_some() {
+        return None;
+    }
+    let mut form = form_urlencoded::Serializer::new(String::new());
+    form.extend_pairs(v.form().iter().filter(|(name, _)| *name != "key"));
+    Some((form.finish(), Default::default(), v.locale, v.shop.details.version))
+}
+
+/// Whether the page of this error says "sold out", and nothing about the buyer.
+pub(crate) fn is_shared(error: &PageError) -> bool {
+    matches!(error, PageError::Refused(it) if it.code == Code::SoldOut && !it.retryable)
+}
+
+/// `Some` if the node refuses this buyer's click as sold out.
+pub(crate) async fn refuse(v: &Visit) -> Option<()> {
+    let (target, quantity) = (buy::target(v).ok()?, buy::quantity(v).ok()?);
+    let sale = target.parse().map(PoolId::Sale);
+    let target = sale.or_else(|_| target.parse().map(PoolId::Product)).ok()?;
+    let line = RequestedLine { target, quantity };
+    v.is_sold_out(&buy::order_key(v, quantity), line).await.then_some(())
+}
