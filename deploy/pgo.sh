@@ -41,6 +41,7 @@ train() (
   "${bench[@]}" --seconds 1 --sold-out
   "${bench[@]}" --seconds 1 --tls
   "${bench[@]}" --seconds 1 --draw 5000
+  "$built" rehearse --pages --sign-in code --buyers 1000 --units 100
 )
 
 if [ -z "$given" ]; then
