@@ -11,6 +11,7 @@ mod console_orders;
 mod console_shop;
 mod forms;
 mod guesses;
+mod losers;
 mod orders;
 mod outcome;
 mod pictures;

@@ -12,7 +12,7 @@ use crate::site::Site;
 const SOLD_OUT: &str = "data-code=\"sold_out\"";
 
 /// A sale of one unit, with a waitlist.
-async fn last_unit(site: &Site, limit: Option<u32>) -> Value {
+async fn last_unit(site: &Site, limit: u32) -> Value {
     let product = site.product_of("Lamp", 5, &json!({ "no_shipping": true })).await;
     let sale = json!({ "units": 1, "waitlist": true, "per_customer_limit": limit });
     site.sale_of(&product, sale).await
@@ -54,18 +54,20 @@ impl Browser<'_> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_winner_who_clicks_again_is_not_told_sold_out() {
-    for limit in [None, Some(1)] {
+    for limit in [1, 2] {
         let site = shop().await;
         let sale = last_unit(&site, limit).await;
         let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
         ann.click(&sale, "won").await;
         let order = ann.path.clone();
         assert!(order.starts_with("/orders/ord_"), "{}", ann.page);
+        ann.submit(&format!("{order}/payments"), &[]).await;
+        ann.shows("<h1>Paid</h1>");
 
         bob.lose(&sale).await;
         ann.click(&sale, "won").await;
         assert_eq!(ann.path, order);
-        if limit.is_some() {
+        if limit == 1 {
             bob.lose(&sale).await;
             ann.click(&sale, "another").await;
             ann.lacks(SOLD_OUT);
@@ -77,7 +79,7 @@ async fn a_winner_who_clicks_again_is_not_told_sold_out() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_unit_that_comes_back_is_sold_at_once() {
     let site = shop().await;
-    let sale = last_unit(&site, None).await;
+    let sale = last_unit(&site, 1).await;
     let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
     ann.click(&sale, "won").await;
     bob.lose(&sale).await;
@@ -89,9 +91,9 @@ async fn a_unit_that_comes_back_is_sold_at_once() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_ended_session_and_another_language_get_their_own_pages() {
     let site = shop().await;
-    let sale = last_unit(&site, None).await;
+    let sale = last_unit(&site, 1).await;
     let (mut ann, mut bob) = (signed_in(&site, "ann").await, signed_in(&site, "bob").await);
-    ann.click(&sale, "won").await;
+    signed_in(&site, "eve").await.click(&sale, "won").await;
     bob.lose(&sale).await;
     ann.language = "ko";
     ann.click(&sale, "another").await;
@@ -112,7 +114,7 @@ async fn each_lost_click_is_counted_and_limited_as_an_order() {
     let limits =
         RateLimits { purchase_account, purchase_ip: None, loopback: true, ..RateLimits::default() };
     let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
-    let sale = last_unit(&site, None).await;
+    let sale = last_unit(&site, 1).await;
     signed_in(&site, "ann").await.click(&sale, "won").await;
     let mut bob = signed_in(&site, "bob").await;
     for click in bob.lose(&sale).await..20 {
