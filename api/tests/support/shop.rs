@@ -144,10 +144,21 @@ impl Shop {
         self.buyer_of(self.next(), &self.site.product_of("Hat", 1, &more).await).await
     }
 
+    /// A new sale, and the buyer of its unit.
+    pub(crate) async fn sale_and_buyer(&self) -> (Value, Buyer<'_>) {
+        let sale = self.site.sale_of(&self.product, json!({})).await;
+        let line = json!({ "sale_id": sale["id"], "quantity": 1 });
+        (sale, self.buyer_of_line(self.next(), line).await)
+    }
+
     /// The user with this number orders one unit.
     pub(crate) async fn buyer_of(&self, number: u128, product: &Value) -> Buyer<'_> {
+        self.buyer_of_line(number, json!({ "product_id": product["id"], "quantity": 1 })).await
+    }
+
+    async fn buyer_of_line(&self, number: u128, line: Value) -> Buyer<'_> {
         let body = json!({
-            "lines": [{ "product_id": product["id"], "quantity": 1 }],
+            "lines": [line],
             "address": {
                 "recipient": "Kim", "phone": "010-1234-5678", "postcode": "04524",
                 "line1": "Sejong 1",

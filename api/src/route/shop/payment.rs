@@ -299,14 +299,14 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
             answer.replayed = reply.replayed;
             Ok(answer)
         }
-        // The provider could not be reached while the order held its units. Nobody declined.
+        // The order expired or was called off before the provider was reached. Nobody declined.
         status
-            if status == PaymentStatus::Canceled && order.status == Status::Expired
+            if status == PaymentStatus::Canceled
                 || order.payment.last_code.as_deref() == Some(NOT_ATTEMPTED) =>
         {
             let problem = Problem::new(Code::OrderNotPayable);
             let problem = problem
-                .detail("The order expired before the provider took the money. None was taken.");
+                .detail("The order ended before the provider took the money. None was taken.");
             Err(problem.member("order_status", order.status.as_str()).at(revision))
         }
         // Declined for good, or another attempt is possible or under way.

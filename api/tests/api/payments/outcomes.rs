@@ -6,6 +6,7 @@ use serde_json::json;
 
 use crate::clock::advance;
 use crate::provider::{Fault, Operation};
+use crate::site::path;
 use crate::support::shop::{Buyer, PRICE, Shop, eventually, reaches};
 
 /// A shop that gives up on a call after a moment.
@@ -115,6 +116,36 @@ async fn an_order_expires_without_a_decline_if_the_provider_never_answers() {
         buyer.is(&json!({ "captures": [] })).await;
         assert_eq!(buyer.payment().await.get("decline_code"), None);
     }
+}
+
+/// Story: a sale was called off during a confirmation, and the buyer was told of a decline.
+#[tokio::test]
+async fn a_call_off_during_a_confirmation_is_not_a_decline() {
+    let shop = Shop::start().await;
+    let (sale, mut buyer) = shop.sale_and_buyer().await;
+    buyer.choose("toss").await.is(201);
+    buyer.authorize();
+    shop.toss.always_fails(Fault::DropBefore);
+    buyer.confirm_and_leave().await;
+    let call_off = path(&sale, "/v1/admin/sales", "/cancellations");
+    shop.staff_post(&call_off, &json!({ "reason": "No goods." })).await.is(201);
+    eventually(async || {
+        advance(&shop.site, 60).await;
+        let details = buyer.details().await;
+        let is_over = details["order_status"] == "canceled" && details["next_call"] != "confirm";
+        is_over.then_some(()).ok_or_else(|| details.to_string())
+    })
+    .await;
+    shop.toss.books(|books| books.set_status(&buyer.reference, "EXPIRED"));
+    shop.toss.works();
+    eventually(async || {
+        advance(&shop.site, 300).await;
+        let details = buyer.details().await;
+        details["next_call"].is_null().then_some(()).ok_or_else(|| details.to_string())
+    })
+    .await;
+    let problem = buyer.confirm().await.is_problem(409, "order_not_payable");
+    assert_eq!(problem["order_status"], "canceled");
 }
 
 /// Both providers replay a 500 for the same key, so that one needs a new key.
