@@ -4,7 +4,7 @@
     bench/ratios.py target/release/firstcome [--rounds 5] [--seconds 3] [--only NAME,...] [--other BINARY]
 
 Needs cargo, wrk, redis-server, and the ports 7001, 8081 to 8083 and 9091 to 9093. Each run starts its
-servers anew, and has 64 connections; `forms`, `sold-out` and `livez` have 500.
+servers anew, and has 64 connections; `forms`, `sold-out`, `entries`, `room`, `line` and `livez` have 500.
 `wrk` has no warm-up, and asks one node: the leader.
 """
 import argparse
@@ -22,6 +22,7 @@ import time
 import urllib.request
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
 from statistics import median
@@ -32,12 +33,10 @@ HERE = Path(__file__).resolve().parent
 BUYERS_PER_SECOND = 30_000
 RATIOS = [
     ("plain", "redis"),
-    ("other", "redis"),
     ("wrk", "redis"),
     ("one", "redis"),
     ("sold-out", "livez"),
     ("wrk", "noop"),
-    ("wrk-other", "noop"),
     ("real", "plain"),
     ("sale", "noop"),
     ("sale-local", "noop"),
@@ -63,6 +62,22 @@ request = function()
     ["Cookie"] = "fc_at=" .. tokens[sent %% #tokens + 1]}, "target=%s&price=15000&currency=KRW&key=k" .. sent)
 end
 response = function(status) if status ~= %d then os.exit(1) end end
+"""
+# The same buyers load their waiting rooms.
+ROOM = """
+local requests, sent = {}, 0
+init = function()
+  for line in io.lines("rooms") do
+    local entry, token = line:match("(%S+) (%S+)")
+    local headers = {["Cookie"] = "fc_at=" .. token, ["Accept-Encoding"] = "gzip, zstd"}
+    requests[#requests + 1] = wrk.format("GET", "/places/" .. entry, headers)
+  end
+end
+request = function()
+  sent = sent + 1
+  return requests[sent % #requests + 1]
+end
+response = function(status) if status ~= 200 then os.exit(1) end end
 """
 
 
@@ -197,6 +212,62 @@ def sold_out(binary: Path, seconds: int) -> Run:
         return wrk(f"{leader}/orders", seconds, CLICK % (sale, 409), 500)
 
 
+def draw() -> list[str]:
+    """Makes a draw over ten sizes, which opens tomorrow. Returns the sales of the sizes."""
+    price = {"amount": 15000, "currency": "KRW"}
+    parent = call("/v1/admin/products", {"name": "Runner", "price": price, "stock": 0, "no_shipping": True})["id"]
+    sizes = [{"parent_id": parent, "options": {"Size": str(size)}, "stock": 1} for size in range(36, 46)]
+    variants = [{"product_id": call("/v1/admin/products", size)["id"], "units": 1} for size in sizes]
+    opens_at = (datetime.now(UTC) + timedelta(days=1)).isoformat()
+    sale = {"product_id": parent, "title": "Draw", "opens_at": opens_at, "opening": {"mode": "draw"}}
+    return [it["sale_id"] for it in call("/v1/admin/sales", sale | {"variants": variants})["variants"]]
+
+
+def entries(binary: Path, seconds: int) -> Run:
+    with shop(binary) as (leader, _):
+        Path("tokens").write_text("\n".join(tokens("customer", seconds * BUYERS_PER_SECOND)))
+        return wrk(f"{leader}/places", seconds, CLICK % (f"{draw()[0]}&room=draw", 303), 500)
+
+
+def enter(sizes: list[str], number: int) -> str:
+    token = sign_in(number)
+    entry = call(f"/v1/sales/{sizes[number % len(sizes)]}/waitlist-entries", {"quantity": 1}, token=token)
+    return f"{entry['id']} {token}"
+
+
+def room(binary: Path, seconds: int) -> Run:
+    with shop(binary) as (leader, _), ThreadPoolExecutor(8) as pool:
+        Path("rooms").write_text("\n".join(pool.map(partial(enter, draw()), range(CLICKERS))))
+        time.sleep(1.5)
+        return wrk(leader, seconds, ROOM, 500)
+
+
+def line(binary: Path, seconds: int) -> Run:
+    """What an open waiting room polls."""
+    with shop(binary) as (leader, _):
+        sale = draw()[0]
+        time.sleep(1.5)
+        return wrk(f"{leader}/v1/sales/{sale}/line?consistency=local", seconds, connections=500)
+
+
+def rows_of(binary: Path, seconds: int, buyers: str) -> dict[str, Callable[[], Run]]:
+    return {
+        "plain": partial(bench, binary, seconds),
+        "real": partial(bench, binary, seconds, "--real-buyers", buyers),
+        "wrk": partial(buy, binary, seconds),
+        "one": partial(buy, binary, seconds, 1),
+        "forms": partial(forms, binary, seconds),
+        "sold-out": partial(sold_out, binary, seconds),
+        "entries": partial(entries, binary, seconds),
+        "room": partial(room, binary, seconds),
+        "line": partial(line, binary, seconds),
+        "livez": partial(read, binary, seconds, "/livez", 500),
+        "sale": partial(read, binary, seconds, "/v1/sales/{sale}"),
+        "sale-local": partial(read, binary, seconds, "/v1/sales/{sale}?consistency=local"),
+        "products": partial(read, binary, seconds, "/v1/products"),
+    }
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("binary", type=lambda path: Path(path).resolve())
@@ -204,30 +275,20 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("--buyers", default="30000", help="accounts of the profile `real`")
     parser.add_argument("--only", help="some of the rows, by name")
-    parser.add_argument("--other", type=lambda path: Path(path).resolve(), help="a second build, for purchases")
+    parser.add_argument("--other", type=lambda path: Path(path).resolve(), help="a second build: rows NAME-other")
     args = parser.parse_args()
     # A shell's background jobs ignore it, and so would the servers that it is meant to stop.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     build = Path(os.environ.get("CARGO_TARGET_DIR", HERE.parent / "target")).resolve() / "peers"
     manifest = HERE / "peers/Cargo.toml"
     output("cargo", "build", "--release", "--locked", "--manifest-path", manifest, "--target-dir", build)
-    binary, peers, seconds = args.binary, build / "release/peers", args.seconds
     rows: dict[str, Callable[[], Run]] = {
-        "redis": partial(peer, peers, "redis", seconds),
-        "plain": partial(bench, binary, seconds),
-        **({"other": partial(bench, args.other, seconds)} if args.other else {}),
-        "real": partial(bench, binary, seconds, "--real-buyers", args.buyers),
-        "wrk": partial(buy, binary, seconds),
-        **({"wrk-other": partial(buy, args.other, seconds)} if args.other else {}),
-        "one": partial(buy, binary, seconds, 1),
-        "forms": partial(forms, binary, seconds),
-        "sold-out": partial(sold_out, binary, seconds),
-        "livez": partial(read, binary, seconds, "/livez", 500),
-        "noop": partial(peer, peers, "noop", seconds),
-        "sale": partial(read, binary, seconds, "/v1/sales/{sale}"),
-        "sale-local": partial(read, binary, seconds, "/v1/sales/{sale}?consistency=local"),
-        "products": partial(read, binary, seconds, "/v1/products"),
+        store: partial(peer, build / "release/peers", store, args.seconds) for store in ("redis", "noop")
     }
+    for name, row in rows_of(args.binary, args.seconds, args.buyers).items():
+        rows[name] = row
+        if args.other:
+            rows[f"{name}-other"] = rows_of(args.other, args.seconds, args.buyers)[name]
     runs: dict[str, list[Run]] = {name: [] for name in (args.only.split(",") if args.only else rows)}
     if not runs.keys() <= rows.keys():
         parser.error(f"--only takes some of {', '.join(rows)}")
@@ -239,8 +300,8 @@ def main() -> None:
     for name, of_row in rates.items():
         p99 = median(run.p99_ms for run in runs[name])
         spread = f"{min(of_row):.0f} to {max(of_row):.0f}"
-        print(f"{name:11} {median(of_row):7.0f}/s  ({spread})  p99 {p99:.1f} ms")
-    for part, whole in RATIOS:
+        print(f"{name:16} {median(of_row):7.0f}/s  ({spread})  p99 {p99:.1f} ms")
+    for part, whole in RATIOS + [(f"{name}-other", name) for name in rates]:
         if part in rates and whole in rates:
             print(f"{part} / {whole}: {median(rates[part]) / median(rates[whole]):.2f}")
 
