@@ -4,11 +4,13 @@
 mod accept;
 mod content;
 mod host;
+mod typed;
 mod visitor;
 
 pub use accept::Accept;
 pub use content::Content;
 pub use host::{Click, DefaultAddress, Host, ProviderRate, ShopDefaults, ShopState};
+pub use typed::{AcceptTyped, TypedBody};
 pub use visitor::{BareProxy, BrowserTokens, PeerAddress, Priority};
 
 /// Only files of this site, no script inside a page, and no page inside that of another site.

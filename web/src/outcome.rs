@@ -3,6 +3,7 @@
 //! It is the shop's statement. `draw-check.js` checks its signature, its places and its sums.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::draw::DrawBody;
@@ -27,7 +28,7 @@ pub(crate) enum Outcome {
     Undisclosed,
     /// The list was frozen below feature level 3.
     Missing,
-    Signed(Box<OutcomeBody>),
+    Signed(Arc<OutcomeBody>),
 }
 
 impl Outcome {
@@ -46,7 +47,7 @@ impl Outcome {
             {
                 Ok(Self::Missing)
             }
-            read => Ok(Self::Signed(Box::new(read?))),
+            read => Ok(Self::Signed(read?)),
         }
     }
 

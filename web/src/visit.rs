@@ -17,6 +17,7 @@ use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
+pub(crate) use self::client::Object;
 use crate::cookies::Cookies;
 use crate::problem::Problem;
 use crate::profile::Profile;

@@ -50,6 +50,8 @@ pub(crate) struct Call {
     pub(crate) query: Query,
     pub(crate) body: Bytes,
     pub(crate) key: Option<String>,
+    /// It is from a page of this node, which takes an object in place of its JSON.
+    pub(crate) accepts_typed: bool,
     /// What the next proposal leaves behind of a customer of whom nothing was kept so far.
     pub(crate) newcomer: Mutex<Option<Box<NewCustomer>>>,
     /// Of a keyed request, once its body was typed.

@@ -29,7 +29,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use firstcome_api_types::operation::{INTERVENTIONS, Verb};
 use firstcome_domain::{Permission, Revision};
-use firstcome_http::{Accept, HTML_POLICY, PeerAddress, Priority};
+use firstcome_http::{Accept, AcceptTyped, HTML_POLICY, PeerAddress, Priority};
 use firstcome_i18n::Locale;
 use firstcome_raft::Executed;
 use firstcome_secrets::token::access::Bearer;
@@ -294,6 +294,7 @@ async fn admit<'a>(
         query,
         body: Bytes::new(),
         key,
+        accepts_typed: parts.extensions.get::<AcceptTyped>().is_some(),
         fingerprint: OnceLock::new(),
     };
     Ok((call, place, room))
@@ -518,6 +519,11 @@ fn success(
 ) -> Result<Response, Problem> {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = answer.status;
+    if let Some(typed) = answer.typed {
+        response.extensions_mut().insert(typed);
+        response.headers_mut().insert(REQUEST_ID, request_id(sent, None));
+        return Ok(response);
+    }
     let headers = response.headers_mut();
     headers.reserve(HEADERS_USUAL);
     if answer.status != StatusCode::NO_CONTENT {

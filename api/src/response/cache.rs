@@ -16,7 +16,8 @@ use crate::response::success::{ApiResponse, SharedResponse};
 
 /// Each request has one slot, and takes it from whatever was there.
 const SLOTS: usize = 256;
-/// With the slots, this bounds the memory: a default page of long descriptions fits.
+/// With the slots, this bounds the memory: a default page of long descriptions fits. A typed body
+/// is one sale or product, which has limits of its own.
 const BODY_BYTES_MAX: usize = 128 << 10;
 
 /// The time of a read, which notes for how long its result stays right.
@@ -48,10 +49,11 @@ pub(crate) struct CacheKey<'a> {
     pub(crate) operation: &'static str,
     pub(crate) path_id: &'a str,
     pub(crate) query: &'a Query,
+    pub(crate) is_typed: bool,
 }
 
 struct Entry {
-    request: (&'static str, String, Query),
+    request: (&'static str, String, Query, bool),
     revision: Revision,
     valid: Range<Millis>,
     response: SharedResponse,
@@ -80,9 +82,10 @@ impl ResponseCache {
         now: Millis,
     ) -> Option<ApiResponse> {
         let slot = self.slot(key).lock();
-        let Entry { request: (operation, path_id, query), valid, response, .. } =
+        let Entry { request: (operation, path_id, query, is_typed), valid, response, .. } =
             slot.as_ref().filter(|entry| entry.revision == revision)?;
-        let is_same = key == CacheKey { operation, path_id, query } && valid.contains(&now);
+        let is_same = key == CacheKey { operation, path_id, query, is_typed: *is_typed }
+            && valid.contains(&now);
         is_same.then(|| response.to_response())
     }
 
@@ -96,7 +99,7 @@ impl ResponseCache {
         if response.body.plain().len() > BODY_BYTES_MAX {
             return response;
         }
-        let request = (key.operation, key.path_id.to_owned(), key.query.clone());
+        let request = (key.operation, key.path_id.to_owned(), key.query.clone(), key.is_typed);
         let (valid, response) = (time.now..time.until.get(), SharedResponse::from(response));
         let own = response.to_response();
         *self.slot(key).lock() = Some(Entry { request, revision, valid, response });
@@ -112,7 +115,8 @@ mod tests {
     #[test]
     fn a_response_is_reused_for_the_same_request_revision_and_span_of_time_only() {
         let (cache, none) = (ResponseCache::new(), Query::default());
-        let key = CacheKey { operation: "get_sale", path_id: "sal_1", query: &none };
+        let key =
+            CacheKey { operation: "get_sale", path_id: "sal_1", query: &none, is_typed: false };
         let (revision, time) = (Revision::new(7), ReadTime::new(Millis::new(100)));
         for (opens, closes) in [(100, Some(200)), (300, None)] {
             time.until_any([Some(Millis::new(opens)), closes.map(Millis::new)]);

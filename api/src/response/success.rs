@@ -4,7 +4,8 @@ use axum::body::Body;
 use bytes::Bytes;
 use firstcome_api_types::operation::Success;
 use firstcome_domain::{Millis, Revision};
-use firstcome_http::Content;
+use firstcome_http::{Content, TypedBody};
+use firstcome_raft::Reply;
 use http::{HeaderValue, StatusCode};
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
@@ -17,6 +18,8 @@ pub(crate) struct ApiResponse {
     pub(crate) status: StatusCode,
     pub(crate) media: &'static str,
     pub(crate) body: Content,
+    /// Instead of `body`, for a page of this node.
+    pub(crate) typed: Option<TypedBody>,
     pub(crate) location: Option<String>,
     pub(crate) version: Option<u64>,
     pub(crate) revision: Option<Revision>,
@@ -39,9 +42,10 @@ pub(crate) struct ApiResponse {
     pub(crate) polled_opening: Option<Millis>,
 }
 
-/// A JSON response to a public read, for many clients.
+/// A response to a public read, for many clients.
 pub(crate) struct SharedResponse {
     body: Content,
+    typed: Option<TypedBody>,
     revision: Option<Revision>,
     tag: Option<HeaderValue>,
     polled_opening: Option<Millis>,
@@ -49,8 +53,9 @@ pub(crate) struct SharedResponse {
 
 impl From<ApiResponse> for SharedResponse {
     fn from(response: ApiResponse) -> Self {
-        let ApiResponse { revision, polled_opening, .. } = response;
-        Self { tag: response.tag(), revision, polled_opening, body: response.body.shared() }
+        let tag = response.tag();
+        let ApiResponse { body, typed, revision, polled_opening, .. } = response;
+        Self { body: body.shared(), typed, revision, tag, polled_opening }
     }
 }
 
@@ -58,6 +63,7 @@ impl SharedResponse {
     pub(crate) fn to_response(&self) -> ApiResponse {
         ApiResponse {
             body: self.body.clone(),
+            typed: self.typed.clone(),
             revision: self.revision,
             known_tag: self.tag.clone(),
             polled_opening: self.polled_opening,
@@ -83,6 +89,7 @@ impl ApiResponse {
             status: StatusCode::from_u16(route.status).unwrap_or(StatusCode::OK),
             media,
             body: body.into(),
+            typed: None,
             location: None,
             version: None,
             revision: None,
@@ -129,6 +136,13 @@ impl ApiResponse {
     pub(crate) fn at(mut self, revision: Revision) -> Self {
         self.revision = Some(revision);
         self
+    }
+
+    /// The revision of a write, and whether it is a replay.
+    #[must_use]
+    pub(crate) fn decided(mut self, reply: &Reply) -> Self {
+        self.replayed = reply.replayed;
+        self.at(reply.decided.revision)
     }
 
     /// The `Location` of the object.

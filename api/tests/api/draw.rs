@@ -1,6 +1,7 @@
 //! Draws: entering, the freeze, the order, and what anybody can read of them.
 
 mod by_hand;
+mod crowd;
 mod staff;
 
 use firstcome_api::ApiOptions;

@@ -41,7 +41,7 @@ async fn account_page(v: &Visit, problem: Option<&Problem>) -> Result<Page, Page
             Some(id) => load::product(v, id).await.ok(),
             None => None,
         };
-        rows.push(waitlist_row(v, place, sale.as_ref(), product.as_ref()));
+        rows.push(waitlist_row(v, place, sale.as_deref(), product.as_deref()));
     }
     let is_usable = |it: &AddressBody| it.is_default && v.shop.serves(buy::country_of(v, it));
     let lacks_address = !addresses.data.iter().any(is_usable);

@@ -3,6 +3,8 @@
 //! A cached page cannot know where its reader lives, so a form has the price of the goods alone. The
 //! shipping fee is added here, and the order's page shows the total before anything is paid.
 
+use std::sync::Arc;
+
 use firstcome_api_types::address::AddressBody;
 use firstcome_api_types::code::Code;
 use firstcome_api_types::money::MoneyBody;
@@ -14,14 +16,13 @@ use firstcome_http::DefaultAddress;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
-use serde::de::DeserializeOwned;
 
 use super::{access_code, shipping};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::money;
 use crate::page::{HtmlPage, Page};
-use crate::visit::{Visit, price_field_of};
+use crate::visit::{Object, Visit, price_field_of};
 use crate::{form, url};
 
 /// The price that a page shows, for [`shown_subtotal`] and [`order`].
@@ -129,7 +130,7 @@ pub(super) async fn order(
     });
     let first = |id, later| request(id, later, expected.clone());
     let total = match post_with_address(v, key, address, first).await {
-        Ok(order) => return Ok(Ordered::Placed(order.id)),
+        Ok(order) => return Ok(Ordered::Placed(order.id.clone())),
         Err(error) => error.new_total().cloned().ok_or(error)?,
     };
     let subtotal = current.await?;
@@ -139,7 +140,7 @@ pub(super) async fn order(
     // Only the fee is not what this node expected. That is no reason to lose the units.
     let (key, second) = (format!("{key}-fee"), |id, later| request(id, later, Some(total.clone())));
     let order = post_with_address(v, &key, address, second).await?;
-    Ok(Ordered::Placed(order.id))
+    Ok(Ordered::Placed(order.id.clone()))
 }
 
 /// Shows the new price, and asks again.
@@ -202,19 +203,19 @@ pub(super) fn country_of<'a>(v: &Visit, address: &'a AddressBody) -> &'a str {
 
 /// Posts an order or a waitlist entry, whose `request` is made from `address_id` and `address_later`.
 /// Without an `address`, one follows.
-pub(super) async fn post_with_address<T: DeserializeOwned>(
+pub(super) async fn post_with_address<T: Object>(
     v: &Visit,
     key: &str,
     address: Option<&Destination>,
     request: impl Fn(Option<String>, bool) -> Request<T>,
-) -> Result<T, PageError> {
+) -> Result<Arc<T>, PageError> {
     let (id, is_later) = (address.map(|it| it.address_id.clone()), address.is_none());
-    match v.send(request(id, is_later).key(key)).await {
+    match v.send_typed(request(id, is_later).key(key)).await {
         // Feature level 1 has no late addresses. This refusal does not use up the key.
         Err(PageError::Refused(problem))
             if is_later && problem.code == Code::FeatureUnavailable =>
         {
-            v.send(request(None, false).key(key)).await
+            v.send_typed(request(None, false).key(key)).await
         }
         response => response,
     }

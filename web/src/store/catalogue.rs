@@ -1,5 +1,7 @@
 //! The home page: sales, then products.
 
+use std::sync::Arc;
+
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
@@ -85,7 +87,7 @@ async fn unlisted_products(
     ids.truncate(LOOKUPS_MAX);
     let mut found = Vec::new();
     for id in ids {
-        found.extend(v.get_local(op::get_product(id)).await.ok());
+        found.extend(v.get_local(op::get_product(id)).await.ok().map(Arc::unwrap_or_clone));
     }
     found
 }

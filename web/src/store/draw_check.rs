@@ -2,6 +2,7 @@
 //! `draw-check.js` fetches the draw, does the arithmetic and marks each step. `docs/sell/fairness.md`
 //! has the formats.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::draw::{BeaconBody, DrawBody};
@@ -40,14 +41,14 @@ pub(super) async fn public(v: &Visit, id: &str) -> Result<Page, PageError> {
     if sale.as_ref().is_some_and(|sale| !sale.opening.is_draw()) {
         return Err(PageError::NotFound);
     }
-    let line = if sale.is_some() { load::sale(v, id).await?.id } else { id.to_owned() };
+    let line = if sale.is_some() { load::sale(v, id).await?.id.clone() } else { id.to_owned() };
     let content =
         if let Some(sale) = sale.as_ref().filter(|it| it.id == line && !it.variants.is_empty()) {
             variants(v, sale).await?
         } else {
             checks(v, &line, None).await?
         };
-    Ok(Page::public(text!(v, "room-check"), frame(v, sale.as_ref(), &line, &content)))
+    Ok(Page::public(text!(v, "room-check"), frame(v, sale.as_deref(), &line, &content)))
 }
 
 /// The same with the buyer's own entry.
@@ -59,11 +60,11 @@ pub(super) async fn own(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
     let content = checks(v, line, Some(&entry)).await?;
     let sale = visible_sale(v, line).await?;
-    Ok(Page::private(text!(v, "room-check"), frame(v, sale.as_ref(), line, &content)))
+    Ok(Page::private(text!(v, "room-check"), frame(v, sale.as_deref(), line, &content)))
 }
 
 /// The whole sale, unless its product has become a draft. A draw that took place stays public.
-async fn visible_sale(v: &Visit, id: &str) -> Result<Option<SaleBody>, PageError> {
+async fn visible_sale(v: &Visit, id: &str) -> Result<Option<Arc<SaleBody>>, PageError> {
     match load::whole_sale(v, id).await {
         Err(error) if error.is_missing() => Ok(None),
         sale => sale.map(Some),
@@ -96,7 +97,7 @@ async fn variants(v: &Visit, sale: &SaleBody) -> Result<Markup, PageError> {
         outcomes.push(match line.and_then(|line| line.draw.as_ref()) {
             Some(DrawState::Drawn) => Outcome::of_drawn(v, &it.sale_id).await?,
             _ if lines.state == SaleState::Closed => {
-                Outcome::of(v, &v.get_local(op::get_draw(&it.sale_id)).await?).await?
+                Outcome::of(v, &*v.get_local(op::get_draw(&it.sale_id)).await?).await?
             }
             _ => Outcome::Early,
         });
@@ -121,7 +122,7 @@ async fn checks(
     line: &str,
     entry: Option<&WaitlistEntryBody>,
 ) -> Result<Markup, PageError> {
-    let draw = &v.get_local(op::get_draw(line)).await?;
+    let draw = &*v.get_local(op::get_draw(line)).await?;
     let outcome = Outcome::of(v, draw).await?;
     Ok(html! {
         div #check data-line=(draw.sale_id) data-receipt=[entry.and_then(receipt_of)]

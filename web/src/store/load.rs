@@ -1,21 +1,22 @@
 //! Reads sales, products and lines, for the pages that show them.
 
+use std::sync::Arc;
+
 use firstcome_api_types::draw::LineBody;
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::SaleBody;
-use firstcome_api_types::time::TimeBody;
 
 use crate::error::PageError;
 use crate::visit::Visit;
 
-pub(super) async fn sale(v: &Visit, id: &str) -> Result<SaleBody, PageError> {
+pub(super) async fn sale(v: &Visit, id: &str) -> Result<Arc<SaleBody>, PageError> {
     v.get_local(op::get_sale(id)).await
 }
 
 /// The sale with this id, or its parent if it is that of a variant.
-pub(super) async fn whole_sale(v: &Visit, id: &str) -> Result<SaleBody, PageError> {
+pub(super) async fn whole_sale(v: &Visit, id: &str) -> Result<Arc<SaleBody>, PageError> {
     let found = sale(v, id).await?;
     match &found.parent_id {
         Some(parent) => sale(v, parent).await,
@@ -23,18 +24,18 @@ pub(super) async fn whole_sale(v: &Visit, id: &str) -> Result<SaleBody, PageErro
     }
 }
 
-pub(super) async fn product(v: &Visit, id: &str) -> Result<ProductBody, PageError> {
+pub(super) async fn product(v: &Visit, id: &str) -> Result<Arc<ProductBody>, PageError> {
     v.get_local(op::get_product(id)).await
 }
 
 /// The lines of a whole sale.
-pub(super) async fn lines(v: &Visit, sale: &SaleBody) -> Result<LineBody, PageError> {
+pub(super) async fn lines(v: &Visit, sale: &SaleBody) -> Result<Arc<LineBody>, PageError> {
     v.get_local(op::get_line(&sale.id)).await
 }
 
 /// The milliseconds until an instant by the cluster's clock; negative once it has passed.
 pub(super) async fn ms_until(v: &Visit, at: &str) -> Result<i64, PageError> {
-    let TimeBody { now, .. } = v.get_local(op::get_time()).await?;
+    let time = v.get_local(op::get_time()).await?;
     let ms = |text: &str| rfc3339::parse(text).map_or(0, firstcome_domain::Millis::get);
-    Ok(ms(at) - ms(&now))
+    Ok(ms(at) - ms(&time.now))
 }

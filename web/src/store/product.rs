@@ -52,7 +52,7 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     if let Some(parent) = &sale.parent_id {
         return Ok(Page::Redirect(v.offer_url(&url::page_of(parent), Some(&sale.id))));
     }
-    sale_page(v, &sale, &load::product(v, &sale.product_id).await?, None).await
+    sale_page(v, &sale, &*load::product(v, &sale.product_id).await?, None).await
 }
 
 /// A sale before its opening, for a buyer who is logged in: with what they still lack.
@@ -70,16 +70,16 @@ pub(super) async fn ready(v: &Visit, id: &str) -> Result<Page, PageError> {
         }
         country => Buyer { country, unserved: None },
     };
-    sale_page(v, &sale, &load::product(v, &sale.product_id).await?, Some(&buyer)).await
+    sale_page(v, &sale, &*load::product(v, &sale.product_id).await?, Some(&buyer)).await
 }
 
 /// A product. If only a sale has its units, this is the page of that sale.
 pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let mut product = load::product(v, id).await?;
+    let product = load::product(v, id).await?;
     if let Some(parent) = &product.parent_id {
         return Ok(Page::Redirect(v.offer_url(&url::page_of(parent), Some(&product.id))));
     }
-    let mut sales = product.sales.take().unwrap_or_default();
+    let mut sales = product.sales.clone().unwrap_or_default();
     let rank = |sale: &SaleBody| CURRENT.iter().position(|state| sale.state == *state);
     sales.sort_by_key(|sale| (rank(sale).unwrap_or(CURRENT.len()), sale.opens_at.clone()));
     let is_for_sale = product.status == Availability::Available && !product.sale_only;

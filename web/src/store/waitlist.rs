@@ -1,5 +1,7 @@
 //! Joining a waitlist, which before its opening is a draw; asking for less; and leaving it.
 
+use std::sync::Arc;
+
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
@@ -54,7 +56,7 @@ pub(super) async fn enter(
     target: &str,
     quantity: u32,
     key: &str,
-) -> Result<WaitlistEntryBody, PageError> {
+) -> Result<Arc<WaitlistEntryBody>, PageError> {
     let join =
         if url::is_sale(target) { op::join_sale_waitlist } else { op::join_product_waitlist };
     let address = default_address(v).await?;

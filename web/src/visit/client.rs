@@ -1,5 +1,7 @@
 //! The in-process API client: calls this node as the visitor, and refreshes the session.
 
+use std::sync::Arc;
+
 use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
@@ -10,7 +12,7 @@ use firstcome_api_types::operation::{Call, Document, JSON, Request, Verb};
 use firstcome_api_types::session::{LoginBody, TokensBody};
 use firstcome_client::{Client, decode, encode};
 use firstcome_domain::command::RequestedLine;
-use firstcome_http::{BrowserTokens, Click};
+use firstcome_http::{AcceptTyped, BrowserTokens, Click, TypedBody};
 use http::{HeaderMap, header};
 use http_body_util::BodyExt as _;
 use serde::de::DeserializeOwned;
@@ -19,18 +21,41 @@ use crate::error::PageError;
 use crate::problem::Problem;
 use crate::visit::{INTERVENE, Visit, refusal};
 
+/// What a response can carry without JSON.
+pub(crate) trait Object: DeserializeOwned + Send + Sync + 'static {}
+
+impl<T: DeserializeOwned + Send + Sync + 'static> Object for T {}
+
 /// The API as one visitor calls it.
 struct Api<'v> {
     visit: &'v Visit,
     /// Whether calls carry the token of their session.
     is_logged_in: bool,
+    accept: Option<AcceptTyped>,
 }
 
 impl Api<'_> {
     /// Sends a call. The body of a success is left unread.
     async fn open(&self, call: &Call) -> Result<Response, PageError> {
         let v = self.visit;
-        if self.is_logged_in { v.open_authenticated(call).await } else { v.open(call, None).await }
+        if self.is_logged_in {
+            v.open_authenticated(call, self.accept).await
+        } else {
+            v.open(call, None, self.accept).await
+        }
+    }
+
+    /// Sends a request, and takes its response without JSON if the route has that.
+    async fn send_typed<T: Object>(self, request: Request<T>) -> Result<Arc<T>, PageError> {
+        let call = request.call;
+        let mut response = Self { accept: Some(AcceptTyped), ..self }.open(&call).await?;
+        let object = match response.extensions_mut().remove() {
+            Some(TypedBody(object)) => {
+                object.downcast().map_err(|_| serde::de::Error::custom("not the operation's type"))
+            }
+            None => decode(collect(response).await?.body()).map(Arc::new),
+        };
+        object.map_err(|why| Self::unreadable(call.is_write(), why))
     }
 }
 
@@ -49,7 +74,7 @@ impl Client for Api<'_> {
 
 impl Visit {
     const fn api(&self, is_logged_in: bool) -> Api<'_> {
-        Api { visit: self, is_logged_in }
+        Api { visit: self, is_logged_in, accept: None }
     }
 
     /// Sends a request as the logged-in user.
@@ -68,6 +93,14 @@ impl Visit {
         self.send(request.key(self.form_value("key"))).await
     }
 
+    /// Like [`Self::send`], and cheaper for the routes that a crowd uses.
+    pub(crate) async fn send_typed<T: Object>(
+        &self,
+        request: Request<T>,
+    ) -> Result<Arc<T>, PageError> {
+        self.api(true).send_typed(request).await
+    }
+
     /// Gives a request the idempotency key of this request's form, if that has one.
     pub(crate) fn keyed<T>(&self, request: Request<T>) -> Request<T> {
         request.key_if_any(self.optional_form_value("key"))
@@ -82,13 +115,13 @@ impl Visit {
     }
 
     /// Reads something public without asking the leader, unless it is too new to have reached this node.
-    pub(crate) async fn get_local<T: DeserializeOwned>(
+    pub(crate) async fn get_local<T: Object>(
         &self,
         request: Request<T>,
-    ) -> Result<T, PageError> {
-        match self.send_public(request.clone().local()).await {
+    ) -> Result<Arc<T>, PageError> {
+        match self.api(false).send_typed(request.clone().local()).await {
             Err(PageError::Refused(problem)) if problem.status == 404 => {
-                self.send_public(request).await
+                self.api(false).send_typed(request).await
             }
             answer => answer,
         }
@@ -166,10 +199,14 @@ impl Visit {
     }
 
     /// Calls with the access token, and refreshes the session if that has expired.
-    async fn open_authenticated(&self, call: &Call) -> Result<Response, PageError> {
+    async fn open_authenticated(
+        &self,
+        call: &Call,
+        accept: Option<AcceptTyped>,
+    ) -> Result<Response, PageError> {
         let kept = self.cookies.lock().access.clone();
         if let Some(token) = kept {
-            match self.open(call, Some(&token)).await {
+            match self.open(call, Some(&token), accept).await {
                 // A wrong password in a form says nothing about the session, and must count only once.
                 Err(PageError::Refused(problem))
                     if problem.status == 401 && problem.code != Code::LoginRefused => {}
@@ -177,14 +214,14 @@ impl Visit {
             }
         }
         let token = self.refresh_session().await?;
-        self.open(call, Some(&token)).await
+        self.open(call, Some(&token), accept).await
     }
 
     /// Gives the session new tokens.
     pub(crate) async fn refresh_session(&self) -> Result<String, PageError> {
         let token = self.cookies.lock().refresh.clone().ok_or(PageError::Unauthenticated)?;
         let body = RefreshRequest { refresh_token: token };
-        match self.open(&op::refresh_session(&body).call, None).await {
+        match self.open(&op::refresh_session(&body).call, None, None).await {
             Ok(response) => {
                 let tokens: TokensBody = decode(collect(response).await?.body())
                     .map_err(|why| Api::unreadable(true, why))?;
@@ -200,7 +237,12 @@ impl Visit {
     }
 
     /// Sends a call to the API of this node.
-    async fn open(&self, call: &Call, token: Option<&str>) -> Result<Response, PageError> {
+    async fn open(
+        &self,
+        call: &Call,
+        token: Option<&str>,
+        accept: Option<AcceptTyped>,
+    ) -> Result<Response, PageError> {
         let priority = self.priority.ok_or(PageError::Busy)?;
         let asks_first = self.home() == "/console"
             && call.operation.verb != Verb::Get
@@ -217,6 +259,9 @@ impl Visit {
         request.extensions_mut().insert(priority);
         if let Some(peer) = self.peer {
             request.extensions_mut().insert(peer);
+        }
+        if let Some(accept) = accept {
+            request.extensions_mut().insert(accept);
         }
         let response = self.host.call(request).await;
         if response.status().is_success() {

@@ -38,7 +38,8 @@ impl Call {
         self.be_consistent().await?;
         let (operation, path_id, query) = (self.route.operation.name, &*self.path_id, &self.query);
         let is_staff = self.caller.is_some_and(Caller::sees_hidden);
-        let key = (!is_staff).then_some(CacheKey { operation, path_id, query });
+        let is_typed = self.accepts_typed;
+        let key = (!is_staff).then_some(CacheKey { operation, path_id, query, is_typed });
         let (cache, now) = (&self.app.responses, self.now());
         if let Some(kept) =
             key.and_then(|key| cache.get(key, self.app.node.applied().revision, now))

@@ -1,6 +1,11 @@
 //! Builds the response of a handler: one object, or a page of a list.
 
+use std::sync::Arc;
+
+use bytes::Bytes;
+use firstcome_api_types::operation::JSON;
 use firstcome_domain::Revision;
+use firstcome_http::TypedBody;
 use firstcome_raft::Reply;
 use firstcome_storage::query::Direction;
 use serde::Serialize;
@@ -69,8 +74,19 @@ impl Call {
         body: &T,
         reply: &Reply,
     ) -> Result<ApiResponse, Problem> {
-        let mut answer = ApiResponse::json(self.route, body)?.at(reply.decided.revision);
-        answer.replayed = reply.replayed;
-        Ok(answer)
+        Ok(ApiResponse::json(self.route, body)?.decided(reply))
+    }
+
+    /// The object itself if the caller accepts that, or else its JSON. `T` must be the type that the
+    /// operation declares.
+    pub(crate) fn typed<T: Serialize + Send + Sync + 'static>(
+        &self,
+        body: T,
+    ) -> Result<ApiResponse, Problem> {
+        if !self.accepts_typed {
+            return ApiResponse::json(self.route, &body);
+        }
+        let typed = Some(TypedBody(Arc::new(body)));
+        Ok(ApiResponse { typed, ..ApiResponse::media(self.route, JSON, Bytes::new()) })
     }
 }

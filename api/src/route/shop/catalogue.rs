@@ -238,7 +238,7 @@ async fn product(call: Call) -> Result<ApiResponse, Problem> {
             .filter(|sale| !sale.is_over(time.for_sale(sale)))
             .filter_map(|sale| show_sale(view, sale, time, staff, SaleBody::of));
         let shown = show_product(view, &product, ProductBody::of).with_sales(sales.collect());
-        Ok(ApiResponse::json(call.route, &shown)?.tagged(product.row.version))
+        Ok(call.typed(shown)?.tagged(product.row.version))
     })
     .await
 }
@@ -287,7 +287,7 @@ async fn sale(call: Call) -> Result<ApiResponse, Problem> {
     call.read_shared(|view, time| {
         let sale = view.get::<Sale>(id).ok_or_else(|| missing("sale"))?;
         let shown = show_sale(view, &sale, time, staff, SaleBody::of);
-        let response = ApiResponse::json(call.route, &shown.ok_or_else(|| missing("sale"))?)?;
+        let response = call.typed(shown.ok_or_else(|| missing("sale"))?)?;
         Ok(response.tagged(sale.row.version).polled(sale.opens_at))
     })
     .await

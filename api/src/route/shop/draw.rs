@@ -71,27 +71,29 @@ pub(crate) fn register(routes: Routes) -> Routes {
     routes.with(&DRAW, draw).with(&LEAVES, leaves).with(&LEAVES_FILE, file).with(&LINE, line)
 }
 
-/// Reads what belongs to the sale that the path names, if the caller may see that. A draw that took
-/// place stays public when its product becomes a draft.
+/// Reads what belongs to the sale that the path names, if the caller may see that.
 pub(super) async fn read_sale<R>(
     call: &Call,
     read: impl FnOnce(&ReadView, Arc<Sale>) -> Result<R, Problem>,
 ) -> Result<Read<R>, Problem> {
     let id: SaleId = call.id()?;
-    let found = call.read(|view| {
-        if view.level() < Level::SECOND {
-            return Err(unavailable());
-        }
-        let took_place =
-            |id| view.get::<Draw>(id).is_some_and(|it| it.root.is_some() && it.entries > 0);
-        let is_visible = |sale: &Arc<Sale>| {
-            visible(view, sale.product, is_staff(call)).is_some()
-                || view.get::<Sale>(sale.whole()).is_some_and(|whole| whole.lines().any(took_place))
-        };
-        read(view, view.get::<Sale>(id).filter(is_visible).ok_or_else(|| missing("sale"))?)
-    });
+    let found = call.read(|view| read(view, visible_sale(view, id, is_staff(call))?));
     let Read { value, revision } = found.await?;
     Ok(Read { value: value.map_err(|problem| problem.at(revision))?, revision })
+}
+
+/// A draw that took place stays public when its product becomes a draft.
+fn visible_sale(view: &ReadView, id: SaleId, staff: bool) -> Result<Arc<Sale>, Problem> {
+    if view.level() < Level::SECOND {
+        return Err(unavailable());
+    }
+    let took_place =
+        |id| view.get::<Draw>(id).is_some_and(|it| it.root.is_some() && it.entries > 0);
+    let is_visible = |sale: &Arc<Sale>| {
+        visible(view, sale.product, staff).is_some()
+            || view.get::<Sale>(sale.whole()).is_some_and(|whole| whole.lines().any(took_place))
+    };
+    view.get::<Sale>(id).filter(is_visible).ok_or_else(|| missing("sale"))
 }
 
 pub(super) fn draw_of(view: &ReadView, sale: &Sale) -> Result<Arc<Draw>, Problem> {
@@ -194,12 +196,13 @@ async fn chunk(app: Arc<App>, sale: SaleId, indexes: Range<u32>) -> io::Result<B
 }
 
 async fn line(call: Call) -> Result<ApiResponse, Problem> {
-    let (now, staff) = (call.now(), is_staff(&call));
-    let read = read_sale(&call, |view, sale| {
+    let (id, staff) = (call.id()?, is_staff(&call));
+    call.read_shared(|view, time| {
+        let sale = visible_sale(view, id, staff)?;
         let show = |id: SaleId| {
             let (own, draw) = (view.get::<Sale>(id)?, view.get::<Draw>(id));
-            // `read_sale` has said who may see a draft.
-            SaleContext::read(view, &own, now, true, |context| LineStateBody {
+            // `visible_sale` has said who may see a draft.
+            SaleContext::read(view, &own, time.for_sale(&own), true, |context| LineStateBody {
                 sale_id: id.to_string(),
                 draw: draw.as_ref().map(|draw| draw.state().as_str().into()),
                 entries: draw.as_ref().map_or(0, |draw| draw.entries),
@@ -209,6 +212,7 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
             })
         };
         let whole = view.get::<Sale>(sale.whole()).ok_or_else(|| missing("sale"))?;
+        let now = time.for_sale(&whole);
         let state =
             SaleContext::read(view, &whole, now, true, |it| phase(&SaleContext { staff, ..*it }));
         let line = LineBody {
@@ -218,8 +222,7 @@ async fn line(call: Call) -> Result<ApiResponse, Problem> {
             admit_per_second: whole.extra.admission.per_second,
             lines: whole.lines().filter_map(show).collect(),
         };
-        Ok((line, whole.opens_at))
-    });
-    let Read { value: (line, opens_at), revision } = read.await?;
-    Ok(call.shown(&line, revision)?.polled(opens_at))
+        Ok(call.typed(line)?.polled(whole.opens_at))
+    })
+    .await
 }

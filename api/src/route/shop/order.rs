@@ -199,8 +199,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
 pub(crate) fn answer(call: &Call, reply: &Reply, list: &str) -> Result<ApiResponse, Problem> {
     let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(reply)) };
     let body = OrderBody::of(order);
-    let answer = call.wrote(&body, reply)?;
-    Ok(answer.located([list, "/", &body.id].concat()).tagged(order.row.version))
+    let location = [list, "/", &body.id].concat();
+    Ok(call.typed(body)?.decided(reply).located(location).tagged(order.row.version))
 }
 
 async fn request_return(call: Call) -> Result<ApiResponse, Problem> {

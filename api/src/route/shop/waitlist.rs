@@ -163,7 +163,7 @@ async fn join(call: Call, target: Option<PoolId>) -> Result<ApiResponse, Problem
     };
     // It was decided, so the client must not take it for undone.
     let shown = joined(&call, entry, *position).await.map_err(|_| Problem::outcome_unknown())?;
-    Ok(call.wrote(&shown, &reply)?.located(format!("/v1/waitlist-entries/{}", entry.id)))
+    Ok(call.typed(shown)?.decided(&reply).located(format!("/v1/waitlist-entries/{}", entry.id)))
 }
 
 /// An entry as it was when it joined, behind `position` others: the same for every replay.
@@ -272,7 +272,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         Some(sealed) => Some(open_address(call.data_key(owner)?.as_ref(), sealed, id)?),
         None => None,
     };
-    call.shown(&shown?.with_address(address), read.revision)
+    Ok(call.typed(shown?.with_address(address))?.at(read.revision))
 }
 
 /// Answers with the entry as it is afterwards: it may have become an order.

@@ -124,11 +124,11 @@ impl<'a> Offer<'a> {
     pub(super) async fn with_admission(mut self, v: &Visit) -> Result<Self, PageError> {
         let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
         if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
-            let lines = load::lines(v, sale).await?.lines.into_iter();
-            let queued = lines.filter(|it| {
+            let lines = load::lines(v, sale).await?;
+            let queued = lines.lines.iter().filter(|it| {
                 it.waiting > 0 || it.draw.as_ref().is_some_and(|it| *it != DrawState::Drawn)
             });
-            self.queued = queued.map(|it| it.sale_id).collect();
+            self.queued = queued.map(|it| it.sale_id.clone()).collect();
         } else if let Some(at) = sale.opening.entries_open_at.as_deref()
             && load::ms_until(v, at).await? > 0
         {

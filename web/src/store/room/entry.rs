@@ -1,5 +1,7 @@
 //! A buyer's entry with its sale, and its receipt.
 
+use std::sync::Arc;
+
 use axum::body::Body;
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
@@ -16,16 +18,16 @@ use crate::visit::Visit;
 
 /// An entry in the line of a sale.
 pub(super) struct Entry {
-    pub(super) body: WaitlistEntryBody,
+    pub(super) body: Arc<WaitlistEntryBody>,
     /// The sale of its line, which may be that of a variant.
     pub(super) line: String,
     /// The whole sale.
-    pub(super) sale: SaleBody,
+    pub(super) sale: Arc<SaleBody>,
 }
 
 impl Entry {
     async fn load(v: &Visit, id: &str) -> Result<Self, PageError> {
-        let body = v.send(op::get_waitlist_entry(id)).await?;
+        let body = v.send_typed(op::get_waitlist_entry(id)).await?;
         let line = body.sale_id.clone().ok_or(PageError::NotFound)?;
         let sale = load::whole_sale(v, &line).await?;
         Ok(Self { body, line, sale })

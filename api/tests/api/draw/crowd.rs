@@ -1,0 +1,92 @@
+//! What a crowd reads is built once and reaches pages without JSON. Neither may change what it says.
+
+use std::sync::Arc;
+
+use axum::body::{Body, to_bytes};
+use firstcome_api::ApiOptions;
+use firstcome_api_types::op;
+use firstcome_api_types::operation::Request;
+use firstcome_api_types::words::SaleState;
+use firstcome_http::{AcceptTyped, Host, TypedBody};
+use serde::Serialize;
+use serde_json::{from_value, json};
+
+use super::{draw_sale, enter, has, open, public, start};
+use crate::site::{Site, path};
+
+struct Pages(Arc<dyn Host>, String);
+
+impl Pages {
+    fn of(site: &Site) -> Self {
+        let (_, host) =
+            firstcome_api::endpoints(site.node.clone(), &site.keys, ApiOptions::default());
+        Self(host, site.customer(1))
+    }
+
+    /// The typed body of a response, which must equal its JSON.
+    async fn send<T>(&self, request: Request<T>) -> Arc<T>
+    where
+        T: Serialize + Send + Sync + 'static,
+    {
+        let plain = firstcome_client::encode(&request.call, "", Some(&self.1)).unwrap();
+        let mut typed = plain.clone();
+        typed.extensions_mut().insert(AcceptTyped);
+        let mut typed = self.0.call(typed.map(Body::from)).await;
+        let plain = self.0.call(plain.map(Body::from)).await;
+        assert_eq!(typed.status(), plain.status());
+        let json = to_bytes(plain.into_body(), usize::MAX).await.unwrap();
+        let TypedBody(object) =
+            typed.extensions_mut().remove().unwrap_or_else(|| panic!("{json:?}"));
+        let object: Arc<T> = object.downcast().unwrap();
+        assert_eq!(json, serde_json::to_string(&*object).unwrap());
+        object
+    }
+}
+
+#[tokio::test]
+async fn a_page_gets_what_any_client_would_and_never_an_old_one() {
+    for disclosure in ["exact", "bucketed", "hidden"] {
+        let site = start().await;
+        let sale = draw_sale(&site, 3, json!({ "disclosure": disclosure })).await;
+        let (pages, id) = (Pages::of(&site), sale["id"].as_str().unwrap());
+        assert_eq!(pages.send(op::get_line(id)).await.lines[0].entries, 0);
+        let one = from_value(json!({ "quantity": 1 })).unwrap();
+        let entry = pages.send(op::join_sale_waitlist(id, &one).key("enter")).await;
+        assert_eq!(pages.send(op::get_waitlist_entry(&entry.id)).await.id, entry.id);
+        assert_eq!(pages.send(op::get_line(id)).await.lines[0].entries, 1);
+
+        let before = pages.send(op::get_sale(id)).await;
+        let product = pages.send(op::get_product(&before.product_id)).await;
+        assert_eq!(product.sales, Some(vec![(*before).clone()]));
+        let edit = site.ask("PATCH", &path(&sale, "/v1/admin/sales", "")).token(&site.admin());
+        let edit = edit.header("if-match", &format!("\"{}\"", before.version));
+        edit.json(&json!({ "title": "Later" })).send().await.is(200);
+        let after = pages.send(op::get_sale(id)).await;
+        assert_eq!((&*after.title, &after.state), ("Later", &SaleState::Scheduled));
+    }
+}
+
+#[tokio::test]
+async fn a_click_gets_the_order_that_its_repeat_would() {
+    let site = start().await;
+    let lines = json!([{ "sale_id": site.sale(2, 2).await["id"], "quantity": 2 }]);
+    let order = op::create_order(&from_value(json!({ "lines": lines })).unwrap());
+    assert_eq!(Pages::of(&site).send(order.key("click")).await.lines[0].quantity, 2);
+}
+
+#[tokio::test]
+async fn a_shared_line_follows_the_draw_and_keeps_hidden_stock_for_staff() {
+    let site = start().await;
+    let sale = draw_sale(&site, 3, json!({ "disclosure": "hidden" })).await;
+    enter(&site, 1, &sale).send().await.is(201);
+    for _ in 0..2 {
+        let line = public(&site, &sale, "/line").token(&site.admin()).send().await.is(200);
+        assert_eq!(line["lines"][0]["stock"]["available"], 3);
+        let line = public(&site, &sale, "/line").send().await.is(200);
+        assert!(line["lines"][0]["stock"]["available"].is_null(), "{line}");
+        assert_eq!(line["state"], "scheduled");
+    }
+    open(&site, &sale, "drawn").await;
+    let line = public(&site, &sale, "/line").send().await.is(200);
+    has(&line, &json!({ "state": "open", "lines": [{ "draw": "drawn" }] }));
+}
