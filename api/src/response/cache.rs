@@ -17,7 +17,7 @@ use crate::response::success::{ApiResponse, SharedResponse};
 /// Each request has one slot, and takes it from whatever was there.
 const SLOTS: usize = 256;
 /// With the slots, this bounds the memory: a default page of long descriptions fits. A typed body
-/// is one sale or product, which has limits of its own.
+/// has no length to check, so its handler must keep it small.
 const BODY_BYTES_MAX: usize = 128 << 10;
 
 /// The time of a read, which notes for how long its result stays right.

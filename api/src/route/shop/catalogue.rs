@@ -17,7 +17,7 @@ use firstcome_domain::product::row::words;
 use firstcome_domain::product::{Product, Variant};
 use firstcome_domain::sale::{Phase, Sale};
 use firstcome_domain::stock::{Balances, Pool, PoolId};
-use firstcome_domain::value::RowStamp;
+use firstcome_domain::value::{RowStamp, VARIANTS_MAX};
 use firstcome_domain::{Permission, Revision, View as _};
 use firstcome_services::sale_feed;
 use firstcome_storage::query::ReadView;
@@ -238,7 +238,14 @@ async fn product(call: Call) -> Result<ApiResponse, Problem> {
             .filter(|sale| !sale.is_over(time.for_sale(sale)))
             .filter_map(|sale| show_sale(view, sale, time, staff, SaleBody::of));
         let shown = show_product(view, &product, ProductBody::of).with_sales(sales.collect());
-        Ok(call.typed(shown)?.tagged(product.row.version))
+        // The cache can check the size of JSON only, and many large sales add up.
+        let variants: usize = shown.sales.iter().flatten().map(|sale| sale.variants.len()).sum();
+        let response = if variants > VARIANTS_MAX {
+            ApiResponse::json(call.route, &shown)?
+        } else {
+            call.typed(shown)?
+        };
+        Ok(response.tagged(product.row.version))
     })
     .await
 }

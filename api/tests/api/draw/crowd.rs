@@ -11,7 +11,7 @@ use firstcome_http::{AcceptTyped, Host, TypedBody};
 use serde::Serialize;
 use serde_json::{from_value, json};
 
-use super::{draw_sale, enter, has, open, public, start};
+use super::{HOUR_MS, draw_sale, enter, has, open, public, start};
 use crate::site::{Site, path};
 
 struct Pages(Arc<dyn Host>, String);
@@ -44,7 +44,7 @@ impl Pages {
 }
 
 #[tokio::test]
-async fn a_page_gets_what_any_client_would_and_never_an_old_one() {
+async fn typed_responses_match_their_json_and_are_never_stale() {
     for disclosure in ["exact", "bucketed", "hidden"] {
         let site = start().await;
         let sale = draw_sale(&site, 3, json!({ "disclosure": disclosure })).await;
@@ -67,7 +67,7 @@ async fn a_page_gets_what_any_client_would_and_never_an_old_one() {
 }
 
 #[tokio::test]
-async fn a_click_gets_the_order_that_its_repeat_would() {
+async fn a_typed_order_matches_the_json_of_its_replay() {
     let site = start().await;
     let lines = json!([{ "sale_id": site.sale(2, 2).await["id"], "quantity": 2 }]);
     let order = op::create_order(&from_value(json!({ "lines": lines })).unwrap());
@@ -89,4 +89,34 @@ async fn a_shared_line_follows_the_draw_and_keeps_hidden_stock_for_staff() {
     open(&site, &sale, "drawn").await;
     let line = public(&site, &sale, "/line").send().await.is(200);
     has(&line, &json!({ "state": "open", "lines": [{ "draw": "drawn" }] }));
+}
+
+/// The cache can check the size of JSON only.
+#[tokio::test]
+async fn a_product_with_many_variants_on_sale_falls_back_to_json() {
+    let site = start().await;
+    let (pages, product) = (Pages::of(&site), site.product("Runner", 0).await);
+    let create = async |list: &str, body| {
+        site.post(list).token(&site.admin()).json(&body).send().await.is(201)
+    };
+    let mut variants = Vec::new();
+    for size in 0..51 {
+        let options = json!({ "Size": size.to_string() });
+        let size = json!({ "parent_id": product["id"], "options": options, "stock": 2 });
+        let size = create("/v1/admin/products", size).await;
+        variants.push(json!({ "product_id": size["id"], "units": 1 }));
+    }
+    let read = op::get_product(product["id"].as_str().unwrap());
+    for is_typed in [true, false] {
+        let sale = json!({
+            "product_id": product["id"], "title": "Drop", "variants": variants,
+            "opens_at": site.instant(HOUR_MS),
+        });
+        let sale = create("/v1/admin/sales", sale).await;
+        let mut request = firstcome_client::encode(&read.call, "", None).unwrap();
+        request.extensions_mut().insert(AcceptTyped);
+        let response = pages.0.call(request.map(Body::from)).await;
+        assert_eq!(response.extensions().get::<TypedBody>().is_some(), is_typed);
+        assert_eq!(site.get(&path(&sale, "/sales", "")).send().await.status, 200);
+    }
 }
