@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Prints the memory of one node while more and more buyers sign in and save an address.
 
-    bench/signed-in.py target/release/firstcome [--buyers 200000] [--step 25000]
+    bench/buyer-memory.py target/release/firstcome [--buyers 200000] [--step 25000]
 
 Needs Linux, and the ports 8081 and 9091.
 """
