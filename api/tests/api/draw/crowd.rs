@@ -100,11 +100,11 @@ async fn a_product_with_many_variants_on_sale_falls_back_to_json() {
         site.post(list).token(&site.admin()).json(&body).send().await.is(201)
     };
     let mut variants = Vec::new();
-    for size in 0..51 {
-        let options = json!({ "Size": size.to_string() });
-        let size = json!({ "parent_id": product["id"], "options": options, "stock": 2 });
-        let size = create("/v1/admin/products", size).await;
-        variants.push(json!({ "product_id": size["id"], "units": 1 }));
+    for number in 0..51 {
+        let options = json!({ "Size": number.to_string() });
+        let body = json!({ "parent_id": product["id"], "options": options, "stock": 2 });
+        let variant = create("/v1/admin/products", body).await;
+        variants.push(json!({ "product_id": variant["id"], "units": 1 }));
     }
     let read = op::get_product(product["id"].as_str().unwrap());
     for is_typed in [true, false] {
