@@ -28,17 +28,11 @@ pub(crate) struct Leadership {
     voters: AtomicUsize,
     /// When the last append or heartbeat arrived.
     heard_leader: Mutex<Option<Instant>>,
-    /// Since when openraft has not answered a heartbeat, because the log writes nothing.
-    log_stuck: Mutex<Option<Instant>>,
     /// When this node last took its leader for dead.
     lease_ended: Mutex<Option<Instant>>,
     /// Notified when an append connection of a leader ends.
     pub(crate) disconnected: Notify,
 }
-
-/// A log that has written nothing for this long is on a disk that hangs, and its node is no use to a
-/// leader.
-const LOG_STUCK_MAX: Duration = Duration::from_secs(5);
 
 impl Leadership {
     /// As node `id` sees it.
@@ -50,7 +44,6 @@ impl Leadership {
             server: raft.server_metrics(),
             voters: AtomicUsize::new(usize::MAX),
             heard_leader: Mutex::new(None),
-            log_stuck: Mutex::new(None),
             lease_ended: Mutex::new(None),
             disconnected: Notify::new(),
         }
@@ -83,16 +76,6 @@ impl Leadership {
         lease_ended.zip(heard).is_some_and(|(lease_ended, heard)| {
             heard > lease_ended && heard.elapsed() < self.silence_max / 2
         })
-    }
-
-    /// Notes that the log has written something.
-    pub(crate) fn record_log_progress(&self) {
-        *self.log_stuck.lock() = None;
-    }
-
-    /// Whether a heartbeat may be answered before the log has written what came before it.
-    pub(crate) fn may_answer_early(&self) -> bool {
-        self.log_stuck.lock().get_or_insert_with(Instant::now).elapsed() < LOG_STUCK_MAX
     }
 
     /// Notes how many voters there are.

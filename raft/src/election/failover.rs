@@ -13,7 +13,9 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::TransferLeaderRequest;
 
 use crate::core::Core;
-use crate::membership::admin::NOBODY;
+
+/// Not the id of a member: those start at 1.
+const NOBODY: u64 = 0;
 
 /// Checks on the leader whenever an append connection ends.
 pub(crate) async fn run(core: Arc<Core>) {

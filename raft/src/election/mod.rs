@@ -6,4 +6,3 @@
 pub(crate) mod clock_skew;
 pub(crate) mod disk_space;
 pub(crate) mod failover;
-pub(crate) mod ticks;

@@ -122,10 +122,6 @@ impl RaftEntry for Entry {
         (&self.log_id.leader_id, self.log_id.index)
     }
 
-    fn set_log_id(&mut self, new: LogId) {
-        *self = Self::new(new, self.payload.clone());
-    }
-
     fn get_membership(&self) -> Option<types::Membership> {
         match &self.payload {
             EntryPayload::Membership(membership) => Some(membership.clone()),

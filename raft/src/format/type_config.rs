@@ -3,7 +3,7 @@
 use firstcome_storage::state::Decided;
 
 use crate::format::entry::Entry;
-use crate::format::types::{Address, LeaderId, Payload, Proposal, Vote};
+use crate::format::types::{Address, LeaderId, Membership, Payload, Proposal, Vote};
 
 /// Takes one result of openraft, once.
 pub(crate) struct Callback<T>(Box<dyn FnOnce(T) + Send>);
@@ -33,6 +33,8 @@ impl openraft::RaftTypeConfig for TypeConfig {
     type Term = u64;
     type LeaderId = LeaderId;
     type Vote = Vote;
+    type Membership = Membership;
+    type MembershipEdit = openraft::ChangeMembers<u64, Address>;
     type Payload = Payload;
     type Entry = Entry;
     type AsyncRuntime = openraft_rt_tokio::TokioRuntime;
@@ -50,7 +52,7 @@ impl openraft::RaftTypeConfig for TypeConfig {
 pub(crate) type Metrics = openraft::RaftMetrics<TypeConfig>;
 pub(crate) type ServerMetrics = openraft::metrics::RaftServerMetrics<TypeConfig>;
 pub(crate) type AppendRequest = openraft::raft::AppendEntriesRequest<TypeConfig>;
-pub(crate) type AppendResult = openraft::raft::StreamAppendResult<TypeConfig>;
+pub(crate) type AppendResult = openraft::raft::AppendResult<TypeConfig>;
 pub(crate) type RpcError = openraft::errors::RPCError<TypeConfig>;
 pub(crate) type WriteError = openraft::errors::ClientWriteError<TypeConfig>;
 pub(crate) type WriteResult = openraft::raft::ClientWriteResult<TypeConfig>;

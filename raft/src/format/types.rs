@@ -40,7 +40,7 @@ pub(crate) struct Address {
 pub(crate) type LeaderId = openraft::impls::leader_id_adv::LeaderId<u64, u64>;
 pub(crate) type LogId = openraft::LogId<LeaderId>;
 pub(crate) type Vote = openraft::impls::Vote<LeaderId>;
-pub(crate) type Payload = openraft::EntryPayload<Proposal, u64, Address>;
+pub(crate) type Payload = openraft::EntryPayload<Proposal, Membership>;
 pub(crate) type Membership = openraft::Membership<u64, Address>;
-pub(crate) type StoredMembership = openraft::StoredMembership<LeaderId, u64, Address>;
-pub(crate) type SnapshotMeta = openraft::SnapshotMeta<LeaderId, u64, Address>;
+pub(crate) type StoredMembership = openraft::StoredMembership<LeaderId, Membership>;
+pub(crate) type SnapshotMeta = openraft::SnapshotMeta<LeaderId, Membership>;

@@ -11,12 +11,14 @@ use std::time::Duration;
 use firstcome_domain::command::AutomaticChange;
 use futures_util::future::join_all;
 use openraft::ChangeMembers;
-use openraft::raft::{Precondition, VoteRequest};
+use openraft::errors::ChangeMembershipError::UncommittedLeaderLog;
+use openraft::errors::ClientWriteError;
+use openraft::raft::Precondition;
 
 use crate::core::Core;
 use crate::core::options::{Options, Peer};
 use crate::format::type_config::TypeConfig;
-use crate::format::types::{Address, LeaderId, LogId, StoredMembership, Vote};
+use crate::format::types::{Address, LogId, StoredMembership};
 use crate::interface::plan::{MembershipChange, SYNC_ENTRIES_MAX};
 use crate::interface::result::{Executed, Failure, FailureReason, not_executed};
 use crate::membership::bootstrap;
@@ -165,11 +167,13 @@ async fn change(
         Ok(_) => Ok(()),
         Err(openraft::errors::RaftError::APIError(error)) => match error {
             // If the membership is another one by now, the second step failed and may still happen.
-            openraft::errors::ClientWriteError::ForwardToLeader(_) => {
+            // A new leader takes no change until it has committed an entry of its own.
+            ClientWriteError::ForwardToLeader(_)
+            | ClientWriteError::ChangeMembershipError(UncommittedLeaderLog(_)) => {
                 let unchanged = core.membership().log_id() == seen.log_id();
                 Err(if unchanged { PeerError::NotLeader } else { PeerError::Unknown })
             }
-            openraft::errors::ClientWriteError::LogEntryDiscarded(_) => Err(PeerError::Unknown),
+            ClientWriteError::LogEntryDiscarded(_) => Err(PeerError::Unknown),
             other => Err(rejected(other.to_string())),
         },
         Err(openraft::errors::RaftError::Fatal(_)) => Err(PeerError::Unknown),
@@ -484,31 +488,8 @@ pub(crate) async fn transfer_leadership(
     match tokio::time::timeout(core.options.election_max * 3, moved).await {
         Ok(true) => Ok(target),
         Ok(false) => Err(PeerError::Unknown),
-        Err(_) if core.leadership.metrics().borrow_watched().current_leader == Some(core.id()) => {
-            abort_transfer(core).await?;
-            Err(rejected(format!("member {target} did not take over in time")))
-        }
         Err(_) => Err(rejected(format!("member {target} did not take over in time"))),
     }
-}
-
-/// Not the id of a member: those start at 1.
-pub(crate) const NOBODY: u64 = 0;
-
-/// Ends a leadership transfer that its target accepted but did not carry out.
-///
-/// openraft takes no writes during a transfer, never gives up by itself, and refuses to start an
-/// election on a leader. So this node gives away its vote in the next term, which ends leadership
-/// here and lets any healthy node stand for election. The vote names no member, because other
-/// nodes hear of it, and openraft takes a vote that names its own node for its own.
-async fn abort_transfer(core: &Core) -> Result<(), PeerError> {
-    let seen =
-        core.raft.with_raft_state(|state| (*state.vote_ref(), state.log_ids.last().copied()));
-    let (vote, last) = seen.await.map_err(|_| PeerError::Unknown)?;
-    let leader_id = LeaderId { term: vote.leader_id.term + 1, node_id: NOBODY };
-    let mut ask = VoteRequest::new(Vote { leader_id, committed: false }, last);
-    ask.leadership_transfer = true;
-    core.raft.vote(ask).await.map(drop).map_err(|_| PeerError::Unknown)
 }
 
 #[cfg(test)]

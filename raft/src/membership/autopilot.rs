@@ -69,7 +69,7 @@ pub(crate) async fn lead(core: Arc<Core>) {
 
 /// Counts on this leader's monotonic clock, so a new leader begins again.
 async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64, Instant>) {
-    let learners: Vec<u64> = core.membership().membership().learner_ids().collect();
+    let learners: Vec<u64> = core.membership().membership().non_write_voter_ids().collect();
     silent_since.retain(|id, _| learners.contains(id));
     for id in learners {
         if report::of_member(core, id).await.is_some() {

@@ -16,18 +16,17 @@ use openraft::errors::{
 };
 use openraft::network::{RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, StorageError};
-use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::Dialer;
 use super::frame::Frame as _;
 use super::pool::ConnectionPool;
 use super::rpc::CallError;
-use super::stale_leader::{drop_later_commit, refuse_later_snapshot};
+use super::stale_leader::refuse_later_snapshot;
 use super::stream::Connection;
 use crate::format::stored;
 use crate::format::type_config::{AppendRequest, AppendResult, RpcError, TypeConfig};
@@ -69,7 +68,6 @@ impl RaftNetworkFactory<TypeConfig> for NetworkFactory {
             chunk_timeout: self.chunk_timeout,
             append: None,
             append_bytes: APPEND_BYTES_MAX,
-            dialling: None,
         }
     }
 }
@@ -87,9 +85,6 @@ pub(crate) struct PeerNetwork {
     append: Option<Connection>,
     /// The size of an append that arrives in time.
     append_bytes: usize,
-    /// The append connection being dialled. openraft gives up a heartbeat after one interval,
-    /// which on a slow network is less than a dial takes: the next heartbeat continues it.
-    dialling: Option<JoinHandle<io::Result<Connection>>>,
 }
 
 fn unreachable(error: &io::Error) -> RpcError {
@@ -106,21 +101,12 @@ impl PeerNetwork {
         })
     }
 
-    /// The append connection: the idle one, or a new one. Safe to cancel.
+    /// The append connection: the idle one, or a new one.
     async fn append_connection(&mut self) -> io::Result<Connection> {
         if let Some(idle) = self.append.take() {
             return Ok(idle);
         }
-        let (dialer, target, node) = (&self.dialer, self.target, &self.node);
-        let dialling = self.dialling.get_or_insert_with(|| {
-            let (dialer, node) = (dialer.clone(), node.clone());
-            tokio::spawn(async move {
-                dialer.open(target, &node.name, &node.peer, Channel::Append).await
-            })
-        });
-        let dialled = dialling.await;
-        self.dialling = None;
-        dialled.map_err(io::Error::other)?
+        self.dialer.open(self.target, &self.node.name, &self.node.peer, Channel::Append).await
     }
 
     /// An append did not arrive in time: the network may be too slow for its size.
@@ -144,7 +130,7 @@ impl PeerNetwork {
         let request = Request::Vote(protocol::VoteRequest {
             vote: (&rpc.vote).into(),
             last: stored::log_id(rpc.last_log_id.as_ref()),
-            transfer: rpc.leadership_transfer,
+            transfer: rpc.leadership_transfer_from.is_some(),
             pre,
         });
         match self.call(request, RPCTypes::Vote).await? {
@@ -204,13 +190,10 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
         &mut self,
         rpc: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RpcError> {
+    ) -> Result<AppendResult, RpcError> {
         let input = stream::iter([rpc]);
         let mut output = self.stream_append(input, option).await?;
-        match output.next().await {
-            Some(result) => result.map(AppendEntriesResponse::from),
-            None => Err(unexpected()),
-        }
+        output.next().await.unwrap_or_else(|| Err(unexpected()))
     }
 
     fn stream_append<S>(
@@ -328,37 +311,21 @@ struct AppendStream<'s, S> {
     input: Option<S>,
     /// What is left of an append that was too large.
     rest: Option<AppendRequest>,
-    sent: VecDeque<InFlightAppend>,
+    /// When each append was sent that is not answered yet.
+    sent: VecDeque<Instant>,
     /// The last response.
     heard: Instant,
     peer: &'s mut PeerNetwork,
-}
-
-/// An append that is not answered yet.
-struct InFlightAppend {
-    at: Instant,
-    /// It carries only a commit index.
-    is_empty: bool,
 }
 
 impl<S> AppendStream<'_, S>
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
 {
-    /// Whether openraft would count the answer that just came for the next append too.
-    ///
-    /// A leader serves a read once a majority has answered something that was sent after the read arrived.
-    /// openraft 0.10.0-alpha.37 pairs answers with appends by log id (`InflightAppendQueue::drain_acked`),
-    /// and an empty append ends at the same log id as the one before it. So an old answer could confirm a
-    /// read on a deposed leader. It is skipped: the answer to the empty append says the same.
-    fn would_count_twice(&self) -> bool {
-        self.sent.front().is_some_and(|next| next.is_empty)
-    }
-
     async fn next(&mut self) -> Option<Result<AppendResult, RpcError>> {
         let (mut reader, mut writer) = self.connection.take()?;
         loop {
-            let oldest = self.sent.front().map(|sent| sent.at);
+            let oldest = self.sent.front().copied();
             let has_more = self.rest.is_some() || self.input.is_some();
             let may_send = has_more && self.sent.len() < PIPELINE_MAX;
             if oldest.is_none() && !has_more {
@@ -389,9 +356,6 @@ where
                         return Some(Err(unreachable(&stopped)));
                     };
                     if result.is_ok() {
-                        if self.would_count_twice() {
-                            continue;
-                        }
                         self.connection = Some((reader, writer));
                     }
                     return Some(Ok(result));
@@ -405,15 +369,13 @@ where
                         self.input = None;
                         continue;
                     };
-                    drop_later_commit(&mut request);
                     self.rest = split_append(&mut request, self.peer.append_bytes);
                     let written = writer.write_within(&request, self.peer.rpc_timeout).await;
                     if let Err(error) = written {
                         self.peer.shrink_appends();
                         return Some(Err(unreachable(&error)));
                     }
-                    let is_empty = request.entries.is_empty();
-                    self.sent.push_back(InFlightAppend { at: Instant::now(), is_empty });
+                    self.sent.push_back(Instant::now());
                 }
             }
         }

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use firstcome_domain::order_archive::FileId;
 use firstcome_storage::state::Decided;
-use openraft::raft::StreamAppendError;
+use openraft::raft::AppendError;
 use serde::{Deserialize, Serialize};
 
 use crate::format::stored::{Address, LogId, Meta, Vote, log_id, raft_log_id};
@@ -83,8 +83,8 @@ impl From<type_config::AppendResult> for AppendReply {
     fn from(result: type_config::AppendResult) -> Self {
         match result {
             Ok(id) => Self::Matches(log_id(id.as_ref())),
-            Err(StreamAppendError::Conflict(id)) => Self::Conflict((&id).into()),
-            Err(StreamAppendError::HigherVote(vote)) => Self::HigherVote((&vote).into()),
+            Err(AppendError::Conflict { log_id, .. }) => Self::Conflict((&log_id).into()),
+            Err(AppendError::HigherVote(vote)) => Self::HigherVote((&vote).into()),
         }
     }
 }
@@ -94,8 +94,10 @@ impl AppendReply {
     pub(crate) fn into_raft(self) -> Option<type_config::AppendResult> {
         match self {
             Self::Matches(id) => Some(Ok(raft_log_id(id))),
-            Self::Conflict(id) => Some(Err(StreamAppendError::Conflict(id.into_raft()))),
-            Self::HigherVote(vote) => Some(Err(StreamAppendError::HigherVote(vote.into_raft()))),
+            Self::Conflict(id) => {
+                Some(Err(AppendError::Conflict { log_id: id.into_raft(), hint: None }))
+            }
+            Self::HigherVote(vote) => Some(Err(AppendError::HigherVote(vote.into_raft()))),
             Self::Stopped => None,
         }
     }

@@ -155,35 +155,6 @@ async fn a_peer_is_not_dialled_before_there_is_a_request() {
     }
 }
 
-/// Story: a heartbeat is given up after one interval, and its dial was given up with it. Where
-/// connecting takes longer than that, no heartbeat ever arrived, and leaders kept losing their
-/// leadership (found by simulation).
-#[tokio::test]
-async fn a_given_up_append_leaves_its_dial_to_the_next() {
-    let mut listener = stub::listener().await;
-    let peer = listener.address();
-    let mut network = network_to(peer).await;
-    let option = || RPCOption::new(DEADLINE);
-    let first = network.append_entries(heartbeat(), option());
-    let arrived = async {
-        let (mut reader, writer) = listener.accept().await;
-        stub::read_hello(&mut reader).await.unwrap();
-        (reader, writer)
-    };
-    let (mut reader, mut writer) = tokio::select! {
-        _ = first => panic!("nobody has answered yet"),
-        halves = arrived => halves,
-    };
-    drop(listener);
-    writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await.unwrap();
-    let second = network.append_entries(heartbeat(), option());
-    let sent = reader.expect::<AppendRequest>(DEADLINE);
-    tokio::select! {
-        ended = second => panic!("nobody has answered yet: {ended:?}"),
-        sent = sent => assert!(sent.is_ok(), "on the connection of the first"),
-    }
-}
-
 /// A follower behind a network that takes a millisecond for a KiB.
 async fn far_away(mut listener: Listener) -> io::Result<()> {
     loop {

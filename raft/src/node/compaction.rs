@@ -8,8 +8,7 @@ use openraft::async_runtime::WatchReceiver;
 use crate::core::Core;
 use crate::recovery::log_archive;
 
-/// Moves the snapshot mark and purges behind it, with a margin for slow followers and pending
-/// applies (openraft#2116).
+/// Moves the snapshot mark and purges behind it, with a margin for slow followers.
 pub(crate) async fn run(core: Arc<Core>) {
     let options = &core.options;
     let period = options.snapshot_interval.min(Duration::from_secs(1));

@@ -45,7 +45,7 @@ use crate::core::order_archive::OrderArchive;
 use crate::core::outage::Outage;
 use crate::core::read_queue::ReadQueue;
 use crate::core::{batcher, files};
-use crate::election::{clock_skew, disk_space, failover, ticks};
+use crate::election::{clock_skew, disk_space, failover};
 use crate::format::stored;
 use crate::interface::application::Application;
 use crate::interface::fatal::{FatalErrorSlot, exit};
@@ -187,7 +187,6 @@ impl Node {
             tokio::spawn(feature_level::run(Arc::clone(&core))),
             tokio::spawn(outage::run(Arc::clone(&core))),
             tokio::spawn(disk_space::run(Arc::clone(&core))),
-            tokio::spawn(ticks::run(Arc::clone(&core))),
             tokio::spawn(scheduler::run(Arc::clone(&core))),
             tokio::spawn(compaction::run(Arc::clone(&core))),
             tokio::spawn(autopilot::finish_joint_changes(Arc::clone(&core))),
@@ -608,8 +607,7 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         enable_elect: false,
         max_payload_entries: 2048,
         max_append_entries: Some(4096),
-        api_batch_capacity: 4096,
-        api_batch_linger_ms: 0,
+        api_batch_capacity: Some(4096),
         api_channel_size: Some(16_384),
         state_machine_channel_size: Some(1024),
         snapshot_policy: openraft::SnapshotPolicy::Never,
@@ -620,7 +618,7 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         install_snapshot_timeout: ms(options.chunk_timeout),
         // Well below the deadline of a write: a node that is back counts for the majority with its first
         // heartbeat, but gets no entries before this wait is over.
-        backoff: "100ms 200ms 400ms ...800ms".to_owned(),
+        backoff: Some("100ms 200ms 400ms ...800ms".to_owned()),
         ..openraft::Config::default()
     };
     config.validate().map(Arc::new).map_err(|error| StartError::Settings(error.to_string()))

@@ -5,18 +5,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use firstcome_storage::codec;
 use firstcome_storage::order_archive::OrderFiles;
 use futures_util::StreamExt;
-use futures_util::stream::BoxStream;
-use openraft::errors::Fatal;
+use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::{TransferLeaderRequest, VoteRequest};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use crate::core::Core;
 use crate::format::stored::{Vote, log_id, raft_log_id};
-use crate::format::type_config::{AppendRequest, AppendResult, TypeConfig};
-use crate::format::types::LogId;
+use crate::format::type_config::{AppendRequest, TypeConfig};
 use crate::interface::result::{Failure, FailureReason};
 use crate::membership::{admin, bootstrap};
 use crate::monitor::{hash_check, report};
@@ -27,7 +24,7 @@ use crate::network::protocol::{
     AdminRequest, AppendReply, BootstrapReply, BootstrapRequest, Channel, Hello, PeerError,
     Request, Response, SnapshotHeader, VoteReply, Welcome,
 };
-use crate::network::stale_leader::{drop_later_commit, refuse_later_snapshot};
+use crate::network::stale_leader::refuse_later_snapshot;
 use crate::network::stream::{Connection, FrameReader, FrameWriter};
 use crate::network::{HELLO_MAX, accept_hello};
 use crate::read_index;
@@ -202,16 +199,14 @@ async fn serve_append(
 ) -> io::Result<()> {
     let (tx, rx) = mpsc::channel::<AppendRequest>(APPENDS_MAX);
     let room = &Semaphore::new(usize::try_from(APPENDS_BYTES_MAX).map_err(io::Error::other)?);
-    // What each append is, in the same order.
+    // The room that each append takes, in the same order.
     let (due, mut next_due) = mpsc::unbounded_channel();
     let reading = async move {
-        while let Some(mut append) = reader.read::<AppendRequest>().await? {
-            drop_later_commit(&mut append);
-            let heartbeat = append.entries.is_empty().then(|| Heartbeat::of(&append));
+        while let Some(append) = reader.read::<AppendRequest>().await? {
             let bytes: usize = append.entries.iter().map(|entry| entry.bytes().len()).sum();
             let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(APPENDS_BYTES_MAX);
             let taken = room.acquire_many(bytes).await;
-            if due.send((heartbeat, taken)).is_err() || tx.send(append).await.is_err() {
+            if due.send(taken).is_err() || tx.send(append).await.is_err() {
                 break;
             }
         }
@@ -221,15 +216,10 @@ async fn serve_append(
         let request = rx.recv().await?;
         Some((request, rx))
     });
-    let all = Box::pin(core.raft.stream_append(requests));
-    let mut results = AppendResults { core, all, late: 0 };
+    let mut results = Box::pin(core.raft.stream_append(requests));
     let responding = async {
-        while let Some((heartbeat, _taken)) = next_due.recv().await {
-            let result = match heartbeat {
-                Some(heartbeat) => results.of_heartbeat(heartbeat).await,
-                None => results.next().await,
-            };
-            let (answer, goes_on) = match result {
+        while let Some(_taken) = next_due.recv().await {
+            let (answer, goes_on) = match results.next().await {
                 Some(Ok(result)) => {
                     let goes_on = result.is_ok();
                     if goes_on {
@@ -254,59 +244,6 @@ async fn serve_append(
             // The leader closed the connection: it does not wait for the remaining responses.
             Ok(())
         }
-    }
-}
-
-/// An append without entries.
-struct Heartbeat {
-    /// The vote of its leader, encoded.
-    vote: Vec<u8>,
-    prev: Option<LogId>,
-}
-
-impl Heartbeat {
-    fn of(append: &AppendRequest) -> Self {
-        Self { vote: codec::encode(&Vote::from(&append.vote)), prev: append.prev_log_id }
-    }
-}
-
-type AppendOutcome = Result<AppendResult, Fatal<TypeConfig>>;
-
-/// openraft's responses to the appends of one connection.
-struct AppendResults<'r> {
-    core: &'r Core,
-    all: BoxStream<'r, AppendOutcome>,
-    /// Heartbeats that were answered before openraft had responded.
-    late: u32,
-}
-
-impl AppendResults<'_> {
-    /// The next response that nobody has been told in advance. Safe to cancel.
-    async fn next(&mut self) -> Option<AppendOutcome> {
-        loop {
-            let result = self.all.next().await?;
-            self.core.leadership.record_log_progress();
-            if self.late == 0 || !matches!(result, Ok(Ok(_))) {
-                return Some(result);
-            }
-            self.late -= 1;
-        }
-    }
-
-    /// The response to a heartbeat. openraft responds once everything before it is durable. A leader
-    /// whose followers have slow disks would lose its majority that way, so it is told sooner that
-    /// this node follows it. The vote that says so is durable, and nothing else is promised.
-    async fn of_heartbeat(&mut self, sent: Heartbeat) -> Option<AppendOutcome> {
-        let (core, wait) = (self.core, self.core.options.heartbeat / 4);
-        if let Ok(result) = tokio::time::timeout(wait, self.next()).await {
-            return result;
-        }
-        let follows = core.log.vote().is_some_and(|vote| vote == sent.vote);
-        if !follows || !core.leadership.may_answer_early() {
-            return self.next().await;
-        }
-        self.late += 1;
-        Some(Ok(Ok(sent.prev)))
     }
 }
 
@@ -394,8 +331,11 @@ async fn handle_request(core: &Arc<Core>, request: Request) -> Response {
             Response::Failed(PeerError::Unknown)
         }
         Request::Vote(r) => {
-            let mut rpc = VoteRequest::new(r.vote.into_raft(), raft_log_id(r.last));
-            rpc.leadership_transfer = r.transfer;
+            let mut rpc = VoteRequest::<TypeConfig>::new(r.vote.into_raft(), raft_log_id(r.last));
+            // The request does not name the leader that handed over: it is the one of the term before.
+            let own = core.leadership.metrics().borrow_watched().vote;
+            let is_next = rpc.vote.leader_id.term == own.leader_id.term + 1;
+            rpc.leadership_transfer_from = (r.transfer && is_next).then_some(own);
             let reply =
                 if r.pre { core.raft.pre_vote(rpc).await } else { core.raft.vote(rpc).await };
             match reply {

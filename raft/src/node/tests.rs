@@ -270,10 +270,7 @@ async fn a_repeat_is_not_answered_early_while_the_first_copy_is_under_way() {
     node.shutdown().await;
 }
 
-/// Story: openraft takes no writes while a transfer is under way and does not give up by itself;
-/// a target that accepted and did nothing stopped the sale. The vote that then ended
-/// leadership named the target, and a target that woke up as the leader of an older term took it
-/// for its own and led on (found by simulation, seed 2399).
+/// No writes are taken during a transfer, so one whose target accepts and does nothing has to end.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_transfer_that_nobody_takes_does_not_stop_the_leader() {
     let (_folder, node, idle) = with_idle_voter(Arc::default()).await;

@@ -125,14 +125,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
         start: u64,
         end: u64,
     ) -> io::Result<Vec<entry::Entry>> {
-        let entries = self.entries(start, end, READ_BYTES_MAX)?;
-        // The log may have been purged meanwhile. openraft takes none for a heartbeat and asks again;
-        // later ones it would send as if they followed (openraft#1795).
-        if entries.first().is_some_and(|first| first.log_id.index != start) {
-            tracing::warn!(start, "log entries that were asked for are purged");
-            return Ok(Vec::new());
-        }
-        Ok(entries)
+        self.entries(start, end, READ_BYTES_MAX)
     }
 }
 
@@ -234,23 +227,6 @@ mod tests {
         let mut store = LogStore::new(log, fatal.clone(), Arc::default());
         assert!(store.try_get_log_entries(0..1).await.is_err());
         fatal.first().expect("the node ends")
-    }
-
-    /// Story: openraft would send what is left as if it followed (openraft#1795).
-    #[tokio::test]
-    async fn entries_behind_a_purged_one_are_not_given_for_it() {
-        let folder = tempfile::tempdir().unwrap();
-        let log = log(&folder);
-        let entry = |index| {
-            let log_id = LogId { leader_id: LeaderId { term: 1, node_id: 1 }, index };
-            let bytes = entry::Entry::new(log_id, Payload::Blank).bytes().clone();
-            Entry { index, bytes }
-        };
-        log.append((0..3).map(entry).collect(), Box::new(|_| ()));
-        log.purge(Mark { index: 0, bytes: Bytes::new() }, Box::new(|_| ()));
-        let mut store = LogStore::new(log, FatalErrorSlot::default(), Arc::default());
-        assert_eq!(store.limited_get_log_entries(1, 3).await.unwrap().len(), 2);
-        assert!(store.limited_get_log_entries(0, 3).await.unwrap().is_empty());
     }
 
     #[tokio::test]

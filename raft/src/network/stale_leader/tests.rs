@@ -3,7 +3,6 @@
 use std::future::pending;
 
 use firstcome_storage::DataDir;
-use futures_util::{StreamExt as _, stream};
 use openraft::entry::RaftEntry as _;
 use openraft::network::{RPCOption, RaftNetworkV2 as _};
 use tempfile::TempDir;
@@ -11,10 +10,10 @@ use tempfile::TempDir;
 use super::*;
 use crate::Node;
 use crate::format::entry::Entry;
-use crate::format::types::{LeaderId, Payload, StoredMembership};
+use crate::format::type_config::AppendRequest;
+use crate::format::types::{LeaderId, LogId, Payload, StoredMembership, Vote};
 use crate::interface::application::Idle;
-use crate::network::handshake::Handshake;
-use crate::network::protocol::{AppendReply, Channel, Welcome};
+use crate::network::protocol::{AppendReply, Channel};
 use crate::network::stream::Connection;
 use crate::network::tests::{dialer, network_to};
 use crate::node::stub::{self, DEADLINE};
@@ -46,33 +45,6 @@ async fn follower(channel: Channel) -> (TempDir, Node, Connection) {
     let dialer = dialer(stub::identity().cluster_uuid);
     let connection = dialer.open(1, "n1", &address, channel).await.unwrap();
     (folder, node, connection)
-}
-
-#[tokio::test]
-async fn a_later_leaders_commit_index_is_not_sent() {
-    // A term can have several leaders, ordered by node id.
-    let (earlier, own) = (log_id(4, 3, 7), log_id(5, 2, 8));
-    let commits = [log_id(6, 1, 9), earlier, own, log_id(5, 3, 9), log_id(7, 2, 9)];
-    let mut listener = stub::listener().await;
-    let mut network = network_to(listener.address()).await;
-    let sending = async {
-        let appends = stream::iter(commits.map(|commit| append(5, Some(own), &[], commit)));
-        network.stream_append(appends, RPCOption::new(DEADLINE)).await.unwrap().count().await
-    };
-    let receiving = async {
-        let (mut reader, mut writer) = listener.accept().await;
-        stub::read_hello(&mut reader).await.unwrap();
-        writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await.unwrap();
-        let mut received = Vec::new();
-        for _ in commits {
-            let append: AppendRequest = reader.expect(DEADLINE).await.unwrap();
-            stub::acknowledge(&mut writer, &append).await.unwrap();
-            received.push(append.leader_commit);
-        }
-        received
-    };
-    let (_, received) = tokio::join!(sending, receiving);
-    assert_eq!(received, [None, Some(earlier), Some(own), None, None]);
 }
 
 /// Story: the follower committed and applied an entry that the later leader had overwritten.
