@@ -11,9 +11,9 @@
 //! | Module | Job |
 //! |---|---|
 //! | `node` | the public handle, the peer server, log compaction |
-//! | `election` | fast failover; keeps nodes with a bad clock or disk from leading |
+//! | `election` | fast failover; keeps nodes with a bad clock, disk or network from leading |
 //! | `membership` | bootstrap, membership changes, leadership transfer |
-//! | `monitor` | cluster status, metrics, state hash checks |
+//! | `monitor` | links and progress, cluster status, metrics, state hash checks |
 //! | `write` | proposing and forwarding commands |
 //! | `read_index` | linearizable reads |
 //! | `recovery` | archives, restore from a backup, recovery from a lost quorum |
@@ -50,6 +50,7 @@ pub use interface::status::{
     self, ApplicationStatus, CertificateInfo, CertificateStore, CertificateUsage, ClusterStatus,
     Member, MemberRole, NodeHash, NodeReport, OrderArchiveStatus, TlsReport,
 };
+pub use interface::vitals::{LeaderChange, Link, LinkState, Vitals};
 pub use network::certificate::NodeCertificate;
 #[doc(hidden)]
 pub use network::fuzz;

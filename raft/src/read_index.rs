@@ -17,8 +17,14 @@ use crate::injection::seeded;
 use crate::interface::result::{Failure, FailureReason, not_executed};
 use crate::network::protocol::{PeerError, Request, Response};
 
-/// How long a reader waits for a leader and its majority.
-const ROUND_MAX: Duration = Duration::from_millis(1500);
+/// How long a reader waits for a leader and its majority: long enough for a failover.
+const ROUND_MAX: Duration = Duration::from_secs(3);
+
+/// How long it waits for a leader if this node reaches no majority.
+const LEADER_WAIT_MAX: Duration = Duration::from_millis(750);
+
+/// The pause before a reader asks again.
+const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 /// Makes sure that reads from now on see everything decided before the call.
 pub(crate) async fn linearize(core: &Arc<Core>) -> Result<Revision, Failure> {
@@ -47,17 +53,19 @@ pub(crate) async fn run(core: Arc<Core>, mut rounds: Rounds) {
 
 async fn confirmed_index(core: &Arc<Core>) -> Result<u64, Failure> {
     loop {
-        let Some(leader) = core.leadership.wait_leader(ROUND_MAX / 2).await else {
-            return Err(not_executed(FailureReason::NoQuorum));
-        };
-        let answer = if leader == core.id() {
-            local_index(core).await
-        } else {
-            ask_leader(core, leader).await
+        let answer = match core.leadership.wait_leader(LEADER_WAIT_MAX).await {
+            Some(leader) => tokio::select! {
+                biased;
+                answer = ask(core, leader) => answer,
+                () = core.leadership.replaced(leader) => continue,
+            },
+            None => Err(PeerError::NoQuorum),
         };
         match answer {
             Ok(index) => return Ok(index),
-            Err(PeerError::NotLeader) => tokio::time::sleep(Duration::from_millis(20)).await,
+            Err(failed) if failed == PeerError::NotLeader || core.leadership.is_connected() => {
+                tokio::time::sleep(RETRY_PAUSE).await;
+            }
             Err(_) => return Err(not_executed(FailureReason::NoQuorum)),
         }
     }
@@ -74,10 +82,13 @@ pub(crate) async fn local_index(core: &Core) -> Result<u64, PeerError> {
     }
 }
 
-async fn ask_leader(core: &Core, leader: u64) -> Result<u64, PeerError> {
+async fn ask(core: &Core, leader: u64) -> Result<u64, PeerError> {
+    if leader == core.id() {
+        return local_index(core).await;
+    }
     let Some(address) = core.leadership.address(leader) else { return Err(PeerError::NotLeader) };
     let control = core.pool.control(leader, &address);
-    match control.call(Request::ReadIndex, core.options.rpc_timeout).await {
+    match control.call(Request::ReadIndex, ROUND_MAX).await {
         Ok(Response::ReadIndex(index)) => Ok(index),
         Ok(Response::Failed(failed)) => Err(failed),
         Ok(_) | Err(_) => Err(PeerError::NotLeader),

@@ -1,20 +1,26 @@
 //! Leader tracking: which node leads, and whether it has a quorum, as seen from this node.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use firstcome_domain::Millis;
 use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver;
 use openraft::type_config::alias::WatchReceiverOf;
 use parking_lot::Mutex;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 
 use crate::format::type_config::{Metrics, ServerMetrics, TypeConfig};
 use crate::format::types::Address;
+use crate::interface::vitals::LeaderChange;
 use crate::store::state_machine::Raft;
 
 /// How often a caller without a leader looks again.
 const LEADER_POLL: Duration = Duration::from_millis(20);
+
+/// How many changes of leader a node remembers.
+const CHANGES_KEPT: usize = 10;
 
 /// What openraft says about leaders and members, and what this node heard itself.
 pub(crate) struct Leadership {
@@ -22,7 +28,7 @@ pub(crate) struct Leadership {
     /// Two election timeouts: by then a majority that cannot hear a leader has elected another.
     silence_max: Duration,
     metrics: WatchReceiverOf<TypeConfig, Metrics>,
-    /// The part of the metrics that changes only with leaders and members.
+    /// The part of the metrics that is about leaders and members.
     server: WatchReceiverOf<TypeConfig, ServerMetrics>,
     /// Kept here, because openraft counts them anew each time.
     voters: AtomicUsize,
@@ -30,6 +36,15 @@ pub(crate) struct Leadership {
     heard_leader: Mutex<Option<Instant>>,
     /// When this node last took its leader for dead.
     lease_ended: Mutex<Option<Instant>>,
+    /// The latest leader. Unlike openraft's metrics, it does not wake its readers with each append.
+    latest: watch::Sender<Option<u64>>,
+    history: Mutex<VecDeque<LeaderChange>>,
+    /// The term of the last leader that began to hand over.
+    transferred_term: Mutex<Option<u64>>,
+    /// See [`crate::election::give_way`].
+    has_given_way: AtomicBool,
+    /// Whether this node has sound links to a majority.
+    is_connected: AtomicBool,
     /// Notified when an append connection of a leader ends.
     pub(crate) disconnected: Notify,
 }
@@ -45,6 +60,11 @@ impl Leadership {
             voters: AtomicUsize::new(usize::MAX),
             heard_leader: Mutex::new(None),
             lease_ended: Mutex::new(None),
+            latest: watch::Sender::new(None),
+            history: Mutex::default(),
+            transferred_term: Mutex::new(None),
+            has_given_way: AtomicBool::new(false),
+            is_connected: AtomicBool::new(true),
             disconnected: Notify::new(),
         }
     }
@@ -76,6 +96,60 @@ impl Leadership {
         lease_ended.zip(heard).is_some_and(|(lease_ended, heard)| {
             heard > lease_ended && heard.elapsed() < self.silence_max / 2
         })
+    }
+
+    /// Notes that the leader of this term hands over.
+    pub(crate) fn record_transfer(&self, term: u64) {
+        *self.transferred_term.lock() = Some(term);
+    }
+
+    /// Notes a new leader. The first one that a node sees is no change.
+    pub(crate) fn record_leader(&self, id: u64, term: u64, name: String, at: Millis) {
+        if self.latest.send_replace(Some(id)).is_some() {
+            let is_transfer = self.transferred_term.lock().is_some_and(|from| from + 1 == term);
+            let mut history = self.history.lock();
+            if history.len() == CHANGES_KEPT {
+                history.pop_front();
+            }
+            history.push_back(LeaderChange { at, leader: name, term, is_transfer });
+        }
+    }
+
+    /// The latest changes of leader, the oldest first.
+    pub(crate) fn history(&self) -> Vec<LeaderChange> {
+        self.history.lock().iter().cloned().collect()
+    }
+
+    /// Resolves once another node than `leader` leads.
+    pub(crate) async fn replaced(&self, leader: u64) {
+        let mut latest = self.latest.subscribe();
+        // It may not have heard of `leader` yet, so openraft's word decides.
+        while self.server.borrow_watched().current_leader.is_none_or(|id| id == leader) {
+            latest.changed().await.expect("the sender is a field of self");
+        }
+    }
+
+    pub(crate) fn has_given_way(&self) -> bool {
+        self.has_given_way.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_given_way(&self, has_given_way: bool) {
+        self.has_given_way.store(has_given_way, Ordering::Relaxed);
+    }
+
+    /// Whether this node has sound links to a majority. If so, a leader that is missing will soon be
+    /// elected, and is worth waiting for.
+    pub(crate) fn is_connected(&self) -> bool {
+        self.is_connected.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_connected(&self, is_connected: bool) {
+        self.is_connected.store(is_connected, Ordering::Relaxed);
+    }
+
+    /// Whether this node leads, and is the only voter.
+    pub(crate) fn leads_alone(&self) -> bool {
+        self.is_leader() && self.voters.load(Ordering::Relaxed) <= 1
     }
 
     /// Notes how many voters there are.

@@ -9,10 +9,12 @@ pub(crate) mod files;
 pub(crate) mod health;
 pub(crate) mod in_flight;
 pub(crate) mod leadership;
+pub(crate) mod links;
 pub(crate) mod log_archive;
 pub mod options;
 pub(crate) mod order_archive;
 pub(crate) mod outage;
+pub(crate) mod progress;
 pub(crate) mod read_queue;
 
 use std::sync::Arc;
@@ -34,10 +36,12 @@ use self::disk_space::DiskSpace;
 use self::health::Health;
 use self::in_flight::InFlightKeys;
 use self::leadership::Leadership;
+use self::links::Links;
 use self::log_archive::LogArchive;
 use self::options::Options;
 use self::order_archive::OrderArchive;
 use self::outage::Outage;
+use self::progress::Progress;
 use self::read_queue::ReadQueue;
 use crate::format::stored;
 use crate::format::types::StoredMembership;
@@ -72,6 +76,8 @@ pub(crate) struct Core {
     pub(crate) admission: Arc<Admission>,
     pub(crate) in_flight: InFlightKeys,
     pub(crate) leadership: Leadership,
+    pub(crate) links: Links,
+    pub(crate) progress: Progress,
     pub(crate) read_queue: ReadQueue,
     pub(crate) clock: Clock,
     pub(crate) started: Instant,
@@ -99,6 +105,16 @@ impl Core {
     /// The members as of the newest entry in this node's log.
     pub(crate) fn membership(&self) -> Arc<StoredMembership> {
         Arc::clone(&self.leadership.metrics().borrow_watched().membership_config)
+    }
+
+    /// Whether this node stands for election.
+    pub(crate) fn may_lead(&self) -> bool {
+        self.clock.is_fit() && !self.leadership.has_given_way()
+    }
+
+    /// Tells openraft what [`Self::may_lead`] says now.
+    pub(crate) fn update_candidacy(&self) {
+        self.raft.runtime_config().elect(self.may_lead());
     }
 
     /// Asks another member on its control connection; `None` without a response in time.

@@ -205,4 +205,10 @@ impl Options {
             idle_threads: None,
         }
     }
+
+    /// How long a link may be silent, or a leader stand still, before that counts as a fault: longer
+    /// than TCP needs to get over a lost packet between distant hosts.
+    pub(crate) fn patience(&self) -> Duration {
+        (self.election_max * 5 / 2).max(Duration::from_secs(2))
+    }
 }

@@ -35,7 +35,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             sorted.sort_unstable();
             let median = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
             core.clock.record_skew(fit, -median);
-            core.raft.runtime_config().elect(fit);
+            core.update_candidacy();
             if fit {
                 note_log_time(&core, max_ms);
             }

@@ -44,7 +44,7 @@ async fn check(core: &Core) -> Option<()> {
     drop(core.raft.handle_transfer_leader(TransferLeaderRequest::new(vote, NOBODY, None)).await);
     // The others need a moment to find out too. Taking turns avoids a split vote.
     tokio::time::sleep(heartbeat / 2 + heartbeat * u32::try_from(turn).ok()?).await;
-    if current_vote() == vote && core.clock.is_fit() {
+    if current_vote() == vote && core.may_lead() {
         drop(core.raft.trigger().elect(true).await);
     }
     Some(())

@@ -5,3 +5,4 @@ pub(crate) mod fatal;
 pub(crate) mod plan;
 pub(crate) mod result;
 pub mod status;
+pub(crate) mod vitals;

@@ -50,7 +50,7 @@ impl MembershipChange {
 pub struct Quorum {
     /// All of them.
     pub voters: usize,
-    /// Those that answer, keep up and are not drained: a drained one is about to be stopped.
+    /// Those that answer, are ready, keep up and are not drained: a drained one is about to be stopped.
     pub available: usize,
 }
 
@@ -156,6 +156,9 @@ impl ClusterStatus {
                  has caught up"
             ));
         }
+        if member.is_unready() {
+            return Err(format!("{name} is not ready: wait until it has caught up"));
+        }
         Ok(())
     }
 
@@ -172,10 +175,16 @@ impl ClusterStatus {
     fn count(&self, change: Option<MembershipChange>) -> Quorum {
         use MembershipChange::{Drain, Undrain};
         let voters = self.voters(change);
-        let available = voters.clone().filter(|member| match change {
-            Some(Drain(id)) if id == member.id => false,
-            Some(Undrain(id)) if id == member.id => true,
-            _ => !member.is_behind() && member.report.as_ref().is_some_and(|it| !it.is_drained),
+        // Without a leader nobody is ready, and it matters who could elect one.
+        let has_ready = self.members.iter().any(|it| it.is_reachable() && !it.is_unready());
+        let available = voters.clone().filter(|member| {
+            let is_drained = match change {
+                Some(Drain(id)) if id == member.id => true,
+                Some(Undrain(id)) if id == member.id => false,
+                _ => member.report.as_ref().is_some_and(|it| it.is_drained),
+            };
+            let lags = member.is_behind() || (has_ready && member.is_unready());
+            member.is_reachable() && !lags && !is_drained
         });
         Quorum { voters: voters.count(), available: available.count() }
     }
@@ -186,15 +195,17 @@ mod tests {
     use super::MembershipChange::{Demote, Drain, Promote, Remove, Replace, Undrain};
     use super::*;
     use crate::interface::status::{NodeReport, OrderArchiveStatus};
+    use crate::interface::vitals::Vitals;
 
     /// Members from id 1 on, which leads: `V` is a voter, `D` a drained one, `x` a dead one, `s` a
-    /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive, `E` such a voter.
+    /// slow one; `L` is a learner, `b` one that is behind, `e` one without the order archive, `E` such a voter;
+    /// `U` is a voter that is not ready, `u` such a learner.
     #[track_caller]
     fn check(members: &str, change: MembershipChange, expected: &str) {
         let members = (1..).zip(members.chars()).map(|(id, kind)| Member {
             id,
             name: format!("n{id}"),
-            role: if "Lbe".contains(kind) { MemberRole::Learner } else { MemberRole::Voter },
+            role: if "Lbeu".contains(kind) { MemberRole::Learner } else { MemberRole::Voter },
             report: (kind != 'x').then(|| NodeReport {
                 last: if kind == 'b' { 0 } else { 1001 },
                 order_archive: OrderArchiveStatus {
@@ -205,6 +216,7 @@ mod tests {
                 is_drained: kind == 'D',
                 ..NodeReport::default()
             }),
+            vitals: "Uu".contains(kind).then(Vitals::default),
             lag: (kind == 's').then_some(10_001),
             ..Member::default()
         });
@@ -232,6 +244,17 @@ mod tests {
         check("VVs", Drain(2), refused);
         check("VDxL", Remove(4), "1 of 3");
         check("DDx", Undrain(1), "1 of 3");
+    }
+
+    /// Story: a node that was 6000 orders behind counted, so `drain` let another one be stopped.
+    #[test]
+    fn a_member_that_is_not_ready_does_not_count() {
+        let refused = "this would leave no majority: 1 of";
+        check("VVU", Drain(2), refused);
+        check("VVU", Remove(2), refused);
+        check("VVU", Drain(3), "2 of 3");
+        check("VVU", Undrain(3), "2 of 3");
+        check("VVVu", Promote(4), "n4 is not ready");
     }
 
     #[test]

@@ -6,6 +6,8 @@ use std::time::Duration;
 use firstcome_domain::Millis;
 use serde::{Deserialize, Serialize};
 
+use crate::interface::vitals::{LeaderChange, Link, Vitals};
+
 /// What a member may do.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum MemberRole {
@@ -35,6 +37,8 @@ pub struct Member {
     pub last_contact: Option<Duration>,
     /// What it says about itself; `None` if it did not answer or was not asked.
     pub report: Option<NodeReport>,
+    /// Its progress and links; `None` if nothing was heard of it lately, or its release tells none.
+    pub vitals: Option<Vitals>,
     /// Why this node and the member last refused each other, if they have not talked since.
     pub refusal: Option<String>,
 }
@@ -46,6 +50,11 @@ impl Member {
     /// Whether it has to catch up before the cluster can rely on it.
     pub fn is_behind(&self) -> bool {
         self.lag.is_some_and(|lag| lag > LAG_MAX)
+    }
+
+    /// Whether it answers, but says that it reaches no leader that commits, or has not caught up.
+    pub fn is_unready(&self) -> bool {
+        self.is_reachable() && self.vitals.as_ref().is_some_and(|vitals| !vitals.is_ready)
     }
 
     /// Whether it was asked and answered.
@@ -233,6 +242,18 @@ pub struct ClusterStatus {
     pub warnings: Vec<String>,
     /// All members, by id.
     pub members: Vec<Member>,
+    /// The latest that this node has seen, the oldest first.
+    pub leader_changes: Vec<LeaderChange>,
+}
+
+impl ClusterStatus {
+    /// Every link that is known: the caller, the member that it calls, and how that goes.
+    pub fn links(&self) -> impl Iterator<Item = (&Member, &Member, &Link)> + Clone {
+        self.members.iter().flat_map(|from| {
+            let link = |to: &Member| from.vitals.as_ref()?.links.get(&to.id);
+            self.members.iter().filter_map(move |to| Some((from, to, link(to)?)))
+        })
+    }
 }
 
 /// State hash of one node at one revision.

@@ -88,7 +88,7 @@ async fn forward(core: &Core, leader: u64, request: AdminRequest) -> Result<u64,
         Ok(Response::Admin(value)) => Ok(value),
         Ok(Response::Failed(failed)) => Err(failed),
         Ok(_) | Err(CallError::Lost) => Err(PeerError::Unknown),
-        Err(CallError::NotSent) => Err(PeerError::NotLeader),
+        Err(CallError::NotSent | CallError::Unsupported) => Err(PeerError::NotLeader),
     }
 }
 
@@ -364,7 +364,8 @@ async fn try_each_member(
     Err(PeerError::NotLeader)
 }
 
-fn matched(core: &Core, id: u64) -> Option<u64> {
+/// The last index that a member has acknowledged to this leader.
+pub(crate) fn matched(core: &Core, id: u64) -> Option<u64> {
     let metrics = core.leadership.metrics().borrow_watched();
     let replication = metrics.replication.as_ref()?;
     replication.get(&id)?.as_ref().map(|log_id| log_id.index)
@@ -374,7 +375,7 @@ fn matched(core: &Core, id: u64) -> Option<u64> {
 async fn apply(core: &Arc<Core>, wanted: MembershipChange) -> Result<(), PeerError> {
     let _turn = core.membership_lock.try_lock().map_err(|_| rejected(BUSY))?;
     let seen = require_uniform_config(core.membership())?;
-    let status = report::status(core, false).await.map_err(|_| PeerError::NoQuorum)?;
+    let status = report::settled(core).await.map_err(|_| PeerError::NoQuorum)?;
     status.plan(wanted).map_err(PeerError::Rejected)?;
     let (gone, new) = match wanted {
         MembershipChange::Drain(id) => return drain(core, id, true).await,
@@ -427,7 +428,10 @@ async fn why_ineligible(core: &Core, id: u64) -> Option<String> {
     let Some(report) = report::of_member(core, id).await else {
         return Some(format!("member {id} does not answer within {} ms", STATUS_MAX.as_millis()));
     };
-    if report.is_drained {
+    let (seen, topology) = (core.membership(), core.links.topology(core.id()));
+    if !topology.has_majority(id, seen.membership().get_joint_config(), None) {
+        Some(format!("member {id} lacks sound links to a majority; `firstcome doctor` says which"))
+    } else if report.is_drained {
         Some(format!("member {id} is drained"))
     } else if report.is_disk_low {
         let free_mib = report.disk_free_bytes >> 20;
@@ -473,7 +477,7 @@ pub(crate) async fn transfer_leadership(
             if why.is_empty() { "no other voter is in sync".to_owned() } else { why.join("; ") };
         return Err(rejected(why));
     };
-    core.raft.trigger().transfer_leader(target).await.map_err(|_| PeerError::Unknown)?;
+    begin_transfer(core, target).await?;
     let mut metrics = core.leadership.metrics().clone();
     let moved = async {
         loop {
@@ -490,6 +494,13 @@ pub(crate) async fn transfer_leadership(
         Ok(false) => Err(PeerError::Unknown),
         Err(_) => Err(rejected(format!("member {target} did not take over in time"))),
     }
+}
+
+/// Asks `target` to take over. If it does not within an election timeout, there is an election.
+pub(crate) async fn begin_transfer(core: &Core, target: u64) -> Result<(), PeerError> {
+    let term = core.leadership.metrics().borrow_watched().current_term;
+    core.leadership.record_transfer(term);
+    core.raft.trigger().transfer_leader(target).await.map_err(|_| PeerError::Unknown)
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Prometheus metrics of consensus and storage.
 
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver;
@@ -55,6 +56,13 @@ fn leadership(core: &Core, registry: &mut Registry) {
     }
     let help = "Log entries that a member does not have yet; the leader knows";
     registry.register("raft_peer_lag_entries", help, lags);
+    let round_trips = Family::<[_; 1], Gauge<f64, AtomicU64>>::default();
+    for (id, link) in core.links.own() {
+        if let Some((member, time)) = metrics.membership_config.get_node(&id).zip(link.round_trip) {
+            round_trips.get_or_create(&[("peer", member.name.clone())]).set(time.as_secs_f64());
+        }
+    }
+    registry.register("peer_round_trip_seconds", "Time of a ping to a member", round_trips);
     let help = "Snapshots that this node began to send";
     registry.register("snapshots_sent", help, core.transfers.sent.clone());
     let help = "Questions to a majority for linearizable reads";

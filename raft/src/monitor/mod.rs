@@ -2,4 +2,6 @@
 
 pub(crate) mod hash_check;
 pub(crate) mod metrics;
+pub(crate) mod pings;
+pub(crate) mod progress;
 pub(crate) mod report;

@@ -10,12 +10,19 @@ use openraft::async_runtime::WatchReceiver as _;
 
 use crate::core::Core;
 use crate::core::files;
+use crate::format::types::Address;
 use crate::interface::result::{Failure, FailureReason, not_executed};
 use crate::interface::status::{ClusterStatus, Member, MemberRole, NodeReport};
+use crate::interface::vitals::Vitals;
+use crate::monitor::pings;
 use crate::network::protocol::{Request, Response};
 
-/// Timeout of one status request to a member.
+/// Timeout of one status request to a member, on top of the round trip.
 pub(crate) const STATUS_MAX: Duration = Duration::from_millis(500);
+
+/// How long a plan waits for members that are about to be ready, and how often it looks.
+const SETTLE_MAX: Duration = Duration::from_secs(2);
+const SETTLE_PERIOD: Duration = Duration::from_millis(50);
 
 /// How long a member may take to read its certificates.
 const RELOAD_MAX: Duration = Duration::from_secs(3);
@@ -62,10 +69,25 @@ pub(crate) async fn of_member(core: &Core, id: u64) -> Option<NodeReport> {
     if id == core.id() {
         return Some(local(core));
     }
-    match core.call(id, Request::Status, STATUS_MAX).await? {
+    match core.call(id, Request::Status, status_timeout(core)).await? {
         Response::Status(report) => Some(*report),
         _ => None,
     }
+}
+
+fn status_timeout(core: &Core) -> Duration {
+    STATUS_MAX + core.links.longest_round_trip()
+}
+
+/// The vitals of a member: as it tells them now if it is asked, or else as it did lately.
+async fn vitals(core: &Core, id: u64, address: &Address, is_asked: bool) -> Option<Vitals> {
+    if id == core.id() {
+        return Some(core.vitals());
+    }
+    if is_asked {
+        pings::ping(core, id, &core.pool.control(id, address), &[], status_timeout(core)).await;
+    }
+    core.links.vitals(id)
 }
 
 /// How this node is once it has read its certificates again.
@@ -100,21 +122,34 @@ pub(crate) async fn status(core: &Core, is_local: bool) -> Result<ClusterStatus,
     Ok(poll_members(core, is_local).await)
 }
 
-/// The same, with or without a leader.
+/// The status to plan a change on. A member that was just added or started gets a moment to catch up.
+pub(crate) async fn settled(core: &Core) -> Result<ClusterStatus, Failure> {
+    let end = tokio::time::Instant::now() + SETTLE_MAX;
+    loop {
+        let status = status(core, false).await?;
+        if !status.members.iter().any(Member::is_unready) || tokio::time::Instant::now() >= end {
+            return Ok(status);
+        }
+        tokio::time::sleep(SETTLE_PERIOD).await;
+    }
+}
+
+/// The cluster as this node sees it, with or without a leader.
 pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
     let seen = core.membership();
     let (leader_id, revision) = (core.leadership.leader(), core.applied.get());
     let term = core.leadership.metrics().borrow_watched().current_term;
     let reports = join_all(seen.nodes().map(|(id, _)| async move {
         if is_local && *id != core.id() { None } else { of_member(core, *id).await }
-    }))
-    .await;
+    }));
+    let vitals = join_all(seen.nodes().map(|(id, node)| vitals(core, *id, node, !is_local)));
+    let (reports, vitals) = tokio::join!(reports, vitals);
     let head = reports.iter().flatten().map(|report| report.last).max().unwrap_or(0);
     let voters: BTreeSet<u64> = seen.voter_ids().collect();
     let members: Vec<Member> = seen
         .nodes()
-        .zip(&reports)
-        .map(|((id, node), report)| Member {
+        .zip(reports.iter().zip(vitals))
+        .map(|((id, node), (report, vitals))| Member {
             id: *id,
             name: node.name.clone(),
             api: node.api.clone(),
@@ -123,10 +158,12 @@ pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
             lag: report.as_ref().map(|report| head.saturating_sub(report.applied)),
             last_contact: reports.iter().flatten().filter_map(|by| by.heard.get(id)).min().copied(),
             report: report.clone(),
+            vitals,
             refusal: core.pool.incompatible_peers().why(*id),
         })
         .collect();
-    let reachable = members.iter().filter(|m| m.is_reachable()).map(|m| m.id).collect();
+    let ready =
+        members.iter().filter(|m| m.is_reachable() && !m.is_unready()).map(|m| m.id).collect();
     let halves = seen.membership().get_joint_config();
     ClusterStatus {
         cluster_uuid: core.identity.cluster_uuid.clone(),
@@ -142,8 +179,9 @@ pub(crate) async fn poll_members(core: &Core, is_local: bool) -> ClusterStatus {
         restored_to: core.read(|rows| core.application.restored_to(rows)).ok().flatten(),
         ignored_ahead_ms: ignored_ahead_ms(core),
         warnings: warnings(core),
-        can_lose: if leader_id.is_some() { can_lose(halves, &reachable) } else { 0 },
+        can_lose: if leader_id.is_some() { can_lose(halves, &ready) } else { 0 },
         members,
+        leader_changes: core.leadership.history(),
     }
 }
 

@@ -1,7 +1,6 @@
-//! openraft's network client for one member: votes use the control connection, appends are
-//! pipelined over a second one, and snapshots are streamed over a third.
+//! openraft's network client for one member: votes and heartbeats use the control connection,
+//! appends are pipelined over a second one, and snapshots are streamed over a third.
 
-use std::collections::VecDeque;
 use std::future::Future;
 use std::io;
 use std::sync::Arc;
@@ -10,7 +9,7 @@ use std::time::Duration;
 use firstcome_fault::{Bug, armed};
 use futures_util::future::BoxFuture;
 use futures_util::stream::BoxStream;
-use futures_util::{Stream, StreamExt, stream};
+use futures_util::{Stream, StreamExt, TryStreamExt as _, stream};
 use openraft::errors::{
     ErrorSource, NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,
 };
@@ -20,30 +19,21 @@ use openraft::raft::{
     VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, StorageError};
-use tokio::time::Instant;
 
 use super::Dialer;
+use super::append::{AppendStream, Pipeline};
 use super::frame::Frame as _;
 use super::pool::ConnectionPool;
 use super::rpc::CallError;
 use super::stale_leader::refuse_later_snapshot;
-use super::stream::Connection;
 use crate::format::stored;
 use crate::format::type_config::{AppendRequest, AppendResult, RpcError, TypeConfig};
 use crate::format::types::{Address, Vote};
 use crate::injection::seeded;
-use crate::network::protocol::{self, AppendReply, Channel, Request, Response, SnapshotHeader};
+use crate::network::protocol::{self, AppendHeader, Channel, Request, Response, SnapshotHeader};
 use crate::network::snapshot_transfer::SnapshotTransfers;
 use crate::store::state_machine::Snapshot;
 use crate::store::state_machine::{SnapshotData, block_in_place};
-
-/// Appends in flight on one connection.
-const PIPELINE_MAX: usize = 64;
-
-/// The most bytes of entries in one append. A slow network gets smaller ones: each has to arrive and
-/// be answered within the time of a call, and is sent again if it was not.
-const APPEND_BYTES_MAX: usize = 1 << 20;
-const APPEND_BYTES_MIN: usize = 16 << 10;
 
 /// Makes a [`PeerNetwork`] for each purpose openraft has.
 pub(crate) struct NetworkFactory {
@@ -66,9 +56,13 @@ impl RaftNetworkFactory<TypeConfig> for NetworkFactory {
             transfers: Arc::clone(&self.transfers),
             rpc_timeout: self.rpc_timeout,
             chunk_timeout: self.chunk_timeout,
-            append: None,
-            append_bytes: APPEND_BYTES_MAX,
+            pipeline: Pipeline::new(self.rpc_timeout),
+            is_for_heartbeats: false,
         }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, node: &Address) -> PeerNetwork {
+        PeerNetwork { is_for_heartbeats: true, ..self.new_client(target, node).await }
     }
 }
 
@@ -81,10 +75,8 @@ pub(crate) struct PeerNetwork {
     transfers: Arc<SnapshotTransfers>,
     rpc_timeout: Duration,
     chunk_timeout: Duration,
-    /// The idle append connection; taken while a stream runs, kept only if it ended cleanly.
-    append: Option<Connection>,
-    /// The size of an append that arrives in time.
-    append_bytes: usize,
+    pipeline: Pipeline,
+    is_for_heartbeats: bool,
 }
 
 fn unreachable(error: &io::Error) -> RpcError {
@@ -101,25 +93,30 @@ impl PeerNetwork {
         })
     }
 
-    /// The append connection: the idle one, or a new one.
-    async fn append_connection(&mut self) -> io::Result<Connection> {
-        if let Some(idle) = self.append.take() {
-            return Ok(idle);
+    fn failed(&self, error: CallError, action: RPCTypes) -> RpcError {
+        match error {
+            CallError::Lost => self.timeout(action),
+            CallError::NotSent | CallError::Unsupported => {
+                unreachable(&io::ErrorKind::NotConnected.into())
+            }
         }
-        self.dialer.open(self.target, &self.node.name, &self.node.peer, Channel::Append).await
-    }
-
-    /// An append did not arrive in time: the network may be too slow for its size.
-    fn shrink_appends(&mut self) {
-        self.append_bytes = (self.append_bytes / 4).max(APPEND_BYTES_MIN);
     }
 
     async fn call(&self, request: Request, action: RPCTypes) -> Result<Response, RpcError> {
         let control = self.pool.control(self.target, &self.node);
-        control.call(request, self.rpc_timeout).await.map_err(|error| match error {
-            CallError::NotSent => unreachable(&io::ErrorKind::NotConnected.into()),
-            CallError::Lost => self.timeout(action),
-        })
+        control.call(request, self.rpc_timeout).await.map_err(|error| self.failed(error, action))
+    }
+
+    /// `None`: the peer's release takes heartbeats only on an append connection.
+    async fn heartbeat(&self, append: &AppendRequest) -> Option<Result<AppendResult, RpcError>> {
+        let control = self.pool.control(self.target, &self.node);
+        let request = Request::Heartbeat(AppendHeader::of(append));
+        match control.call(request, self.rpc_timeout).await {
+            Ok(Response::Heartbeat(reply)) => Some(reply.into_raft().ok_or_else(unexpected)),
+            Ok(_) => Some(Err(unexpected())),
+            Err(CallError::Unsupported) => None,
+            Err(error) => Some(Err(self.failed(error, RPCTypes::AppendEntries))),
+        }
     }
 
     async fn request_vote(
@@ -207,25 +204,34 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
         Box::pin(async move {
             // Before the dial, because openraft's backoff waits in this stream.
             let Some(first) = input.next().await else { return Ok(stream::empty().boxed()) };
+            if self.is_for_heartbeats
+                && let Some(result) = self.heartbeat(&first).await
+                && (result.is_ok() || !armed(Bug::CommitWithoutQuorum))
+            {
+                return Ok(stream::iter([result]).boxed());
+            }
             let input = stream::iter([first]).chain(input);
-            let connection = match self.append_connection().await {
+            let (name, peer) = (&self.node.name, &self.node.peer);
+            let connection = match self.pipeline.idle.take() {
+                Some(idle) => Ok(idle),
+                None => self.dialer.open(self.target, name, peer, Channel::Append).await,
+            };
+            let connection = match connection {
                 Ok(connection) => connection,
                 Err(_) if armed(Bug::CommitWithoutQuorum) => {
                     return Ok(seeded::as_if_acknowledged(input));
                 }
                 Err(error) => return Err(unreachable(&error)),
             };
-            let appends = AppendStream {
-                connection: Some(connection),
-                input: Some(input),
-                rest: None,
-                sent: VecDeque::new(),
-                heard: Instant::now(),
-                peer: self,
-            };
-            let output = stream::unfold(appends, |mut appends| async move {
-                let result = appends.next().await?;
-                Some((result, appends))
+            let timeout = self.timeout(RPCTypes::AppendEntries);
+            let appends = AppendStream::new(connection, input, &mut self.pipeline);
+            let results = stream::unfold(appends, |mut appends| async move {
+                Some((appends.next().await.transpose()?, appends))
+            });
+            // openraft backs off from a peer that is unreachable, but not after one timeout.
+            let output = results.map_err(move |error| match error.kind() {
+                io::ErrorKind::TimedOut => timeout.clone(),
+                _ => unreachable(&error),
             });
             Ok(output.boxed())
         })
@@ -303,113 +309,4 @@ fn is_local(error: &io::Error) -> bool {
     error
         .get_ref()
         .is_some_and(<dyn std::error::Error + Send + Sync>::is::<firstcome_storage::Error>)
-}
-
-/// One running append stream: requests go out as they come, answers come back in order.
-struct AppendStream<'s, S> {
-    connection: Option<Connection>,
-    input: Option<S>,
-    /// What is left of an append that was too large.
-    rest: Option<AppendRequest>,
-    /// When each append was sent that is not answered yet.
-    sent: VecDeque<Instant>,
-    /// The last response.
-    heard: Instant,
-    peer: &'s mut PeerNetwork,
-}
-
-impl<S> AppendStream<'_, S>
-where
-    S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
-{
-    async fn next(&mut self) -> Option<Result<AppendResult, RpcError>> {
-        let (mut reader, mut writer) = self.connection.take()?;
-        loop {
-            let oldest = self.sent.front().copied();
-            let has_more = self.rest.is_some() || self.input.is_some();
-            let may_send = has_more && self.sent.len() < PIPELINE_MAX;
-            if oldest.is_none() && !has_more {
-                self.peer.append = Some((reader, writer));
-                return None;
-            }
-            // Those behind it only wait for their turn on the network.
-            let since = oldest.map_or_else(Instant::now, |oldest| oldest.max(self.heard));
-            let limit = since + self.peer.rpc_timeout;
-            tokio::select! {
-                biased;
-                frame = reader.read::<AppendReply>(), if oldest.is_some() => {
-                    let appended = match frame {
-                        Ok(Some(appended)) => appended,
-                        Ok(None) => {
-                            return Some(Err(unreachable(&io::ErrorKind::UnexpectedEof.into())));
-                        }
-                        Err(error) => return Some(Err(unreachable(&error))),
-                    };
-                    self.sent.pop_front();
-                    self.heard = Instant::now();
-                    if oldest.is_some_and(|at| at.elapsed() < self.peer.rpc_timeout / 8) {
-                        let larger = self.peer.append_bytes.saturating_mul(2);
-                        self.peer.append_bytes = larger.min(APPEND_BYTES_MAX);
-                    }
-                    let Some(result) = appended.into_raft() else {
-                        let stopped = io::Error::other("the peer has stopped");
-                        return Some(Err(unreachable(&stopped)));
-                    };
-                    if result.is_ok() {
-                        self.connection = Some((reader, writer));
-                    }
-                    return Some(Ok(result));
-                }
-                () = tokio::time::sleep_until(limit), if oldest.is_some() => {
-                    self.peer.shrink_appends();
-                    return Some(Err(self.peer.timeout(RPCTypes::AppendEntries)));
-                }
-                request = next_of(&mut self.rest, &mut self.input), if may_send => {
-                    let Some(mut request) = request else {
-                        self.input = None;
-                        continue;
-                    };
-                    self.rest = split_append(&mut request, self.peer.append_bytes);
-                    let written = writer.write_within(&request, self.peer.rpc_timeout).await;
-                    if let Err(error) = written {
-                        self.peer.shrink_appends();
-                        return Some(Err(unreachable(&error)));
-                    }
-                    self.sent.push_back(Instant::now());
-                }
-            }
-        }
-    }
-}
-
-async fn next_of<S>(
-    rest: &mut Option<AppendRequest>,
-    input: &mut Option<S>,
-) -> Option<AppendRequest>
-where
-    S: Stream<Item = AppendRequest> + Unpin,
-{
-    match (rest.take(), input) {
-        (Some(rest), _) => Some(rest),
-        (None, Some(stream)) => stream.next().await,
-        (None, None) => None,
-    }
-}
-
-/// Cuts an append that has more than this many bytes of entries, and answers the rest of it. At least
-/// one entry stays.
-fn split_append(append: &mut AppendRequest, bytes_max: usize) -> Option<AppendRequest> {
-    let mut bytes = 0;
-    let fits = append.entries.iter().position(|entry| {
-        bytes += entry.bytes().len();
-        bytes > bytes_max
-    });
-    let rest = append.entries.split_off(fits?.max(1));
-    let prev = append.entries.last()?.log_id;
-    (!rest.is_empty()).then_some(AppendRequest {
-        vote: append.vote,
-        prev_log_id: Some(prev),
-        leader_commit: append.leader_commit,
-        entries: rest,
-    })
 }

@@ -23,7 +23,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::format::entry::Entry;
-use crate::format::stored::{Vote, log_id, raft_log_id};
+use crate::format::stored::Vote;
 use crate::format::type_config::AppendRequest;
 use crate::network::protocol::{
     AppendHeader, AppendReply, BootstrapReply, BootstrapRequest, Request, Response, SnapshotHeader,
@@ -91,12 +91,7 @@ fn take_with_length(body: &mut Bytes) -> Result<Bytes, DecodeError> {
 
 impl Frame for AppendRequest {
     fn put(&self, body: &mut Vec<u8>) {
-        let head = AppendHeader {
-            vote: (&self.vote).into(),
-            prev: log_id(self.prev_log_id.as_ref()),
-            commit: log_id(self.leader_commit.as_ref()),
-        };
-        put_with_length(body, |body| codec::encode_into(&head, body));
+        put_with_length(body, |body| codec::encode_into(&AppendHeader::of(self), body));
         for entry in &self.entries {
             put_with_length(body, |body| body.put_slice(entry.bytes()));
         }
@@ -118,12 +113,7 @@ impl Frame for AppendRequest {
             next += 1;
             entries.push(entry);
         }
-        Ok(Self {
-            vote: head.vote.into_raft(),
-            prev_log_id: raft_log_id(head.prev),
-            leader_commit: raft_log_id(head.commit),
-            entries,
-        })
+        Ok(head.into_raft(entries))
     }
 }
 

@@ -63,6 +63,11 @@ impl<T> Handshake<T> {
         Self { version: PeerVersion::own(), value: Some(value) }
     }
 
+    /// The newest protocol that both releases know.
+    pub(crate) fn protocol(&self) -> u16 {
+        self.version.newest.min(PROTOCOL)
+    }
+
     /// What was said, if the two releases have a protocol in common; else why nothing was.
     pub(crate) fn into_payload(self) -> Result<T, Incompatibility> {
         let own = PeerVersion::own();
@@ -70,6 +75,12 @@ impl<T> Handshake<T> {
         self.value.ok_or_else(|| {
             Incompatibility::Release(format!("the peer is {version}, but this node is {own}"))
         })
+    }
+
+    /// As a release would say it that knows only the first protocol.
+    #[cfg(test)]
+    pub(crate) fn of_first_protocol(value: T) -> Self {
+        Self { value: Some(value), ..Self::foreign("0.3.0", 1) }
     }
 
     /// As another release would say it.
@@ -138,7 +149,7 @@ mod tests {
         let own = codec::RELEASE;
         let expected = format!(
             "the peer is release 7.8.9 (peer protocol 9), but this node is release {own} (peer \
-             protocol 1)"
+             protocols 1 to 2)"
         );
         assert_eq!(why.to_string(), expected);
     }

@@ -6,6 +6,7 @@
 //! any other frame is decoded.
 
 pub(crate) mod addresses;
+mod append;
 pub(crate) mod certificate;
 pub(crate) mod client;
 pub(crate) mod frame;
@@ -53,6 +54,8 @@ pub(crate) struct Dialer {
     /// Where members are now, if that is known.
     pub(crate) addresses: Addresses,
     pub(crate) connect_timeout: Duration,
+    /// How long a connection that carries pings may be silent before it is dialled again.
+    pub(crate) silence_max: Duration,
     pub(crate) keys: PeerKeys,
     pub(crate) fatal: FatalErrorSlot,
     /// Members that this node cannot talk to.
@@ -142,6 +145,7 @@ pub(crate) async fn send_hello(
     writer.write_within(&Handshake::own(hello), limit).await?;
     // In TLS 1.3, a dialler learns only now that its certificate was refused.
     let handshake: Handshake<Welcome> = reader.expect(limit).await.map_err(certificate::explain)?;
+    reader.protocol = handshake.protocol();
     Ok(handshake.into_payload()?)
 }
 
@@ -152,6 +156,7 @@ pub(crate) async fn accept_hello(
     limit: Duration,
 ) -> io::Result<Hello> {
     let handshake: Handshake<Hello> = reader.expect(limit).await?;
+    reader.protocol = handshake.protocol();
     match handshake.into_payload() {
         Ok(hello) => Ok(hello),
         Err(why) => {

@@ -1,6 +1,7 @@
-//! The connection pool: a control and a forward connection to each other member.
+//! The connection pool: the standing connections to each other member.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::task::{AbortHandle, JoinHandle};
@@ -11,9 +12,13 @@ use super::rpc::RpcClient;
 use crate::format::types::Address;
 use crate::network::protocol::Channel;
 
+/// No pings cross the connection for files, so it is silent for as long as a disk takes.
+const FILES_SILENCE_MAX: Duration = Duration::from_secs(5);
+
 struct Connections {
     control: RpcClient,
     forward: RpcClient,
+    files: RpcClient,
 }
 
 /// Connections by member id; made on first use.
@@ -28,10 +33,21 @@ impl ConnectionPool {
         Self { dialer, connections: Mutex::new(BTreeMap::new()), tasks: Mutex::new(Vec::new()) }
     }
 
-    /// For votes, read indexes, clocks and status.
+    /// For heartbeats, votes, read indexes, clocks and status.
     pub(crate) fn control(&self, id: u64, address: &Address) -> RpcClient {
         let mut connections = self.connections.lock();
         connections.entry(id).or_insert_with(|| self.open(id, address)).control.clone()
+    }
+
+    /// For files of the order archive, which would hold up heartbeats.
+    pub(crate) fn files(&self, id: u64, address: &Address) -> RpcClient {
+        let mut connections = self.connections.lock();
+        connections.entry(id).or_insert_with(|| self.open(id, address)).files.clone()
+    }
+
+    /// A new control connection, which ends with its handle.
+    pub(crate) fn unshared(&self, id: u64, address: &Address) -> RpcClient {
+        client(self.dialer.clone(), id, address, Channel::Control)
     }
 
     /// For forwarded commands; `None` if the address of `id` is unknown.
@@ -95,10 +111,15 @@ impl ConnectionPool {
     }
 
     fn open(&self, id: u64, address: &Address) -> Connections {
-        let open = |channel| {
-            let (name, peer) = (address.name.clone(), address.peer.clone());
-            RpcClient::new(self.dialer.clone(), id, name, peer, channel)
-        };
-        Connections { control: open(Channel::Control), forward: open(Channel::Forward) }
+        let patient = Dialer { silence_max: FILES_SILENCE_MAX, ..self.dialer.clone() };
+        Connections {
+            control: self.unshared(id, address),
+            forward: client(self.dialer.clone(), id, address, Channel::Forward),
+            files: client(patient, id, address, Channel::Control),
+        }
     }
+}
+
+fn client(dialer: Dialer, id: u64, address: &Address, channel: Channel) -> RpcClient {
+    RpcClient::new(dialer, id, address.name.clone(), address.peer.clone(), channel)
 }

@@ -6,16 +6,20 @@
 use bytes::Bytes;
 use firstcome_domain::order_archive::FileId;
 use firstcome_storage::state::Decided;
-use openraft::raft::AppendError;
+use openraft::raft::{AppendError, ConflictHint};
 use serde::{Deserialize, Serialize};
 
+use crate::format::entry::Entry;
 use crate::format::stored::{Address, LogId, Meta, Vote, log_id, raft_log_id};
 use crate::format::type_config;
 use crate::interface::plan::MembershipChange;
 use crate::interface::status::NodeReport;
+use crate::interface::vitals::Vitals;
 
 /// The newest peer protocol that this release speaks. Two nodes need one in common.
-pub(crate) const PROTOCOL: u16 = 1;
+///
+/// Protocol 2 adds [`Request::Heartbeat`], [`Request::Ping`] and [`AppendReply::ConflictWithHint`].
+pub(crate) const PROTOCOL: u16 = 2;
 
 /// The oldest one that it still speaks.
 pub(crate) const PROTOCOL_OLDEST: u16 = 1;
@@ -23,9 +27,9 @@ pub(crate) const PROTOCOL_OLDEST: u16 = 1;
 /// What a connection is for; each kind has its own, so that none waits behind another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Channel {
-    /// Pipelined appends and heartbeats of one leader.
+    /// Pipelined appends of one leader.
     Append,
-    /// Votes, read indexes, clocks, status: answered out of order.
+    /// Heartbeats, votes, read indexes, clocks, status: answered out of order.
     Control,
     /// Forwarded commands: answered out of order.
     Forward,
@@ -66,6 +70,25 @@ pub(crate) struct AppendHeader {
     pub(crate) commit: Option<LogId>,
 }
 
+impl AppendHeader {
+    pub(crate) fn of(append: &type_config::AppendRequest) -> Self {
+        Self {
+            vote: (&append.vote).into(),
+            prev: log_id(append.prev_log_id.as_ref()),
+            commit: log_id(append.leader_commit.as_ref()),
+        }
+    }
+
+    pub(crate) fn into_raft(self, entries: Vec<Entry>) -> type_config::AppendRequest {
+        type_config::AppendRequest {
+            vote: self.vote.into_raft(),
+            prev_log_id: raft_log_id(self.prev),
+            leader_commit: raft_log_id(self.commit),
+            entries,
+        }
+    }
+}
+
 /// Answer to one append.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum AppendReply {
@@ -77,19 +100,33 @@ pub(crate) enum AppendReply {
     HigherVote(Vote),
     /// This node has stopped.
     Stopped,
+    /// As `Conflict`, with ids of the log here: they save the leader a search of many round trips.
+    ConflictWithHint(LogId, Vec<LogId>),
 }
 
 impl From<type_config::AppendResult> for AppendReply {
     fn from(result: type_config::AppendResult) -> Self {
         match result {
             Ok(id) => Self::Matches(log_id(id.as_ref())),
-            Err(AppendError::Conflict { log_id, .. }) => Self::Conflict((&log_id).into()),
+            Err(AppendError::Conflict { log_id, hint: None }) => Self::Conflict((&log_id).into()),
+            Err(AppendError::Conflict { log_id, hint: Some(hint) }) => {
+                let ids = hint.log_ids.iter().map(LogId::from).collect();
+                Self::ConflictWithHint((&log_id).into(), ids)
+            }
             Err(AppendError::HigherVote(vote)) => Self::HigherVote((&vote).into()),
         }
     }
 }
 
 impl AppendReply {
+    /// As a peer of this protocol can read it.
+    pub(crate) fn for_protocol(self, protocol: u16) -> Self {
+        match self {
+            Self::ConflictWithHint(id, _) if protocol < 2 => Self::Conflict(id),
+            other => other,
+        }
+    }
+
     /// `None`: the peer has stopped.
     pub(crate) fn into_raft(self) -> Option<type_config::AppendResult> {
         match self {
@@ -98,6 +135,10 @@ impl AppendReply {
                 Some(Err(AppendError::Conflict { log_id: id.into_raft(), hint: None }))
             }
             Self::HigherVote(vote) => Some(Err(AppendError::HigherVote(vote.into_raft()))),
+            Self::ConflictWithHint(id, ids) => {
+                let hint = ConflictHint::new(ids.into_iter().map(LogId::into_raft).collect());
+                Some(Err(AppendError::Conflict { log_id: id.into_raft(), hint: Some(hint) }))
+            }
             Self::Stopped => None,
         }
     }
@@ -152,10 +193,25 @@ pub(crate) enum Request {
     StoreFile(FileId, Bytes),
     FetchFile(FileId),
     CheckFiles(Vec<FileId>),
+    /// An append without entries. The control connection is always open, so a new leader is heard
+    /// one way after its election, however long a dial takes.
+    Heartbeat(AppendHeader),
+    /// Swaps vitals. The padding tests whether large packets pass.
+    Ping {
+        vitals: Vitals,
+        padding: Bytes,
+    },
     /// A command, as encoded by the node that took the request. Goes as it is: see
     /// [`crate::network::frame`].
     #[serde(skip)]
     Propose(Bytes),
+}
+
+impl Request {
+    /// The first protocol that has it.
+    pub(crate) const fn protocol(&self) -> u16 {
+        if matches!(self, Self::Heartbeat(_) | Self::Ping { .. }) { 2 } else { 1 }
+    }
 }
 
 /// Membership and leadership requests, carried to the leader.
@@ -196,6 +252,8 @@ pub(crate) enum Response {
     FileStored(bool),
     File(Option<Bytes>),
     FilesIntact(Vec<bool>),
+    Heartbeat(AppendReply),
+    Pong(Vitals),
     /// What became of a command. Goes field by field: see [`crate::network::frame`].
     #[serde(skip)]
     Decided(Decided),

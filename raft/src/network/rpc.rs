@@ -21,8 +21,8 @@ const BATCH_MAX: usize = 4096;
 /// About the most bytes of proposals in one frame; well below the frame limit.
 const BATCH_BYTES_MAX: usize = 4 << 20;
 
-/// Without any response for this long while some are due, the peer is stuck: reconnect.
-const SILENCE_MAX: Duration = Duration::from_secs(5);
+/// If writing a frame takes longer, the peer is stuck: reconnect.
+const WRITE_MAX: Duration = Duration::from_secs(5);
 
 /// Frames of requests that wait for the socket; more stay in the queue.
 const FRAMES_MAX: usize = 4;
@@ -34,6 +34,8 @@ pub(crate) enum CallError {
     NotSent,
     /// It left; whether it ran is unknown.
     Lost,
+    /// It never left, because the peer's release does not know such a request.
+    Unsupported,
 }
 
 struct Call {
@@ -129,14 +131,15 @@ impl ConnectionTask {
         let (frames, mut outgoing) = mpsc::channel::<Vec<(u64, Request)>>(FRAMES_MAX);
         let to_socket = async move {
             while let Some(frame) = outgoing.recv().await {
-                writer.write_within(&frame, SILENCE_MAX).await?;
+                writer.write_within(&frame, WRITE_MAX).await?;
             }
             Ok::<(), io::Error>(())
         };
         let (queue, waiting) = (&mut self.queue, &mut self.waiting);
+        let (protocol, silence_max) = (reader.protocol, self.dialer.silence_max);
         let exchanging = async move {
             let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
-            frames.try_send(batch(first, queue, waiting, next_id)).map_err(|_| gone())?;
+            frames.try_send(batch(first, queue, waiting, next_id, protocol)).map_err(|_| gone())?;
             let mut heard = Instant::now();
             loop {
                 let may_send = frames.capacity() > 0;
@@ -156,13 +159,13 @@ impl ConnectionTask {
                         if waiting.is_empty() {
                             heard = Instant::now();
                         }
-                        let frame = batch(call, queue, waiting, next_id);
+                        let frame = batch(call, queue, waiting, next_id, protocol);
                         frames.try_send(frame).map_err(|_| gone())?;
                     }
                     room = frames.reserve(), if !may_send => {
                         room.map_err(|_| gone())?;
                     }
-                    () = tokio::time::sleep_until(heard + SILENCE_MAX), if !waiting.is_empty() => {
+                    () = tokio::time::sleep_until(heard + silence_max), if !waiting.is_empty() => {
                         return Err(io::Error::new(io::ErrorKind::TimedOut, "peer is silent"));
                     }
                 }
@@ -182,12 +185,15 @@ fn batch(
     queue: &mut mpsc::UnboundedReceiver<Call>,
     waiting: &mut PendingCalls,
     next_id: &mut u64,
+    protocol: u16,
 ) -> Vec<(u64, Request)> {
     let mut batch = Vec::new();
     let mut bytes = 0;
     let mut next = Some(first);
     while let Some(call) = next.take() {
-        if !call.answer.is_closed() {
+        if call.request.protocol() > protocol {
+            drop(call.answer.send(Err(CallError::Unsupported)));
+        } else if !call.answer.is_closed() {
             *next_id += 1;
             bytes += if let Request::Propose(command) = &call.request { command.len() } else { 64 };
             waiting.insert(*next_id, call.answer);

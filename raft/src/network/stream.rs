@@ -10,6 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio_rustls::TlsStream;
 
 use super::frame::Frame;
+use super::protocol::PROTOCOL_OLDEST;
 use super::socket::TcpStream;
 use super::tls::{Authenticated, PeerKeys};
 
@@ -55,6 +56,8 @@ pub(crate) struct FrameReader {
     buffer: BytesMut,
     /// The node id in the certificate of the other end; `None` if it proved the master key.
     pub(crate) certified: Option<u64>,
+    /// The newest protocol that both ends know, once they have introduced themselves.
+    pub(crate) protocol: u16,
 }
 
 /// The writing half of a connection.
@@ -66,7 +69,12 @@ pub(crate) struct FrameWriter {
 fn split((stream, certified): Authenticated) -> Connection {
     let (read, write) = tokio::io::split(stream);
     (
-        FrameReader { half: read, buffer: BytesMut::with_capacity(64 << 10), certified },
+        FrameReader {
+            half: read,
+            buffer: BytesMut::with_capacity(64 << 10),
+            certified,
+            protocol: PROTOCOL_OLDEST,
+        },
         FrameWriter { half: write, buffer: Vec::with_capacity(64 << 10) },
     )
 }

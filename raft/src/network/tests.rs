@@ -38,6 +38,7 @@ pub(super) fn dialer(cluster_uuid: String) -> Dialer {
         dial: BTreeMap::new(),
         addresses: Addresses::default(),
         connect_timeout: DEADLINE,
+        silence_max: DEADLINE,
         fatal: FatalErrorSlot::default(),
         keys: stub::keys(),
         incompatible_peers: IncompatiblePeers::default(),
@@ -176,15 +177,24 @@ async fn far_away(mut listener: Listener) -> io::Result<()> {
 /// Story: an append that did not fit through a slow network in a second was sent again and again, and
 /// the follower never caught up.
 #[tokio::test]
-async fn appends_get_smaller_until_they_fit_through_the_network() {
+async fn appends_fit_through_a_narrow_link() {
+    send_through_narrow_link(600, 1 << 10).await;
+}
+
+#[tokio::test]
+async fn an_entry_that_takes_longer_than_a_call_gets_more_time() {
+    send_through_narrow_link(1, 600 << 10).await;
+}
+
+async fn send_through_narrow_link(entries: u64, bytes: usize) {
     let listener = stub::listener().await;
     let mut network = network_within(Duration::from_millis(200), listener.address()).await;
     let follower = tokio::spawn(far_away(listener));
     let vote = Vote::new_committed(1, 2);
-    let entries: Vec<_> = (0..600)
+    let entries: Vec<_> = (0..entries)
         .map(|index| {
             let id = LogId { leader_id: vote.leader_id, index };
-            let command = Bytes::from(vec![0; 1 << 10]);
+            let command = Bytes::from(vec![0; bytes]);
             Entry::new(id, Payload::Normal(Proposal { now: 0, command }))
         })
         .collect();
@@ -204,7 +214,6 @@ async fn appends_get_smaller_until_they_fit_through_the_network() {
             arrived = usize::try_from(last.index).unwrap() + 1;
         }
     }
-    assert!(attempts > 1, "at first they were too large");
     follower.abort();
 }
 

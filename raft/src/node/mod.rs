@@ -39,13 +39,15 @@ use crate::core::disk_space::DiskSpace;
 use crate::core::health::Health;
 use crate::core::in_flight::InFlightKeys;
 use crate::core::leadership::Leadership;
+use crate::core::links::Links;
 use crate::core::log_archive::LogArchive;
 use crate::core::options::Options;
 use crate::core::order_archive::OrderArchive;
 use crate::core::outage::Outage;
+use crate::core::progress::Progress;
 use crate::core::read_queue::ReadQueue;
 use crate::core::{batcher, files};
-use crate::election::{clock_skew, disk_space, failover};
+use crate::election::{clock_skew, disk_space, failover, give_way};
 use crate::format::stored;
 use crate::interface::application::Application;
 use crate::interface::fatal::{FatalErrorSlot, exit};
@@ -53,7 +55,7 @@ use crate::interface::plan::MembershipChange;
 use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::interface::status::{ApplicationStatus, ClusterStatus, NodeHash};
 use crate::membership::{admin, autopilot, bootstrap, feature_level};
-use crate::monitor::{hash_check, report};
+use crate::monitor::{hash_check, pings, progress, report};
 use crate::network::Dialer;
 use crate::network::addresses::Addresses;
 use crate::network::client::NetworkFactory;
@@ -112,6 +114,7 @@ impl Node {
             dial: options.dial.clone(),
             addresses: Addresses::new(&options.peers),
             connect_timeout: options.connect_timeout,
+            silence_max: options.patience(),
             keys: options.peer_keys.clone(),
             fatal: fatal.clone(),
             incompatible_peers: IncompatiblePeers::default(),
@@ -150,6 +153,8 @@ impl Node {
         let outage = Outage::new(QuorumFile::of(&dir), state.applied().now, clock.wall());
         let core = Arc::new(Core {
             leadership: Leadership::new(identity.node_id, &raft, options.election_max),
+            links: Links::new(options.patience()),
+            progress: Progress::default(),
             clock,
             started: tokio::time::Instant::now(),
             outage,
@@ -196,6 +201,10 @@ impl Node {
             tokio::spawn(autopilot::lead(Arc::clone(&core))),
             tokio::spawn(autopilot::watch_disk(Arc::clone(&core))),
             tokio::spawn(failover::run(Arc::clone(&core))),
+            tokio::spawn(pings::run(Arc::clone(&core))),
+            tokio::spawn(progress::run(Arc::clone(&core))),
+            tokio::spawn(progress::catch_up(Arc::clone(&core))),
+            tokio::spawn(give_way::run(Arc::clone(&core))),
             tokio::spawn(order_archive::run(Arc::clone(&core))),
             tokio::spawn(hash_check::run(Arc::clone(&core))),
         ];
@@ -303,6 +312,11 @@ impl Node {
         report::status(&self.core, local).await
     }
 
+    /// The same, to plan a change on: a member that is about to be ready gets a moment to catch up.
+    pub async fn settled_cluster(&self) -> Result<ClusterStatus, Failure> {
+        report::settled(&self.core).await
+    }
+
     /// Asks every member how it is, also when there is no leader.
     pub async fn poll_members(&self) -> ClusterStatus {
         report::poll_members(&self.core, false).await
@@ -376,22 +390,13 @@ impl Node {
     /// What keeps this node from being ready; empty when it is.
     pub fn not_ready(&self) -> Vec<String> {
         let core = &self.core;
-        let leader = core.leadership.leader();
-        let applied = core.applied.get();
-        let committed =
-            core.leadership.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
         let mut reasons = Vec::new();
         if core.admission.is_draining() || core.health.is_drained() {
             reasons.push("draining".to_owned());
         }
-        if leader.is_none() {
-            reasons.push("no leader is known".to_owned());
-        }
-        if leader.is_some() && core.awaits_first_level.load(Ordering::Acquire) {
+        reasons.extend(core.why_unready());
+        if core.leadership.leader().is_some() && core.awaits_first_level.load(Ordering::Acquire) {
             reasons.push("a new cluster starts once all its nodes answer".to_owned());
-        }
-        if committed > applied + READY_LAG_MAX {
-            reasons.push(format!("{} decided entries are not applied yet", committed - applied));
         }
         reasons
     }
@@ -544,9 +549,6 @@ impl Node {
     }
 }
 
-/// A node that is this many committed entries behind is not ready.
-const READY_LAG_MAX: u64 = 10_000;
-
 /// Binds the peer port, if the node has one.
 async fn listen(options: &Options) -> Result<Option<Listener>, StartError> {
     let Some(address) = options.peer_listen else { return Ok(None) };
@@ -600,7 +602,8 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         election_timeout_min: ms(options.election_min),
         election_timeout_max: ms(options.election_max),
         enable_pre_vote: Some(true),
-        quorum_loss_probe_interval: Some(ms(options.election_max) * 2),
+        // It would silence a distant leader after one lost packet; `give_way` does its job.
+        quorum_loss_probe_interval: None,
         enable_leader_restore: Some(false),
         allow_log_reversion: Some(false),
         // Switched on by the clock check: a node whose clock is off must not lead.

@@ -201,6 +201,7 @@ async fn serve_append(
     let room = &Semaphore::new(usize::try_from(APPENDS_BYTES_MAX).map_err(io::Error::other)?);
     // The room that each append takes, in the same order.
     let (due, mut next_due) = mpsc::unbounded_channel();
+    let protocol = reader.protocol;
     let reading = async move {
         while let Some(append) = reader.read::<AppendRequest>().await? {
             let bytes: usize = append.entries.iter().map(|entry| entry.bytes().len()).sum();
@@ -225,7 +226,7 @@ async fn serve_append(
                     if goes_on {
                         core.leadership.record_leader_contact();
                     }
-                    (AppendReply::from(result), goes_on)
+                    (AppendReply::from(result).for_protocol(protocol), goes_on)
                 }
                 Some(Err(_)) | None => (AppendReply::Stopped, false),
             };
@@ -277,7 +278,7 @@ async fn serve_requests(
                 }
                 continue;
             }
-            dispatch_requests(core, requests, &responses);
+            dispatch_requests(core, from, requests, &responses);
         }
         Ok::<(), io::Error>(())
     };
@@ -291,6 +292,7 @@ async fn serve_requests(
 /// for each other request.
 fn dispatch_requests(
     core: &Arc<Core>,
+    from: u64,
     requests: Vec<(u64, Request)>,
     responses: &mpsc::UnboundedSender<(u64, Response)>,
 ) {
@@ -302,7 +304,7 @@ fn dispatch_requests(
         }
         let (core, responses) = (Arc::clone(core), responses.clone());
         tokio::spawn(async move {
-            let response = handle_request(&core, request).await;
+            let response = handle_request(&core, from, request).await;
             drop(responses.send((id, response)));
         });
     }
@@ -325,8 +327,19 @@ fn dispatch_requests(
     });
 }
 
-async fn handle_request(core: &Arc<Core>, request: Request) -> Response {
+async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Response {
     match request {
+        Request::Heartbeat(head) => {
+            let result = core.raft.append_entries(head.into_raft(Vec::new())).await;
+            if matches!(result, Ok(Ok(_))) {
+                core.leadership.record_leader_contact();
+            }
+            Response::Heartbeat(result.map_or(AppendReply::Stopped, AppendReply::from))
+        }
+        Request::Ping { vitals, .. } => {
+            core.links.record_contact(from, Some(vitals));
+            Response::Pong(core.vitals())
+        }
         Request::Vote(r) if r.pre && core.leadership.has_leader_returned() => {
             Response::Failed(PeerError::Unknown)
         }
@@ -348,8 +361,9 @@ async fn handle_request(core: &Arc<Core>, request: Request) -> Response {
             }
         }
         Request::Transfer(r) => {
-            let last = raft_log_id(r.last);
-            let request = TransferLeaderRequest::new(r.from.into_raft(), r.to, last);
+            let (from, last) = (r.from.into_raft(), raft_log_id(r.last));
+            core.leadership.record_transfer(from.leader_id.term);
+            let request = TransferLeaderRequest::new(from, r.to, last);
             match core.raft.handle_transfer_leader(request).await {
                 Ok(Ok(())) => Response::Transfer(None),
                 Ok(Err(refused)) => Response::Transfer(Some(refused.to_string())),

@@ -1,7 +1,8 @@
 //! A stub peer for tests: it accepts every request and does nothing.
 //!
 //! It takes part in bootstrap, grants every vote, acknowledges every append, reports that it is
-//! healthy, and accepts a leadership transfer without starting an election.
+//! healthy, and accepts a leadership transfer without starting an election. It knows only the first
+//! protocol, so these tests also show that a node works with earlier releases.
 
 use std::io;
 use std::sync::Arc;
@@ -100,6 +101,11 @@ pub(crate) async fn read_hello(reader: &mut FrameReader) -> io::Result<Hello> {
     handshake.into_payload().map_err(io::Error::other)
 }
 
+/// Accepts a caller.
+pub(crate) async fn welcome(writer: &mut FrameWriter) -> io::Result<()> {
+    writer.write_within(&Handshake::of_first_protocol(Welcome::Yes), DEADLINE).await
+}
+
 /// Agrees on one connection, whose [`Hello`] was read.
 pub(crate) async fn serve_connection(
     name: &str,
@@ -117,7 +123,7 @@ async fn serve_and_notify(
     mut writer: FrameWriter,
     transfer_requested: &Notify,
 ) -> io::Result<()> {
-    writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
+    welcome(&mut writer).await?;
     if hello.channel == Channel::Bootstrap {
         let reply = match reader.expect(DEADLINE).await? {
             BootstrapRequest::Probe => {
@@ -168,6 +174,7 @@ fn respond(name: &str, request: Request) -> Response {
             Response::Status(Box::new(NodeReport { is_clock_fit: true, ..NodeReport::default() }))
         }
         Request::Hash { .. } => Response::Hash(name.starts_with("odd").then_some(1)),
+        Request::Heartbeat(_) | Request::Ping { .. } => panic!("not of its protocol: {request:?}"),
         Request::ReadIndex
         | Request::Propose(_)
         | Request::Admin(_)

@@ -20,8 +20,7 @@ use crate::format::type_config::{AppendRequest, ServerMetrics};
 use crate::format::types::{Address, Vote};
 use crate::interface::application::{EarlyAnswer, Idle};
 use crate::interface::fatal::exit;
-use crate::network::handshake::Handshake;
-use crate::network::protocol::{Channel, PeerError, Request, Response, Welcome};
+use crate::network::protocol::{Channel, PeerError, Request, Response};
 use crate::network::stream::Connection;
 use crate::node::stub::{self, DEADLINE};
 
@@ -150,7 +149,7 @@ async fn the_link_to_a_node_that_is_no_member_is_closed() {
         let (mut reader, mut writer) = listener.accept().await;
         let hello = stub::read_hello(&mut reader).await?;
         assert_eq!(hello.channel, Channel::Control);
-        writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
+        stub::welcome(&mut writer).await?;
         let question: Vec<(u64, Request)> = reader.expect(DEADLINE).await?;
         let answer: Vec<_> = question.iter().map(|(id, _)| (*id, clock(1))).collect();
         writer.write_within(&answer, DEADLINE).await?;
@@ -409,7 +408,7 @@ impl Lagging {
         if hello.channel != Channel::Append {
             return stub::serve_connection("n2", &hello, reader, writer).await;
         }
-        writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await?;
+        stub::welcome(&mut writer).await?;
         while let Some(append) = reader.read::<AppendRequest>().await? {
             if !append.entries.is_empty() && self.lags.load(Ordering::SeqCst) {
                 drop(self.handed_over.send((append, (reader, writer))));

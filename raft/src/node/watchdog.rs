@@ -7,6 +7,7 @@ use openraft::async_runtime::WatchReceiver;
 
 use crate::core::Core;
 use crate::format::stored;
+use crate::format::type_config::ServerMetrics;
 use crate::interface::fatal::exit;
 use crate::network::incompatible::Incompatibility;
 use crate::node::server::is_removed;
@@ -22,20 +23,22 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut has_other_key = false;
     let mut leader = None;
     loop {
-        let (membership, voters) = {
-            let now = server.borrow_and_update();
-            if now.current_leader.is_some() && now.current_leader != leader {
-                leader = now.current_leader;
-                core.counters.leader_changes.inc();
-            }
-            let voters: Vec<u64> = now.membership_config.voter_ids().collect();
-            core.leadership.set_voters(voters.len());
-            // Every time: a request that was in flight may have opened a link again.
-            core.pool.retain(|id| now.membership_config.get_node(&id).is_some());
-            core.pool.update_addresses(now.membership_config.nodes());
-            let committed = now.committed_membership_config.log_id().as_ref();
-            (committed.map(stored::LogId::from), voters)
-        };
+        let now = server.borrow_and_update().clone();
+        if let Some(id) = now.current_leader
+            && leader != Some(now.vote.leader_id)
+        {
+            leader = Some(now.vote.leader_id);
+            let node = now.membership_config.get_node(&id);
+            let name = node.map_or_else(|| format!("member {id}"), |node| node.name.clone());
+            core.leadership.record_leader(id, now.vote.leader_id.term, name, core.clock.now());
+            core.counters.leader_changes.inc();
+        }
+        let voters: Vec<u64> = now.membership_config.voter_ids().collect();
+        core.leadership.set_voters(voters.len());
+        // Every time: a request that was in flight may have opened a link again.
+        core.pool.retain(|id| now.membership_config.get_node(&id).is_some());
+        core.pool.update_addresses(now.membership_config.nodes());
+        let membership = now.committed_membership_config.log_id().as_ref().map(stored::LogId::from);
         if membership != seen_membership {
             seen_membership = membership;
             // A committed membership counts once it is applied.
@@ -61,9 +64,18 @@ pub(crate) async fn run(core: Arc<Core>) {
             Some(_) => {}
             None => has_other_key = false,
         }
+        // They also change with each append, which is of no interest here.
+        let differs = |next: &ServerMetrics| {
+            let key = |it: &ServerMetrics| {
+                let members =
+                    (*it.membership_config.log_id(), *it.committed_membership_config.log_id());
+                (it.vote, it.current_leader, members)
+            };
+            key(next) != key(&now)
+        };
         let is_gone = tokio::select! {
             biased;
-            changed = server.changed() => changed.is_err(),
+            changed = server.wait_until(differs) => changed.is_err(),
             () = core.next_period(WATCH_PERIOD) => false,
         };
         let running = core.leadership.metrics().borrow_watched().running_state.clone();

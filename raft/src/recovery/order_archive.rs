@@ -52,7 +52,7 @@ pub(crate) async fn distribute(core: &Core, number: u64, contents: Contents) -> 
     }
     let send = |member| {
         let request = Request::StoreFile(id, packed.clone());
-        async move { (member, core.call(member, request, REQUEST_TIMEOUT).await) }
+        async move { (member, call(core, member, request).await) }
     };
     let mut replies: FuturesUnordered<_> = others(core).into_iter().map(send).collect();
     let mut holders = BTreeSet::from([core.id()]);
@@ -62,6 +62,11 @@ pub(crate) async fn distribute(core: &Core, number: u64, contents: Contents) -> 
         }
     }
     Some(id)
+}
+
+async fn call(core: &Core, member: u64, request: Request) -> Option<Response> {
+    let address = core.leadership.address(member)?;
+    core.pool.files(member, &address).call(request, REQUEST_TIMEOUT).await.ok()
 }
 
 /// While members change, of both the old and the new voters.
@@ -97,7 +102,7 @@ pub(crate) async fn check_all(core: &Core, ids: &[FileId]) -> Vec<(String, Optio
         if member == core.id() {
             return Some(core.order_archive.check(ids).await);
         }
-        match core.call(member, Request::CheckFiles(ids.to_vec()), REQUEST_TIMEOUT).await? {
+        match call(core, member, Request::CheckFiles(ids.to_vec())).await? {
             Response::FilesIntact(intact) => Some(intact),
             _ => None,
         }
@@ -150,7 +155,7 @@ pub(crate) async fn catch_up(core: &Core) {
 /// Asks one member after the other. Those that do not answer are taken off the list.
 async fn fetch(core: &Core, id: FileId, sources: &mut Vec<u64>) -> Option<Bytes> {
     for member in sources.clone() {
-        match core.call(member, Request::FetchFile(id), REQUEST_TIMEOUT).await {
+        match call(core, member, Request::FetchFile(id)).await {
             Some(Response::File(Some(packed))) => return Some(packed),
             Some(_) => {}
             None => sources.retain(|source| *source != member),

@@ -2,8 +2,8 @@
 //!
 //! Failures say whether the command may have run. One that was refused before it entered a log is
 //! `executed: no`, and the client may retry it anywhere. One that may be in a log is `executed:
-//! maybe`: it is proposed again only if it carries a receipt key, because then the second guard
-//! finds the receipt of the first.
+//! maybe`: it is proposed again only if it carries a receipt key, because then the second copy
+//! finds the receipt of the first. Such a command also follows a new leader as soon as there is one.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -27,8 +27,8 @@ use crate::network::protocol::{PeerError, Request, Response};
 use crate::network::rpc::CallError;
 use crate::store::command;
 
-/// How long a caller waits for a known leader: shorter than an election, so that "no quorum" is
-/// answered fast and the client can try another node.
+/// How long a caller waits for a leader if this node reaches no majority: shorter than an election, so
+/// that "no quorum" is answered fast and the client can try another node.
 const LEADER_WAIT_MAX: Duration = Duration::from_millis(300);
 
 /// First pause before a retry after "not the leader". It doubles up to [`RETRY_PAUSE_MAX`], so
@@ -121,7 +121,7 @@ pub(crate) async fn propose_with_retries(
     let mut pause = RETRY_PAUSE;
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
-        let failed = match attempt(core, bytes.clone(), left).await {
+        let failed = match attempt(core, bytes.clone(), keyed, left).await {
             Ok(decision) => return Ok(decision),
             Err(failed) => failed,
         };
@@ -139,9 +139,10 @@ pub(crate) async fn propose_with_retries(
             PeerError::Rejected(ref reason) => FailureReason::Rejected(reason.clone()),
             PeerError::Removed => FailureReason::Draining,
         };
-        // A fresh leader has not heard from its majority yet.
+        // An election is under way, or its winner has not heard from a majority yet.
+        let expects_leader = core.leadership.is_connected() || began.elapsed() < LEADER_WAIT_MAX;
         let again = matches!(failed, PeerError::NotLeader | PeerError::Unknown)
-            || (failed == PeerError::NoQuorum && began.elapsed() < LEADER_WAIT_MAX);
+            || (failed == PeerError::NoQuorum && expects_leader);
         let left = deadline.saturating_duration_since(Instant::now());
         if !again || left <= pause {
             return Err(if may_have_run { outcome_unknown() } else { not_executed(reason) });
@@ -151,11 +152,39 @@ pub(crate) async fn propose_with_retries(
     }
 }
 
-/// One try: here if this node leads, else at the leader.
-async fn attempt(core: &Arc<Core>, command: Bytes, left: Duration) -> Result<Decided, PeerError> {
+/// One try, at the leader of the moment.
+async fn attempt(
+    core: &Arc<Core>,
+    command: Bytes,
+    is_keyed: bool,
+    left: Duration,
+) -> Result<Decided, PeerError> {
+    let began = Instant::now();
     let Some(leader) = core.leadership.wait_leader(LEADER_WAIT_MAX.min(left)).await else {
         return Err(PeerError::NoQuorum);
     };
+    let sending = send(core, leader, command, left.saturating_sub(began.elapsed()));
+    if is_keyed {
+        return tokio::select! {
+            biased;
+            result = sending => result,
+            () = core.leadership.replaced(leader) => Err(PeerError::Unknown),
+        };
+    }
+    // It gets only one chance, which is not spent on a leader that has fallen silent.
+    if leader != core.id() && core.leadership.leader_within(core.options.election_min).is_none() {
+        return Err(PeerError::NotLeader);
+    }
+    sending.await
+}
+
+/// Appends a command if this node is the leader, and otherwise forwards it.
+async fn send(
+    core: &Arc<Core>,
+    leader: u64,
+    command: Bytes,
+    left: Duration,
+) -> Result<Decided, PeerError> {
     if leader == core.id() {
         let (tx, rx) = oneshot::channel();
         append(core, command, move |result| drop(tx.send(result))).await;
@@ -173,7 +202,7 @@ async fn attempt(core: &Arc<Core>, command: Bytes, left: Duration) -> Result<Dec
         Ok(Response::Decided(decision)) => Ok(decision),
         Ok(Response::Failed(failed)) => Err(failed),
         Ok(_) | Err(CallError::Lost) => Err(PeerError::Unknown),
-        Err(CallError::NotSent) => Err(PeerError::NotLeader),
+        Err(CallError::NotSent | CallError::Unsupported) => Err(PeerError::NotLeader),
     }
 }
 
@@ -238,7 +267,7 @@ async fn append_now(
     if !core.leadership.is_leader() || !core.clock.is_fit() {
         return answer(Err(PeerError::NotLeader));
     }
-    if !core.leadership.has_quorum() {
+    if !core.leadership.has_quorum() || core.is_stuck(&core.progress.commit) {
         return answer(Err(PeerError::NoQuorum));
     }
     // Apply clamps, so a stamp behind the last one cannot turn log time back.

@@ -130,6 +130,10 @@ impl Cluster {
         self.peers[i].peer = format!("{}:7000", address());
     }
 
+    pub(crate) fn peer(&self, i: usize) -> String {
+        self.peers[i].peer.clone()
+    }
+
     pub(crate) fn node(&self, i: usize) -> Node {
         self.nodes[i].clone().expect("a running node")
     }

@@ -6,6 +6,8 @@ mod early;
 mod encoding;
 mod level;
 mod membership;
+mod network;
+mod relay;
 mod sale;
 mod shop;
 mod slow;

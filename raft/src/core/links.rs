@@ -1,0 +1,206 @@
+//! The links between members: what this node has measured, and what the others have told it.
+//! [`crate::monitor::pings`] keeps them up to date.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use crate::interface::vitals::{Link, LinkState, Vitals};
+
+/// The round trip is the shortest of this many pings, because one may include a dial or a queue.
+const ROUND_TRIPS_KEPT: usize = 4;
+
+/// A standing connection, which is pinged by itself: one may work while the other does not.
+#[derive(Clone, Copy)]
+pub(crate) enum Line {
+    Control,
+    Forward,
+}
+
+#[derive(Default)]
+struct Peer {
+    /// By [`Line`].
+    is_blocked: [bool; 2],
+    /// What the last probe found.
+    probed: LinkState,
+    round_trips: VecDeque<Duration>,
+    /// The first and the last contact since it was silent.
+    heard: Option<(Instant, Instant)>,
+    vitals: Option<Vitals>,
+}
+
+impl Peer {
+    fn state(&self) -> LinkState {
+        if self.is_blocked.contains(&true) { LinkState::Blocked } else { self.probed }
+    }
+}
+
+/// What is known of each other member.
+pub(crate) struct Links {
+    /// Shorter than it takes to call a link blocked, so that a member that dies falls silent first.
+    silence_max: Duration,
+    peers: Mutex<BTreeMap<u64, Peer>>,
+}
+
+impl Links {
+    pub(crate) fn new(patience: Duration) -> Self {
+        Self { silence_max: patience * 3 / 4, peers: Mutex::default() }
+    }
+
+    /// Forgets all but these.
+    pub(crate) fn retain(&self, is_member: impl Fn(u64) -> bool) {
+        self.peers.lock().retain(|id, _| is_member(*id));
+    }
+
+    /// Notes a ping or a response from a member, with the vitals that it carried.
+    pub(crate) fn record_contact(&self, id: u64, vitals: Option<Vitals>) {
+        let (now, mut peers) = (Instant::now(), self.peers.lock());
+        let peer = peers.entry(id).or_default();
+        let unbroken = peer.heard.filter(|(_, last)| now - *last < self.silence_max);
+        peer.heard = Some((unbroken.map_or(now, |(first, _)| first), now));
+        peer.vitals = vitals;
+    }
+
+    /// Notes a ping that was answered. Returns the state of the link, if that has changed.
+    pub(crate) fn record_pong(&self, id: u64, line: Line, took: Duration) -> Option<LinkState> {
+        self.change(id, |peer| {
+            peer.is_blocked[line as usize] = false;
+            peer.round_trips.truncate(ROUND_TRIPS_KEPT - 1);
+            peer.round_trips.push_front(took);
+        })
+    }
+
+    /// Notes that pings have failed for too long. Returns the same.
+    pub(crate) fn record_blocked(&self, id: u64, line: Line) -> Option<LinkState> {
+        self.change(id, |peer| {
+            peer.is_blocked[line as usize] = true;
+            peer.probed = LinkState::Up;
+        })
+    }
+
+    /// Notes what a probe found. Returns the same.
+    pub(crate) fn record_probe(&self, id: u64, found: LinkState) -> Option<LinkState> {
+        self.change(id, |peer| peer.probed = found)
+    }
+
+    fn change(&self, id: u64, change: impl FnOnce(&mut Peer)) -> Option<LinkState> {
+        let mut peers = self.peers.lock();
+        let peer = peers.entry(id).or_default();
+        let before = peer.state();
+        change(peer);
+        Some(peer.state()).filter(|after| *after != before)
+    }
+
+    /// The links from this node.
+    pub(crate) fn own(&self) -> BTreeMap<u64, Link> {
+        let link = |peer: &Peer| Link {
+            state: peer.state(),
+            round_trip: peer.round_trips.iter().min().copied(),
+            is_heard: peer.heard.is_some_and(|(first, last)| {
+                last.elapsed() < self.silence_max && last - first >= self.silence_max
+            }),
+        };
+        let peers = self.peers.lock();
+        let measured = |peer: &Peer| !peer.round_trips.is_empty() || peer.state() != LinkState::Up;
+        peers.iter().filter(|(_, it)| measured(it)).map(|(id, peer)| (*id, link(peer))).collect()
+    }
+
+    /// What a member has said lately.
+    pub(crate) fn vitals(&self, id: u64) -> Option<Vitals> {
+        self.lately(id, |peer| peer.vitals.clone())?
+    }
+
+    /// Whether a member was heard from lately.
+    pub(crate) fn is_heard(&self, id: u64) -> bool {
+        self.lately(id, |_| ()).is_some()
+    }
+
+    fn lately<T>(&self, id: u64, read: impl FnOnce(&Peer) -> T) -> Option<T> {
+        let peers = self.peers.lock();
+        let peer = peers.get(&id)?;
+        peer.heard.is_some_and(|(_, last)| last.elapsed() < self.silence_max).then(|| read(peer))
+    }
+
+    /// The round trip to the most distant member that answers.
+    pub(crate) fn longest_round_trip(&self) -> Duration {
+        let links = self.own().into_values().filter(|link| link.state != LinkState::Blocked);
+        links.filter_map(|link| link.round_trip).max().unwrap_or_default()
+    }
+
+    /// Everything that node `own` knows of the links among all members.
+    pub(crate) fn topology(&self, own: u64) -> Topology {
+        let mut views = vec![(own, self.own())];
+        let ids: Vec<u64> = self.peers.lock().keys().copied().collect();
+        views.extend(ids.into_iter().filter_map(|id| Some((id, self.vitals(id)?.links))));
+        let links = views.into_iter().flat_map(|(from, links)| {
+            links.into_iter().map(move |(to, link)| ((from, to), link.state))
+        });
+        Topology(links.collect())
+    }
+}
+
+/// The state of each link, by caller and callee. One that nobody has reported on counts as up.
+pub(crate) struct Topology(pub(crate) BTreeMap<(u64, u64), LinkState>);
+
+impl Topology {
+    pub(crate) fn state(&self, from: u64, to: u64) -> LinkState {
+        self.0.get(&(from, to)).copied().unwrap_or_default()
+    }
+
+    /// Whether a member has sound links, both ways, to a majority of the voters, leaving out
+    /// `without`. While members change, it needs one of both halves.
+    pub(crate) fn has_majority(
+        &self,
+        id: u64,
+        halves: &[BTreeSet<u64>],
+        without: Option<u64>,
+    ) -> bool {
+        let is_linked = |other: u64| {
+            Some(other) != without
+                && [self.state(id, other), self.state(other, id)] == [LinkState::Up; 2]
+        };
+        halves.iter().all(|half| half.iter().filter(|it| is_linked(**it)).count() * 2 > half.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PATIENCE: Duration = Duration::from_secs(2);
+
+    #[test]
+    fn a_majority_needs_links_both_ways() {
+        let voters = [BTreeSet::from([1, 2, 3])];
+        let blocked = |links: &[(u64, u64)]| {
+            Topology(links.iter().map(|link| (*link, LinkState::Blocked)).collect())
+        };
+        let closed_port = blocked(&[(2, 1), (3, 1)]);
+        assert!(!closed_port.has_majority(1, &voters, None));
+        assert!(closed_port.has_majority(2, &voters, Some(1)));
+        let third_is_down = blocked(&[(1, 3), (2, 3)]);
+        assert!(third_is_down.has_majority(1, &voters, None));
+        assert!(!third_is_down.has_majority(2, &voters, Some(1)));
+        let changing = [BTreeSet::from([1, 2, 3]), BTreeSet::from([1, 3])];
+        assert!(!third_is_down.has_majority(1, &changing, None));
+    }
+
+    /// Otherwise each restart and each crash would look like a fault of the network for a moment.
+    #[tokio::test(start_paused = true)]
+    async fn a_member_is_heard_only_while_its_contacts_go_on() {
+        let links = Links::new(PATIENCE);
+        assert_eq!(links.record_blocked(2, Line::Forward), Some(LinkState::Blocked));
+        assert_eq!(links.record_pong(2, Line::Control, Duration::ZERO), None);
+        let mut heard = Vec::new();
+        for _ in 0..4 {
+            links.record_contact(2, Some(Vitals::default()));
+            heard.push(links.own()[&2].is_heard);
+            tokio::time::advance(PATIENCE / 4).await;
+        }
+        assert_eq!(heard, [false, false, false, true]);
+        tokio::time::advance(PATIENCE / 2).await;
+        assert!(!links.own()[&2].is_heard && links.vitals(2).is_none());
+    }
+}

@@ -1,0 +1,145 @@
+//! Readiness: a node is ready if it reaches a leader that commits, and has caught up since it started
+//! or was cut off. [`crate::monitor::progress`] keeps this up to date.
+//!
+//! Lag alone is no reason to be unready: under load every node lags, and all would leave the load
+//! balancer together. Standing still is one.
+
+use std::time::Duration;
+
+use openraft::async_runtime::WatchReceiver as _;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use super::Core;
+use crate::interface::vitals::{LinkState, Vitals};
+
+/// A node that is this many committed entries behind is not ready.
+const READY_LAG_MAX: u64 = 10_000;
+
+/// How long an index has stood still while there was more to do.
+///
+/// It adds up the periods of those who look, so that a process that was paused or starved does not
+/// take that for a stall.
+#[derive(Default)]
+pub(crate) struct Stall(Mutex<(u64, Duration)>);
+
+impl Stall {
+    /// Takes the index and its goal, one `period` after the last look.
+    pub(crate) fn observe(&self, index: u64, goal: u64, period: Duration) {
+        let mut seen = self.0.lock();
+        let stands_still = index < goal && index == seen.0;
+        *seen = (index, if stands_still { seen.1 + period } else { Duration::ZERO });
+    }
+
+    pub(crate) fn duration(&self) -> Duration {
+        self.0.lock().1
+    }
+}
+
+/// The progress of this node.
+#[derive(Default)]
+pub(crate) struct Progress {
+    /// Of the commit index, while this node leads.
+    pub(crate) commit: Stall,
+    /// Of the applied index.
+    pub(crate) apply: Stall,
+    /// The last contact with a quorum, if it has caught up and has not lost contact since.
+    pub(crate) in_sync_at: Mutex<Option<Instant>>,
+}
+
+impl Core {
+    /// Whether this node has caught up since it started or was cut off.
+    pub(crate) fn is_in_sync(&self) -> bool {
+        let at = *self.progress.in_sync_at.lock();
+        at.is_some_and(|at| at.elapsed() < self.options.patience())
+    }
+
+    /// Whether a stall has lasted so long that requests fail.
+    pub(crate) fn is_stuck(&self, stall: &Stall) -> bool {
+        stall.duration() >= self.options.admission_deadline.max(self.options.patience())
+    }
+
+    /// Why this node cannot serve purchases and reads now; `None` if it can.
+    pub(crate) fn why_unready(&self) -> Option<String> {
+        let Some(leader) = self.leadership.leader() else {
+            return Some("no leader is known".to_owned());
+        };
+        let why = if leader == self.id() { self.why_not_leading() } else { self.why_cut(leader) };
+        let behind = self.indexes().committed.saturating_sub(self.applied.get());
+        if why.is_some() {
+            why.map(str::to_owned)
+        } else if behind > READY_LAG_MAX {
+            Some(format!("{behind} decided entries are not applied yet"))
+        } else if !self.is_in_sync() && !self.leadership.leads_alone() {
+            Some("it has not caught up with the leader yet".to_owned())
+        } else {
+            None
+        }
+    }
+
+    fn why_not_leading(&self) -> Option<&'static str> {
+        if self.is_stuck(&self.progress.commit) {
+            Some("it leads, but cannot commit")
+        } else {
+            self.leadership.has_given_way().then_some("it is giving up leadership")
+        }
+    }
+
+    fn why_cut(&self, leader: u64) -> Option<&'static str> {
+        let topology = self.links.topology(self.id());
+        let states = [topology.state(self.id(), leader), topology.state(leader, self.id())];
+        if states[0] == LinkState::Blocked {
+            Some("it cannot call the leader")
+        } else if states.contains(&LinkState::DropsLargePackets) {
+            Some("large packets are lost between it and the leader")
+        } else {
+            let is_stalled = self.links.vitals(leader).is_some_and(|it| it.is_stalled);
+            is_stalled.then_some("the leader cannot commit")
+        }
+    }
+
+    /// What this node tells the others.
+    pub(crate) fn vitals(&self) -> Vitals {
+        let Indexes { last, committed } = self.indexes();
+        Vitals {
+            is_ready: self.why_unready().is_none(),
+            may_lead: self.may_lead(),
+            is_stalled: self.is_stuck(&self.progress.commit),
+            last,
+            committed,
+            applied: self.applied.get(),
+            links: self.links.own(),
+        }
+    }
+
+    pub(crate) fn indexes(&self) -> Indexes {
+        let metrics = self.leadership.metrics().borrow_watched();
+        Indexes {
+            last: metrics.last_log_index.unwrap_or(0),
+            committed: metrics.local_committed.map_or(0, |id| id.index),
+        }
+    }
+}
+
+/// How far the log of this node is.
+pub(crate) struct Indexes {
+    pub(crate) last: u64,
+    pub(crate) committed: u64,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_index_that_stands_still_short_of_its_goal_stalls() {
+        let stall = Stall::default();
+        let after = |index, goal| {
+            stall.observe(index, goal, Duration::from_secs(1));
+            stall.duration().as_secs()
+        };
+        assert_eq!([after(5, 5), after(5, 5)], [0, 0], "idle");
+        assert_eq!([after(6, 900), after(7, 9000)], [0, 0], "overloaded");
+        assert_eq!([after(7, 9000), after(7, 9000), after(8, 9000)], [1, 2, 0]);
+    }
+}

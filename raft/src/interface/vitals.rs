@@ -1,0 +1,78 @@
+//! What members tell each other with every ping: how far they are, and whom they reach.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use firstcome_domain::Millis;
+use serde::{Deserialize, Serialize};
+
+/// The progress and the links of one member. Part of the peer protocol, and small enough to pass a
+/// network that drops large packets.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Vitals {
+    /// Whether it reaches a leader that commits, and has caught up.
+    pub is_ready: bool,
+    /// Whether it stands for election.
+    pub may_lead: bool,
+    /// Whether it leads, and has entries that it cannot commit.
+    pub is_stalled: bool,
+    /// The last index in its log.
+    pub last: u64,
+    /// The last index that it knows to be committed.
+    pub committed: u64,
+    /// The last index that it has applied.
+    pub applied: u64,
+    /// How its calls reach each other member, by id.
+    pub links: BTreeMap<u64, Link>,
+}
+
+/// One direction between two members, as the caller sees it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Link {
+    /// What gets through.
+    pub state: LinkState,
+    /// The shortest of the latest pings.
+    pub round_trip: Option<Duration>,
+    /// Whether the other end has been heard from for a while, in either direction. A blocked link to
+    /// such a member is a fault of the network, not of the member.
+    pub is_heard: bool,
+}
+
+/// What gets through a link.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub enum LinkState {
+    /// Everything, as far as known.
+    #[default]
+    Up,
+    /// Open connections work, but new ones fail.
+    NoNewConnections,
+    /// Small messages arrive, but large ones do not.
+    DropsLargePackets,
+    /// Calls get no response.
+    Blocked,
+}
+
+impl LinkState {
+    /// Its word in responses.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Up => "up",
+            Self::NoNewConnections => "no_new_connections",
+            Self::DropsLargePackets => "drops_large_packets",
+            Self::Blocked => "blocked",
+        }
+    }
+}
+
+/// A leader that took over from another, or from itself in an earlier term.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct LeaderChange {
+    /// When this node learned of it.
+    pub at: Millis,
+    /// The new leader's name.
+    pub leader: String,
+    /// Its term.
+    pub term: u64,
+    /// Whether the leader before handed over; otherwise it was lost.
+    pub is_transfer: bool,
+}

@@ -1,0 +1,130 @@
+//! Link monitoring: every node pings every other member, and swaps vitals with it.
+//!
+//! Pings cross the connections that requests use. That keeps those open, so a new leader is called
+//! without a dial, and it shows their faults before a buyer finds them. A probe finds what small
+//! messages on an open connection cannot: it dials anew, and sends a large one.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+
+use crate::core::Core;
+use crate::core::links::Line;
+use crate::interface::vitals::LinkState;
+use crate::network::protocol::{Request, Response};
+use crate::network::rpc::{CallError, RpcClient};
+
+const PING_PERIOD: Duration = Duration::from_millis(500);
+const PROBE_PERIOD: Duration = Duration::from_secs(2);
+
+/// Fills at least one packet, even a jumbo frame.
+static PADDING: [u8; 9000] = [0; 9000];
+
+/// Watches the link to each member, for as long as that is one.
+pub(crate) async fn run(core: Arc<Core>) {
+    let (mut watched, mut tasks) = (BTreeSet::from([core.id()]), JoinSet::new());
+    loop {
+        while let Some(Ok(id)) = tasks.try_join_next() {
+            watched.remove(&id);
+        }
+        let seen = core.membership();
+        for (&id, _) in seen.nodes().filter(|(id, _)| watched.insert(**id)) {
+            let core = Arc::clone(&core);
+            tasks.spawn(async move {
+                let (control, forward) = (Line::Control, Line::Forward);
+                tokio::join!(
+                    watch(&core, id, control),
+                    watch(&core, id, forward),
+                    probe(&core, id)
+                );
+                id
+            });
+        }
+        core.links.retain(|id| seen.get_node(&id).is_some());
+        let topology = core.links.topology(core.id());
+        let halves = seen.membership().get_joint_config();
+        core.leadership.set_connected(topology.has_majority(core.id(), halves, None));
+        core.next_period(PING_PERIOD).await;
+    }
+}
+
+/// Pings a member on one standing connection. Ends when it is no member any more.
+async fn watch(core: &Core, id: u64, line: Line) -> Option<()> {
+    let patience = core.options.patience();
+    let mut failing_since = None;
+    loop {
+        let address = core.leadership.address(id)?;
+        let client = match line {
+            Line::Control => core.pool.control(id, &address),
+            Line::Forward => core.pool.forward(id, || Some(address.clone()))?,
+        };
+        let sent = Instant::now();
+        if ping(core, id, &client, &[], patience).await {
+            failing_since = None;
+            log(&address.name, core.links.record_pong(id, line, sent.elapsed()));
+        } else if failing_since.get_or_insert(sent).elapsed() >= patience {
+            log(&address.name, core.links.record_blocked(id, line));
+        }
+        core.next_period(PING_PERIOD).await;
+    }
+}
+
+/// Probes the link to a member. Ends when it is no member any more.
+async fn probe(core: &Core, id: u64) -> Option<()> {
+    let (brief, patience) = (core.options.rpc_timeout, core.options.patience());
+    loop {
+        core.next_period(PROBE_PERIOD).await;
+        let address = core.leadership.address(id)?;
+        let mut found = LinkState::Up;
+        // One failure may be a lost packet.
+        for limit in [brief, patience] {
+            let fresh = core.pool.unshared(id, &address);
+            found = if !ping(core, id, &fresh, &[], patience).await {
+                LinkState::NoNewConnections
+            } else if !ping(core, id, &fresh, &PADDING, limit).await {
+                LinkState::DropsLargePackets
+            } else {
+                LinkState::Up
+            };
+            if found == LinkState::Up {
+                break;
+            }
+        }
+        // If nothing gets through at all, the pings say so.
+        let control = core.pool.control(id, &address);
+        if found == LinkState::Up || ping(core, id, &control, &[], brief).await {
+            log(&address.name, core.links.record_probe(id, found));
+        }
+    }
+}
+
+/// Swaps vitals with a member, and returns whether it responded.
+pub(crate) async fn ping(
+    core: &Core,
+    id: u64,
+    client: &RpcClient,
+    padding: &'static [u8],
+    limit: Duration,
+) -> bool {
+    let request = Request::Ping { vitals: core.vitals(), padding: Bytes::from_static(padding) };
+    let vitals = match client.call(request, limit).await {
+        Ok(Response::Pong(vitals)) => Some(vitals),
+        // A release without pings still tells the time.
+        Err(CallError::Unsupported) if client.call(Request::Clock, limit).await.is_ok() => None,
+        Ok(_) | Err(_) => return false,
+    };
+    core.links.record_contact(id, vitals);
+    true
+}
+
+fn log(peer: &str, changed: Option<LinkState>) {
+    match changed {
+        Some(LinkState::Up) => tracing::info!(peer, "the link to a member works again"),
+        Some(state) => tracing::warn!(peer, state = state.word(), "the link to a member fails"),
+        None => {}
+    }
+}

@@ -1,0 +1,52 @@
+//! Progress monitoring: finds stalls, and whether this node has caught up.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::core::Core;
+use crate::core::progress::Indexes;
+use crate::read_index;
+
+/// Time between two looks.
+pub(crate) const PERIOD: Duration = Duration::from_millis(250);
+
+/// The same while the node has not caught up.
+const CATCH_UP_PERIOD: Duration = Duration::from_millis(10);
+
+/// Measures stalls. A node stays in sync while it hears a quorum and applies what that commits.
+pub(crate) async fn run(core: Arc<Core>) {
+    let progress = &core.progress;
+    loop {
+        core.next_period(PERIOD).await;
+        let Indexes { last, committed } = core.indexes();
+        progress.commit.observe(
+            committed,
+            if core.leadership.is_leader() { last } else { 0 },
+            PERIOD,
+        );
+        let of_leader = core.leadership.leader().and_then(|id| core.links.vitals(id));
+        let goal = of_leader.map_or(committed, |leader| leader.committed.max(committed));
+        progress.apply.observe(core.applied.get(), goal, PERIOD);
+
+        let stays = core.is_in_sync() && !core.is_stuck(&progress.apply);
+        let ago = core.leadership.since_quorum_contact();
+        let contact = ago.and_then(|ago| Instant::now().checked_sub(ago));
+        let mut at = progress.in_sync_at.lock();
+        *at = (*at).max(contact).filter(|_| stays);
+    }
+}
+
+/// Finds out when this node has caught up: once it can serve a linearizable read.
+pub(crate) async fn catch_up(core: Arc<Core>) {
+    loop {
+        if core.is_in_sync() {
+            core.next_period(PERIOD).await;
+        } else if core.leadership.leader().is_some() && read_index::linearize(&core).await.is_ok() {
+            *core.progress.in_sync_at.lock() = Some(Instant::now());
+        } else {
+            tokio::time::sleep(CATCH_UP_PERIOD).await;
+        }
+    }
+}

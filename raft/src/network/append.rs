@@ -1,0 +1,174 @@
+//! The append stream to one follower: requests go out as they come, responses come back in order.
+//!
+//! It paces itself as TCP does. Appends begin small, and grow while they are answered quickly. Only a
+//! few of that size are in flight, so that heartbeats do not queue behind them on a narrow link.
+
+use std::collections::VecDeque;
+use std::io;
+use std::time::Duration;
+
+use futures_util::{Stream, StreamExt as _};
+use tokio::time::Instant;
+
+use super::protocol::AppendReply;
+use super::stream::Connection;
+use crate::format::type_config::{AppendRequest, AppendResult};
+
+/// Appends in flight on one connection.
+const PIPELINE_MAX: usize = 64;
+
+/// The same in full appends.
+const WINDOW_APPENDS: usize = 4;
+
+/// The bytes of entries in a full append. The smallest is also what the narrowest link that still
+/// works carries in the time of a call.
+const APPEND_BYTES_MIN: usize = 16 << 10;
+const APPEND_BYTES_MAX: usize = 1 << 20;
+
+/// What is kept from one stream to the next.
+pub(super) struct Pipeline {
+    /// Taken while a stream runs, and put back only if that ended cleanly.
+    pub(super) idle: Option<Connection>,
+    append_bytes: usize,
+    rpc_timeout: Duration,
+}
+
+impl Pipeline {
+    pub(super) const fn new(rpc_timeout: Duration) -> Self {
+        Self { idle: None, append_bytes: APPEND_BYTES_MIN, rpc_timeout }
+    }
+
+    /// How long an append may take. An entry that is larger than a full append cannot be split, so
+    /// it gets the time that the narrowest link needs.
+    fn timeout(&self, bytes: usize) -> Duration {
+        let excess = bytes.saturating_sub(self.append_bytes).div_ceil(APPEND_BYTES_MIN);
+        self.rpc_timeout.saturating_mul(u32::try_from(excess + 1).unwrap_or(u32::MAX))
+    }
+
+    /// Takes note of how long an append took, after those before it.
+    fn adapt(&mut self, bytes: usize, took: Duration) {
+        // A small one says nothing about the width of the link.
+        if bytes < self.append_bytes / 2 {
+            return;
+        }
+        if took < self.rpc_timeout / 16 {
+            self.append_bytes = (self.append_bytes * 2).min(APPEND_BYTES_MAX);
+        } else if took > self.rpc_timeout / 4 {
+            self.append_bytes = (self.append_bytes / 2).max(APPEND_BYTES_MIN);
+        }
+    }
+}
+
+/// One running stream.
+pub(super) struct AppendStream<'s, S> {
+    connection: Option<Connection>,
+    input: Option<S>,
+    /// What is left of an append that was too large.
+    rest: Option<AppendRequest>,
+    /// The time and size of each append that is not answered yet.
+    sent: VecDeque<(Instant, usize)>,
+    /// The last response.
+    heard: Instant,
+    pipeline: &'s mut Pipeline,
+}
+
+impl<'s, S: Stream<Item = AppendRequest> + Unpin> AppendStream<'s, S> {
+    pub(super) fn new(connection: Connection, input: S, pipeline: &'s mut Pipeline) -> Self {
+        Self {
+            connection: Some(connection),
+            input: Some(input),
+            rest: None,
+            sent: VecDeque::new(),
+            heard: Instant::now(),
+            pipeline,
+        }
+    }
+
+    /// The next response. The stream ends after an error or a refusal.
+    pub(super) async fn next(&mut self) -> io::Result<Option<AppendResult>> {
+        let next = self.exchange().await;
+        if next.is_err() {
+            self.pipeline.append_bytes = APPEND_BYTES_MIN;
+        }
+        next
+    }
+
+    async fn exchange(&mut self) -> io::Result<Option<AppendResult>> {
+        let Some((mut reader, mut writer)) = self.connection.take() else { return Ok(None) };
+        loop {
+            let has_more = self.rest.is_some() || self.input.is_some();
+            let is_waiting = !self.sent.is_empty();
+            if !is_waiting && !has_more {
+                self.pipeline.idle = Some((reader, writer));
+                return Ok(None);
+            }
+            let in_flight: usize = self.sent.iter().map(|(_, bytes)| bytes).sum();
+            let has_room = self.sent.len() < PIPELINE_MAX
+                && in_flight < self.pipeline.append_bytes * WINDOW_APPENDS;
+            let (sent_at, bytes) = self.sent.front().copied().unwrap_or((self.heard, 0));
+            // Until the one before it was answered, it only waited for its turn.
+            let since = sent_at.max(self.heard);
+            tokio::select! {
+                biased;
+                reply = reader.read::<AppendReply>(), if is_waiting => {
+                    let reply = reply?.ok_or(io::ErrorKind::UnexpectedEof)?;
+                    let stopped = || io::Error::other("the peer has stopped");
+                    let result = reply.into_raft().ok_or_else(stopped)?;
+                    self.sent.pop_front();
+                    self.heard = Instant::now();
+                    self.pipeline.adapt(bytes, self.heard - since);
+                    if result.is_ok() {
+                        self.connection = Some((reader, writer));
+                    }
+                    return Ok(Some(result));
+                }
+                () = tokio::time::sleep_until(since + self.pipeline.timeout(bytes)), if is_waiting => {
+                    return Err(io::ErrorKind::TimedOut.into());
+                }
+                request = next_of(&mut self.rest, &mut self.input), if has_more && has_room => {
+                    let Some(mut request) = request else {
+                        self.input = None;
+                        continue;
+                    };
+                    self.rest = split_append(&mut request, self.pipeline.append_bytes);
+                    let bytes = request.entries.iter().map(|entry| entry.bytes().len()).sum();
+                    let began = Instant::now();
+                    writer.write_within(&request, self.pipeline.timeout(in_flight + bytes)).await?;
+                    self.sent.push_back((began, bytes));
+                }
+            }
+        }
+    }
+}
+
+async fn next_of<S>(
+    rest: &mut Option<AppendRequest>,
+    input: &mut Option<S>,
+) -> Option<AppendRequest>
+where
+    S: Stream<Item = AppendRequest> + Unpin,
+{
+    match (rest.take(), input) {
+        (Some(rest), _) => Some(rest),
+        (None, Some(stream)) => stream.next().await,
+        (None, None) => None,
+    }
+}
+
+/// Cuts an append that has more than this many bytes of entries, and answers the rest of it. At least
+/// one entry stays.
+fn split_append(append: &mut AppendRequest, bytes_max: usize) -> Option<AppendRequest> {
+    let mut bytes = 0;
+    let fits = append.entries.iter().position(|entry| {
+        bytes += entry.bytes().len();
+        bytes > bytes_max
+    });
+    let rest = append.entries.split_off(fits?.max(1));
+    let prev = append.entries.last()?.log_id;
+    (!rest.is_empty()).then_some(AppendRequest {
+        vote: append.vote,
+        prev_log_id: Some(prev),
+        leader_commit: append.leader_commit,
+        entries: rest,
+    })
+}

@@ -1,0 +1,114 @@
+//! Faults of the network that heartbeats survive: the cluster keeps selling, or says that it cannot.
+
+use std::time::Duration;
+
+use firstcome_raft::{LinkState, MembershipChange, Node};
+use futures_util::future::join_all;
+
+use crate::cluster::{Cluster, eventually, insist, is_order, open_sale, order, revision};
+use crate::relay::{self, Fault};
+
+/// A cluster with a sale, its leader, and the two others.
+async fn selling() -> (Cluster, usize, [usize; 2]) {
+    let cluster = Cluster::start(3, |options| {
+        relay::tune(options);
+        // So that a slow machine does not end a purchase before the cluster has acted.
+        options.admission_deadline = Duration::from_secs(20);
+        options.forward_timeout = options.admission_deadline;
+    })
+    .await;
+    let leader = cluster.leader().await;
+    open_sale(&cluster.node(leader), 100_000).await;
+    (cluster, leader, [(leader + 1) % 3, (leader + 2) % 3])
+}
+
+async fn until_ready(node: &Node, is_ready: bool) {
+    let what = format!("{} is ready: {is_ready}", node.name());
+    eventually(&what, || async { (node.not_ready().is_empty() == is_ready).then_some(()) }).await;
+}
+
+/// Waits until `asked` reports this state of a link.
+async fn until_link(asked: &Node, from: &Node, to: &Node, state: LinkState) {
+    eventually(&format!("{} to {} is {state:?}", from.name(), to.name()), || async {
+        let status = asked.poll_members().await;
+        let mut links = status.links();
+        links
+            .any(|(a, b, link)| (a.id, b.id, link.state) == (from.id(), to.id(), state))
+            .then_some(())
+    })
+    .await;
+}
+
+/// Story: it stayed leader, every purchase at the others failed, and all three were ready.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_leader_that_cannot_be_called_gives_way() {
+    let (cluster, leader, others) = selling().await;
+    let (old, other) = (cluster.node(leader), cluster.node(others[0]));
+    relay::set(&cluster, &others, &[leader], Some(Fault::Silent));
+
+    assert!(is_order(&other.propose(order(1)).await));
+    assert_ne!(other.leader_name().as_deref(), Some(old.name()));
+    until_ready(&old, false).await;
+    until_link(&other, &other, &old, LinkState::Blocked).await;
+    until_link(&other, &old, &other, LinkState::Up).await;
+
+    relay::set(&cluster, &others, &[leader], None);
+    until_ready(&old, true).await;
+    cluster.assert_equal_hashes().await;
+}
+
+/// Story: every purchase got 504, and all three were ready.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_leader_whose_large_packets_are_lost_gives_way_despite_its_longer_log() {
+    let (cluster, leader, others) = selling().await;
+    let (old, other) = (cluster.node(leader), cluster.node(others[0]));
+    relay::set(&cluster, &[leader], &others, Some(Fault::DropsLargePackets));
+    relay::set(&cluster, &others, &[leader], Some(Fault::DropsLargePackets));
+
+    let stranded = old.clone();
+    let clicks =
+        tokio::spawn(async move { join_all((0..30).map(|n| stranded.propose(order(n)))).await });
+    let bought = join_all((100..130).map(|n| other.propose(order(n)))).await;
+    assert!(bought.iter().all(is_order), "{bought:?}");
+    until_link(&other, &other, &old, LinkState::DropsLargePackets).await;
+    until_ready(&old, false).await;
+    assert_ne!(other.leader_name().as_deref(), Some(old.name()));
+    let refused = other.transfer_leader(Some(old.id())).await.unwrap_err();
+    assert!(refused.to_string().contains("lacks sound links"), "{refused}");
+    clicks.abort();
+}
+
+/// Story: it waited for its deadline at the old leader, and ended as 504.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn requests_follow_the_new_leader_when_the_old_one_vanishes() {
+    let (cluster, leader, others) = selling().await;
+    relay::set(&cluster, &[leader], &others, Some(Fault::Silent));
+    relay::set(&cluster, &others, &[leader], Some(Fault::Silent));
+    let other = cluster.node(others[0]);
+    let bought = other.propose(order(1)).await;
+    assert!(is_order(&bought), "{bought:?}");
+    let changes = other.poll_members().await.leader_changes;
+    assert!(changes.last().is_some_and(|change| !change.is_transfer), "{changes:?}");
+}
+
+/// Story: it was ready at once, refused everybody for a minute, and `drain` counted on it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_node_that_catches_up_is_not_ready_and_is_not_counted() {
+    let (mut cluster, leader, [behind, third]) = selling().await;
+    cluster.stop(behind).await;
+    let node = cluster.node(leader);
+    join_all((0..2000).map(|n| insist(&node, order(n)))).await;
+    let missed = revision(&node);
+    relay::set(&cluster, &[leader, third], &[behind], Some(Fault::Narrow(20_000)));
+    cluster.restart(behind).await;
+    let back = cluster.node(behind);
+    eventually("it knows the leader", || async { back.leader_name() }).await;
+
+    assert_eq!(back.not_ready(), ["it has not caught up with the leader yet"]);
+    let refused = node.change(MembershipChange::Drain(cluster.node(third).id())).await;
+    assert!(refused.unwrap_err().to_string().contains("1 of 3 voters available"));
+
+    relay::set(&cluster, &[leader, third], &[behind], None);
+    until_ready(&back, true).await;
+    assert!(revision(&back) >= missed);
+}
