@@ -84,7 +84,7 @@ pub struct MemberBody {
 #[schema(as = Quorum)]
 pub struct QuorumBody {
     pub voters: usize,
-    /// Voters that respond, keep up and are not drained.
+    /// Voters that respond, have caught up and are not drained.
     pub available: usize,
     /// Voters that are needed to decide anything.
     pub majority: usize,

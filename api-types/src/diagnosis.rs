@@ -22,6 +22,39 @@ pub struct DiagnosisBody {
     /// The items of `GET /v1/admin/checklist`.
     #[serde(default)]
     pub checklist: Vec<ChecklistItem>,
+    /// Each direction between two members, as far as the caller was heard from.
+    #[serde(default)]
+    pub links: Vec<LinkBody>,
+    /// The last ten that the responding node has seen since it started, the oldest first.
+    #[serde(default)]
+    pub leader_changes: Vec<LeaderChangeBody>,
+}
+
+/// How the calls of one member reach another.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = Link)]
+pub struct LinkBody {
+    #[schema(example = "n1")]
+    pub from: String,
+    #[schema(example = "n2")]
+    pub to: String,
+    /// `up`, `blocked`, `no_new_connections` or `drops_large_packets`. Later releases may add others.
+    #[schema(example = "up")]
+    pub state: Cow<'static, str>,
+    /// The time of a ping, in microseconds; `null` while the link is blocked.
+    pub round_trip_us: Option<u64>,
+}
+
+/// A leader that took over.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = LeaderChange)]
+pub struct LeaderChangeBody {
+    pub at: String,
+    #[schema(example = "n2")]
+    pub leader: String,
+    pub term: u64,
+    /// Whether the leader before handed over; otherwise it was lost.
+    pub transfer: bool,
 }
 
 /// What a shop needs before it sells.

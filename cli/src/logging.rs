@@ -18,12 +18,12 @@ use crate::rfc3339;
 
 /// Starts logging. Fails if the level is not valid.
 pub(crate) fn start(node: &str, level: &str, json: bool) -> Result<(), ExitError> {
-    // openraft logs its whole state at every step, so it logs one level below ours.
+    // openraft logs its whole state at every step, so it logs one level below ours. Its warnings
+    // repeat for each attempt to reach a member that is down, which we report ourselves.
     let below = match level {
         "trace" => "debug",
         "debug" => "info",
-        "error" => "error",
-        _ => "warn",
+        _ => "error",
     };
     let filter = EnvFilter::builder()
         .parse(format!("{level},openraft={below}"))

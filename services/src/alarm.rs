@@ -2,6 +2,8 @@
 //!
 //! They are computed from the reports of the members and from the rows, so each ends with its cause.
 
+mod network;
+
 use std::time::Duration;
 
 use firstcome_api_types::cluster::Alarm;
@@ -33,7 +35,7 @@ struct Check {
 enum Test {
     Cluster(fn(&ClusterStatus, Millis) -> Option<String>),
     /// For each member that was asked.
-    Member(fn(&Member) -> Option<String>),
+    Member(fn(&ClusterStatus, &Member) -> Option<String>),
     /// For each member that answered.
     Report(fn(&NodeReport, Millis) -> Option<String>),
     /// On the rows of the node that is asked.
@@ -46,9 +48,7 @@ type RowsTest = fn(&ReadView, Millis) -> Option<String>;
 const CHECKS: &[Check] = &[
     Check {
         name: "no_quorum",
-        test: Test::Cluster(|cluster, _| {
-            cluster.leader.is_none().then(|| format!("{} knows no leader", cluster.node_name))
-        }),
+        test: Test::Cluster(network::no_quorum),
         remedy: "Start the missing nodes, or repair the network: docs/runbook/no-leader.md",
     },
     Check {
@@ -71,12 +71,23 @@ const CHECKS: &[Check] = &[
     },
     Check {
         name: "member_down",
-        test: Test::Member(|member| {
-            let why = member.refusal.as_ref().map(|why| format!("; at the last contact, {why}"));
-            (!member.is_reachable())
-                .then(|| format!("no response at {}{}", member.peer, why.unwrap_or_default()))
-        }),
+        test: Test::Member(network::member_down),
         remedy: "Start it, or replace it if its disk is lost: docs/runbook/node-down.md",
+    },
+    Check {
+        name: "link_blocked",
+        test: Test::Member(network::link_blocked),
+        remedy: "Open that port in the firewalls between them: docs/runbook/network.md",
+    },
+    Check {
+        name: "link_mtu",
+        test: Test::Member(network::link_mtu),
+        remedy: "Lower the MTU to what the path carries: docs/runbook/network.md",
+    },
+    Check {
+        name: "leader_changes",
+        test: Test::Cluster(network::leader_changes),
+        remedy: "Check the disks, the CPU and the network: docs/runbook/leader-changes.md",
     },
     Check {
         name: "draw_late",
@@ -105,9 +116,7 @@ const CHECKS: &[Check] = &[
     },
     Check {
         name: "member_behind",
-        test: Test::Member(|member| {
-            member.lag.filter(|_| member.is_behind()).map(|lag| format!("{lag} entries behind"))
-        }),
+        test: Test::Member(network::member_behind),
         remedy: "Wait if the number falls. If not, read its log, and check its disk and network.",
     },
     Check {
@@ -276,7 +285,7 @@ fn run_checks(
         match test {
             Test::Cluster(test) => raise(None, test(cluster, now)),
             Test::Rows(test) => raise(None, on_rows(*test)),
-            Test::Member(test) => asked.clone().for_each(|it| raise(Some(it), test(it))),
+            Test::Member(test) => asked.clone().for_each(|it| raise(Some(it), test(cluster, it))),
             Test::Report(test) => asked.clone().for_each(|it| {
                 raise(Some(it), it.report.as_ref().and_then(|report| test(report, now)));
             }),

@@ -30,6 +30,7 @@ pages! {
     majority_lost,
     disk_low,
     leader_changes,
+    network,
     damaged_data,
     clock_skew,
     draw_late,

@@ -1,9 +1,13 @@
 //! Turns what Raft reports into response bodies.
 
 use firstcome_api_types::cluster::{ClusterBody, HashBody, MemberBody, NodeHashBody, QuorumBody};
+use firstcome_api_types::diagnosis::{LeaderChangeBody, LinkBody};
 use firstcome_api_types::rfc3339;
 use firstcome_domain::{Millis, Revision};
-use firstcome_raft::{CertificateUsage, ClusterStatus, Member, MemberRole, Node, NodeHash, Quorum};
+use firstcome_raft::{
+    CertificateUsage, ClusterStatus, LeaderChange, Link, LinkState, Member, MemberRole, Node,
+    NodeHash, Quorum,
+};
 use firstcome_services::alarm;
 
 /// Shows a member.
@@ -63,6 +67,25 @@ pub(crate) fn quorum_body(quorum: Quorum) -> QuorumBody {
         available,
         majority: quorum.majority(),
         can_lose: quorum.can_lose().unwrap_or(0),
+    }
+}
+
+pub(crate) fn link_body((from, to, link): (&Member, &Member, &Link)) -> LinkBody {
+    let round_trip = link.round_trip.filter(|_| link.state != LinkState::Blocked);
+    LinkBody {
+        from: from.name.clone(),
+        to: to.name.clone(),
+        state: link.state.word().into(),
+        round_trip_us: round_trip.and_then(|time| time.as_micros().try_into().ok()),
+    }
+}
+
+pub(crate) fn leader_change_body(change: &LeaderChange) -> LeaderChangeBody {
+    LeaderChangeBody {
+        at: rfc3339::format(change.at),
+        leader: change.leader.clone(),
+        term: change.term,
+        transfer: change.is_transfer,
     }
 }
 

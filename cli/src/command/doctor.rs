@@ -1,7 +1,7 @@
 //! `firstcome doctor`: what is wrong with a cluster, and what to do about it.
 
 use firstcome_api_types::cluster::Alarm;
-use firstcome_api_types::diagnosis::{ChecklistItem, DiagnosisBody};
+use firstcome_api_types::diagnosis::{ChecklistItem, DiagnosisBody, LeaderChangeBody, LinkBody};
 use firstcome_api_types::op;
 use firstcome_domain::Role;
 
@@ -15,8 +15,9 @@ use crate::output::{Format, labeled};
 Examples:
   firstcome doctor --url http://127.0.0.1:8081
 
-It works without a leader, and exits with 1 if there is an alarm. Advice, such as on a timer
-that reports what nobody saw, does not count, and neither does the checklist for going live.")]
+It also shows the round trip and the state of each link between members, and the latest changes
+of leader. It works without a leader, and exits with 1 if there is an alarm. Advice, such as on a
+timer that reports what nobody saw, does not count, and neither does the checklist for going live.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -27,10 +28,31 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let response = client.send(op::get_diagnosis()).await?;
     let exit = print(&response, format, |found: &DiagnosisBody| {
         let (quorum, advice) = (quorum(&found.quorum), labeled("advice", &found.advice));
-        format!("{quorum}\n{}{advice}{}", alarms(&found.alarms), checklist(&found.checklist))
+        let (alarms, checklist) = (alarms(&found.alarms), checklist(&found.checklist));
+        let links: String = found.links.chunk_by(|a, b| a.from == b.from).map(links).collect();
+        let changes: String = found.leader_changes.iter().map(leader_change).collect();
+        format!("{quorum}\n{alarms}{links}{changes}{advice}{checklist}")
     })?;
     let found = response.parse_success::<DiagnosisBody>()?;
     Ok(if found.is_none_or(|found| found.alarms.is_empty()) { exit } else { Exit::Refused })
+}
+
+/// The links from one member, in one line.
+fn links(links: &[LinkBody]) -> String {
+    let describe = |link: &LinkBody| {
+        let time = link.round_trip_us.map(|us| format!("{}.{} ms", us / 1000, us % 1000 / 100));
+        let fault = (link.state != "up").then(|| link.state.replace('_', " "));
+        let facts: Vec<String> = time.into_iter().chain(fault).collect();
+        format!("to {} {}", link.to, facts.join(", "))
+    };
+    let all: Vec<String> = links.iter().map(describe).collect();
+    format!("network: {} {}\n", links[0].from, all.join("; "))
+}
+
+fn leader_change(change: &LeaderChangeBody) -> String {
+    let LeaderChangeBody { at, leader, term, transfer } = change;
+    let how = if *transfer { "took over" } else { "was elected" };
+    format!("leader: {leader} {how} at {at}, in term {term}\n")
 }
 
 /// The checklist in one line; the advice has the details. An older node has none.

@@ -10,7 +10,7 @@ use super::{READ, checklist, short_list};
 use crate::openapi::spec::{Reads, Spec};
 use crate::pipeline::call::Call;
 use crate::problem::Problem;
-use crate::response::cluster::{cluster_body, quorum_body};
+use crate::response::cluster::{cluster_body, leader_change_body, link_body, quorum_body};
 use crate::response::success::ApiResponse;
 use crate::route::meta::health::metrics_text;
 use crate::route::routes::Routes;
@@ -61,6 +61,8 @@ async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
         alarms: alarm::raised(&call.app.node, &cluster, call.now()),
         advice,
         checklist,
+        links: cluster.links().map(link_body).collect(),
+        leader_changes: cluster.leader_changes.iter().map(leader_change_body).collect(),
     };
     ApiResponse::json(call.route, &body)
 }

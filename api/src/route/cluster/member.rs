@@ -184,7 +184,7 @@ async fn plan(call: Call) -> Result<ApiResponse, Problem> {
         "undrain" => MembershipChange::Undrain(id),
         _ => return Err(Problem::new(Code::NotFound)),
     };
-    let cluster = call.app.cluster_status.run(call.app.node.cluster(false)).await?;
+    let cluster = call.app.node.settled_cluster().await?;
     let after = quorum_body(cluster.plan(change).map_err(rejected)?);
     ApiResponse::json(
         call.route,

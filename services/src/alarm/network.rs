@@ -1,0 +1,169 @@
+//! The alarms that follow from the links between members, and from changes of leader.
+
+use firstcome_domain::Millis;
+use firstcome_raft::{ClusterStatus, LinkState, Member};
+
+/// This many elections within [`ELECTION_WINDOW_MS`] are too many. Transfers do not count.
+const ELECTIONS_MAX: usize = 3;
+const ELECTION_WINDOW_MS: i64 = 10 * 60_000;
+
+pub(super) fn no_quorum(cluster: &ClusterStatus, _: Millis) -> Option<String> {
+    let Some(leader) = cluster.members.iter().find(|it| Some(&it.name) == cluster.leader.as_ref())
+    else {
+        return cluster.leader.is_none().then(|| format!("{} knows no leader", cluster.node_name));
+    };
+    leader.vitals.as_ref()?.is_stalled.then(|| format!("{} leads, but cannot commit", leader.name))
+}
+
+pub(super) fn member_down(cluster: &ClusterStatus, member: &Member) -> Option<String> {
+    let mut failing = failing(cluster, LinkState::Blocked);
+    let is_cut = failing.any(|(from, to)| (from.id, to.id) == (cluster.node_id, member.id));
+    let why = member.refusal.as_ref().map(|why| format!("; at the last contact, {why}"));
+    (!member.is_reachable() && !is_cut)
+        .then(|| format!("no response at {}{}", member.peer, why.unwrap_or_default()))
+}
+
+pub(super) fn link_blocked(cluster: &ClusterStatus, member: &Member) -> Option<String> {
+    let blocked = callers(cluster, member, LinkState::Blocked)
+        .map(|from| format!("it runs, but {from} cannot call it at {}", member.peer));
+    let refusing = || {
+        let from = callers(cluster, member, LinkState::NoNewConnections)?;
+        Some(format!("open connections work, but {from} cannot open another to {}", member.peer))
+    };
+    let why = member.refusal.as_ref().map(|why| format!("; at the last contact, {why}"));
+    Some(blocked.or_else(refusing)? + &why.unwrap_or_default())
+}
+
+pub(super) fn link_mtu(cluster: &ClusterStatus, member: &Member) -> Option<String> {
+    let from = callers(cluster, member, LinkState::DropsLargePackets)?;
+    Some(format!("small packets from {from} reach it, but large packets do not"))
+}
+
+pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<String> {
+    // While the leader is not ready, nobody is.
+    let mut others = cluster.members.iter();
+    let leader =
+        others.find(|it| Some(it.id) == cluster.leader_id).and_then(|it| it.vitals.as_ref());
+    let is_left_out = member.is_unready() && leader.is_some_and(|it| it.is_ready);
+    let lag = member.lag.unwrap_or(0).max(match (leader, &member.vitals) {
+        (Some(leader), Some(own)) => leader.committed.saturating_sub(own.applied),
+        _ => 0,
+    });
+    (member.is_behind() || (is_left_out && lag > 0)).then(|| format!("{lag} entries behind"))
+}
+
+pub(super) fn leader_changes(cluster: &ClusterStatus, now: Millis) -> Option<String> {
+    let recent = cluster.leader_changes.iter().filter(|it| now < it.at.plus(ELECTION_WINDOW_MS));
+    let elections = recent.filter(|it| !it.is_transfer).count();
+    (elections >= ELECTIONS_MAX).then(|| format!("{elections} elections in 10 minutes"))
+}
+
+/// The links in this state, to members that run: somebody hears from them.
+fn failing(cluster: &ClusterStatus, state: LinkState) -> impl Iterator<Item = (&Member, &Member)> {
+    let runs = |id| cluster.links().any(|(_, to, link)| to.id == id && link.is_heard);
+    let failing = cluster.links().filter(move |(_, to, link)| link.state == state && runs(to.id));
+    failing.map(|(from, to, _)| (from, to))
+}
+
+/// The names of those whose links to a member are in this state; `None` if there are none.
+fn callers(cluster: &ClusterStatus, member: &Member, state: LinkState) -> Option<String> {
+    let to_member = failing(cluster, state).filter(|(_, to)| to.id == member.id);
+    let names: Vec<&str> = to_member.map(|(from, _)| &*from.name).collect();
+    (!names.is_empty()).then(|| names.join(" and "))
+}
+
+#[cfg(test)]
+mod tests {
+    use firstcome_raft::{LeaderChange, Link, NodeReport, Vitals};
+
+    use super::*;
+    use crate::alarm::run_checks;
+
+    const NOW: Millis = Millis::new(1_800_000_000_000);
+
+    /// Three healthy members, as n1 sees them. n2 leads.
+    fn cluster() -> ClusterStatus {
+        let link = Link { is_heard: true, ..Link::default() };
+        let member = |id| Member {
+            id,
+            name: format!("n{id}"),
+            peer: format!("host{id}:7410"),
+            report: Some(NodeReport::default()),
+            vitals: Some(Vitals {
+                is_ready: true,
+                links: (1..=3).filter(|to| *to != id).map(|to| (to, link)).collect(),
+                ..Vitals::default()
+            }),
+            ..Member::default()
+        };
+        ClusterStatus {
+            node_id: 1,
+            leader: Some("n2".to_owned()),
+            leader_id: Some(2),
+            members: (1..=3).map(member).collect(),
+            ..ClusterStatus::default()
+        }
+    }
+
+    fn vitals(cluster: &mut ClusterStatus, id: usize) -> &mut Vitals {
+        cluster.members[id - 1].vitals.as_mut().unwrap()
+    }
+
+    fn alarms(change: impl FnOnce(&mut ClusterStatus)) -> Vec<String> {
+        let mut cluster = cluster();
+        change(&mut cluster);
+        let alarms = run_checks(&cluster, NOW, |_| None).into_iter();
+        alarms
+            .map(|it| format!("{} {}: {}", it.name, it.node.unwrap_or_default(), it.detail))
+            .collect()
+    }
+
+    #[test]
+    fn a_member_that_cannot_be_called_is_down_only_if_nobody_hears_from_it() {
+        let unreachable = |is_heard| {
+            alarms(|cluster| {
+                cluster.members[2].report = None;
+                for from in [1, 2] {
+                    let link = Link { state: LinkState::Blocked, round_trip: None, is_heard };
+                    vitals(cluster, from).links.insert(3, link);
+                }
+            })
+        };
+        assert_eq!(unreachable(false), ["member_down n3: no response at host3:7410"]);
+        let blocked = "link_blocked n3: it runs, but n1 and n2 cannot call it at host3:7410";
+        assert_eq!(unreachable(true), [blocked]);
+    }
+
+    #[test]
+    fn lost_large_packets_are_named_with_their_direction() {
+        let lost = alarms(|cluster| {
+            vitals(cluster, 2).links.get_mut(&3).unwrap().state = LinkState::DropsLargePackets;
+        });
+        assert_eq!(lost, ["link_mtu n3: small packets from n2 reach it, but large packets do not"]);
+    }
+
+    #[test]
+    fn no_progress_is_an_alarm() {
+        assert!(alarms(|_| ()).is_empty());
+        let stalled = alarms(|cluster| vitals(cluster, 2).is_stalled = true);
+        assert_eq!(stalled, ["no_quorum : n2 leads, but cannot commit"]);
+        let catching_up = alarms(|cluster| {
+            vitals(cluster, 2).committed = 6000;
+            vitals(cluster, 3).is_ready = false;
+        });
+        assert_eq!(catching_up, ["member_behind n3: 6000 entries behind"]);
+    }
+
+    #[test]
+    fn only_recent_elections_are_too_many() {
+        let with_first = |ago_ms: i64, is_transfer| {
+            let change =
+                |at, is_transfer| LeaderChange { at, leader: String::new(), term: 0, is_transfer };
+            let changes =
+                [change(NOW.plus(-ago_ms), is_transfer), change(NOW, false), change(NOW, false)];
+            alarms(|cluster| cluster.leader_changes = changes.into())
+        };
+        assert_eq!(with_first(599_999, false), ["leader_changes : 3 elections in 10 minutes"]);
+        assert!(with_first(600_000, false).is_empty() && with_first(0, true).is_empty());
+    }
+}
