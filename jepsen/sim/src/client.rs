@@ -25,9 +25,6 @@ use crate::cluster::{Endpoint, Endpoints};
 use crate::rng::Rng;
 use crate::time::VirtualTime;
 
-/// Longer than a commit's own deadline would hide it.
-const DEADLINE: Duration = Duration::from_secs(2);
-
 /// A pause after a refused connection, so that a dead node does not fill the history.
 const FAIL_PAUSE: Duration = Duration::from_millis(50);
 
@@ -49,6 +46,8 @@ pub struct ClientContext {
     pub over: AtomicBool,
     /// Longest pause between two requests of a client, in ms.
     pub think_ms: u64,
+    /// How long a client waits for a response.
+    pub deadline: Duration,
 }
 
 /// One client.
@@ -104,7 +103,7 @@ impl Client {
     }
 
     /// Sends once; answers what came back.
-    async fn send(&mut self, at: usize, request: &Request) -> Result<Response, Lost> {
+    pub async fn send(&mut self, at: usize, request: &Request) -> Result<Response, Lost> {
         let ms = |rng: &mut Rng| Duration::from_millis(rng.between(0, 3));
         tokio::time::sleep(ms(&mut self.rng)).await;
         let endpoint = self.context.endpoints.get(at).and_then(|endpoint| endpoint.lock().clone());
@@ -116,7 +115,7 @@ impl Client {
             drop(answer.send(served));
         });
         let lost = |why: &str| Lost::AfterFirstByte(why.into());
-        match tokio::time::timeout(DEADLINE, answered).await {
+        match tokio::time::timeout(self.context.deadline, answered).await {
             Ok(Ok(served)) => {
                 tokio::time::sleep(ms(&mut self.rng)).await;
                 served.map_err(|error| Lost::AfterFirstByte(format!("{error:#}")))

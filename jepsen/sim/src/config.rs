@@ -2,9 +2,11 @@
 //!
 //! Not every run has every fault: a run that leaves some out gets further with the others.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use firstcome_jepsen::drive::workload::Kind;
+use firstcome_raft::Options;
 
 use crate::rng::Rng;
 
@@ -131,13 +133,30 @@ impl Config {
         self.gap_ms = self.gap_ms.min(1_500);
     }
 
+    /// Three nodes with the product's default timing, this far apart, and no faults.
+    pub fn distant(seed: u64, round_trip_ms: u64) -> Self {
+        let defaults = Options::new("", PathBuf::new());
+        Self {
+            nodes: 3,
+            faults: Vec::new(),
+            latency_ms: (round_trip_ms / 2, round_trip_ms / 2 + 1),
+            heartbeat: defaults.heartbeat,
+            election: (defaults.election_min, defaults.election_max),
+            rpc_timeout: defaults.rpc_timeout,
+            snapshot_entries: defaults.snapshot_entries,
+            retain_entries: defaults.retain_entries,
+            admission_queue: defaults.admission_queue,
+            workload: Kind::OrdersOnce,
+            ..Self::draw(seed)
+        }
+    }
+
     /// Draws the plan of a seed.
     pub fn draw(seed: u64) -> Self {
         let mut rng = Rng::of(seed, 1);
         let latency = rng.between(1, 3);
         let latency_ms = (latency, latency + rng.between(0, 5));
-        // openraft gives up a heartbeat after one interval. A first one on a new connection takes
-        // six ways (connect, handshake, append); below that the cluster cannot keep a leader.
+        // Timeouts suit the network, as an operator would choose them.
         let heartbeat = rng.pick(&[20, 50, 100]).unwrap_or(50).max((latency_ms.1 + 2) * 8);
         let shortest = heartbeat * rng.between(4, 8);
         let ms = Duration::from_millis;

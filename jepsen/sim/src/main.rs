@@ -51,6 +51,18 @@ enum Verb {
     Run(RunArgs),
     /// Runs many seeds, each in a process of its own; exit code 1 if any failed.
     Sweep(SweepArgs),
+    /// Runs default settings at round trips from 0 to 300 ms, quiet and busy.
+    Distance {
+        /// Only this round trip, in ms.
+        #[arg(long)]
+        round_trip: Option<u64>,
+        /// Where everything else comes from.
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
+        /// Prints every event, and what nodes log (`RUST_LOG` selects).
+        #[arg(long)]
+        verbose: bool,
+    },
     /// Runs some seeds twice and compares everything that happened.
     Meta {
         /// The first seed.
@@ -132,11 +144,7 @@ fn main() -> anyhow::Result<ExitCode> {
                 eprintln!("error: {wrong}");
                 return Ok(ExitCode::from(EXIT_USAGE));
             }
-            firstcome_fault::clock_from(firstcome_raft::simulation::wall_ms);
-            // A fresh thread: what this one drew from the operating system is not from the seed.
-            let running =
-                std::thread::Builder::new().stack_size(16 << 20).spawn(move || one(&args))?;
-            running.join().map_err(|_| anyhow::anyhow!("the driver itself panicked"))??
+            simulate(args.seed, args.verbose, move || one(&args))?
         }
         Verb::Sweep(args) => sweep::sweep(&sweep::Sweep {
             seeds: args.seeds,
@@ -146,6 +154,10 @@ fn main() -> anyhow::Result<ExitCode> {
             short: args.short,
             store: args.store,
         })?,
+        Verb::Distance { round_trip: Some(ms), seed, verbose } => {
+            simulate(seed, verbose, move || Ok(at_distance(seed, ms, verbose)))?
+        }
+        Verb::Distance { round_trip: None, seed, .. } => all_distances(seed)?,
         Verb::Meta { seed, count } => meta(seed, count)?,
     };
     Ok(if held { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -165,14 +177,52 @@ fn again_with(bug: &str) -> anyhow::Result<ExitCode> {
     Ok(code.map_or(ExitCode::FAILURE, ExitCode::from))
 }
 
-fn one(args: &RunArgs) -> anyhow::Result<bool> {
-    mad_turmoil::rand::set_rng(rand::rngs::StdRng::seed_from_u64(args.seed));
-    let _clocks = mad_turmoil::time::SimClocksGuard::init();
-    if args.verbose {
-        let filter = tracing_subscriber::EnvFilter::try_from_default_env()
-            .unwrap_or_else(|_| "warn,openraft=error".into());
-        tracing_subscriber::fmt().with_env_filter(filter).without_time().init();
+/// Runs `work` with virtual clocks, and with randomness from the seed.
+fn simulate(
+    seed: u64,
+    verbose: bool,
+    work: impl FnOnce() -> anyhow::Result<bool> + Send + 'static,
+) -> anyhow::Result<bool> {
+    firstcome_fault::clock_from(firstcome_raft::simulation::wall_ms);
+    // A fresh thread: what this one drew from the operating system is not from the seed.
+    let running = std::thread::Builder::new().stack_size(16 << 20).spawn(move || {
+        mad_turmoil::rand::set_rng(rand::rngs::StdRng::seed_from_u64(seed));
+        let _clocks = mad_turmoil::time::SimClocksGuard::init();
+        if verbose {
+            let filter = tracing_subscriber::EnvFilter::try_from_default_env()
+                .unwrap_or_else(|_| "warn,openraft=error".into());
+            tracing_subscriber::fmt().with_env_filter(filter).without_time().init();
+        }
+        work()
+    })?;
+    running.join().map_err(|_| anyhow::anyhow!("the driver itself panicked"))?
+}
+
+/// Each round trip in a process of its own.
+fn all_distances(seed: u64) -> anyhow::Result<bool> {
+    let mut held = true;
+    for ms in (0..=300).step_by(30) {
+        let args = ["distance", "--round-trip", &ms.to_string(), "--seed", &seed.to_string()];
+        held &= Command::new(std::env::current_exe()?).args(args).status()?.success();
     }
+    Ok(held)
+}
+
+fn at_distance(seed: u64, ms: u64, verbose: bool) -> bool {
+    let mut held = true;
+    for (load, is_busy) in [("quiet", false), ("busy", true)] {
+        match run::distance::run(&Config::distant(seed, ms), is_busy, verbose) {
+            Ok(summary) => println!("{ms} ms, {load}, held: {summary}"),
+            Err(error) => {
+                println!("{ms} ms, {load}, FAILED: {error:#}");
+                held = false;
+            }
+        }
+    }
+    held
+}
+
+fn one(args: &RunArgs) -> anyhow::Result<bool> {
     let mut config = Config::draw(args.seed);
     config.workload = args.workload.unwrap_or(config.workload);
     if args.short {

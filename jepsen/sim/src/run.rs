@@ -1,5 +1,7 @@
 //! One run: form a cluster, break it while clients buy, heal it, see that it comes back, judge.
 
+pub mod distance;
+
 use std::fs::File;
 use std::future::Future;
 use std::io::BufWriter;
@@ -46,6 +48,8 @@ const RECOVERY_LIMIT: Duration = Duration::from_secs(30);
 const CLOSE_LIMIT: Duration = Duration::from_mins(3);
 /// A node gives a request up before that.
 const CALM: Duration = Duration::from_secs(10);
+/// Shorter than a commit's own deadline, so that clients also give up on what is still decided.
+const CLIENT_DEADLINE: Duration = Duration::from_secs(2);
 /// Customers of one client.
 const CUSTOMERS: usize = 60;
 /// Fresh buyers of the sell-out phase.
@@ -192,6 +196,7 @@ impl Run {
             workload: Mutex::new(None),
             over: AtomicBool::new(false),
             think_ms: self.config.think_ms,
+            deadline: CLIENT_DEADLINE,
         });
         let client = |number| Client::new(&context, Rng::of(seed, number), None);
         let mut first = client(20_000);
