@@ -515,7 +515,7 @@ impl Settings {
             let most = format_duration(IDLE_TIMEOUT_MAX);
             return Some(("admission.idle_timeout", format!("must be at most {most}")));
         }
-        // Two heartbeats and one 20 ms tick must fit into the shortest election timeout, so that
+        // Two heartbeats and a margin of 20 ms must fit into the shortest election timeout, so that
         // a single late heartbeat does not start an election.
         let beats = 2 * self.heartbeat + Duration::from_millis(20);
         if self.election_min >= self.election_max {
