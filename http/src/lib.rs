@@ -4,12 +4,14 @@
 mod accept;
 mod content;
 mod host;
+mod read_scope;
 mod typed;
 mod visitor;
 
 pub use accept::Accept;
 pub use content::Content;
 pub use host::{Click, DefaultAddress, Host, ProviderRate, ShopDefaults, ShopState};
+pub use read_scope::ReadScope;
 pub use typed::{AcceptTyped, TypedBody};
 pub use visitor::{BareProxy, BrowserTokens, PeerAddress, Priority};
 

@@ -30,6 +30,7 @@ mod odd_arguments;
 mod order_archive;
 mod orders;
 mod oversized_files;
+mod page_reads;
 mod payment_keys;
 mod plans;
 mod production;

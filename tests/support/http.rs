@@ -18,6 +18,8 @@ pub(crate) struct Request<'a> {
     token: Option<&'a str>,
     key: Option<&'a str>,
     body: &'a str,
+    /// It comes from a browser: the token is a cookie, and the body a form.
+    is_page: bool,
 }
 
 /// A response.
@@ -33,22 +35,28 @@ pub(crate) struct Response {
 impl<'a> Request<'a> {
     /// A read.
     pub(crate) const fn get(path: &'a str) -> Self {
-        Self { method: "GET", path, token: None, key: None, body: "" }
+        Self { method: "GET", path, token: None, key: None, body: "", is_page: false }
     }
 
     /// A write.
     pub(crate) const fn post(path: &'a str, body: &'a str) -> Self {
-        Self { method: "POST", path, token: None, key: None, body }
+        Self { method: "POST", path, token: None, key: None, body, is_page: false }
     }
 
     /// A change.
     pub(crate) const fn patch(path: &'a str, body: &'a str) -> Self {
-        Self { method: "PATCH", path, token: None, key: None, body }
+        Self { method: "PATCH", path, token: None, key: None, body, is_page: false }
     }
 
     /// Sets the access token.
     pub(crate) const fn by(mut self, token: &'a str) -> Self {
         self.token = Some(token);
+        self
+    }
+
+    /// Sends it as a browser would, which is logged in with this access token.
+    pub(crate) const fn in_browser_of(mut self, token: &'a str) -> Self {
+        (self.token, self.is_page) = (Some(token), true);
         self
     }
 
@@ -76,10 +84,15 @@ impl<'a> Request<'a> {
             format!("host: {address}"),
             "connection: close".to_owned(),
         ];
-        head.extend(self.token.map(|token| format!("authorization: Bearer {token}")));
+        let (credential, media) = if self.is_page {
+            ("cookie: fc_at=", "application/x-www-form-urlencoded")
+        } else {
+            ("authorization: Bearer ", "application/json")
+        };
+        head.extend(self.token.map(|token| format!("{credential}{token}")));
         head.extend(self.key.map(|key| format!("idempotency-key: {key}")));
         if !self.body.is_empty() {
-            head.push("content-type: application/json".to_owned());
+            head.push(format!("content-type: {media}"));
             head.push(format!("content-length: {}", self.body.len()));
         }
         let request = format!("{}\r\n\r\n{}", head.join("\r\n"), self.body);

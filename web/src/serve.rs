@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
-use firstcome_http::{Accept, Content, Priority};
+use firstcome_http::{Accept, Content, Priority, ReadScope};
 use http::{Method, Request, StatusCode, header};
 
 use crate::error::PageError;
@@ -32,9 +32,9 @@ pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body
         Err(refused) => return refused,
     };
     if visit.method() == Method::POST {
-        write(&pages, visit, &accept).await
+        ReadScope::run(write(&pages, visit, &accept)).await
     } else {
-        read(&pages, visit, &accept).await
+        ReadScope::run(read(&pages, visit, &accept)).await
     }
 }
 

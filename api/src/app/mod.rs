@@ -1,5 +1,6 @@
 //! The state that all requests to one node share: the node, its keys, settings, counters and budgets.
 
+mod consistency;
 pub(crate) mod options;
 pub(crate) mod setup_token;
 

@@ -111,7 +111,7 @@ async fn of_key(app: &App, claim: KeyClaim, from: Option<IpAddr>) -> Result<Call
     let mut key = row()?;
     if key.is_none() {
         // It may have been created a moment ago, through another node.
-        app.node.linearize().await?;
+        app.linearize().await?;
         key = row()?;
     }
     let key = key.ok_or_else(|| Problem::new(Code::TokenRevoked))?;

@@ -60,7 +60,7 @@ pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> 
     let (mut priority, mut is_shed) = (rank(app, caller), false);
     if priority == Priority::Watcher && shedder.refuses_watcher() {
         // This node may not have applied the order that the buyer has just won.
-        if caller.is_some() && app.node.linearize().await.is_ok() {
+        if caller.is_some() && app.linearize().await.is_ok() {
             priority = rank(app, caller);
         }
         is_shed = priority == Priority::Watcher;

@@ -271,6 +271,11 @@ impl Node {
         read_index::linearize(&self.core).await
     }
 
+    /// Whether reads here are known to see everything that was decided before `instant`.
+    pub fn is_current_since(&self, instant: std::time::Instant) -> bool {
+        self.core.read_queue.fresh_since().is_some_and(|asked_at| asked_at > instant)
+    }
+
     /// Waits until this node has applied `revision`, or fails with `RevisionNotReached`: at once if
     /// it is far ahead of the log.
     pub async fn wait_applied(&self, revision: Revision, limit: Duration) -> Result<(), Failure> {

@@ -112,7 +112,7 @@ impl Call {
             Box::pin(self.refuse_intervention(&command)).await?;
         }
         let receipt = command.receipt;
-        let reply = self.app.node.propose(command).await?;
+        let reply = self.app.propose(command).await?;
         let Outcome::Refused(refusal) = &reply.outcome else { return Ok(reply) };
         let is_retired = *refusal == Refusal::KeyVersionRetired;
         let is_retired = is_retired && self.route.permission != Permission::KeysRotate;

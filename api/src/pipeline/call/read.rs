@@ -89,7 +89,7 @@ impl Call {
     /// Waits until this node has applied everything that was acknowledged before. That may have
     /// ended the session of the caller or changed their role.
     async fn linearize(&self) -> Result<(), Problem> {
-        self.app.node.linearize().await?;
+        self.app.linearize().await?;
         let Some(caller) = self.caller else { return Ok(()) };
         identity::permitted(self.route, identity::again(&self.app, caller)?).map(drop)
     }

@@ -125,7 +125,7 @@ async fn reveal_order(call: Call) -> Result<ApiResponse, Problem> {
         Arc::clone(order)
     } else {
         let archived = async {
-            call.app.node.linearize().await?;
+            call.app.linearize().await?;
             order_archive::read_order(&call.app.node, id).await
         };
         let archived =

@@ -95,7 +95,7 @@ async fn rotate(call: Call) -> Result<ApiResponse, Problem> {
     let purpose = purpose.ok_or_else(|| Problem::new(Code::NotFound))?;
     let RotationRequest { after_seconds } = call.json()?;
     fields::require(field::check().range("/after_seconds", after_seconds, 1..=604_800))?;
-    call.app.node.linearize().await?;
+    call.app.linearize().await?;
     let row = call.app.node.read(keyring)?;
     let key = next_key(&call.app.keys, &row, purpose);
     let key = key.ok_or_else(|| Problem::new(Code::Internal))?;
@@ -112,7 +112,7 @@ fn keyring(rows: &ReadView) -> Keyring {
 async fn current(call: &Call) -> Result<(Keyring, MasterVersion), Problem> {
     let number: u32 = call.id()?;
     let EmptyBody {} = call.json()?;
-    call.app.node.linearize().await?;
+    call.app.linearize().await?;
     let row = call.app.node.read(keyring)?;
     let version = row.version(number).cloned().ok_or_else(|| Problem::new(Code::NotFound))?;
     Ok((row, version))

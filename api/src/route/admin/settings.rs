@@ -53,7 +53,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let change: SettingsChange = call.json()?;
     // Fields that are left out keep the values read here. If they have changed since the editor
     // read them, the decision refuses the command by its version.
-    call.app.node.linearize().await?;
+    call.app.linearize().await?;
     let mut settings = call.app.node.read(View::settings)?;
     let extra = call.app.node.read(|rows| rows.get::<SettingsExtra>(()))?;
     let extra = change.extra(&extra.unwrap_or_default());

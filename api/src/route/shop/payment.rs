@@ -167,7 +167,6 @@ async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> 
         let report = ProviderReport::Canceled { reference: reference.to_owned() };
         let action = Action::PaymentReport(PaymentReport { order: order.id, provider, report });
         call.app
-            .node
             .propose(Command { actor: Actor::Node, receipt: None, newcomer: None, action })
             .await?;
     }

@@ -1,0 +1,48 @@
+//! The read scope of a page: all its calls of the API share one read index.
+//!
+//! To its visitor a page is one operation. It is linearizable if its reads see what was acknowledged
+//! before it began, and what it has written itself. So any read index that was asked for after its
+//! start will do, and only the first read has to wait for the leader.
+//!
+//! The scope belongs to the task, so no client can send one, and no page can forget to pass it on.
+
+use std::cell::Cell;
+use std::time::Instant;
+
+use firstcome_domain::Revision;
+
+tokio::task_local! {
+    static CURRENT: Cell<ReadScope>;
+}
+
+/// What the linearizable reads of a page have to see.
+#[derive(Clone, Copy)]
+pub struct ReadScope {
+    /// Everything that was decided before this instant.
+    pub since: Instant,
+    /// The page's own writes, of which this is the latest.
+    pub written: Revision,
+}
+
+impl ReadScope {
+    /// Runs a page in a scope that begins now.
+    pub fn run<F: Future>(page: F) -> impl Future<Output = F::Output> {
+        CURRENT.scope(Cell::new(Self { since: Instant::now(), written: Revision::default() }), page)
+    }
+
+    /// The scope of the page that is running; `None` in a request of any other client.
+    pub fn current() -> Option<Self> {
+        CURRENT.try_with(Cell::get).ok()
+    }
+
+    /// Notes a write of the running page, if there is one. Without a revision its outcome is unknown,
+    /// and only a new read index can tell.
+    pub fn note_write(decided: Option<Revision>) {
+        let Some(scope) = Self::current() else { return };
+        let scope = match decided {
+            Some(revision) => Self { written: scope.written.max(revision), ..scope },
+            None => Self { since: Instant::now(), ..scope },
+        };
+        CURRENT.with(|current| current.set(scope));
+    }
+}
