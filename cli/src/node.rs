@@ -7,6 +7,7 @@
 mod announce;
 mod listen;
 mod master_key;
+pub(crate) mod permit;
 pub(crate) mod production;
 mod running;
 mod runtimes;
@@ -46,6 +47,8 @@ const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
 pub(crate) struct Launch {
     /// Form a new cluster if all data directories are empty.
     pub(crate) bootstrap: bool,
+    /// The same, but only with a [`permit`].
+    pub(crate) form_once: bool,
     /// Serve the no-op route that `bench --ceiling` measures.
     pub(crate) bench_routes: bool,
     /// Let admins move log time.
@@ -104,6 +107,9 @@ async fn serve(
         found = Addresses::resolve(settings, shared_key.is_some()) => found?,
         () = signals.next() => return Ok(Exit::Done),
     };
+    let bootstrap =
+        launch.bootstrap || (launch.form_once && permit::is_granted(&settings.data_dir())?);
+    let launch = Launch { bootstrap, ..launch };
     let listener = listen("node.listen.api", addresses.api)?;
     let api_address = listener.local_addr().context("cannot read the REST address")?;
     let options =
@@ -137,6 +143,7 @@ async fn serve(
         () = signals.next() => return Ok(Exit::Done),
         never = systemd::tell(|| vec![waits_for()]) => match never {},
     };
+    permit::spend(&data_dir)?;
     let starts = starts::record(&data_dir, node.log_time());
     node.update_status(|notes| notes.starts = starts);
     let master = shared_key.map_or_else(|| development_key(&data_dir), Ok)?;

@@ -10,9 +10,10 @@ use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::keyring::Keyring;
 use firstcome_domain::restore::Restored;
 use firstcome_domain::test_clock::TestClock;
+use firstcome_domain::user::row::ActiveAdmins;
 use firstcome_domain::{
-    Action, Actor, Command, Done, Millis, Outcome, Role, View as _, adds_rows, early_refusal,
-    expiry,
+    Action, Actor, Command, Done, Millis, Outcome, Role, UserId, View as _, adds_rows,
+    early_refusal, expiry,
 };
 use firstcome_raft::{Application, EarlyAnswer};
 use firstcome_storage::query::ReadView;
@@ -23,6 +24,11 @@ pub struct Shop;
 
 const TICK: Command =
     Command { actor: Actor::Node, receipt: None, newcomer: None, action: Action::Tick(Tick) };
+
+/// Whether the cluster has an admin who is not blocked.
+pub fn has_admin(rows: &ReadView) -> bool {
+    !rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 1).is_empty()
+}
 
 impl Application for Shop {
     /// What keeps early and late buyers, and orders of what does not exist, out of the log.
@@ -73,6 +79,10 @@ impl Application for Shop {
         let action = Action::FeatureLevelRaise(raise);
         let is_new = rows.get::<Keyring>(()).is_none();
         is_new.then_some(Command { actor, receipt: None, newcomer: None, action })
+    }
+
+    fn is_unclaimed(&self, rows: &ReadView) -> bool {
+        !has_admin(rows)
     }
 
     fn due(&self, rows: &ReadView, now: Millis) -> Option<Command> {

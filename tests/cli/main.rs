@@ -41,6 +41,7 @@ mod restore;
 mod runbook;
 mod saved_files;
 mod second_factor;
+mod second_shop;
 mod sessions;
 mod settings;
 #[path = "../support/mod.rs"]

@@ -6,11 +6,10 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use firstcome_domain::user::row::ActiveAdmins;
-use firstcome_domain::{Millis, UserId, View as _};
+use firstcome_domain::Millis;
 use firstcome_raft::Node;
 use firstcome_secrets::keys::{Keys, Mac, Version, feed, mac};
-use firstcome_storage::query::ReadView;
+pub(crate) use firstcome_services::application::has_admin;
 use hmac::Mac as _;
 
 /// An hour: time to start the proxy, and little for a log that others read later.
@@ -22,11 +21,6 @@ pub fn setup_token(node: &Node, keys: &Keys) -> Option<String> {
         return None;
     }
     mint(keys, node.cluster_uuid(), node.log_time())
-}
-
-/// Whether the cluster has an admin who is not blocked.
-pub(crate) fn has_admin(rows: &ReadView) -> bool {
-    !rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 1).is_empty()
 }
 
 fn mint(keys: &Keys, cluster: &str, now: Millis) -> Option<String> {

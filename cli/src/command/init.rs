@@ -172,6 +172,10 @@ fn write(plan: &Plan, draft: &Draft) -> anyhow::Result<()> {
     }
     credentials::create_key_file(&draft.path().join(KEY_FILE), &credentials::generate()?)?;
     draft.create_dir(DATA_DIR)?;
+    for node in &plan.nodes {
+        let permit = node::permit::path(&Path::new(DATA_DIR).join(&node.name));
+        draft.write(&permit.to_string_lossy(), "", 0o600)?;
+    }
     draft.write(service::FILE, &service::unit(plan)?, 0o644)?;
     draft.write(plan.proxy.file(), &proxy_config::config(plan)?, 0o644)?;
     if plan.is_distributed() {

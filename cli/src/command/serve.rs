@@ -24,8 +24,8 @@ Examples:
   firstcome serve --config cluster.toml --node n1 --set log.level=debug --print-config
 
 With --bootstrap and empty data directories, the nodes of the file form a new cluster; with existing
-data, --bootstrap has no effect. SIGTERM finishes in-flight requests and exits with 0; a second
-SIGTERM exits at once.
+data, --bootstrap has no effect. In a service file use --form-once, so that a lost disk cannot lead
+to a second shop. SIGTERM finishes in-flight requests and exits with 0; a second SIGTERM exits at once.
 
 While the cluster has no admin, a node prints a link that creates one. For a real shop, start with
 `firstcome init`.")]
@@ -36,6 +36,10 @@ pub(crate) struct Args {
     /// Form a new cluster if the data directories of all nodes are empty.
     #[arg(long)]
     bootstrap: bool,
+    /// Like --bootstrap, but only if the empty file DIR.new is beside the data directory. `firstcome
+    /// init` creates it, and the first start removes it.
+    #[arg(long)]
+    form_once: bool,
     /// Refuse to start with anything that is for development only.
     #[arg(long)]
     production: bool,
@@ -171,6 +175,7 @@ fn start(
     let on_terminal = config.origin("log.format") == Origin::Default && io::stderr().is_terminal();
     let launch = Launch {
         bootstrap: args.bootstrap,
+        form_once: args.form_once && join.is_none(),
         bench_routes: args.bench_routes,
         test_clock: args.test_clock,
         verify: args.verify,

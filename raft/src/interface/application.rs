@@ -55,6 +55,12 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
+    /// Whether nobody has taken charge of the cluster yet. Such a one stops if it turns out to have been
+    /// formed in the place of another.
+    fn is_unclaimed(&self, _rows: &ReadView) -> bool {
+        false
+    }
+
     /// What the leader should propose now because time has passed. Asked every 20 ms, so it must
     /// be cheap. Two leaders may propose it at once.
     fn due(&self, rows: &ReadView, now: Millis) -> Option<Command>;

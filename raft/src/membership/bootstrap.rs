@@ -4,6 +4,9 @@
 //! list waits until *every* configured node answers that it is empty, gives each its id, takes its
 //! own last, and only then writes the first log entry. A crash anywhere in between leaves
 //! directories with an identity and an empty log; the next start continues from there.
+//!
+//! That cannot protect a node whose settings name none of the members that were added later: once it
+//! has lost its disk, `--bootstrap` forms a second cluster. [`stop_if_formed_twice`] ends that one.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -13,10 +16,12 @@ use std::time::Duration;
 use firstcome_storage::dir::{self, IdentityState};
 use firstcome_storage::{DataDir, Identity, Log};
 
+use crate::core::Core;
 use crate::core::options::{Options, Peer};
 use crate::format::stored;
 use crate::format::types::Address;
 use crate::injection::seeded;
+use crate::interface::fatal::exit;
 use crate::interface::result::StartError;
 use crate::network::HELLO_MAX;
 use crate::network::handshake::Handshake;
@@ -25,6 +30,7 @@ use crate::network::listener::Listener;
 use crate::network::protocol::{BootstrapReply, BootstrapRequest, Channel, Hello, Welcome};
 use crate::network::stream;
 use crate::network::{accept_hello, send_hello};
+use crate::read_index;
 use crate::store::state_machine::Raft;
 
 /// Pause between two rounds of asking all nodes.
@@ -32,6 +38,10 @@ const ROUND_PAUSE: Duration = Duration::from_millis(150);
 
 /// Every this many rounds the log says which nodes are missing.
 const ROUNDS_PER_LINE: u32 = 20;
+
+/// A file in the data directory of a cluster that was formed in the place of another. It says why the
+/// node stopped, and keeps it from starting again.
+const FORMED_TWICE: &str = "FORMED-TWICE";
 
 fn identity(uuid: &str, incarnation: u32, node_id: u64, name: &str) -> Identity {
     Identity {
@@ -360,4 +370,50 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
         }
         tokio::time::sleep(ROUND_PAUSE * 4).await;
     }
+}
+
+/// Stops a cluster that nobody has claimed, when a member of another one calls. The caller has proved
+/// that it has this node's key or authority, and expects one of its own members at this address.
+pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
+    let own = &core.identity;
+    // A cluster that was restored or recovered was made on purpose.
+    if hello.cluster_uuid == own.cluster_uuid || own.incarnation > 0 {
+        return;
+    }
+    let is_unclaimed = || core.read(|rows| core.application.is_unclaimed(rows)) == Ok(true);
+    // The rows of a node that has just started or joined may lack the claim. The caller tries again.
+    if !is_unclaimed() || read_index::linearize(core).await.is_err() || !is_unclaimed() {
+        return;
+    }
+    let Options { disk, data_dir, name, .. } = &core.options;
+    let why = format!(
+        "this node has formed a second shop: it has no admin, and member {} of cluster {}, which has \
+         the same keys, expects one of its nodes at this address. If this node has lost its data, \
+         move {} away, run `firstcome cluster remove {name}` at the old cluster, and start this node \
+         with `firstcome cluster join` (docs/runbook/disk-lost.md). To keep the new shop instead, \
+         stop the old cluster and delete {FORMED_TWICE} in that directory",
+        hello.from,
+        hello.cluster_uuid,
+        data_dir.display()
+    );
+    let record = || {
+        let file = disk.create(&data_dir.join(FORMED_TWICE))?;
+        file.write_at(0, why.as_bytes())?;
+        file.sync()?;
+        disk.sync_dir(data_dir)
+    };
+    // Several members call at once, and the process ends with the first.
+    let _directory = core.dir.lock();
+    if core.fatal.first().is_none() {
+        if let Err(error) = record() {
+            tracing::warn!(%error, "cannot write {FORMED_TWICE}");
+        }
+        core.fatal.set(exit::IDENTITY, why);
+    }
+}
+
+/// Fails if the node was stopped for that before, whether or not the old cluster calls now.
+pub(crate) fn refuse_if_formed_twice(options: &Options) -> Result<(), StartError> {
+    let Ok(why) = options.disk.read(&options.data_dir.join(FORMED_TWICE)) else { return Ok(()) };
+    Err(StartError::Failed { code: exit::IDENTITY, reason: String::from_utf8_lossy(&why).into() })
 }

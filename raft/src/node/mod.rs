@@ -91,6 +91,7 @@ impl Node {
         application: impl Application,
     ) -> Result<Self, StartError> {
         let config = raft_config(&options)?;
+        bootstrap::refuse_if_formed_twice(&options)?;
         let mut listener = listen(&options).await?;
         options.starting.waits_for("it is reading its files");
         let dir = if DataDir::is_vacant_on(&*options.disk, &options.data_dir)? {

@@ -83,6 +83,7 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
     writer.write_within(&Handshake::own(welcome.clone()), WRITE_MAX).await?;
     if welcome != Welcome::Yes {
         tracing::warn!(from = hello.from, answer = ?welcome, "turned a peer away");
+        bootstrap::stop_if_formed_twice(&core, &hello).await;
         return Ok(());
     }
     let serving = serve_channel(&core, &hello, (reader, writer));

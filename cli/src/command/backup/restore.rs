@@ -4,11 +4,9 @@ use std::path::Path;
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::command::RestoreSource;
-use firstcome_domain::user::row::ActiveAdmins;
-use firstcome_domain::{UserId, View as _};
 use firstcome_raft::{Peer, Restore, next_node_id};
 use firstcome_services::after_restore::{AfterRestore, Revocations, Revoked};
-use firstcome_storage::query::ReadView;
+use firstcome_services::application::has_admin;
 use firstcome_storage::state::Applied;
 use firstcome_storage::{DataDir, Error};
 use serde_json::json;
@@ -155,10 +153,6 @@ impl RestoreArgs {
         }
         Ok(revocations)
     }
-}
-
-fn has_admin(rows: &ReadView) -> bool {
-    !rows.scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 1).is_empty()
 }
 
 /// What the restored node does not have.

@@ -15,7 +15,7 @@ pub(super) fn unit(plan: &Plan) -> anyhow::Result<String> {
     let writable = [Some(&data), plan.backup_dir.as_ref()].into_iter().flatten();
     let mut paths = vec![format!("BindReadOnlyPaths={program} {dir}")];
     paths.extend(writable.map(|path| format!("BindPaths={}", quoted(path))));
-    let start = format!("ExecStart={program} serve --config {settings} --node %i --bootstrap");
+    let start = format!("ExecStart={program} serve --config {settings} --node %i --form-once");
     let mut unit = Template::new(include_str!("../../../../deploy/firstcome@.service"));
     unit.replace("User=", &format!("User={}", user()))?
         .replace("ExecStart=", &start)?

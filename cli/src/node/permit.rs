@@ -1,0 +1,51 @@
+//! The permit to form a cluster once: an empty file beside the data directory, such as `data/n1.new`.
+//!
+//! A service cannot tell a new machine from one that has lost its disk. So `init` and the package leave
+//! a permit, and `serve --form-once` forms a cluster only with it. A node removes it as soon as it has
+//! data, however it was started. Deleting files can therefore never allow a second cluster.
+
+use std::fs::{self, File};
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use firstcome_storage::DataDir;
+
+/// Where the permit for a data directory is.
+pub(crate) fn path(data_dir: &Path) -> PathBuf {
+    let mut path = data_dir.components().as_path().as_os_str().to_owned();
+    path.push(".new");
+    path.into()
+}
+
+/// Whether the node may form a cluster. If it has no data either, logs what to do.
+pub(super) fn is_granted(data_dir: &Path) -> anyhow::Result<bool> {
+    let (permit, is_granted) = (path(data_dir), exists(data_dir));
+    if !is_granted && DataDir::is_vacant(data_dir)? {
+        tracing::warn!(
+            "this node has no data, and forms no cluster without the file {}. If it has lost its data, \
+             let it join as a new member: docs/runbook/disk-lost.md. For a new shop, create that \
+             file, empty, and restart the node",
+            permit.display()
+        );
+    }
+    Ok(is_granted)
+}
+
+/// Removes the permit for good.
+pub(super) fn spend(data_dir: &Path) -> anyhow::Result<()> {
+    if !exists(data_dir) {
+        return Ok(());
+    }
+    let permit = path(data_dir);
+    let remove = || {
+        fs::remove_file(&permit)?;
+        File::open(std::path::absolute(&permit)?.parent().ok_or(ErrorKind::NotFound)?)?.sync_all()
+    };
+    remove().with_context(|| format!("cannot remove {}", permit.display()))
+}
+
+/// Anything else by that name, such as a restored copy of the data, is somebody else's.
+fn exists(data_dir: &Path) -> bool {
+    path(data_dir).metadata().is_ok_and(|file| file.is_file() && file.len() == 0)
+}
