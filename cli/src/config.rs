@@ -26,7 +26,7 @@ mod origin;
 mod shop_url;
 mod syntax;
 
-pub use self::address::{has_port, parse_host, resolve};
+pub use self::address::{has_port, invalid as invalid_address, parse_host};
 pub use self::layers::{Config, EffectiveSetting};
 pub use self::listeners::open_listener;
 pub use self::origin::Origin;

@@ -54,6 +54,7 @@ pub use interface::vitals::{LeaderChange, Link, LinkState, Vitals};
 pub use network::certificate::NodeCertificate;
 #[doc(hidden)]
 pub use network::fuzz;
+pub use network::listener::bind;
 pub use network::tls::PeerKeys;
 pub use node::Node;
 #[cfg(simulation)]

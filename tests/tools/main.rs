@@ -7,6 +7,7 @@ mod drand;
 mod first_drop;
 mod first_hour;
 mod going_live;
+mod hosts;
 mod install;
 mod openapi;
 mod prometheus;

@@ -1,45 +1,9 @@
 //! Addresses: `host:port`, and which of them are reachable from outside this machine.
 
-use std::io;
-use std::net::SocketAddr;
-use std::time::{Duration, Instant};
-
 use tokio_rustls::rustls::pki_types::ServerName;
 
-use crate::exit::{Exit, ExitError};
-
-/// A name has this long to resolve: that of a container may get its address only after the start.
-const RESOLVE_LIMIT: Duration = Duration::from_secs(30);
-
-/// Resolves `host:port`, again and again for a while. The error names the setting.
-pub async fn resolve(key: &str, address: &str) -> Result<SocketAddr, ExitError> {
-    let since = Instant::now();
-    let mut is_logged = false;
-    loop {
-        let error = match tokio::net::lookup_host(address).await.map(|mut found| found.next()) {
-            Ok(Some(found)) => return Ok(found),
-            Ok(None) => io::ErrorKind::NotFound.into(),
-            Err(error) if error.kind() == io::ErrorKind::InvalidInput => {
-                return Err(ExitError::config(format!("{key}: {}", invalid(address))));
-            }
-            Err(error) => error,
-        };
-        if since.elapsed() > RESOLVE_LIMIT {
-            let message = format!(
-                "{key}: the name in {address} does not resolve: {error}; correct it, or \
-                 use an IP address"
-            );
-            return Err(ExitError::new(Exit::Temporary, message));
-        }
-        if !is_logged {
-            tracing::warn!(address, %error, "{key} does not resolve yet; trying again");
-            is_logged = true;
-        }
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
-}
-
-pub(super) fn invalid(address: &str) -> String {
+/// What to say of an address that is not `host:port`.
+pub fn invalid(address: &str) -> String {
     format!("invalid address {address:?}: use host:port")
 }
 

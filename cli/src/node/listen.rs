@@ -1,10 +1,11 @@
 //! The addresses that a node listens on, and the server behind the API's.
 
 use std::io::{self, ErrorKind};
-use std::net::SocketAddr;
-use std::time::Duration;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::{Duration, Instant};
 
 use firstcome_api::{ApiOptions, StartupGate};
+use rustix::io::Errno;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -17,6 +18,11 @@ use crate::exit::{Exit, ExitError};
 /// one that finds no room tries again only after a second.
 const BACKLOG: u32 = 16_384;
 
+/// How long a start waits for its addresses: at boot or in a container, they and their names may come
+/// late. After that it ends with a code that allows a restart.
+const ADDRESS_WAIT: Duration = Duration::from_secs(30);
+const ADDRESS_PAUSE: Duration = Duration::from_millis(500);
+
 /// The resolved `node.listen` settings.
 pub(super) struct Addresses {
     pub(super) api: SocketAddr,
@@ -25,34 +31,87 @@ pub(super) struct Addresses {
 }
 
 impl Addresses {
-    /// A node without a shared master key stays alone, and gets no peer address.
+    /// Waits until this machine has all of them. A node without a shared master key stays alone, and
+    /// gets no peer address.
     pub(super) async fn resolve(
         settings: &Settings,
         has_shared_key: bool,
     ) -> Result<Self, ExitError> {
-        let peer = if settings.own_entry().is_some() && has_shared_key {
-            Some(config::resolve("node.listen.peer", settings.peer_listen()).await?)
-        } else {
-            None
-        };
-        let ops = match settings.ops_listen() {
-            Some(address) => Some(config::resolve("node.listen.ops", address).await?),
-            None => None,
-        };
-        let api = config::resolve("node.listen.api", settings.api_listen()).await?;
-        Ok(Self { api, peer, ops })
+        let has_peers = settings.own_entry().is_some() && has_shared_key;
+        let wanted = [
+            ("node.listen.api", Some(settings.api_listen())),
+            ("node.listen.peer", has_peers.then(|| settings.peer_listen())),
+            ("node.listen.ops", settings.ops_listen()),
+        ];
+        let (since, mut logged) = (Instant::now(), String::new());
+        loop {
+            let (mut found, mut missing) = ([None; 3], Vec::new());
+            for ((key, address), found) in wanted.into_iter().zip(&mut found) {
+                let Some(address) = address else { continue };
+                match find(key, address).await {
+                    Ok(address) => *found = Some(address),
+                    Err(error) if error.exit == Exit::Temporary => missing.push(error.message),
+                    Err(error) => return Err(error),
+                }
+            }
+            let missing = missing.join(". ");
+            if let ([Some(api), peer, ops], "") = (found, missing.as_str()) {
+                return Ok(Self { api, peer, ops });
+            }
+            if since.elapsed() > ADDRESS_WAIT {
+                return Err(ExitError::new(Exit::Temporary, missing));
+            }
+            if missing != logged {
+                tracing::warn!("waiting for the network: {missing}");
+                logged = missing;
+            }
+            tokio::time::sleep(ADDRESS_PAUSE).await;
+        }
     }
 }
 
-/// Binds a port of the REST API. Fails with exit code 75 if it is in use.
-pub(super) fn listen(key: &str, wanted: SocketAddr) -> anyhow::Result<TcpListener> {
-    let bind = || {
-        let socket = if wanted.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-        socket.set_reuseaddr(true)?;
-        socket.bind(wanted)?;
-        socket.listen(BACKLOG)
+/// The first address of `host:port` that this machine has. The error is temporary if one may still come.
+async fn find(key: &str, address: &str) -> Result<SocketAddr, ExitError> {
+    let not_yet = |why: String| ExitError::new(Exit::Temporary, format!("{key}: {why}"));
+    let all: Vec<_> = match tokio::net::lookup_host(address).await {
+        Ok(all) => all.collect(),
+        Err(error) if error.kind() == ErrorKind::InvalidInput => {
+            return Err(ExitError::config(format!("{key}: {}", config::invalid_address(address))));
+        }
+        Err(error) => {
+            return Err(not_yet(format!(
+                "the name in {address} does not resolve yet ({error}); correct it, or use an IP address"
+            )));
+        }
     };
-    bind().map_err(|error| match error.kind() {
+    all.iter().copied().find_map(local).ok_or_else(|| {
+        let any = if all.iter().all(SocketAddr::is_ipv4) { "0.0.0.0" } else { "[::]" };
+        let port = all.first().map_or(0, SocketAddr::port);
+        not_yet(format!(
+            "{address} is not an address of this machine; if it is forwarded here, as behind NAT, set \
+             {key} = \"{any}:{port}\", and otherwise check --node and cluster.nodes"
+        ))
+    })
+}
+
+/// What to bind for an address, unless this machine lacks it. Without IPv6, `[::]` means `0.0.0.0`.
+fn local(address: SocketAddr) -> Option<SocketAddr> {
+    let mut any_port = address;
+    any_port.set_port(0);
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() };
+    match socket.and_then(|socket| socket.bind(any_port)) {
+        Err(error) if error.kind() == ErrorKind::AddrNotAvailable => None,
+        Err(error) if Errno::from_io_error(&error) == Some(Errno::AFNOSUPPORT) => {
+            address.ip().is_unspecified().then(|| (Ipv4Addr::UNSPECIFIED, address.port()).into())
+        }
+        // The real attempt reports any other error.
+        _ => Some(address),
+    }
+}
+
+/// Binds a port of the REST API. Fails with exit code 75 if it is in use, or its address has gone.
+pub(super) fn listen(key: &str, wanted: SocketAddr) -> anyhow::Result<TcpListener> {
+    firstcome_raft::bind(wanted, BACKLOG).map_err(|error| match error.kind() {
         ErrorKind::AddrInUse => {
             let message = format!(
                 "port {} on {} is in use: stop the other process, or set {key}{}",
@@ -62,8 +121,10 @@ pub(super) fn listen(key: &str, wanted: SocketAddr) -> anyhow::Result<TcpListene
             );
             ExitError::new(Exit::Temporary, message).into()
         }
-        ErrorKind::AddrNotAvailable | ErrorKind::PermissionDenied => {
-            ExitError::config(format!("{key}: cannot listen on {wanted}: {error}")).into()
+        kind @ (ErrorKind::AddrNotAvailable | ErrorKind::PermissionDenied) => {
+            let exit =
+                if kind == ErrorKind::PermissionDenied { Exit::Config } else { Exit::Temporary };
+            ExitError::new(exit, format!("{key}: cannot listen on {wanted}: {error}")).into()
         }
         _ => anyhow::Error::new(error).context(format!("cannot listen on {wanted}")),
     })

@@ -6,6 +6,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use socket2::SockRef;
+use tokio::net::{TcpListener as SystemListener, TcpSocket};
 use tokio::task::JoinSet;
 
 use super::HELLO_MAX;
@@ -20,6 +22,10 @@ const HANDSHAKES_PER_NETWORK_MAX: usize = 64;
 /// The same for all networks together.
 const HANDSHAKES_MAX: usize = 1024;
 
+/// Connections that may wait to be accepted: as many as may be in their handshake.
+#[cfg(not(simulation))]
+const BACKLOG: u32 = 1024;
+
 /// A pause after the system refused a connection: it may be out of files.
 const REFUSED_PAUSE: Duration = Duration::from_millis(100);
 
@@ -29,6 +35,17 @@ fn network(address: IpAddr) -> IpAddr {
         IpAddr::V6(address) => IpAddr::V6((address.to_bits() & !u128::from(u64::MAX)).into()),
         address @ IpAddr::V4(_) => address,
     }
+}
+
+/// Binds a port. `[::]` takes IPv4 as well, whatever `net.ipv6.bindv6only` says.
+pub fn bind(address: SocketAddr, backlog: u32) -> io::Result<SystemListener> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    if address.is_ipv6() {
+        SockRef::from(&socket).set_only_v6(false)?;
+    }
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(backlog)
 }
 
 /// A bound peer port.
@@ -41,7 +58,11 @@ pub(crate) struct Listener {
 }
 
 impl Listener {
+    #[cfg_attr(not(simulation), expect(clippy::unused_async, reason = "a simulated port waits"))]
     pub(crate) async fn bind(address: SocketAddr, keys: PeerKeys) -> io::Result<Self> {
+        #[cfg(not(simulation))]
+        let socket = bind(address, BACKLOG)?;
+        #[cfg(simulation)]
         let socket = TcpListener::bind(address).await?;
         Ok(Self { socket, keys, handshakes: JoinSet::new(), callers: BTreeMap::new() })
     }

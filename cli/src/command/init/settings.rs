@@ -119,9 +119,9 @@ fn nodes(builder: &mut Builder, plan: &Plan) -> Result<(), ExitError> {
     builder.set("tls.api.cert", "{dir}/certs/api.pem")?;
     builder.set("tls.api.key", "{dir}/certs/api.key")?;
     if !are_addresses(hosts) {
-        // On its own machine, a name often resolves to a loopback address.
-        builder.set("node.listen.api", &format!("0.0.0.0:{}", plan.api_port))?;
-        builder.set("node.listen.peer", &format!("0.0.0.0:{}", plan.peer_port))?;
+        // On its own machine, a name often resolves to a loopback address. This takes IPv4 and IPv6.
+        builder.set("node.listen.api", &format!("[::]:{}", plan.api_port))?;
+        builder.set("node.listen.peer", &format!("[::]:{}", plan.peer_port))?;
     }
     let proxies = proxy_address.map_or_else(|| hosts.join(","), |network| network.to_string());
     builder.set("limits.trusted_proxies", &proxies)
