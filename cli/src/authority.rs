@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use firstcome_input::secret;
 use firstcome_raft::NodeCertificate;
-use firstcome_services::certificate::certificate_validity;
+use firstcome_services::certificate::{API_NAME, certificate_validity};
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use time::{Duration, OffsetDateTime};
@@ -21,9 +21,6 @@ use crate::rfc3339;
 /// A certificate begins this long before it is made, so that a node whose clock is off still
 /// connects, and is told about its clock.
 const BACKDATED: Duration = Duration::DAY;
-
-/// A name in the certificate that the nodes share for REST, so that a proxy can check one for all.
-pub(crate) const API_NAME: &str = "api.firstcome.internal";
 
 /// Whom a certificate is for.
 #[derive(Clone, Copy)]
@@ -94,19 +91,24 @@ pub(crate) fn issue(dir: &Path, holder: Holder<'_>, days: u16) -> anyhow::Result
     save(dir, &name, &params.signed_by(&key, &issuer)?, &key, params.not_after)
 }
 
-/// These hosts or, without any, those of the last time: a renewal that dropped them would break REST.
+/// The hosts of earlier certificates, and these: one that dropped any would break REST there.
 fn remembered(file: &Path, hosts: &[String]) -> anyhow::Result<Vec<String>> {
-    if !hosts.is_empty() {
-        let written = std::fs::write(file, hosts.join("\n") + "\n");
+    let mut all: Vec<String> = match secret::read_file(file) {
+        Ok(text) => secret::lines(&text).filter(|it| !it.is_empty()).map(str::to_owned).collect(),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        Err(error) => return Err(error).with_context(|| format!("cannot read {}", file.display())),
+    };
+    let known = all.len();
+    for host in hosts {
+        if !all.contains(host) {
+            all.push(host.clone());
+        }
+    }
+    if all.len() > known {
+        let written = std::fs::write(file, all.join("\n") + "\n");
         written.with_context(|| format!("cannot write {}", file.display()))?;
     }
-    match secret::read_file(file) {
-        Ok(text) => {
-            Ok(secret::lines(&text).filter(|host| !host.is_empty()).map(str::to_owned).collect())
-        }
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-        Err(error) => Err(error).with_context(|| format!("cannot read {}", file.display())),
-    }
+    Ok(all)
 }
 
 /// The authority in a directory, and when it ends. `ca.pem` may hold others as well.
@@ -183,6 +185,8 @@ mod tests {
         assert!(names_shop(1, &["shop.example".to_owned()]));
         assert!(names_shop(1, &[]));
         assert!(!names_shop(2, &[]));
-        assert!(!names_shop(1, &["other.example".to_owned()]));
+        assert!(names_shop(1, &["other.example".to_owned()]));
+        std::fs::write(dir.path().join("node-1.hosts"), "other.example").unwrap();
+        assert!(!names_shop(1, &[]));
     }
 }

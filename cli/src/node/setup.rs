@@ -29,12 +29,13 @@ pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {
     let payments = Providers::new(settings.payments())
         .map_err(|error| ExitError::config(with_causes(error)))?;
     let certificates = Certificates::load(settings.peer_certificate(), settings.certificate());
+    let own_api = settings.own_entry().map(|own| own.api.as_str());
     Ok(Services {
         issuers: Arc::new(issuers),
         mailer: Arc::new(mailer),
         payments: Arc::new(payments),
         webhooks: Arc::new(WebhookSender::new(settings.webhook_networks().to_vec())),
-        certificates: Arc::new(certificates.map_err(ExitError::config)?),
+        certificates: Arc::new(certificates.map_err(ExitError::config)?.serving_at(own_api)),
         backups: Arc::new(Backups::new(settings.backups()).map_err(ExitError::config)?),
         beacon: Arc::new(Beacon::new(settings.beacon().clone())),
         sale_feed: Arc::default(),

@@ -10,11 +10,12 @@ use firstcome_domain::Millis;
 use firstcome_input::secret;
 use firstcome_raft::{CertificateInfo, CertificateUsage as Usage, NodeCertificate};
 use firstcome_secrets::keys::read_private_key_file;
+use rustls::client::verify_server_name;
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
-use rustls::server::WebPkiClientVerifier;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{RootCertStore, ServerConfig};
 use sha2::{Digest as _, Sha256};
@@ -55,7 +56,7 @@ impl TlsFiles {
     }
 
     /// For REST: TLS 1.2 and 1.3. Clients judge the node's certificate.
-    pub(super) fn for_clients(&self) -> Result<(ServerConfig, Vec<CertificateInfo>), String> {
+    pub(super) fn for_clients(&self) -> Result<(ApiCertificate, Vec<CertificateInfo>), String> {
         let authorities = self.authorities(Usage::ClientCa)?;
         let (own, key) = self.own(Usage::Api, "tls.api.key")?;
         let clients = match self.ca {
@@ -75,7 +76,8 @@ impl TlsFiles {
         // new with each certificate, so no ticket outlives a change of `client_ca`.
         config.ticketer = aws_lc_rs::Ticketer::new()
             .map_err(|error| format!("tls.api: cannot make a key for session tickets: {error}"))?;
-        Ok((config, infos(own, authorities)))
+        let certificate = ApiCertificate { config: Arc::new(config), der: own.der.clone() };
+        Ok((certificate, infos(own, authorities)))
     }
 
     /// Those that are valid now, at least one: rustls does not look at the dates of an authority.
@@ -104,6 +106,22 @@ impl TlsFiles {
                 format!("{setting}: the private key is not that of the certificate: {why}")
             })?;
         Ok((entries.swap_remove(0), key))
+    }
+}
+
+/// What a node shows to its clients.
+#[derive(Debug)]
+pub(super) struct ApiCertificate {
+    pub(super) config: Arc<ServerConfig>,
+    der: CertificateDer<'static>,
+}
+
+impl ApiCertificate {
+    /// Whether a client that asks for this name or IP address accepts it.
+    pub(super) fn is_valid_for(&self, host: &str) -> bool {
+        let parsed = ParsedCertificate::try_from(&self.der).ok();
+        let pair = parsed.zip(ServerName::try_from(host).ok());
+        pair.is_some_and(|(parsed, name)| verify_server_name(&parsed, &name).is_ok())
     }
 }
 
@@ -207,7 +225,7 @@ mod tests {
         std::fs::write(&key, own.signing_key.serialize_pem()).unwrap();
         std::fs::set_permissions(&key, std::fs::Permissions::from_mode(0o600)).unwrap();
         let node = TlsFiles { ca: None, cert, key }.for_clients().unwrap().0;
-        let node = TlsAcceptor::from(Arc::new(node));
+        let node = TlsAcceptor::from(node.config);
         let browser = || {
             let mut roots = RootCertStore::empty();
             roots.add(own.cert.der().clone()).unwrap();

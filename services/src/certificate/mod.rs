@@ -18,9 +18,12 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use tokio_rustls::TlsAcceptor;
-use tokio_rustls::rustls::ServerConfig;
 
+use self::files::ApiCertificate;
 pub use self::files::{TlsFiles, certificate_validity};
+
+/// A name in the certificate that the nodes share for REST, so that a proxy can check one for all.
+pub const API_NAME: &str = "api.firstcome.internal";
 
 /// How often a node looks whether its files have changed.
 const LOOK_PERIOD: Duration = Duration::from_secs(2);
@@ -32,7 +35,9 @@ type ChangedAt = Vec<Option<(i64, i64)>>;
 #[derive(Debug, Default)]
 pub struct Certificates {
     peers: Option<(TlsFiles, Arc<NodeCertificate>)>,
-    api: Option<(TlsFiles, RwLock<Arc<ServerConfig>>)>,
+    api: Option<(TlsFiles, RwLock<ApiCertificate>)>,
+    /// The host of this member's REST address.
+    host: Option<String>,
     /// As the files were before they were last read. Held while reading.
     seen: Mutex<ChangedAt>,
     report: Mutex<TlsReport>,
@@ -56,9 +61,28 @@ impl Certificates {
         if let Some(files) = api {
             let (config, infos) = files.for_clients()?;
             all.report.get_mut().certificates.extend(infos);
-            all.api = Some((files, RwLock::new(Arc::new(config))));
+            all.api = Some((files, RwLock::new(config)));
         }
         Ok(all)
+    }
+
+    /// The same for a member whose REST API is at `host:port`.
+    #[must_use]
+    pub fn serving_at(self, address: Option<&str>) -> Self {
+        let host = address.and_then(|address| address.rsplit_once(':'));
+        Self { host: host.map(|(host, _)| host.trim_matches(['[', ']']).to_owned()), ..self }
+    }
+
+    /// This member's host, if its certificate for clients lacks it, and whether that is the shared one.
+    fn missing_host(&self) -> Option<(&str, bool)> {
+        let (host, certificate) = (self.host.as_deref()?, self.api.as_ref()?.1.read());
+        (!certificate.is_valid_for(host)).then(|| (host, certificate.is_valid_for(API_NAME)))
+    }
+
+    fn log_missing_host(&self) {
+        if let Some((host, is_shared)) = self.missing_host() {
+            tracing::warn!("{}", lacks(host, is_shared));
+        }
     }
 
     /// What peers see, if they do not go by the master key.
@@ -73,7 +97,7 @@ impl Certificates {
 
     /// What speaks TLS with the next client.
     pub fn acceptor(&self) -> Option<TlsAcceptor> {
-        self.api.as_ref().map(|(_, config)| Arc::clone(&config.read()).into())
+        self.api.as_ref().map(|(_, config)| Arc::clone(&config.read().config).into())
     }
 
     fn files(&self) -> impl Iterator<Item = &TlsFiles> {
@@ -83,12 +107,13 @@ impl Certificates {
     /// Reads the files again whenever they change, and while they cannot be used: a certificate may
     /// not be valid yet.
     pub async fn run(self: Arc<Self>) {
+        self.log_missing_host();
         loop {
             tokio::time::sleep(LOOK_PERIOD).await;
             let all = Arc::clone(&self);
             let looking = tokio::task::spawn_blocking(move || {
                 let is_changed = changed_at(all.files()) != *all.seen.lock();
-                if is_changed || !all.report().errors.is_empty() {
+                if is_changed || !all.report.lock().errors.is_empty() {
                     all.reload();
                 }
             });
@@ -110,13 +135,18 @@ impl Certificates {
 
 impl CertificateStore for Certificates {
     fn report(&self) -> TlsReport {
-        self.report.lock().clone()
+        let mut report = self.report.lock().clone();
+        // Any other certificate may be meant for the shop's name alone.
+        if let Some((host, true)) = self.missing_host() {
+            report.errors.push(lacks(host, true));
+        }
+        report
     }
 
     fn reload(&self) {
         let mut seen = self.seen.lock();
         *seen = changed_at(self.files());
-        let (old, mut new) = (self.report(), TlsReport::default());
+        let (old, mut new) = (self.report.lock().clone(), TlsReport::default());
         let mut note = |usages: [Usage; 2], read: Result<Vec<CertificateInfo>, String>| match read {
             Ok(infos) => new.certificates.extend(infos),
             Err(error) => {
@@ -135,16 +165,26 @@ impl CertificateStore for Certificates {
         }
         if let Some((files, current)) = &self.api {
             let read = files.for_clients().map(|(config, infos)| {
-                *current.write() = Arc::new(config);
+                *current.write() = config;
                 infos
             });
             note([Usage::Api, Usage::ClientCa], read);
         }
         if new.certificates != old.certificates {
             tracing::info!("new connections use the new certificates");
+            self.log_missing_host();
         }
         *self.report.lock() = new;
     }
+}
+
+fn lacks(host: &str, is_shared: bool) -> String {
+    let remedy = if is_shared {
+        format!("run `firstcome certs issue --api --host {host}`, and copy its files to this node")
+    } else {
+        "clients must use one of the names that it has".to_owned()
+    };
+    format!("tls.api.cert: the certificate lacks {host}, the address of this member; {remedy}")
 }
 
 fn changed_at<'f>(files: impl Iterator<Item = &'f TlsFiles>) -> ChangedAt {

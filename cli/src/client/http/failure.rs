@@ -4,6 +4,7 @@ use std::io;
 
 use http::Uri;
 use tokio::time::timeout;
+use tokio_rustls::rustls::CertificateError::NotValidForNameContext;
 use tokio_rustls::rustls::{self, AlertDescription};
 
 use super::{CONNECT_LIMIT, Client};
@@ -38,6 +39,14 @@ pub(super) fn unreachable(node: &str, error: &(dyn std::error::Error + 'static))
         }
         if is_not_tls(wrong) {
             return format!("{node} does not speak TLS: use {}", node.replacen("https", "http", 1));
+        }
+        if let rustls::Error::InvalidCertificate(NotValidForNameContext { expected, .. }) = wrong {
+            let host = expected.to_str();
+            return format!(
+                "the certificate of {node} lacks {host} ({wrong}); use a name that it has or, with \
+                 the certificate of `firstcome init`, run `firstcome certs issue --api --host {host}` \
+                 and copy its files to the node"
+            );
         }
         return format!(
             "no encrypted connection to {node}: {wrong}; if the node has a certificate of your own \

@@ -1,9 +1,10 @@
 //! The proxy's configuration: that of `deploy/`, with this shop's address and nodes.
 
+use firstcome_services::certificate::API_NAME;
+
 use super::plan::Plan;
 use super::proxy::{AUTHORITY, Proxy};
 use super::template::Template;
-use crate::authority::API_NAME;
 
 pub(super) fn config(plan: &Plan) -> anyhow::Result<String> {
     let proxy = plan.proxy;
