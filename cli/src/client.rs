@@ -3,7 +3,7 @@
 //! Requests and responses use the types of `api-types`, so a renamed field fails to compile. A
 //! response also keeps its raw JSON, which `--json` and the `show` verbs print in full.
 //!
-//! - `remote`: the arguments that select the node and the user
+//! - `remote`: the arguments that select the node and the user; `logins`: their defaults
 //! - `http`: requests and responses; `problem`: problem documents as error messages
 //! - `http::renew`: refreshes an expired access token
 //! - `http::proof`: the nodes that a session holds for; `http::outage`: nodes without a leader
@@ -16,6 +16,7 @@
 mod http;
 mod intervention;
 mod list;
+mod logins;
 mod problem;
 mod remote;
 mod save;
@@ -25,7 +26,8 @@ mod url;
 
 pub(crate) use self::http::{Client, Response};
 pub(crate) use self::list::{Paging, next_page, page_table};
-pub(crate) use self::remote::{DEFAULT_URL, Endpoint, Remote};
+pub(crate) use self::logins::default_urls;
+pub(crate) use self::remote::{Endpoint, Remote};
 pub(crate) use self::save::save;
 pub(crate) use self::show::{print, show};
 pub(crate) use self::tls::ClientTls;

@@ -14,6 +14,7 @@ use firstcome_api_types::session::TokensBody;
 use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
+use crate::client::ClientTls;
 use crate::exit::{Exit, ExitError};
 
 /// Environment variable with the path of the file.
@@ -38,11 +39,20 @@ pub(crate) struct Session {
     /// The other URLs that the login named. They were trusted with the password.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) other_urls: Vec<String>,
+    /// The certificates that the login used. Logins of releases up to 0.3.0 lack this, and do not
+    /// change where commands go by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) tls: Option<Box<ClientTls>>,
 }
 
 impl Session {
     /// The session of a response to a login or a refresh.
-    pub(crate) fn of(email: &str, other_urls: &[String], tokens: TokensBody) -> Self {
+    pub(crate) fn of(
+        email: &str,
+        other_urls: &[String],
+        tls: Option<Box<ClientTls>>,
+        tokens: TokensBody,
+    ) -> Self {
         Self {
             email: email.to_owned(),
             user_id: tokens.user_id,
@@ -51,6 +61,7 @@ impl Session {
             refresh_token: tokens.refresh_token,
             refresh_expires_at: tokens.refresh_expires_at,
             other_urls: other_urls.to_vec(),
+            tls,
         }
     }
 }
@@ -232,6 +243,7 @@ mod tests {
             refresh_token: format!("refresh {generation}"),
             refresh_expires_at: "2027-01-01T00:00:00.000Z".to_owned(),
             other_urls: Vec::new(),
+            tls: None,
         }
     }
 

@@ -18,6 +18,7 @@ mod faults;
 mod file_limit;
 mod flags;
 mod floods;
+mod hosts;
 mod images;
 mod init;
 mod keys;

@@ -12,15 +12,13 @@ use firstcome_secrets::keys::Keys;
 use super::http::Client;
 use super::http::proof::named_by_login;
 use super::intervention::Interventions;
+use super::logins;
 use super::tls::ClientTls;
-use super::url::access_token;
+use super::url::{access_token, node_url};
 use crate::credentials::{self, fresh_user, parse_role};
 use crate::exit::{Exit, ExitError};
 use crate::parse;
 use crate::session::{SessionFile, StoredSession};
-
-/// Where a development node serves.
-pub(crate) const DEFAULT_URL: &str = "http://127.0.0.1:7400";
 
 /// Lifetime of a token generated for one command.
 const TOKEN_SECONDS: u64 = 600;
@@ -33,14 +31,8 @@ const RETRYING_STAFF: UserId = UserId::new(u128::MAX);
 #[command(next_help_heading = "Node")]
 pub(crate) struct Endpoint {
     /// URL of any node's REST API. With several, separated by commas, the next one is asked if one
-    /// cannot be reached.
-    #[arg(
-        long,
-        env = "FIRSTCOME_URL",
-        default_value = DEFAULT_URL,
-        global = true,
-        value_delimiter = ','
-    )]
+    /// cannot be reached [default: those of the last login, or `http://127.0.0.1:7400`].
+    #[arg(long, env = "FIRSTCOME_URL", global = true, value_delimiter = ',')]
     url: Vec<String>,
     #[command(flatten)]
     tls: ClientTls,
@@ -85,6 +77,14 @@ impl Endpoint {
         self.client_with(None)
     }
 
+    /// A client for a login, and the certificates that this has to remember. The authority of another
+    /// login is not trusted with a password, unless that login named the URL.
+    pub(crate) fn login_client(&self) -> anyhow::Result<(Client, ClientTls)> {
+        let urls = self.urls()?;
+        let tls = logins::tls_if_named(&self.tls, &urls).unwrap_or_else(|| self.tls.clone());
+        Ok((Client::trusting(&tls, &urls, None, self.timeout)?, tls.to_remember()))
+    }
+
     /// A client that asks as the session of `firstcome login`, if there is one.
     pub(crate) fn session_client(&self) -> anyhow::Result<Option<Client>> {
         let client = self.client()?;
@@ -116,8 +116,18 @@ impl Endpoint {
 
     fn client_with(&self, token: Option<String>) -> anyhow::Result<Client> {
         let token = token.map(|typed| access_token(&typed)).transpose()?;
-        let client = Client::trusting(&self.tls, &self.url, token, self.timeout)?;
-        Ok(client.with_interventions(self.interventions))
+        Ok(self.client_of(&self.urls()?, token)?.with_interventions(self.interventions))
+    }
+
+    fn client_of(&self, urls: &[String], token: Option<String>) -> anyhow::Result<Client> {
+        Client::trusting(&logins::tls(&self.tls, urls), urls, token, self.timeout)
+    }
+
+    fn urls(&self) -> Result<Vec<String>, ExitError> {
+        if self.url.is_empty() {
+            return Ok(logins::default_urls());
+        }
+        self.url.iter().map(|url| node_url(url)).collect()
     }
 }
 
@@ -131,7 +141,7 @@ impl Remote {
     /// A client without a token or a session, of this shop or else of `--url`.
     pub(crate) fn anonymous_client(&self, shop: Option<String>) -> anyhow::Result<Client> {
         let Some(shop) = shop else { return self.endpoint.client() };
-        Client::trusting(&self.endpoint.tls, &[shop], None, self.endpoint.timeout)
+        self.endpoint.client_of(&[node_url(&shop)?], None)
     }
 
     /// A client for staff who give an idempotency key. Keys belong to their user, so a generated

@@ -63,5 +63,5 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         keep_running: args.keep_running,
         json,
     };
-    demo::run(plan).await
+    Box::pin(demo::run(plan)).await
 }

@@ -26,12 +26,14 @@ Examples:
   firstcome login --email ann@example.com --code 123456   with a second factor
   firstcome login --email ann@example.com --by-mail       with a code from a mail
   pass show shop | firstcome login --email ann@example.com
+  firstcome login --url https://10.0.0.1:7400,https://10.0.0.2:7400 --ca certs/ca.pem
   firstcome order list                                    as ann@example.com
   firstcome logout
 
 The session holds for every node of the cluster. It is kept in FIRSTCOME_SESSION_FILE or, without it,
 in ~/.local/state/firstcome/session.json (below XDG_STATE_HOME if that is set), readable only by you.
-Commands use it unless they get --token, --subject, --as or --key-file.")]
+Commands use it unless they get --token, --subject, --as or --key-file. They also remember the
+--url of the last login, and the files of --ca, --cert and --cert-key, until you log out.")]
 pub(crate) struct Args {
     #[command(flatten)]
     endpoint: Endpoint,
@@ -55,7 +57,7 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
-    let client = args.endpoint.client()?;
+    let (client, tls) = args.endpoint.login_client()?;
     // Before there is a session that nobody could keep.
     let file = SessionFile::locate()?;
     let email = match args.email {
@@ -90,7 +92,7 @@ pub(crate) async fn run(args: Args, json: bool) -> anyhow::Result<Exit> {
         }
         return Err(refusal.into());
     }
-    let session = Session::of(&email, client.other_urls(), response.parse()?);
+    let session = Session::of(&email, client.other_urls(), Some(tls.into()), response.parse()?);
     file.put(client.base(), session.clone())?;
     forget_superseded(&client, &file).await?;
     if json {

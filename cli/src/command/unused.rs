@@ -5,6 +5,8 @@
 use clap::ArgMatches;
 use clap::parser::ValueSource;
 
+use crate::client::default_urls;
+
 /// The id of an argument, and its flag.
 type Flag = (&'static str, &'static str);
 
@@ -45,8 +47,10 @@ pub(crate) fn warnings(matches: &ArgMatches) -> Vec<String> {
             if source("token").is_some() {
                 unused(&[KEY_FILE, SUBJECT, AS_ROLE], "with --token or FIRSTCOME_TOKEN");
             }
-            if !urls.into_iter().flatten().any(|url| url.to_ascii_lowercase().contains("https://"))
-            {
+            let is_encrypted = |url: &String| url.to_ascii_lowercase().contains("https://");
+            let urls = || urls.map_or_else(default_urls, |urls| urls.cloned().collect());
+            let has_certificates = CERTIFICATES.iter().any(|(id, _)| source(id).is_some());
+            if has_certificates && !urls().iter().any(is_encrypted) {
                 unused(&CERTIFICATES, "without an https URL");
             }
         }

@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal as _};
 use std::net::SocketAddr;
 use std::path::Path;
 
-use crate::client::DEFAULT_URL;
+use crate::client::default_urls;
 use crate::config::Config;
 use crate::config::settings::Settings;
 use crate::output;
@@ -54,8 +54,11 @@ pub(super) fn welcome(settings: &Settings, url: &str) {
     if !is_default || settings.is_production() || !io::stderr().is_terminal() {
         return;
     }
-    let elsewhere =
-        if url == DEFAULT_URL { String::new() } else { format!("  export FIRSTCOME_URL={url}\n") };
+    let elsewhere = if default_urls() == [url] {
+        String::new()
+    } else {
+        format!("  export FIRSTCOME_URL={url}\n")
+    };
     output::note(&format!(
         "\nThe REST API is described at {url}/docs. In another terminal, in this directory:\n\n\
          {elsewhere}  \

@@ -26,7 +26,8 @@ impl Client {
         let request = super::keyed(op::refresh_session(&body));
         let response = self.send_as(&request, None, Some(stored)).await?;
         if response.status.is_success() {
-            let next = Session::of(&mine.email, &mine.other_urls, response.parse()?);
+            let next =
+                Session::of(&mine.email, &mine.other_urls, mine.tls.clone(), response.parse()?);
             stored.file.renew(space, &stored.url, &mine.refresh_token, next.clone())?;
             stored.session = next;
             return Ok(());

@@ -70,6 +70,7 @@ fn steps(plan: &Plan) -> Vec<Step> {
     steps.push(step(text, start(plan)));
     steps.push(as_service(plan));
     steps.extend(proxy(plan));
+    steps.extend(plan.is_distributed().then(|| login(plan)));
     steps.push(trial(plan));
     let key = file(plan, KEY_FILE);
     let text =
@@ -82,6 +83,13 @@ fn steps(plan: &Plan) -> Vec<Step> {
 fn program(plan: &Plan) -> String {
     let is_on_path = std::env::args_os().next().is_some_and(|called| called == "firstcome");
     if is_on_path { "firstcome".to_owned() } else { word(&plan.program) }
+}
+
+fn login(plan: &Plan) -> Step {
+    let urls: Vec<_> = plan.nodes.iter().map(|node| plan.url_of(node)).collect();
+    let (urls, authority) = (word(&urls.join(",")), file(plan, "certs/ca.pem"));
+    let text = "Log in as the admin. Later commands remember the nodes and their authority:";
+    step(text, vec![format!("{} login --url {urls} --ca {authority}", program(plan))])
 }
 
 /// A development node, which shares no file and no port with the shop.
@@ -141,7 +149,13 @@ fn proxy(plan: &Plan) -> Option<Step> {
         }
         Some(path) => format!(".\nIt needs a certificate in {path}, as certbot writes it"),
     };
-    Some(step(format!("Serve {url} with {} on {place}{needs}:", proxy.name()), commands))
+    let alone = if plan.is_distributed() {
+        ".\nWith only one proxy, the shop is down whenever that machine is. To let any machine fail,\n\
+         see \"Three hosts\" in docs/operate/going-live.md. For each proxy"
+    } else {
+        ""
+    };
+    Some(step(format!("Serve {url} with {} on {place}{needs}{alone}:", proxy.name()), commands))
 }
 
 /// The path of a file for a shell: from here or, for other machines, from anywhere.
