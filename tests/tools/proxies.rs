@@ -7,6 +7,7 @@ mod proxy;
 mod retries;
 
 use std::thread::scope;
+use std::time::{Duration, Instant};
 
 use serde_json::json;
 
@@ -90,6 +91,25 @@ fn forms_files_and_metrics_are_handled(cluster: &Cluster, proxy: &Proxy) {
     assert_eq!(client().get("/metrics").status, 404);
 }
 
+/// Story: with no node ready, Caddy sent an empty 503, and HAProxy a page of its own.
+fn a_node_without_a_leader_answers(proxy: &Proxy) {
+    let client = || Client::of(&proxy.address);
+    // For longer than any health check takes, so that it is not the moment before the proxy notices.
+    let mut since = Instant::now();
+    until("a node keeps saying that it is not ready", || {
+        let reply = client().get("/readyz");
+        assert!(!reply.body.is_empty(), "{reply:?}");
+        if !reply.body.contains("not_ready") {
+            since = Instant::now();
+        }
+        (since.elapsed() > Duration::from_secs(4)).then_some(())
+    });
+    let page = client().with("accept: text/html").get("/sales/sal_00000000000000000000000001");
+    assert!(page.status == 503 && page.body.contains("tries again by itself"), "{page:?}");
+    let write = client().post("/v1/auth/sign-in-codes", r#"{"email":"ann@example.com"}"#);
+    assert!(write.status >= 500 && write.body.contains(r#""executed""#), "{write:?}");
+}
+
 /// Story: HAProxy kept its connections to a hung node, and reads on them took 75 s.
 #[test]
 fn the_shipped_configurations_carry_a_shop_through_the_loss_of_a_node() {
@@ -166,4 +186,7 @@ fn the_shipped_configurations_carry_a_shop_through_the_loss_of_a_node() {
     });
     let available = || cluster.stock((victim + 1) % 3, &sale).body["available"].as_u64();
     assert_eq!(until("the stock is read", available), 91, "each order counts once");
+
+    cluster.kill(&[(victim + 1) % 3]);
+    with_each(&proxies, |_, proxy| a_node_without_a_leader_answers(proxy));
 }

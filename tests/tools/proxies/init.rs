@@ -30,11 +30,16 @@ fn each_proxy_of_init_reaches_three_hosts_over_tls() {
 
     let authority = here.join("nginx/certs/ca.pem");
     let files = ["nginx/nginx.conf", "caddy/Caddyfile", "haproxy/haproxy.cfg"];
+    let mut proxies = Vec::new();
     for (kind, file) in Kind::ALL.into_iter().zip(files) {
         let config = std::fs::read_to_string(here.join(file)).expect("the file");
         let config = config.replace("/etc/ssl/firstcome-ca.pem", &authority.to_string_lossy());
         let proxy = Proxy::start(kind, &config);
         let page = || Client::of(&proxy.address).get(&format!("/setup?token={token}"));
         until("the proxy serves the link", || (page().status == 200).then_some(()));
+        proxies.push(proxy);
     }
+
+    nodes.truncate(1);
+    super::with_each(&proxies, |_, proxy| super::a_node_without_a_leader_answers(proxy));
 }

@@ -26,7 +26,7 @@ fn take(mut socket: &TcpStream, taken: &Sender<String>) -> Option<()> {
     let mut reader = BufReader::new(socket);
     let lines = (&mut reader).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
     let head: Vec<_> = lines.map(|line| line.to_lowercase()).collect();
-    if head.first()?.starts_with("get /readyz ") {
+    if matches!(head.first()?.split(' ').nth(1)?, "/readyz" | "/livez") {
         let ready = b"HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
         return socket.write_all(ready).ok();
     }

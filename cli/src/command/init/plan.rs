@@ -1,7 +1,7 @@
 //! The answers, checked against each other, and where the nodes go.
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{self, Path, PathBuf};
 
 use anyhow::Context as _;
@@ -72,6 +72,11 @@ impl Plan {
     /// Whether each node has a machine of its own. REST then crosses the network, and needs TLS.
     pub(super) const fn is_distributed(&self) -> bool {
         !self.answers.hosts.is_empty()
+    }
+
+    /// Whether the machines may have only IPv6, so that the proxy has to listen there too.
+    pub(super) fn may_need_ipv6(&self) -> bool {
+        self.answers.hosts.iter().any(|host| host.parse::<Ipv4Addr>().is_err())
     }
 
     /// Where the proxy listens; `None` if browsers go straight to a node on this machine.

@@ -56,9 +56,11 @@ fn nginx(file: &mut Template, plan: &Plan) -> anyhow::Result<()> {
         .replace("server 127.0.0.1:8081", &nodes.join("\n"))?;
     if let Some(url) = plan.proxied_url() {
         let (host, port) = (&url.host, url.port);
+        let ipv6 = plan.may_need_ipv6().then(|| format!("listen [::]:{port} ssl http2;\n"));
+        let ipv6 = ipv6.unwrap_or_default();
         let listen = match Proxy::Nginx.certificate(host).filter(|_| url.is_encrypted) {
             Some(dir) => format!(
-                "listen {port} ssl http2;\nserver_name {host};\n\
+                "listen {port} ssl http2;\n{ipv6}server_name {host};\n\
                  ssl_certificate {dir}/fullchain.pem;\nssl_certificate_key {dir}/privkey.pem;"
             ),
             None => format!("listen 127.0.0.1:{port};"),
@@ -83,8 +85,9 @@ fn haproxy(file: &mut Template, plan: &Plan) -> anyhow::Result<()> {
     file.remove(&["server n2", "server n3"])?
         .replace("server n1", &nodes.collect::<Vec<_>>().join("\n"))?;
     if let Some(url) = plan.proxied_url() {
+        let (any, both) = if plan.may_need_ipv6() { ("[::]", " v4v6") } else { ("", "") };
         let bind = match Proxy::Haproxy.certificate(&url.host).filter(|_| url.is_encrypted) {
-            Some(pem) => format!("bind :{} ssl crt {pem} alpn h2,http/1.1", url.port),
+            Some(pem) => format!("bind {any}:{}{both} ssl crt {pem} alpn h2,http/1.1", url.port),
             None => format!("bind 127.0.0.1:{}", url.port),
         };
         file.replace("bind 127.", &bind)?;
