@@ -215,7 +215,7 @@ const CHECKS: &[Check] = &[
     Check {
         name: "cert_unusable",
         test: Test::Report(|report, _| report.tls.errors.first().cloned()),
-        remedy: "Repair the files, or the node will not start again: docs/runbook/certificates.md",
+        remedy: "Repair the files before the node restarts: docs/runbook/certificates.md",
     },
     Check {
         name: "cert_untrusted",

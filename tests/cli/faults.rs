@@ -352,3 +352,21 @@ fn followers_do_not_wait_for_the_lease_of_a_leader_that_was_killed() {
     cluster.kill(&[leader]);
     until("another node leads", || cluster.leader_seen_by(followers[0]).filter(|at| *at != leader));
 }
+
+/// Story: the leader logged every attempt to reach it, nine lines a second.
+#[test]
+fn a_member_that_is_down_costs_a_few_log_lines() {
+    let mut cluster = Cluster::start(&[]);
+    let leader = cluster.leader();
+    let sale = cluster.sale(5, LONG_AGO);
+    let path = cluster.nodes[leader].log.clone();
+    let log = || std::fs::read_to_string(&path).expect("a log");
+    let before = log().len();
+    cluster.kill(&[(leader + 1) % 3]);
+    assert_eq!(retry(&cluster, &cluster.customers(1)[0], "one", &one_unit(&sale)).status, 201);
+    // That takes two seconds of failed pings.
+    let lines = until("the link is given up", || {
+        Some(log().split_off(before)).filter(|new| new.contains("the link to a member fails"))
+    });
+    assert!(lines.lines().count() <= 5, "{lines}");
+}

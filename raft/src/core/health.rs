@@ -1,11 +1,14 @@
 //! The health of this node, for its [`crate::NodeReport`].
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
 use crate::interface::status::ApplicationStatus;
+
+/// How often a refused peer is logged: it calls again several times a second.
+const REFUSAL_LOG_PERIOD: Duration = Duration::from_secs(30);
 
 /// Kept in memory: a node that restarts is not drained, and measures again.
 #[derive(Default)]
@@ -14,6 +17,7 @@ pub(crate) struct Health {
     is_disputed: AtomicBool,
     sync_time: Mutex<Duration>,
     differs_at: Mutex<Option<u64>>,
+    refusal_logged_at: Mutex<Option<Instant>>,
     pub(crate) notes: Mutex<ApplicationStatus>,
 }
 
@@ -41,6 +45,16 @@ impl Health {
             (true, false) => tracing::info!("writes go on: a state hash has a majority again"),
             _ => {}
         }
+    }
+
+    /// Whether to log a refused peer now.
+    pub(crate) fn may_log_refusal(&self) -> bool {
+        let mut logged_at = self.refusal_logged_at.lock();
+        let is_due = logged_at.is_none_or(|at| at.elapsed() >= REFUSAL_LOG_PERIOD);
+        if is_due {
+            *logged_at = Some(Instant::now());
+        }
+        is_due
     }
 
     pub(crate) fn sync_time(&self) -> Duration {

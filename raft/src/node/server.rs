@@ -82,7 +82,9 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
         require_id(certified, hello.from).map_or_else(Welcome::No, |()| check_hello(&core, &hello));
     writer.write_within(&Handshake::own(welcome.clone()), WRITE_MAX).await?;
     if welcome != Welcome::Yes {
-        tracing::warn!(from = hello.from, answer = ?welcome, "turned a peer away");
+        if core.health.may_log_refusal() {
+            tracing::warn!(from = hello.from, answer = ?welcome, "turned a peer away");
+        }
         bootstrap::stop_if_formed_twice(&core, &hello).await;
         return Ok(());
     }
