@@ -168,10 +168,10 @@ struct Run {
 
 #[derive(Args, Debug)]
 struct Matrix {
-    /// Workloads, separated by commas; default: all.
+    /// Workloads, separated by commas; default: all but `clicks` and `pages`.
     #[arg(long, value_enum, value_delimiter = ',')]
     workloads: Vec<workload::Kind>,
-    /// Nemeses, separated by commas; default: all but `none`.
+    /// Nemeses, separated by commas; default: all but `none` and those of distant hosts.
     #[arg(long, value_enum, value_delimiter = ',')]
     nemeses: Vec<Nemesis>,
     /// How often each combination is run.
@@ -358,11 +358,15 @@ fn check_binaries(every: &SharedArguments) -> anyhow::Result<Vec<String>> {
 
 fn start_matrix(matrix: Matrix) -> anyhow::Result<RunVerdict> {
     let Matrix { workloads, nemeses, times, alternate, every, seconds } = matrix;
-    let workloads =
-        if workloads.is_empty() { workload::Kind::value_variants().to_vec() } else { workloads };
+    let workloads = if workloads.is_empty() {
+        let all = workload::Kind::value_variants().iter().copied();
+        all.filter(|workload| !workload.is_for_wan()).collect()
+    } else {
+        workloads
+    };
     let nemeses = if nemeses.is_empty() {
         let all = Nemesis::value_variants().iter().copied();
-        all.filter(|nemesis| *nemesis != Nemesis::None).collect()
+        all.filter(|nemesis| *nemesis != Nemesis::None && !nemesis.is_wan()).collect()
     } else {
         nemeses
     };

@@ -120,11 +120,17 @@ impl<'a> ClientLoop<'a> {
     }
 }
 
-/// A client loop for each client of a workload.
-pub fn client_loops(live: &LiveRun, clients: usize, seed: u64) -> Vec<ClientLoop<'_>> {
+/// A client loop for each client of a workload, which waits this long for a response.
+pub fn client_loops(
+    live: &LiveRun,
+    clients: usize,
+    seed: u64,
+    deadline: Duration,
+) -> Vec<ClientLoop<'_>> {
     let client_loop = |client| {
         let seed = Seed::of(seed, 2_000 + client as u64);
-        ClientLoop::new(live, seed, home(client, live.nodes.len()))
+        let home = home(client, live.nodes.len());
+        ClientLoop { client: HttpClient::new(deadline), ..ClientLoop::new(live, seed, home) }
     };
     (0..clients).map(client_loop).collect()
 }

@@ -30,6 +30,12 @@ impl HttpClient {
 
     /// Sends a request once; returns the response.
     pub fn send(&mut self, to: SocketAddr, request: &Request) -> Result<Response, Lost> {
+        let (head, body) = self.exchange(to, &bytes(request, to))?;
+        Ok(Response { body: serde_json::from_slice(&body).ok(), ..head })
+    }
+
+    /// The same for a request that is already encoded; returns the body beside the response, unparsed.
+    pub fn exchange(&mut self, to: SocketAddr, bytes: &[u8]) -> Result<(Response, Vec<u8>), Lost> {
         let until = Instant::now() + self.deadline;
         let mut stream = match self.open.remove(&to) {
             Some(stream) if is_idle(&stream) => stream,
@@ -37,16 +43,15 @@ impl HttpClient {
                 .and_then(|stream| stream.set_nodelay(true).map(|()| stream))
                 .map_err(|error| Lost::BeforeFirstByte(error.to_string()))?,
         };
-        let bytes = bytes(request, to);
-        let wrote = stream.write(&bytes).map_err(|e| Lost::BeforeFirstByte(e.to_string()))?;
+        let wrote = stream.write(bytes).map_err(|e| Lost::BeforeFirstByte(e.to_string()))?;
         let lost = |error: anyhow::Error| Lost::AfterFirstByte(format!("{error:#}"));
         let rest = bytes.get(wrote..).unwrap_or_default();
         stream.write_all(rest).map_err(|error| lost(error.into()))?;
-        let (response, reusable) = receive(&mut stream, until).map_err(lost)?;
+        let (head, body, reusable) = receive(&mut stream, until).map_err(lost)?;
         if reusable {
             self.open.insert(to, stream);
         }
-        Ok(response)
+        Ok((head, body))
     }
 }
 
@@ -76,7 +81,7 @@ fn more(stream: &mut TcpStream, until: Instant, into: &mut Vec<u8>) -> anyhow::R
     Ok(count)
 }
 
-fn receive(stream: &mut TcpStream, until: Instant) -> anyhow::Result<(Response, bool)> {
+fn receive(stream: &mut TcpStream, until: Instant) -> anyhow::Result<(Response, Vec<u8>, bool)> {
     let mut bytes = Vec::new();
     let head_end = loop {
         if let Some(at) = bytes.windows(4).position(|window| window == b"\r\n\r\n") {
@@ -106,8 +111,7 @@ fn receive(stream: &mut TcpStream, until: Instant) -> anyhow::Result<(Response, 
         }
         body.truncate(length);
     }
-    let body = serde_json::from_slice(&body).ok();
-    Ok((Response { status, headers, body }, kept))
+    Ok((Response { status, headers, body: None }, body, kept))
 }
 
 fn head(bytes: &[u8]) -> anyhow::Result<(u16, BTreeMap<String, String>)> {

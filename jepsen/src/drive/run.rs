@@ -16,18 +16,20 @@ use serde_json::{Value, json};
 
 use crate::drive::admin_client::AdminClient;
 use crate::drive::binary;
-use crate::drive::client_loop::{ClientLoop, LiveRun, client_loops};
+use crate::drive::client_loop::{CLIENT_DEADLINE, ClientLoop, LiveRun, client_loops};
 use crate::drive::cluster::process::Cluster;
+use crate::drive::crowd;
 use crate::drive::final_phase;
 use crate::drive::inspection;
 use crate::drive::nemesis::timed_stock::TimedStock;
 use crate::drive::nemesis::{self, Nemesis};
 use crate::drive::people::{self, People};
+use crate::drive::probe;
 use crate::drive::provider::Provider;
 use crate::drive::resume;
 use crate::drive::workload::{self, Kind, Mailbox, Workload, WorkloadConfig};
-use crate::judge::check::recovery;
 use crate::judge::check::{Evidence, Judgement, Verdict, judge};
+use crate::judge::check::{availability, recovery};
 use crate::record::call_off;
 use crate::record::invocation::Customer;
 use crate::record::json_file::write_json;
@@ -96,7 +98,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     if let Some(provider) = &provider {
         options.set.extend(provider.settings(&dir)?);
     }
-    if plan.workload == Kind::Draw {
+    if plan.workload == Kind::Draw || plan.nemesis.is_wan() {
         options.set.push("beacon.relays=".to_owned());
     }
     let (mut cluster, capabilities) =
@@ -190,6 +192,8 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     if let Some(people) = &people {
         config.customers = people.customers();
     }
+    let visitors = if plan.workload == Kind::Pages { crowd::BUYERS } else { 0 };
+    let visitors: Vec<_> = config.customers.iter().take(visitors).cloned().collect();
     let mut workload = plan.workload.workload(config);
     if is_left_out {
         workload.close();
@@ -197,8 +201,13 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let workload = Mutex::new(workload);
 
     let faults = (faults.as_slice(), metadata.required.as_slice());
+    let round_trip_ms = plan.options.round_trip.or(plan.nemesis.round_trip_ms());
+    set_round_trip(&cluster, round_trip_ms.unwrap_or(0));
+    let clients = (&workload, visitors.as_slice());
     let recovered =
-        run_clients_and_faults(plan, faults, &mut cluster, (&live, &mut admin), &workload, &dir);
+        run_clients_and_faults(plan, faults, &mut cluster, (&live, &mut admin), clients, &dir);
+    // The final phase sends many requests, one after another.
+    set_round_trip(&cluster, 0);
     live.recorder.close()?;
     let recovered = recovered?;
     if recovered {
@@ -223,7 +232,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
             live.record_event(UNEXPECTED, json!({"what": format!("{error:#}")}));
         }
         write_json(&dir.join(payment::BOOKS), &provider.charges())?;
-    } else if recovered {
+    } else if recovered && !plan.workload.is_for_wan() {
         if let Err(error) = final_phase::sell_out(&live, &mut admin, &workload.sales(), &fresh) {
             live.record_event("sell_out_failed", json!(format!("{error:#}")));
         }
@@ -352,6 +361,17 @@ fn customer(token: &str) -> anyhow::Result<Customer> {
     Ok(Customer { id: id.to_owned(), token: token.to_owned() })
 }
 
+fn set_round_trip(cluster: &Cluster, ms: u64) {
+    if let Some(wan) = cluster.network.wan() {
+        wan.relay.set_round_trip(Duration::from_millis(ms));
+    }
+}
+
+/// How long a client waits for a response.
+fn deadline(plan: &Plan) -> Duration {
+    if plan.workload == Kind::Clicks { availability::BOUND } else { CLIENT_DEADLINE }
+}
+
 /// Runs clients and nemesis side by side until the time is up and everything is healed; returns
 /// whether every node serves again.
 fn run_clients_and_faults(
@@ -359,16 +379,28 @@ fn run_clients_and_faults(
     faults: (&[nemesis::plan::PlannedFault], &[String]),
     cluster: &mut Cluster,
     (live, admin): (&LiveRun, &mut AdminClient),
-    workload: &Mutex<Box<dyn Workload>>,
+    (workload, visitors): (&Mutex<Box<dyn Workload>>, &[Customer]),
     dir: &Path,
 ) -> anyhow::Result<bool> {
     let started = Instant::now();
     let clients = workload.lock().unwrap_or_else(PoisonError::into_inner).clients();
     thread::scope(|scope| {
         for (client, mut client_loop) in
-            client_loops(live, clients, plan.seed).into_iter().enumerate()
+            client_loops(live, clients, plan.seed, deadline(plan)).into_iter().enumerate()
         {
-            scope.spawn(move || client_loop.work(workload, client, &live.done));
+            scope.spawn(move || {
+                client_loop.work(workload, client, &live.done);
+                // The only client of `pages` has now opened the sale.
+                if plan.workload == Kind::Pages {
+                    let sales = workload.lock().unwrap_or_else(PoisonError::into_inner).sales();
+                    if let Some(sale) = sales.first() {
+                        crowd::run(live, &sale.id, visitors);
+                    }
+                }
+            });
+        }
+        for (node, api) in live.nodes.iter().filter(|_| plan.nemesis.is_wan()) {
+            scope.spawn(move || probe::watch(live, node, *api));
         }
         let end = Duration::from_secs(plan.seconds);
         let carried_out = nemesis::executor::execute(faults, end, cluster, live, dir);
@@ -448,7 +480,7 @@ fn complete_open_requests(
             }
         });
         let mut client_loops: Vec<(usize, ClientLoop<'_>)> =
-            client_loops(live, clients, plan.seed.wrapping_add(1))
+            client_loops(live, clients, plan.seed.wrapping_add(1), deadline(plan))
                 .into_iter()
                 .enumerate()
                 .collect();

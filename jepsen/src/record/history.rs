@@ -19,6 +19,9 @@ use anyhow::{Context, bail, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::probe::PROBE;
+use super::visit::VISIT;
+
 /// The only format so far.
 pub const FORMAT: u32 = 1;
 
@@ -181,7 +184,25 @@ pub fn write_event(out: &mut impl Write, event: &Event) -> anyhow::Result<()> {
     Ok(())
 }
 
+impl History {
+    /// The first event in which a fault of this kind begins or ends.
+    pub fn phase(&self, kind: &str, phase: &str) -> Option<&Event> {
+        self.faults.iter().find(|event| event.f == kind && event.value["phase"] == phase)
+    }
+}
+
 impl Event {
+    /// Whether this line of the harness only says what it saw of a node or a buyer.
+    pub fn is_observation(&self) -> bool {
+        [PROBE, VISIT].contains(&self.f.as_str())
+    }
+
+    /// The node of a fault that hit just one.
+    pub fn only_node(&self) -> Option<&str> {
+        let [node] = self.value.get("nodes")?.as_array()?.as_slice() else { return None };
+        node.as_str()
+    }
+
     /// Whether this line of the nemesis is about a fault: not a step of one, and not clocks that
     /// are set forward together so that holds expire.
     pub fn is_of_fault(&self) -> bool {

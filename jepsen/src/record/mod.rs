@@ -23,6 +23,7 @@ mod codes;
 
 pub mod history;
 pub mod payment;
+pub mod probe;
 pub mod recorder;
 pub mod refund;
 pub mod run_event;
@@ -41,4 +42,5 @@ pub mod json_file;
 pub mod outcome;
 pub mod timestamp;
 pub mod variants;
+pub mod visit;
 pub mod waitlist;

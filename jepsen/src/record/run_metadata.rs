@@ -27,7 +27,7 @@ pub struct RunMetadata {
     /// The feature level that the cluster started with; 0 if it is not known.
     #[serde(default)]
     pub feature_level: u64,
-    /// The network between the nodes: `proxy`, `netns` or plain `loopback`.
+    /// The network between the nodes: `proxy`, `netns`, `wan` or plain `loopback`.
     #[serde(default)]
     pub network: String,
     /// Faults that must take effect at least once: `kill/leader`.

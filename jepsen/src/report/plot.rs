@@ -109,6 +109,7 @@ pub(super) fn bands(evidence: &Evidence) -> Vec<Band> {
         if left_out
             || is_phase
             || is_step
+            || fault.is_observation()
             || fault.f.ends_with("_begun")
             || fault.f.starts_with("nemesis_")
         {

@@ -76,6 +76,12 @@ pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
         &["convergence", "log_scan"],
     ),
     (
+        "Keeps selling",
+        "While a majority can reach each other, a node that says it is ready sells, seconds after a \
+         fault at the latest.",
+        &["availability", "pages"],
+    ),
+    (
         "Recovers",
         "Within 30 s of the last fault every node serves reads and writes without help, and no \
          node does anything that no fault explains.",
@@ -136,6 +142,10 @@ pub(super) fn meaning(checker: &str) -> &'static str {
         "closed_shop" => {
             "A restored shop sells nothing until it is released, and then serves its lines first."
         }
+        "availability" => {
+            "A node that says it is ready sells, some node is ready, and no election is needless."
+        }
+        "pages" => "At the nodes without a fault, every winner pays and nobody sees an error page.",
         "convergence" => {
             "All nodes hold the same state, as they report it and as read from their files."
         }
@@ -159,7 +169,7 @@ pub fn unit(checker: &str) -> &'static str {
         "oversell" | "undersell" => "answers and sales",
         "conservation" => "sets of balances",
         "set_full" => "lists",
-        "session" | "contract" => "requests",
+        "session" | "contract" | "availability" => "requests",
         "revocation" => "accesses",
         "renewal" => "renewals",
         "one_account" => "addresses",
@@ -170,6 +180,7 @@ pub fn unit(checker: &str) -> &'static str {
         "payments" | "refunds" | "restore" => "orders",
         "call_off" => "orders and people",
         "closed_shop" => "attempts to buy",
+        "pages" => "buyers",
         "limit" => "orders and refusals",
         "draw" => "reads, entries, orders and outcomes",
         "line" => "customers who were served",

@@ -6,4 +6,5 @@ pub mod network;
 pub mod process;
 pub mod proxy;
 pub mod tmpfs;
+pub mod wan;
 pub mod watch;

@@ -1,8 +1,8 @@
 //! One network namespace per node, joined by a bridge. Needs root, `ip` and `iptables`.
 //!
 //! A cut drops packets at the receiver, so both ends keep half-open connections and the kernel
-//! retransmits, which a proxy cannot imitate. Loss is random per packet. There is no delay, because
-//! that would need `netem`. The host's address on the bridge reaches every node's REST port despite
+//! retransmits, which a proxy cannot imitate. Loss is random per packet. There is no delay:
+//! [`wan`](super::wan) adds that. The host's address on the bridge reaches every node's REST port despite
 //! any cut, because only the addresses of other nodes are dropped.
 //!
 //! Everything created here is called `fcj<process id>...`. What a crashed run left behind has the
@@ -64,6 +64,25 @@ impl Netns {
             sh(&words)?;
         }
         Ok(made)
+    }
+
+    /// This machine's address on the bridge.
+    pub(super) fn bridge_address(&self) -> Ipv4Addr {
+        address(self.run, usize::from(HOST) - 1)
+    }
+
+    /// Runs `ip` in the namespace of a node.
+    pub(super) fn ip(&self, at: usize, words: &str) -> anyhow::Result<()> {
+        let space = space(self.run, at);
+        let command: Vec<_> = ["ip", "-n", &space].into_iter().chain(words.split(' ')).collect();
+        sh(&command).map(drop)
+    }
+
+    /// Takes a node off the bridge, or puts it back. Its own interface stays up.
+    pub(super) fn set_plugged(&self, at: usize, is_plugged: bool) -> anyhow::Result<()> {
+        let (wire, bridge) = (wire(self.run, at), bridge(self.run));
+        let master: &[&str] = if is_plugged { &["master", &bridge] } else { &["nomaster"] };
+        sh(&[&["ip", "link", "set", &wire], master].concat()).map(drop)
     }
 
     /// Runs `iptables` in the namespace of a node.
@@ -170,6 +189,11 @@ fn bridge(run: u32) -> String {
     format!("{PREFIX}{run}b")
 }
 
+/// The end of a node's link that is on the bridge.
+fn wire(run: u32, at: usize) -> String {
+    format!("{PREFIX}{run}v{}", at + 1)
+}
+
 /// A subnet per run, so that two runs do not collide. 10.199.0.0/16 holds 256.
 fn address(run: u32, at: usize) -> Ipv4Addr {
     let [.., run] = run.to_be_bytes();
@@ -183,12 +207,13 @@ fn set_up(run: u32, nodes: usize) -> Vec<Vec<String>> {
         |line: String| commands.push(line.split(' ').map(str::to_owned).collect());
     let bridge = bridge(run);
     let host = address(run, usize::from(HOST) - 1);
-    record_event(format!("ip link add {bridge} type bridge"));
+    // A bridge without an address of its own takes that of a port, and changes it when the port leaves.
+    record_event(format!("ip link add {bridge} address 02:00:00:00:01:00 type bridge"));
     record_event(format!("ip addr add {host}/24 dev {bridge}"));
     record_event(format!("ip link set {bridge} up"));
     for at in 0..nodes {
         let (space, own) = (space(run, at), address(run, at));
-        let (outer, inner) = (format!("{PREFIX}{run}v{}", at + 1), "eth0");
+        let (outer, inner) = (wire(run, at), "eth0");
         record_event(format!("ip netns add {space}"));
         record_event(format!("ip link add {outer} type veth peer name {inner} netns {space}"));
         record_event(format!("ip link set {outer} master {bridge}"));
@@ -255,7 +280,7 @@ mod tests {
     #[test]
     fn names_fit_the_kernel_and_tell_their_run() {
         for run in [7, 4_194_304] {
-            for name in [bridge(run), format!("{PREFIX}{run}v9")] {
+            for name in [bridge(run), wire(run, 8)] {
                 assert!(name.len() <= 15, "{name}");
                 assert_eq!(run_of(&name), Some(run));
             }

@@ -42,21 +42,21 @@ pub struct Member {
 
 /// The status of every node that answers, by name.
 pub fn statuses(cluster: &Cluster, token: &str) -> BTreeMap<String, NodeStatus> {
-    let mut client = HttpClient::new(ANSWER_LIMIT);
-    let request = Request::get("/v1/cluster?consistency=local", token);
     let running = cluster.nodes.iter().filter(|node| node.is_started());
-    let status = |node: &super::process::Node| {
-        let body = client.send(node.api, &request).ok()?.body?;
-        let number = |name: &str| body.get(name).and_then(Value::as_u64);
-        let status = NodeStatus {
-            id: number("node_id")?,
-            leader: body.get("leader").and_then(Value::as_str).map(str::to_owned),
-            term: number("term")?,
-            revision: number("revision")?,
-        };
-        Some((node.name.clone(), status))
-    };
-    running.filter_map(status).collect()
+    running.filter_map(|node| Some((node.name.clone(), status(node.api, token)?))).collect()
+}
+
+/// The status of one node, if it answers.
+pub fn status(api: SocketAddr, token: &str) -> Option<NodeStatus> {
+    let request = Request::get("/v1/cluster?consistency=local", token);
+    let body = HttpClient::new(ANSWER_LIMIT).send(api, &request).ok()?.body?;
+    let number = |name: &str| body.get(name).and_then(Value::as_u64);
+    Some(NodeStatus {
+        id: number("node_id")?,
+        leader: body.get("leader").and_then(Value::as_str).map(str::to_owned),
+        term: number("term")?,
+        revision: number("revision")?,
+    })
 }
 
 /// The index of the leader of the highest term that any node reports.

@@ -12,6 +12,7 @@ use crate::drive::cluster::process::certs::{self, Authority};
 use crate::drive::cluster::process::{Cluster, ClusterConfig};
 use crate::drive::cluster::proxy::Proxy;
 use crate::drive::cluster::tmpfs::Tmpfs;
+use crate::drive::cluster::wan::Wan;
 
 /// Where distributions put libfaketime.
 const FAKETIME: &[&str] = &[
@@ -53,6 +54,9 @@ pub struct FaultOptions {
     /// How the links between nodes are made.
     #[arg(long, value_enum, default_value_t = Backend::Proxy)]
     pub network: Backend,
+    /// The round trip between distant hosts; default: 160 under `distance`, 29 under `blip`, else 40.
+    #[arg(long, value_name = "MS", value_parser = clap::value_parser!(u64).range(0..=300))]
+    pub round_trip: Option<u64>,
     /// Nodes identify each other by certificates; always on under the nemesis `certs`.
     #[arg(long, conflicts_with = "resume")]
     pub certs: bool,
@@ -86,7 +90,13 @@ pub struct Capabilities {
 
 /// The network between the nodes: loopback, unless the nemesis breaks it.
 pub const fn network_word(nemesis: Nemesis, options: &FaultOptions) -> &'static str {
-    if breaks_network(nemesis) { options.network.name() } else { "loopback" }
+    if nemesis.is_wan() {
+        "wan"
+    } else if breaks_network(nemesis) {
+        options.network.name()
+    } else {
+        "loopback"
+    }
 }
 
 /// Whether a nemesis breaks links.
@@ -109,8 +119,15 @@ pub fn prepare(
     );
     let nodes = founders + if spares { SPARES } else { 0 };
     let wants_netns = breaks_network(nemesis) && options.network == Backend::Netns;
-    let no_network = if wants_netns { netns::unavailable() } else { None };
+    let mut no_network = if wants_netns { netns::unavailable() } else { None };
     let network: Box<dyn Network> = match options.network {
+        _ if nemesis.is_wan() => match Wan::new(nodes) {
+            Ok(wan) => Box::new(wan),
+            Err(error) => {
+                no_network = Some(format!("distant hosts need root, ip and VXLAN: {error:#}"));
+                Box::new(Direct::new(nodes)?)
+            }
+        },
         Backend::Netns if wants_netns && no_network.is_none() => Box::new(Netns::new(nodes)?),
         Backend::Proxy if breaks_network(nemesis) => {
             Box::new(Proxy::new(nodes, &dir.join("proxy.jsonl"))?)
@@ -120,8 +137,10 @@ pub fn prepare(
     let lies = matches!(nemesis, Nemesis::Clock) && options.fault_binary.is_none();
     let faketime = FAKETIME.iter().map(PathBuf::from).find(|path| lies && path.is_file());
     let small_disks = nemesis == Nemesis::Disk && Tmpfs::works();
-    let mut settings: Vec<String> = TEST_SIZES.iter().map(|&text| text.to_owned()).collect();
-    if wants_netns {
+    // Distant hosts show what the defaults do.
+    let sizes = if nemesis.is_wan() { &[] } else { TEST_SIZES };
+    let mut settings: Vec<String> = sizes.iter().map(|&text| text.to_owned()).collect();
+    if wants_netns || nemesis.is_wan() {
         settings.push("tls.insecure=true".to_owned());
         settings.extend(RATE_LIMITS.iter().map(|name| format!("limits.{name}=off")));
     }

@@ -25,6 +25,7 @@
 //! | `certs` | the certificate authority is replaced, starting with the leader or any node |
 //! | `abuse` | clients that search, wait, do not read, order for nothing, or connect again and again |
 //! | `chaos` | three tracks of all that can be broken here, overlapping |
+//! | `distance`, `blip`, `closed_port`, `large_packets`, `slow_node`, `vanish` | none: distant hosts, with one fault in a run |
 //!
 //! Under the workloads `draw` and `call_off`, the modes of `kill` are the steps at which the leader dies.
 //! Clocks move forward together (`advance`) under workloads whose holds must end.
@@ -50,6 +51,7 @@ mod process;
 mod reopening;
 mod replace;
 mod upgrade;
+mod wan;
 
 use std::time::Duration;
 
@@ -103,6 +105,18 @@ pub enum Nemesis {
     Abuse,
     /// Everything that can be broken here, overlapping.
     Chaos,
+    /// Distant hosts, and no fault.
+    Distance,
+    /// The leader's link is gone for 0.3 s.
+    Blip,
+    /// The leader's firewall closes its peer port.
+    ClosedPort,
+    /// The leader's link drops packets above 1400 bytes.
+    LargePackets,
+    /// A follower comes back far behind, over 1 Mbit/s.
+    SlowNode,
+    /// The leader's host vanishes silently.
+    Vanish,
 }
 
 impl Nemesis {
@@ -114,6 +128,21 @@ impl Nemesis {
     /// Whether it takes copies of the data, which become clusters after the run.
     pub const fn takes_copies(self) -> bool {
         matches!(self, Self::Backup | Self::Recover)
+    }
+
+    /// Whether it puts the nodes on distant hosts.
+    pub const fn is_wan(self) -> bool {
+        self.round_trip_ms().is_some()
+    }
+
+    /// The default round trip between its hosts, if they are distant.
+    pub const fn round_trip_ms(self) -> Option<u64> {
+        match self {
+            Self::Distance => Some(160),
+            Self::Blip => Some(29),
+            Self::ClosedPort | Self::LargePackets | Self::SlowNode | Self::Vanish => Some(40),
+            _ => None,
+        }
     }
 
     /// The name in plans and histories.
@@ -138,6 +167,12 @@ impl Nemesis {
             Self::Certs => "certs",
             Self::Abuse => "abuse",
             Self::Chaos => "chaos",
+            Self::Distance => "distance",
+            Self::Blip => "blip",
+            Self::ClosedPort => "closed_port",
+            Self::LargePackets => "large_packets",
+            Self::SlowNode => "slow_node",
+            Self::Vanish => "vanish",
         }
     }
 }
@@ -201,6 +236,7 @@ fn injector(planned: &PlannedFault, nodes: &[usize]) -> Box<dyn FaultInjector> {
             saved: None,
         }),
         Fault::Certs => Box::new(certs::Rotation { first, before: Vec::new() }),
+        Fault::Wan { nemesis } => Box::new(wan::HostFault::new(*nemesis, first)),
         Fault::Recover => Box::new(restore::MajorityLost { survivor: first }),
     }
 }

@@ -6,6 +6,7 @@
 
 mod accounts;
 mod call_off;
+mod clicks;
 mod conservation;
 mod customers;
 mod deadline;
@@ -31,6 +32,8 @@ use self::accounts::AccountsWorkload;
 pub use self::accounts::mailbox::Mailbox;
 use self::call_off::CallOff;
 pub use self::call_off::PEOPLE;
+use self::clicks::Clicks;
+pub use self::clicks::{BURST_MS, QUIET_MS};
 use self::conservation::Conservation;
 use self::deadline::Deadline;
 use self::draws::Draws;
@@ -43,6 +46,7 @@ use self::sale_workload::SaleDriver;
 use self::sessions::Sessions;
 use self::variants::Variants;
 use self::waitlist::Waitlist;
+use crate::drive::crowd;
 use crate::record;
 use crate::record::invocation::{Customer, Invocation, Reply};
 use crate::record::payment::Provider;
@@ -88,6 +92,10 @@ pub enum Kind {
     Draw,
     /// Buy a sale out, pay or wait in line, and have it called off; `kill` aims at the call-off.
     CallOff,
+    /// Buy at a modest rate, after a quiet phase and a burst; for the faults of distant hosts.
+    Clicks,
+    /// A whole drop through the pages of the storefront.
+    Pages,
 }
 
 impl Kind {
@@ -108,6 +116,8 @@ impl Kind {
             Self::Variants => "variants",
             Self::Draw => "draw",
             Self::CallOff => "call_off",
+            Self::Clicks => "clicks",
+            Self::Pages => "pages",
         }
     }
 
@@ -120,6 +130,11 @@ impl Kind {
     /// Whether its buyers pay through a provider.
     pub const fn pays(self) -> bool {
         matches!(self, Self::Payments | Self::CallOff)
+    }
+
+    /// Whether it is made for the faults of distant hosts.
+    pub const fn is_for_wan(self) -> bool {
+        matches!(self, Self::Clicks | Self::Pages)
     }
 
     /// The steps at which `kill` aims in turn, if it does.
@@ -147,6 +162,8 @@ impl Kind {
             Self::Waitlist => Box::new(SaleDriver::new(config, Waitlist)),
             Self::Variants => Box::new(SaleDriver::new(config, Variants::new())),
             Self::Draw => Box::new(SaleDriver::new(config, Draws::default())),
+            Self::Clicks => Box::new(Clicks::new(config)),
+            Self::Pages => Box::new(Clicks::sale_only(config, crowd::UNITS)),
             Self::CallOff => {
                 let call_off = CallOff::new(&mut config);
                 Box::new(SaleDriver::new(config, call_off))

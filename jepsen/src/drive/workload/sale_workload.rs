@@ -15,7 +15,7 @@ use crate::record::invocation::{Invocation, Reply};
 use crate::seed::Seed;
 
 /// Longer than any run, so that no hold expires.
-const PAY_WITHIN_SECONDS: u64 = 3600;
+pub(super) const PAY_WITHIN_SECONDS: u64 = 3600;
 
 /// What differs between workloads with sales.
 pub(super) trait SaleWorkload: Debug + Send + Sized {

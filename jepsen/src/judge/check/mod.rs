@@ -3,6 +3,7 @@
 //! Every checker is a pure function of a run directory. False beats unknown beats true. A run that
 //! did not exercise what it claims to test is unknown, never silently true.
 
+pub mod availability;
 pub mod call_off;
 pub mod closed_shop;
 pub mod conservation;
@@ -21,6 +22,7 @@ pub mod log_scan;
 pub mod once;
 pub mod one_account;
 pub mod oversell;
+pub mod pages;
 pub mod payments;
 pub mod product_edits;
 pub mod recovery;
@@ -305,9 +307,23 @@ fn has_waitlists(test: &RunMetadata) -> bool {
     test.workload == "waitlist" || has_variants(test)
 }
 
+/// Runs whose buyers use the pages.
+fn has_pages(test: &RunMetadata) -> bool {
+    test.workload == "pages"
+}
+
+/// Runs with steady purchases on distant hosts.
+fn measures_service(test: &RunMetadata) -> bool {
+    test.workload == "clicks" && test.network == "wan"
+}
+
 /// Runs whose clients are told of everything that changes sales or products.
 fn trades(test: &RunMetadata) -> bool {
-    !has_accounts(test) && !has_payments(test) && !has_waitlists(test) && !has_draws(test)
+    !has_accounts(test)
+        && !has_payments(test)
+        && !has_waitlists(test)
+        && !has_draws(test)
+        && !has_pages(test)
 }
 
 /// Runs in which a request or a promotion explains every change.
@@ -320,9 +336,10 @@ fn sells(test: &RunMetadata) -> bool {
     explains_changes(test) && test.workload != "register"
 }
 
-/// Runs with sales or products that can be searched one at a time: not those whose holds expire.
+/// Runs with sales or products that can be searched one at a time: not those whose holds expire,
+/// nor one large sale.
 fn searches(test: &RunMetadata) -> bool {
-    trades(test) && !matches!(test.workload.as_str(), "conservation" | "deadline")
+    trades(test) && !matches!(test.workload.as_str(), "conservation" | "deadline" | "clicks")
 }
 
 /// Runs whose clients list the orders they added.
@@ -354,8 +371,12 @@ pub const CHECKERS: &[Checker] = &[
     checker("wgl", searches, wgl::check),
     checker("once", explains_changes, once::check),
     checker("oversell", sells, oversell::check),
-    checker("undersell", sells, undersell::check),
-    checker("conservation", |test| sells(test) || has_call_offs(test), conservation::check),
+    checker("undersell", |test| sells(test) && test.workload != "clicks", undersell::check),
+    checker(
+        "conservation",
+        |test| sells(test) || has_call_offs(test) || has_pages(test),
+        conservation::check,
+    ),
     checker("set_full", lists, set_full::check),
     checker("session", reads_since, session::check),
     checker("revocation", has_accounts, revocation::check),
@@ -372,6 +393,8 @@ pub const CHECKERS: &[Checker] = &[
     checker("draw", has_draws, draw::check),
     checker("restore", restores, restore::check),
     checker("closed_shop", restores, closed_shop::check),
+    checker("availability", measures_service, availability::check),
+    checker("pages", has_pages, pages::check),
     checker("convergence", always, convergence::check),
     checker("recovery", always, recovery::check),
     checker("contract", always, contract::check),

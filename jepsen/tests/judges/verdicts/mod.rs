@@ -4,6 +4,7 @@
 //! Facts are ids, nodes, revisions and counts. The wording of a note is free.
 
 mod accounts;
+mod availability;
 mod call_off;
 mod closed_shop;
 mod coverage;
@@ -34,8 +35,14 @@ type Case = (fn(&mut Run), Verdict, &'static [&'static str]);
 /// Checks every case with this checker.
 #[track_caller]
 fn check(checker: &str, cases: &[Case]) {
+    check_from(Run::correct, checker, cases);
+}
+
+/// The same with another correct run.
+#[track_caller]
+fn check_from(correct: fn() -> Run, checker: &str, cases: &[Case]) {
     for (at, (change, verdict, facts)) in cases.iter().enumerate() {
-        let mut run = Run::correct();
+        let mut run = correct();
         change(&mut run);
         let finding = run.finding(checker);
         let place = format!("case {at} of {checker}, {facts:?}: {finding:?}");
@@ -59,7 +66,7 @@ fn a_correct_run_is_true_for_every_checker() {
     let others = [
         &accounts::CHECKERS[..],
         &["payments", "refunds", "call_off", "limit", "line", "draw", "restore", "closed_shop"],
-        &["coverage"],
+        &["availability", "pages", "coverage"],
     ]
     .concat();
     let applies = |c: &&Checker| !others.contains(&c.name);
@@ -87,6 +94,8 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
         ("variants", &sells),
         ("draw", &sells),
         ("register", &[]),
+        ("clicks", &["oversell", "conservation"]),
+        ("pages", &["conservation"]),
         ("flash_sale", &sells),
         ("order_set", &["oversell", "undersell", "conservation", "set_full"]),
         ("cold_start", &["oversell", "undersell", "conservation", "set_full"]),
@@ -99,6 +108,8 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
             "waitlist" => &["line"],
             "variants" => &["once", "limit", "line"],
             "draw" => &["once", "draw"],
+            "clicks" => &["witness", "once"],
+            "pages" => &["pages"],
             _ => &trades,
         };
         let mut expected: Vec<&str> = always.iter().chain(kind).chain(more).copied().collect();
@@ -107,6 +118,9 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
         found.sort_unstable();
         assert_eq!(found, expected, "{workload}");
     }
+    let test =
+        RunMetadata { workload: "clicks".into(), network: "wan".into(), ..RunMetadata::default() };
+    assert!(CHECKERS.iter().any(|c| c.name == "availability" && (c.applies)(&test)));
     // Their holds expire, so they cannot be searched.
     for workload in ["conservation", "deadline"] {
         assert!(!asked(workload).contains(&"wgl"), "{workload}");

@@ -2,7 +2,7 @@
 
 use super::fault::{Fault, PlannedFault};
 use super::parameters::draw_fault;
-use super::{DrawnPlan, PlanRequest, Target};
+use super::{DrawnPlan, PlanRequest, Target, wan};
 use crate::drive::cluster::network::Backend;
 use crate::drive::nemesis::Nemesis;
 use crate::seed::Seed;
@@ -22,7 +22,14 @@ const SECONDS_PER_MODE: usize = 10;
 pub(super) fn modes(nemesis: Nemesis, nodes: usize, network: Backend) -> Vec<&'static str> {
     let rings = nodes >= 4;
     match nemesis {
-        Nemesis::None | Nemesis::Chaos => vec![],
+        Nemesis::None
+        | Nemesis::Chaos
+        | Nemesis::Distance
+        | Nemesis::Blip
+        | Nemesis::ClosedPort
+        | Nemesis::LargePackets
+        | Nemesis::SlowNode
+        | Nemesis::Vanish => vec![],
         Nemesis::Kill | Nemesis::Stop => {
             vec!["leader", "one", "all", "leader_and_minority", "minority", "majority"]
         }
@@ -51,6 +58,9 @@ pub(super) fn modes(nemesis: Nemesis, nodes: usize, network: Backend) -> Vec<&'s
 
 /// Draws a plan.
 pub fn draw(request: &PlanRequest) -> DrawnPlan {
+    if request.nemesis.is_wan() {
+        return wan::plan(request);
+    }
     let mut drawn = DrawnPlan::default();
     let tracks: Vec<Vec<Nemesis>> = match request.nemesis {
         Nemesis::None => vec![],

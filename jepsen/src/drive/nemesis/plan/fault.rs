@@ -209,6 +209,11 @@ pub enum Fault {
     Recover,
     /// The certificate authority is replaced, on the target first.
     Certs,
+    /// A fault of distant hosts.
+    Wan {
+        /// Which one.
+        nemesis: Nemesis,
+    },
 }
 
 /// One planned fault.
@@ -247,6 +252,7 @@ impl PlannedFault {
             Fault::Recover => Nemesis::Recover,
             Fault::Certs => Nemesis::Certs,
             Fault::Abuse { .. } => Nemesis::Abuse,
+            Fault::Wan { nemesis } => nemesis,
         }
     }
 
@@ -258,7 +264,8 @@ impl PlannedFault {
             | Fault::Cold
             | Fault::Power
             | Fault::Recover
-            | Fault::Certs => self.target.name(),
+            | Fault::Certs
+            | Fault::Wan { .. } => self.target.name(),
             Fault::Pause { mode }
             | Fault::Link { mode, .. }
             | Fault::KillInDraw { step: mode }

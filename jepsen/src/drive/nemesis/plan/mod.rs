@@ -9,6 +9,7 @@ mod draw;
 mod fault;
 mod parameters;
 mod target;
+mod wan;
 
 #[cfg(test)]
 mod tests;

@@ -14,6 +14,8 @@ pub enum Target {
     Majority,
     /// The leader.
     Leader,
+    /// The node after the leader.
+    Follower,
     /// The leader, and a minority of the others.
     LeaderAndMinority,
     /// All of them.
@@ -28,6 +30,7 @@ impl Target {
             Self::Minority => "minority",
             Self::Majority => "majority",
             Self::Leader => "leader",
+            Self::Follower => "follower",
             Self::LeaderAndMinority => "leader_and_minority",
             Self::All => "all",
         }
@@ -49,11 +52,11 @@ impl Target {
     pub fn resolve(self, nodes: &[usize], leader: Option<usize>, node: usize) -> Vec<usize> {
         let count = nodes.len();
         let minority = count.saturating_sub(1) / 2;
-        let leads = matches!(self, Self::Leader | Self::LeaderAndMinority);
+        let leads = matches!(self, Self::Leader | Self::Follower | Self::LeaderAndMinority);
         let first = leader.filter(|_| leads).and_then(|at| nodes.iter().position(|n| *n == at));
-        let first = first.unwrap_or(node % count.max(1));
+        let first = first.unwrap_or(node % count.max(1)) + usize::from(self == Self::Follower);
         let wanted = match self {
-            Self::One | Self::Leader => 1,
+            Self::One | Self::Leader | Self::Follower => 1,
             Self::Minority => minority.max(1),
             Self::Majority | Self::LeaderAndMinority => minority + 1,
             Self::All => count,
@@ -72,6 +75,7 @@ mod tests {
         let nodes = |target: Target, leader| target.resolve(&five, leader, 3);
         assert_eq!(nodes(Target::One, Some(1)), [3]);
         assert_eq!(nodes(Target::Leader, Some(1)), [1]);
+        assert_eq!(nodes(Target::Follower, Some(4)), [0]);
         assert_eq!(nodes(Target::Leader, None), [3]);
         assert_eq!(nodes(Target::Minority, Some(1)), [3, 4]);
         assert_eq!(nodes(Target::Majority, Some(1)), [3, 4, 0]);

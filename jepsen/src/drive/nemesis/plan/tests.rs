@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use clap::ValueEnum as _;
+
 use super::draw::{CALM_MS, FIRST_MS, modes};
 use super::*;
 use crate::drive::cluster::network::Backend;
@@ -142,5 +144,20 @@ fn kills_aim_at_every_step_of_a_draw() {
         drawn.required.sort();
         assert_eq!(drawn.required, ["kill/collect", "kill/draw", "kill/freeze", "kill/serve"]);
         assert!(drawn.faults.iter().all(|planned| planned.target == Target::Leader));
+    }
+}
+
+#[test]
+fn distant_hosts_have_one_fault_or_say_what_is_missing() {
+    for &nemesis in Nemesis::value_variants().iter().filter(|nemesis| nemesis.is_wan()) {
+        let drawn = draw(&request(nemesis, 25, 1));
+        let [planned] = drawn.faults.as_slice() else { panic!("{drawn:#?}") };
+        assert_eq!((planned.kind(), planned.at_ms + planned.lasts_ms), (nemesis, 22_000));
+        assert_eq!(drawn.required, [nemesis.name()]);
+        let mut unrooted = request(nemesis, 25, 1);
+        unrooted.capabilities.no_network = Some("needs root".to_owned());
+        for drawn in [draw(&unrooted), draw(&request(nemesis, 24, 1))] {
+            assert_eq!((drawn.faults.len(), drawn.missing.len()), (0, 1), "{drawn:#?}");
+        }
     }
 }

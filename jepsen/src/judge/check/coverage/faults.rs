@@ -36,7 +36,9 @@ fn judge(test: &RunMetadata, faults: &[Event], finding: &mut Finding) {
         let mode = fault.value.get("mode").and_then(|mode| mode.as_str()).unwrap_or_default();
         took.extend([fault.f.clone(), format!("{}/{mode}", fault.f)]);
     }
-    let wanted = (test.seconds / FAULT_EVERY_SECONDS).max(1);
+    // Distant hosts have one fault, however long the run is.
+    let wanted =
+        if test.network == "wan" { 1 } else { (test.seconds / FAULT_EVERY_SECONDS).max(1) };
     floor("faults that took effect", all, wanted, finding);
     if test.nemesis == "chaos" {
         let kinds = test.required.iter().filter(|kind| took.contains(*kind)).count();

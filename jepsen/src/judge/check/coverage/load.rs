@@ -147,6 +147,16 @@ const FLOORS: &[Floors] = &[
         sold_out: 0,
         concurrency: 2,
     },
+    // Fifteen purchases a second, after a quiet phase.
+    Floors {
+        workload: "clicks",
+        decided: 40,
+        kinds: &[("order", 40)],
+        sold_out: 0,
+        concurrency: 3,
+    },
+    // Its buyers are counted by the checker `pages`.
+    Floors { workload: "pages", decided: 0, kinds: &[], sold_out: 0, concurrency: 0 },
     Floors {
         workload: "accounts",
         decided: 150,
@@ -293,7 +303,8 @@ fn began_empty(evidence: &Evidence, finding: &mut Finding) {
 /// Before the first fault the clients were at least as fast as they must be on average.
 fn began_healthy(evidence: &Evidence, per_ten_seconds: u64, finding: &mut Finding) {
     let by_harness = [RECOVERED, NOT_RECOVERED];
-    let first = evidence.history.faults.iter().find(|f| !by_harness.contains(&f.f.as_str()));
+    let mut events = evidence.history.faults.iter().filter(|event| !event.is_observation());
+    let first = events.find(|f| !by_harness.contains(&f.f.as_str()));
     let Some(until) = first.map(|fault| fault.t) else { return };
     // The clients wait while the cluster starts and staff set it up.
     let began = evidence.history.attempts.iter().map(|attempt| attempt.called).min().unwrap_or(0);

@@ -1,0 +1,216 @@
+//! The delay line between distant hosts: it holds each packet of their tunnels for half a round trip,
+//! and drops those that a fault does not let through.
+//!
+//! Packets from one node to another stay in order.
+
+use std::net::{SocketAddr, UdpSocket};
+use std::sync::mpsc::{self, Sender};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use crate::drive::cluster::network::Traffic;
+
+/// The headers of VXLAN and Ethernet, before the IP packet.
+const HEADER_BYTES: usize = 8 + 14;
+/// A narrow link drops a packet that would wait longer than this, as a router's queue does.
+const QUEUE_MAX: Duration = Duration::from_millis(300);
+/// How often an idle relay checks whether it is still needed.
+const POLL_EVERY: Duration = Duration::from_millis(200);
+
+/// What is wrong with the link of one host.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LinkFault {
+    /// Nothing passes, in either direction.
+    Silent,
+    /// Nothing reaches this TCP port. Connections that the host opens still work.
+    ClosedPort(u16),
+    /// IP packets above this size vanish, and nobody is told.
+    BytesMax(usize),
+    /// It carries this many bits a second to and from each other host.
+    BitsPerSecond(u32),
+}
+
+/// A running relay; dropping it ends its threads.
+#[derive(Debug)]
+pub struct Relay(Arc<Mutex<Line>>);
+
+#[derive(Debug, Default)]
+struct Line {
+    round_trip: Duration,
+    fault: Option<(usize, LinkFault)>,
+    traffic: Traffic,
+}
+
+/// What the relay reads of a packet.
+#[derive(Clone, Copy, Debug)]
+struct Packet {
+    from: usize,
+    to: usize,
+    port: u16,
+    bytes: usize,
+}
+
+/// The way from one node to another.
+struct Lane {
+    queue: Sender<(Instant, Vec<u8>)>,
+    /// When a narrow link has sent all that it was given.
+    free_at: Instant,
+}
+
+impl Relay {
+    /// Relays what arrives at this socket to the tunnels of the nodes.
+    pub fn start(socket: UdpSocket, tunnels: &[SocketAddr]) -> anyhow::Result<Self> {
+        socket.set_read_timeout(Some(POLL_EVERY))?;
+        let lanes_of_node = |_| tunnels.iter().map(|to| Lane::start(&socket, *to)).collect();
+        let lanes = tunnels.iter().map(lanes_of_node).collect::<anyhow::Result<_>>()?;
+        let line = Arc::default();
+        let shared = Arc::downgrade(&line);
+        thread::spawn(move || receive(&socket, &shared, lanes));
+        Ok(Self(line))
+    }
+
+    /// Sets the round trip between any two nodes.
+    pub fn set_round_trip(&self, round_trip: Duration) {
+        locked(&self.0).round_trip = round_trip;
+    }
+
+    /// Breaks the link of one node, or heals it.
+    pub fn set_fault(&self, fault: Option<(usize, LinkFault)>) {
+        locked(&self.0).fault = fault;
+    }
+
+    /// Bytes delivered, packets dropped, and packets that a narrow link held back, between all nodes.
+    pub fn traffic(&self) -> Traffic {
+        locked(&self.0).traffic
+    }
+}
+
+fn locked(line: &Mutex<Line>) -> MutexGuard<'_, Line> {
+    line.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn receive(socket: &UdpSocket, shared: &Weak<Mutex<Line>>, mut lanes: Vec<Vec<Lane>>) {
+    let mut buffer = [0; 2048];
+    while let Some(state) = shared.upgrade() {
+        let Ok(count) = socket.recv(&mut buffer) else { continue };
+        let datagram = &buffer[..count];
+        let Some(packet) = Packet::read(datagram) else { continue };
+        let Some(lane) = lanes.get_mut(packet.from).and_then(|it| it.get_mut(packet.to)) else {
+            continue;
+        };
+        if let Some(due) = locked(&state).arrival(packet, Instant::now(), &mut lane.free_at) {
+            // The thread of a lane lives as long as its queue.
+            _ = lane.queue.send((due, datagram.to_vec()));
+        }
+    }
+}
+
+impl Lane {
+    fn start(socket: &UdpSocket, to: SocketAddr) -> anyhow::Result<Self> {
+        let socket = socket.try_clone()?;
+        let (queue, queued) = mpsc::channel::<(Instant, Vec<u8>)>();
+        thread::spawn(move || {
+            for (due, datagram) in queued {
+                thread::sleep(due.saturating_duration_since(Instant::now()));
+                // A packet that cannot be sent is lost, and TCP sends it again.
+                _ = socket.send_to(&datagram, to);
+            }
+        });
+        Ok(Self { queue, free_at: Instant::now() })
+    }
+}
+
+impl Packet {
+    /// `None` for all but IPv4 without options, which is all that nodes send.
+    fn read(datagram: &[u8]) -> Option<Self> {
+        let (headers, ip) = datagram.split_at_checked(HEADER_BYTES)?;
+        let [.., to, _, _, _, _, _, from, 0x08, 0x00] = *headers else { return None };
+        let port = u16::from_be_bytes([*ip.get(22)?, *ip.get(23)?]);
+        Some(Self { from: from.into(), to: to.into(), port, bytes: ip.len() })
+    }
+}
+
+impl Line {
+    /// When a packet arrives; `None` if it is dropped.
+    fn arrival(&mut self, packet: Packet, now: Instant, free_at: &mut Instant) -> Option<Instant> {
+        let fault = self.fault.filter(|(node, _)| [packet.from, packet.to].contains(node));
+        let sent = match fault {
+            Some((_, LinkFault::Silent)) => None,
+            Some((node, LinkFault::ClosedPort(port))) => {
+                ((packet.to, packet.port) != (node, port)).then_some(now)
+            }
+            Some((_, LinkFault::BytesMax(bytes))) => (packet.bytes <= bytes).then_some(now),
+            Some((_, LinkFault::BitsPerSecond(_))) if *free_at > now + QUEUE_MAX => None,
+            Some((_, LinkFault::BitsPerSecond(rate))) => {
+                self.traffic.slowed += u64::from(*free_at > now);
+                *free_at = now.max(*free_at) + Duration::from_secs(packet.bytes as u64 * 8) / rate;
+                Some(*free_at)
+            }
+            None => Some(now),
+        };
+        match sent {
+            Some(_) => self.traffic.carried += packet.bytes as u64,
+            None => self.traffic.lost += 1,
+        }
+        sent.map(|sent| sent + self.round_trip / 2)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn packet(from: usize, to: usize, port: u16, bytes: usize) -> Packet {
+        Packet { from, to, port, bytes }
+    }
+
+    /// After how many ms each packet arrives, if all are sent at once and node 1 has this fault.
+    fn arrivals(fault: LinkFault, packets: &[Packet]) -> Vec<Option<u128>> {
+        let round_trip = Duration::from_millis(40);
+        let mut line = Line { round_trip, fault: Some((1, fault)), ..Line::default() };
+        let now = Instant::now();
+        let mut free_at = now;
+        let arrive = |it: &Packet| Some((line.arrival(*it, now, &mut free_at)? - now).as_millis());
+        packets.iter().map(arrive).collect()
+    }
+
+    #[test]
+    fn a_fault_drops_only_its_own_packets() {
+        let packets = [
+            packet(0, 1, 9090, 1400),
+            packet(0, 1, 50_000, 1401),
+            packet(1, 0, 9090, 1401),
+            packet(0, 2, 9090, 1401),
+        ];
+        let passes = Some(20);
+        assert_eq!(arrivals(LinkFault::Silent, &packets), [None, None, None, passes]);
+        assert_eq!(arrivals(LinkFault::ClosedPort(9090), &packets), [None, passes, passes, passes]);
+        assert_eq!(arrivals(LinkFault::BytesMax(1400), &packets), [passes, None, None, passes]);
+    }
+
+    #[test]
+    fn a_narrow_link_queues_packets_until_its_queue_is_full() {
+        let arrivals = arrivals(LinkFault::BitsPerSecond(50_000), &[packet(0, 1, 9090, 1250); 3]);
+        assert_eq!(arrivals, [Some(220), Some(420), None]);
+    }
+
+    #[test]
+    fn a_datagram_reaches_the_node_of_its_mac_address_after_half_a_round_trip() {
+        let [socket, first, second] = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
+        let address = socket.local_addr().unwrap();
+        let tunnels = [&first, &second].map(|it| it.local_addr().unwrap());
+        let relay = Relay::start(socket, &tunnels).unwrap();
+        relay.set_round_trip(Duration::from_millis(100));
+        let ethernet = [2, 0, 0, 0, 0, 1, 2, 0, 0, 0, 0, 0, 0x08, 0x00];
+        let datagram = [&[0; 8][..], &ethernet, &[7; 40]].concat();
+        let sent = Instant::now();
+        first.send_to(&datagram, address).unwrap();
+        second.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
+        let mut buffer = [0; 100];
+        let count = second.recv(&mut buffer).unwrap();
+        assert!(sent.elapsed() >= Duration::from_millis(50));
+        assert_eq!(buffer[..count], datagram);
+        assert_eq!(relay.traffic().carried, 40);
+    }
+}

@@ -1,0 +1,78 @@
+//! The buyers of `pages`: a drop through the storefront. Ten buyers come every second, each to one node.
+//! They open the sale, click, and pay with the product's sandbox if they have won.
+
+mod browser;
+
+use std::net::SocketAddr;
+use std::thread;
+use std::time::Duration;
+
+use serde_json::json;
+
+use self::browser::{Browser, Page};
+use crate::drive::client_loop::LiveRun;
+use crate::record::invocation::Customer;
+use crate::record::visit::{VISIT, Visit};
+
+/// The units of the sale. About half are left when a host vanishes.
+pub const UNITS: u64 = 160;
+/// Enough to sell out although a third of them then find no shop.
+pub const BUYERS: usize = 220;
+/// The time between two buyers.
+const ARRIVAL: Duration = Duration::from_millis(100);
+/// How long a buyer looks at a page, so that a fault finds buyers at every step.
+const READING: Duration = Duration::from_millis(500);
+/// How often a page is loaded again while it says that the payment is being confirmed.
+const RELOADS_MAX: usize = 30;
+
+/// Sends a buyer for each customer, and records their visits.
+pub fn run(live: &LiveRun, sale: &str, customers: &[Customer]) {
+    thread::scope(|scope| {
+        for (customer, (node, api)) in customers.iter().zip(live.nodes.iter().cycle()) {
+            let visit = Visit {
+                customer: customer.id.clone(),
+                node: node.clone(),
+                came: live.recorder.now(),
+                ..Visit::default()
+            };
+            scope.spawn(move || live.record_event(VISIT, json!(shop(visit, *api, customer, sale))));
+            thread::sleep(ARRIVAL);
+        }
+    });
+}
+
+fn shop(visit: Visit, api: SocketAddr, customer: &Customer, sale: &str) -> Visit {
+    let mut browser = Browser::new(api, &customer.token, visit);
+    if let Err(error) = buy(&mut browser, sale) {
+        browser.visit.errors.push(error);
+    }
+    browser.visit
+}
+
+/// Fails with what ended the visit early.
+fn buy(browser: &mut Browser, sale: &str) -> Result<(), String> {
+    let page = browser.open(&format!("/sales/{sale}"))?;
+    let Ok(form) = page.form("action=\"/orders\"") else {
+        return if page.says_sold_out() { Ok(()) } else { Err(page.lacks("a buy form")) };
+    };
+    thread::sleep(READING);
+    let page = browser.click(&form)?;
+    if page.attribute("data-code") == Some("sold_out") {
+        return Ok(());
+    }
+    let order = page.path.strip_prefix("/orders/").ok_or_else(|| page.lacks("an order"))?;
+    browser.visit.order = Some(order.to_owned());
+    thread::sleep(READING);
+    let mut page = browser.submit(&page.form("/payments\"")?)?;
+    for _ in 0..RELOADS_MAX {
+        let Some(pause) = page.reloads_after() else { break };
+        thread::sleep(pause);
+        page = browser.open(&page.path)?;
+    }
+    browser.visit.paid = is_paid(&page);
+    Ok(())
+}
+
+fn is_paid(page: &Page) -> bool {
+    page.attribute("data-status") == Some("paid")
+}

@@ -1,0 +1,38 @@
+//! Asks a node over and over whether it is ready and who leads, and records each change.
+
+use std::net::SocketAddr;
+use std::sync::atomic::Ordering;
+use std::thread;
+use std::time::Duration;
+
+use serde_json::json;
+
+use crate::drive::client_loop::LiveRun;
+use crate::drive::cluster::watch;
+use crate::drive::http_client::HttpClient;
+use crate::record::http::Request;
+use crate::record::probe::{PROBE, Probe};
+
+/// The pause between two probes.
+const EVERY: Duration = Duration::from_millis(100);
+/// A node that takes longer to respond is not ready.
+const DEADLINE: Duration = Duration::from_secs(2);
+
+/// Probes one node until the clients are done.
+pub fn watch(live: &LiveRun, node: &str, api: SocketAddr) {
+    let mut client = HttpClient::new(DEADLINE);
+    let mut recorded = None;
+    let mut probe = Probe { node: node.to_owned(), ..Probe::default() };
+    while !live.done.load(Ordering::Relaxed) {
+        let response = client.send(api, &Request::get("/readyz", ""));
+        probe.ready = response.as_ref().is_ok_and(|response| response.status == 200);
+        if let Some(status) = response.ok().and_then(|_| watch::status(api, &live.staff)) {
+            (probe.term, probe.leader) = (status.term, status.leader);
+        }
+        if recorded.as_ref() != Some(&probe) {
+            live.record_event(PROBE, json!(probe));
+            recorded = Some(probe.clone());
+        }
+        thread::sleep(EVERY);
+    }
+}

@@ -1,0 +1,104 @@
+//! Availability: while a majority of the nodes can reach each other, the shop sells.
+//!
+//! - A purchase at a node that says it is ready succeeds within [`BOUND`], at the first attempt. So
+//!   does the read of its order.
+//! - Some node is ready.
+//! - There is no election.
+//!
+//! A fault suspends all three for its [grace period](grace), in which buyers retry with their keys.
+//! Even then, a purchase does not stay with the old leader once its node knows the new one.
+
+mod figures;
+mod timeline;
+
+use std::time::Duration;
+
+use self::timeline::{Request, Timeline, seconds};
+use super::{Evidence, Finding};
+
+/// The time limit of a purchase. Nodes give up after 3 s; the rest is for a busy machine.
+pub const BOUND: Duration = Duration::from_secs(5);
+/// How long after a new leader is known a purchase may still fail because of the old one.
+const FOLLOW: Duration = Duration::from_millis(1_500);
+
+/// How long the cluster may take to deal with the fault of a nemesis.
+fn grace(nemesis: &str) -> Duration {
+    Duration::from_secs(match nemesis {
+        "distance" | "blip" => 0,
+        // Until the probe has seen that the node was killed. Its return is no excuse.
+        "slow_node" => 1,
+        // The leader must notice and give way, and the others must elect a new one.
+        _ => 8,
+    })
+}
+
+/// Judges the run.
+pub fn check(evidence: &Evidence) -> Finding {
+    let mut finding = Finding::new("availability");
+    let timeline = Timeline::of(evidence, grace(&evidence.metadata.nemesis));
+    for figure in figures::all(&timeline) {
+        finding.note(figure);
+    }
+    ready_nodes_serve(&timeline, &mut finding);
+    purchases_follow_the_leader(&timeline, &mut finding);
+    some_node_is_ready(&timeline, &mut finding);
+    no_needless_election(&timeline, &mut finding);
+    finding
+}
+
+fn ready_nodes_serve(timeline: &Timeline<'_>, finding: &mut Finding) {
+    let is_promised = |it: &&Request<'_>| it.at_ready_node && !timeline.is_in_grace(it.from, it.to);
+    let has_failed = |it: &&Request<'_>| !it.succeeded || it.to.saturating_sub(it.from) > BOUND;
+    for (name, requests) in [("purchases", &timeline.purchases), ("reads", &timeline.reads)] {
+        let promised = || requests.iter().filter(is_promised);
+        finding.checked += promised().count() as u64;
+        let what = format!("{name} at a node that said it was ready failed or took over {BOUND:?}");
+        report(&promised().filter(has_failed).collect::<Vec<_>>(), &what, finding);
+    }
+    let is_under_fault =
+        |at| timeline.fault.as_ref().is_some_and(|fault| (fault.from..fault.to).contains(&at));
+    if !timeline.purchases.iter().filter(is_promised).any(|it| is_under_fault(it.from)) {
+        finding
+            .unknown("no purchase went to a ready node during the fault, after its grace period");
+    }
+}
+
+fn purchases_follow_the_leader(timeline: &Timeline<'_>, finding: &mut Finding) {
+    let is_stuck = |it: &&Request<'_>| {
+        let known = timeline.knew_new_leader(it.node).filter(|_| !timeline.is_faulty(it.node));
+        !it.succeeded && known.is_some_and(|known| it.from < known && it.to > known + FOLLOW)
+    };
+    let what =
+        format!("purchases in flight failed over {FOLLOW:?} after their node knew the new leader");
+    report(&timeline.purchases.iter().filter(is_stuck).collect::<Vec<_>>(), &what, finding);
+}
+
+fn report(wrong: &[&Request<'_>], what: &str, finding: &mut Finding) {
+    let Some(Request { node, from, .. }) = wrong.first() else { return };
+    let (count, at) = (wrong.len(), seconds(*from));
+    let note = format!("{count} {what}; the first went to {node} at {at}");
+    finding.wrong_at(nanoseconds(*from), note);
+}
+
+fn some_node_is_ready(timeline: &Timeline<'_>, finding: &mut Finding) {
+    let mut outages = timeline.outages().into_iter();
+    let is_excused = |from, to| timeline.is_in_grace(from, from) && timeline.is_in_grace(to, to);
+    if let Some((from, to)) = outages.find(|(from, to)| !is_excused(*from, *to)) {
+        let note = format!("no node was ready from {} to {}", seconds(from), seconds(to));
+        finding.wrong_at(nanoseconds(from), note);
+    }
+}
+
+fn no_needless_election(timeline: &Timeline<'_>, finding: &mut Finding) {
+    let mut needless = timeline.elections();
+    needless.retain(|(at, _)| !timeline.is_in_grace(*at, *at));
+    if let Some((at, term)) = needless.first() {
+        let (count, when) = (needless.len(), seconds(*at));
+        let note = format!("{count} needless elections; the first is of term {term}, at {when}");
+        finding.wrong_at(nanoseconds(*at), note);
+    }
+}
+
+fn nanoseconds(at: Duration) -> Option<u64> {
+    at.as_nanos().try_into().ok()
+}

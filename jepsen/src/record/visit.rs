@@ -1,0 +1,27 @@
+//! What a buyer of the workload `pages` saw. The history has an event for each, when they leave.
+
+use serde::{Deserialize, Serialize};
+
+/// The name of the event.
+pub const VISIT: &str = "visit";
+
+/// One buyer's way through the shop.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Visit {
+    /// The customer.
+    pub customer: String,
+    /// The node that served them.
+    pub node: String,
+    /// When they came, in nanoseconds since the run began.
+    pub came: u64,
+    /// Their order, if they won a unit.
+    pub order: Option<String>,
+    /// Whether a page told them that it is paid.
+    pub paid: bool,
+    /// The error pages that they saw, and the pages that never came: `GET /orders/ord_1: 503 no_quorum`.
+    pub errors: Vec<String>,
+    /// How often the shop's script sent their click again, which they do not see.
+    pub repeated_clicks: u64,
+    /// Their longest wait for a page.
+    pub wait_ms_max: u64,
+}
