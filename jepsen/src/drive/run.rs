@@ -146,13 +146,16 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let recorder = Recorder::new(history, &name_of(&dir))?;
     metadata.started_unix_ms = run_metadata::unix_ms()?;
     let live = LiveRun { recorder, nodes, staff: staff.clone(), done: AtomicBool::new(false) };
+    let round_trip_ms = plan.options.round_trip.or(plan.nemesis.round_trip_ms());
+    set_round_trip(&cluster, round_trip_ms.unwrap_or(0));
     for at in 0..plan.nodes {
         cluster.start(at)?;
     }
     if let Err(error) = cluster.wait_ready(START_LIMIT) {
-        // Data directories that the product wrote must work; a fresh start may fail because of this
-        // machine.
-        ensure!(plan.previous.is_some(), "the cluster did not start: {error:#}");
+        // Data directories that the product wrote must work, and so must distant hosts; any other
+        // start may fail because of this machine.
+        let must_work = plan.previous.is_some() || cluster.network.wan().is_some();
+        ensure!(must_work, "the cluster did not start: {error:#}");
         live.record_event(NOT_RECOVERED, json!(format!("{error:#}")));
         return stop_and_judge(plan, cluster, &live, &TimedStock::default(), dir);
     }
@@ -201,8 +204,6 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let workload = Mutex::new(workload);
 
     let faults = (faults.as_slice(), metadata.required.as_slice());
-    let round_trip_ms = plan.options.round_trip.or(plan.nemesis.round_trip_ms());
-    set_round_trip(&cluster, round_trip_ms.unwrap_or(0));
     let clients = (&workload, visitors.as_slice());
     let recovered =
         run_clients_and_faults(plan, faults, &mut cluster, (&live, &mut admin), clients, &dir);

@@ -12,17 +12,22 @@ use crate::drive::admin_client::AdminClient;
 use crate::drive::cluster::network::Traffic;
 use crate::drive::cluster::wan::Wan;
 use crate::drive::cluster::wan::relay::LinkFault;
+use crate::drive::http_client::HttpClient;
+use crate::record::http::Request;
 
 /// How long the link is gone in a blip.
 const BLIP: Duration = Duration::from_millis(300);
+/// The size of a large write.
+const LARGE_BYTES: usize = 2500;
 /// The largest packet that passes under `large_packets`.
 const PACKET_BYTES_MAX: usize = 1400;
+/// Enough to send a request whose response does not matter.
+const SEND_LIMIT: Duration = Duration::from_secs(1);
 /// The link of a slow node.
 const SLOW_BITS_PER_SECOND: u32 = 1_000_000;
 /// What a slow node has missed: 1.5 MB, or 12 s of its link. As many bytes of orders would take a debug
 /// build too long to write.
 const BACKLOG_PRODUCTS: usize = 600;
-const BACKLOG_PRODUCT_BYTES: usize = 2500;
 /// Each write takes a round trip or two, so several are in flight.
 const BACKLOG_WRITERS: usize = 12;
 
@@ -59,6 +64,11 @@ impl FaultInjector for HostFault {
             }
             Nemesis::LargePackets => {
                 self.break_link(context, LinkFault::BytesMax(PACKET_BYTES_MAX))?;
+                // Clicks make a large append only if they fall into one batch. This always does, and
+                // gets no response.
+                let request = large_write(&context.live.staff, "large");
+                _ = HttpClient::new(SEND_LIMIT)
+                    .send(context.cluster.node(self.node)?.api, &request);
             }
             Nemesis::SlowNode => {
                 context.cluster.kill(self.node)?;
@@ -99,16 +109,13 @@ fn wan<'c>(context: &'c FaultContext<'_>) -> anyhow::Result<&'c Wan> {
     context.cluster.network.wan().context("the nodes are not on distant hosts")
 }
 
-/// Has the leader create products with long descriptions.
 fn write_backlog(context: &FaultContext<'_>) -> anyhow::Result<()> {
     let api = context.cluster.node(context.leader().context("no leader")?)?.api;
     let staff = &context.live.staff;
-    let body = json!({"name": "backlog", "description": "x".repeat(BACKLOG_PRODUCT_BYTES),
-        "price": {"amount": 1000, "currency": "KRW"}, "stock": 0, "no_shipping": true});
     let write = |writer: usize| {
         let mut admin = AdminClient::new(staff.clone());
         (writer..BACKLOG_PRODUCTS).step_by(BACKLOG_WRITERS).try_for_each(|number| {
-            admin.post(api, "/v1/admin/products", &format!("backlog-{number}"), &body).map(drop)
+            admin.write(api, &large_write(staff, &format!("backlog-{number}"))).map(drop)
         })
     };
     thread::scope(|scope| {
@@ -116,4 +123,11 @@ fn write_backlog(context: &FaultContext<'_>) -> anyhow::Result<()> {
             (0..BACKLOG_WRITERS).map(|writer| scope.spawn(move || write(writer))).collect();
         writers.into_iter().try_for_each(|it| it.join().ok().context("a writer panicked")?)
     })
+}
+
+/// Creates a product with a long description.
+fn large_write(staff: &str, key: &str) -> Request {
+    let body = json!({"name": key, "description": "x".repeat(LARGE_BYTES),
+        "price": {"amount": 1000, "currency": "KRW"}, "stock": 0, "no_shipping": true});
+    Request::post("/v1/admin/products", staff, key, body)
 }

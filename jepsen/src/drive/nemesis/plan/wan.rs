@@ -26,7 +26,7 @@ pub(super) fn plan(request: &PlanRequest) -> DrawnPlan {
         // While nobody buys.
         Nemesis::Blip => (QUIET_MS + 1_500, Target::Leader),
         Nemesis::SlowNode => (QUIET_MS + 1_500, Target::Follower),
-        // Just before the first large append.
+        // Just before all buyers click.
         Nemesis::LargePackets => (BURST_MS - 500, Target::Leader),
         // While purchases are in flight.
         _ => (BURST_MS + 2_000, Target::Leader),
