@@ -80,6 +80,7 @@ fn nobody_is_ready(run: &mut Run, from: u64, to: u64) {
 
 const AVAILABILITY: &[Case] = &[
     (|_| (), True, &["1.6 s in the cluster"]),
+    (|run| request(run, "order", "n2", (11_500, 11_600), "ok"), True, &["1.5 s in the cluster"]),
     (|_| (), True, &["elections: 1"]),
     (|_| (), True, &["new leader 1.5 s", "n1 not ready 2.0 s"]),
     // Purchases and reads at a ready node: before, in and after the grace period.

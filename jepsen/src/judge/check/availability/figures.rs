@@ -42,13 +42,13 @@ fn pauses(timeline: &Timeline<'_>) -> String {
 fn longest_pause<'p>(purchases: impl Iterator<Item = &'p Request<'p>>) -> Duration {
     let mut purchases: Vec<_> = purchases.collect();
     purchases.sort_by_key(|it| it.to);
-    let (mut longest, mut last_success, mut first_try) =
-        (Duration::ZERO, Duration::ZERO, Duration::MAX);
-    for purchase in purchases {
-        first_try = first_try.min(purchase.from);
+    let (mut longest, mut last_success) = (Duration::ZERO, Duration::ZERO);
+    for purchase in &purchases {
+        let open = purchases.iter().skip_while(|it| it.to <= last_success);
+        let first_try = open.map(|it| it.from).min().unwrap_or(purchase.from);
         longest = longest.max(purchase.to.saturating_sub(first_try.max(last_success)));
         if purchase.succeeded {
-            (last_success, first_try) = (purchase.to, Duration::MAX);
+            last_success = purchase.to;
         }
     }
     longest
