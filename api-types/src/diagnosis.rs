@@ -49,6 +49,7 @@ pub struct LinkBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = LeaderChange)]
 pub struct LeaderChangeBody {
+    #[schema(example = "2026-11-27T10:00:03.000Z")]
     pub at: String,
     #[schema(example = "n2")]
     pub leader: String,

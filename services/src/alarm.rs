@@ -117,7 +117,7 @@ const CHECKS: &[Check] = &[
     Check {
         name: "member_behind",
         test: Test::Member(network::member_behind),
-        remedy: "Wait if the number falls. If not, read its log, and check its disk and network.",
+        remedy: "Wait if the number falls. If not, ask its /readyz, and check its disk and network.",
     },
     Check {
         name: "snapshot_stuck",

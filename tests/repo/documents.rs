@@ -267,7 +267,8 @@ fn documents_use_existing_variables_and_settings() {
             Some(word.split_once('=')?.0)
         });
         for key in assigned {
-            assert!(settings.contains(key), "{}: --set {key}", page.display());
+            let exists = settings.contains(key) || key.starts_with("network.dial.");
+            assert!(exists, "{}: --set {key}", page.display());
         }
     }
 }

@@ -45,7 +45,7 @@ pub(crate) struct Leadership {
     has_given_way: AtomicBool,
     /// Whether this node has sound links to a majority.
     is_connected: AtomicBool,
-    /// Notified when an append connection of a leader ends.
+    /// Notified when a connection ends that has carried appends or heartbeats.
     pub(crate) disconnected: Notify,
 }
 

@@ -82,7 +82,11 @@ impl Links {
 
     /// Notes what a probe found. Returns the same.
     pub(crate) fn record_probe(&self, id: u64, found: LinkState) -> Option<LinkState> {
-        self.change(id, |peer| peer.probed = found)
+        self.change(id, |peer| {
+            if peer.state() != LinkState::Blocked {
+                peer.probed = found;
+            }
+        })
     }
 
     fn change(&self, id: u64, change: impl FnOnce(&mut Peer)) -> Option<LinkState> {
@@ -110,6 +114,10 @@ impl Links {
     /// What a member has said lately.
     pub(crate) fn vitals(&self, id: u64) -> Option<Vitals> {
         self.lately(id, |peer| peer.vitals.clone())?
+    }
+
+    pub(crate) fn is_blocked(&self, id: u64) -> bool {
+        self.peers.lock().get(&id).is_some_and(|peer| peer.state() == LinkState::Blocked)
     }
 
     /// Whether a member was heard from lately.

@@ -31,8 +31,10 @@ impl Stall {
         *seen = (index, if stands_still { seen.1 + period } else { Duration::ZERO });
     }
 
-    pub(crate) fn duration(&self) -> Duration {
-        self.0.lock().1
+    /// How long it has stood at `index`, which may be newer than the last look.
+    pub(crate) fn duration(&self, index: u64) -> Duration {
+        let (seen, duration) = *self.0.lock();
+        if seen == index { duration } else { Duration::ZERO }
     }
 }
 
@@ -54,9 +56,19 @@ impl Core {
         at.is_some_and(|at| at.elapsed() < self.options.patience())
     }
 
+    /// How long this node has led without committing its entries.
+    pub(crate) fn commit_stall(&self) -> Duration {
+        self.progress.commit.duration(self.indexes().committed)
+    }
+
+    /// How long it has not applied what the leader has committed.
+    pub(crate) fn apply_stall(&self) -> Duration {
+        self.progress.apply.duration(self.applied.get())
+    }
+
     /// Whether a stall has lasted so long that requests fail.
-    pub(crate) fn is_stuck(&self, stall: &Stall) -> bool {
-        stall.duration() >= self.options.admission_deadline.max(self.options.patience())
+    pub(crate) fn is_stuck(&self, stall: Duration) -> bool {
+        stall >= self.options.admission_deadline.max(self.options.patience())
     }
 
     /// Why this node cannot serve purchases and reads now; `None` if it can.
@@ -64,7 +76,14 @@ impl Core {
         let Some(leader) = self.leadership.leader() else {
             return Some("no leader is known".to_owned());
         };
-        let why = if leader == self.id() { self.why_not_leading() } else { self.why_cut(leader) };
+        let why = if self.leadership.has_given_way() {
+            // Its fault may not show while it follows, until the next large message.
+            Some("it has just given up leadership")
+        } else if self.is_leader_stalled() {
+            Some("the leader cannot commit")
+        } else {
+            self.why_cut(leader)
+        };
         let behind = self.indexes().committed.saturating_sub(self.applied.get());
         if why.is_some() {
             why.map(str::to_owned)
@@ -77,12 +96,10 @@ impl Core {
         }
     }
 
-    fn why_not_leading(&self) -> Option<&'static str> {
-        if self.is_stuck(&self.progress.commit) {
-            Some("it leads, but cannot commit")
-        } else {
-            self.leadership.has_given_way().then_some("it is giving up leadership")
-        }
+    /// Whether the leader, this node or another, has entries that it cannot commit.
+    pub(crate) fn is_leader_stalled(&self) -> bool {
+        let told = self.leadership.leader().and_then(|leader| self.links.vitals(leader));
+        self.is_stuck(self.commit_stall()) || told.is_some_and(|leader| leader.is_stalled)
     }
 
     fn why_cut(&self, leader: u64) -> Option<&'static str> {
@@ -90,11 +107,9 @@ impl Core {
         let states = [topology.state(self.id(), leader), topology.state(leader, self.id())];
         if states[0] == LinkState::Blocked {
             Some("it cannot call the leader")
-        } else if states.contains(&LinkState::DropsLargePackets) {
-            Some("large packets are lost between it and the leader")
         } else {
-            let is_stalled = self.links.vitals(leader).is_some_and(|it| it.is_stalled);
-            is_stalled.then_some("the leader cannot commit")
+            let is_lossy = states.contains(&LinkState::DropsLargePackets);
+            is_lossy.then_some("large packets are lost between it and the leader")
         }
     }
 
@@ -104,7 +119,7 @@ impl Core {
         Vitals {
             is_ready: self.why_unready().is_none(),
             may_lead: self.may_lead(),
-            is_stalled: self.is_stuck(&self.progress.commit),
+            is_stalled: self.is_stuck(self.commit_stall()),
             last,
             committed,
             applied: self.applied.get(),
@@ -136,10 +151,11 @@ mod tests {
         let stall = Stall::default();
         let after = |index, goal| {
             stall.observe(index, goal, Duration::from_secs(1));
-            stall.duration().as_secs()
+            stall.duration(index).as_secs()
         };
         assert_eq!([after(5, 5), after(5, 5)], [0, 0], "idle");
         assert_eq!([after(6, 900), after(7, 9000)], [0, 0], "overloaded");
         assert_eq!([after(7, 9000), after(7, 9000), after(8, 9000)], [1, 2, 0]);
+        assert_eq!((after(8, 9000), stall.duration(9)), (1, Duration::ZERO), "it has moved since");
     }
 }

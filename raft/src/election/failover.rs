@@ -17,7 +17,7 @@ use crate::core::Core;
 /// Not the id of a member: those start at 1.
 const NOBODY: u64 = 0;
 
-/// Checks on the leader whenever an append connection ends.
+/// Checks on the leader whenever one of its connections ends.
 pub(crate) async fn run(core: Arc<Core>) {
     loop {
         core.leadership.disconnected.notified().await;

@@ -21,7 +21,7 @@ use crate::network::protocol::{Request, TransferRequest};
 const HOLD_OFF: Duration = Duration::from_secs(10);
 
 /// Looks in a row that must find it cut off: longer than the news of a mended link takes.
-const CUT_OFF_LOOKS: u32 = 4;
+const CUT_OFF_LOOKS: u32 = 3;
 
 /// The most round trips that a new leader needs for its first commit: two dials and two appends.
 const FIRST_COMMIT_ROUND_TRIPS: u32 = 8;
@@ -114,9 +114,9 @@ fn look(core: &Core, is_cut_off: bool) -> Option<(Fault, u64)> {
         topology: core.links.topology(core.id()),
         vitals: vitals.collect(),
         is_cut_off,
-        is_commit_stalled: core.progress.commit.duration() >= patience + distance,
+        is_commit_stalled: core.commit_stall() >= patience + distance,
         // One large entry may take long everywhere.
-        is_apply_stalled: core.progress.apply.duration() >= patience * 2,
+        is_apply_stalled: core.apply_stall() >= patience * 2,
     };
     situation.verdict()
 }

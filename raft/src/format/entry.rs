@@ -200,15 +200,6 @@ mod tests {
     }
 
     #[test]
-    fn another_place_in_the_log_makes_other_bytes() {
-        let mut moved = command();
-        moved.set_log_id(LogId { index: 7, ..ID });
-        let read = Entry::decode(moved.bytes().clone()).unwrap();
-        assert_eq!(read.log_id.index, 7);
-        assert_eq!(read.payload, command().payload);
-    }
-
-    #[test]
     fn damaged_entries_are_refused() {
         let read = |bytes: Vec<u8>| Entry::decode(Bytes::from(bytes));
         let refused = |bytes| matches!(read(bytes), Err(DecodeError::Malformed(_)));

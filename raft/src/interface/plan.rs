@@ -175,15 +175,13 @@ impl ClusterStatus {
     fn count(&self, change: Option<MembershipChange>) -> Quorum {
         use MembershipChange::{Drain, Undrain};
         let voters = self.voters(change);
-        // Without a leader nobody is ready, and it matters who could elect one.
-        let has_ready = self.members.iter().any(|it| it.is_reachable() && !it.is_unready());
         let available = voters.clone().filter(|member| {
             let is_drained = match change {
                 Some(Drain(id)) if id == member.id => true,
                 Some(Undrain(id)) if id == member.id => false,
                 _ => member.report.as_ref().is_some_and(|it| it.is_drained),
             };
-            let lags = member.is_behind() || (has_ready && member.is_unready());
+            let lags = member.is_behind() || self.is_left_out(member);
             member.is_reachable() && !lags && !is_drained
         });
         Quorum { voters: voters.count(), available: available.count() }

@@ -247,6 +247,16 @@ pub struct ClusterStatus {
 }
 
 impl ClusterStatus {
+    /// Whether a member is not ready although others are. Without a leader that commits nobody is, and
+    /// that says nothing about the member.
+    pub fn is_left_out(&self, member: &Member) -> bool {
+        member.is_unready()
+            && self
+                .members
+                .iter()
+                .any(|it| it.vitals.as_ref().map_or(it.is_reachable(), |it| it.is_ready))
+    }
+
     /// Every link that is known: the caller, the member that it calls, and how that goes.
     pub fn links(&self) -> impl Iterator<Item = (&Member, &Member, &Link)> + Clone {
         self.members.iter().flat_map(|from| {

@@ -45,9 +45,6 @@ pub(crate) async fn run(core: Arc<Core>) {
             });
         }
         core.links.retain(|id| seen.get_node(&id).is_some());
-        let topology = core.links.topology(core.id());
-        let halves = seen.membership().get_joint_config();
-        core.leadership.set_connected(topology.has_majority(core.id(), halves, None));
         core.next_period(PING_PERIOD).await;
     }
 }
@@ -66,7 +63,8 @@ async fn watch(core: &Core, id: u64, line: Line) -> Option<()> {
         if ping(core, id, &client, &[], patience).await {
             failing_since = None;
             log(&address.name, core.links.record_pong(id, line, sent.elapsed()));
-        } else if failing_since.get_or_insert(sent).elapsed() >= patience {
+        } else if failing_since.get_or_insert(sent).elapsed() + PING_PERIOD >= patience {
+            // The silence began up to a period before the first ping that it swallowed.
             log(&address.name, core.links.record_blocked(id, line));
         }
         core.next_period(PING_PERIOD).await;
@@ -79,6 +77,9 @@ async fn probe(core: &Core, id: u64) -> Option<()> {
     loop {
         core.next_period(PROBE_PERIOD).await;
         let address = core.leadership.address(id)?;
+        if core.links.is_blocked(id) {
+            continue;
+        }
         let mut found = LinkState::Up;
         // One failure may be a lost packet.
         for limit in [brief, patience] {

@@ -15,11 +15,15 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(250);
 /// The same while the node has not caught up.
 const CATCH_UP_PERIOD: Duration = Duration::from_millis(10);
 
-/// Measures stalls. A node stays in sync while it hears a quorum and applies what that commits.
+/// Follows the links and the stalls. A node stays in sync while it hears a quorum and applies what that commits.
 pub(crate) async fn run(core: Arc<Core>) {
     let progress = &core.progress;
     loop {
         core.next_period(PERIOD).await;
+        let (seen, topology) = (core.membership(), core.links.topology(core.id()));
+        let halves = seen.membership().get_joint_config();
+        core.leadership.set_connected(topology.has_majority(core.id(), halves, None));
+
         let Indexes { last, committed } = core.indexes();
         progress.commit.observe(
             committed,
@@ -30,7 +34,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         let goal = of_leader.map_or(committed, |leader| leader.committed.max(committed));
         progress.apply.observe(core.applied.get(), goal, PERIOD);
 
-        let stays = core.is_in_sync() && !core.is_stuck(&progress.apply);
+        let stays = core.is_in_sync() && !core.is_stuck(core.apply_stall());
         let ago = core.leadership.since_quorum_contact();
         let contact = ago.and_then(|ago| Instant::now().checked_sub(ago));
         let mut at = progress.in_sync_at.lock();

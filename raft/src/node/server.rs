@@ -272,8 +272,10 @@ async fn serve_requests(
         }
         Ok::<(), io::Error>(())
     };
-    let reading = async move {
+    let mut is_of_leader = false;
+    let reading = async {
         while let Some(requests) = reader.read::<Vec<(u64, Request)>>().await? {
+            is_of_leader |= requests.iter().any(|(_, it)| matches!(it, Request::Heartbeat(_)));
             // The periodic request tells a member that it was removed while connected.
             if requests.iter().any(|(_, q)| *q == Request::Clock) && is_removed(core, from) {
                 for (id, _) in requests {
@@ -285,10 +287,14 @@ async fn serve_requests(
         }
         Ok::<(), io::Error>(())
     };
-    tokio::select! {
+    let ended = tokio::select! {
         ended = writing => ended,
         ended = reading => ended,
+    };
+    if is_of_leader {
+        core.leadership.disconnected.notify_one();
     }
+    ended
 }
 
 /// Answers in the background: one task for all commands of a frame, in their order, and one task

@@ -303,7 +303,7 @@ async fn a_verb_that_waits_for_the_address_of_the_leader_lets_others_go_on() {
         entries: Vec::new(),
         leader_commit: None,
     };
-    node.core.raft.append_entries(heartbeat).await.unwrap();
+    node.core.raft.append_entries(heartbeat).await.unwrap().unwrap();
     node.core.leadership.record_leader_contact();
     assert_eq!(node.core.leadership.leader(), Some(9));
     let mut removing = pin!(node.change(MembershipChange::Remove(7)));
@@ -322,14 +322,17 @@ async fn a_verb_that_waits_for_the_address_of_the_leader_lets_others_go_on() {
 /// Here who waits for the first step is gone, and so nobody asks for the second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_change_of_voters_that_stands_still_half_done_is_finished() {
-    let listener = stub::listener().await;
-    let stub = listener.address();
-    let agreeing = tokio::spawn(stub::run("n2", listener));
     let folder = tempfile::tempdir().unwrap();
     let options = stub::options(&folder, &stub::own_address());
     let node = Node::start(options, Idle).await.unwrap();
     decides(&node).await;
-    node.add_member("n2".to_owned(), String::new(), stub).await.unwrap();
+    // One more voter would take a single step.
+    for name in ["n2", "n3"] {
+        let listener = stub::listener().await;
+        let stub = listener.address();
+        tokio::spawn(stub::run(name, listener));
+        node.add_member(name.to_owned(), String::new(), stub).await.unwrap();
+    }
     let mut server = node.core.leadership.changes();
     let mut until_halves = async |wanted: usize| {
         let halves = |seen: &ServerMetrics| {
@@ -341,7 +344,7 @@ async fn a_change_of_voters_that_stands_still_half_done_is_finished() {
     tokio::select! {
         biased;
         () = until_halves(2) => {}
-        done = node.core.raft.change_membership(AddVoterIds([2].into()), true) => {
+        done = node.core.raft.change_membership(AddVoterIds([2, 3].into()), true) => {
             panic!("nobody saw the first step: {done:?}")
         }
     }
@@ -350,7 +353,6 @@ async fn a_change_of_voters_that_stands_still_half_done_is_finished() {
     let status = node.cluster(false).await.unwrap();
     assert!(status.members.iter().all(|member| member.role == crate::MemberRole::Voter));
     node.shutdown().await;
-    agreeing.abort();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

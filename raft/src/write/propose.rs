@@ -267,7 +267,7 @@ async fn append_now(
     if !core.leadership.is_leader() || !core.clock.is_fit() {
         return answer(Err(PeerError::NotLeader));
     }
-    if !core.leadership.has_quorum() || core.is_stuck(&core.progress.commit) {
+    if !core.leadership.has_quorum() || core.is_stuck(core.commit_stall()) {
         return answer(Err(PeerError::NoQuorum));
     }
     // Apply clamps, so a stamp behind the last one cannot turn log time back.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use firstcome_raft::Options;
+use firstcome_raft::{Node, Options};
 use firstcome_storage::disk::{DiskFile, DiskLock};
 use firstcome_storage::{Disk, system_disk};
 use futures_util::future::join_all;
@@ -123,6 +123,30 @@ async fn a_busy_leader_keeps_followers_with_slow_disks() {
         delay.store(0, Ordering::Relaxed);
     }
     cluster.assert_equal_hashes().await;
+}
+
+/// Followers whose disks hang still answer heartbeats, so only the commits show it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn nobody_is_ready_while_the_leader_cannot_commit() {
+    static DELAYS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];
+    let cluster = Cluster::start(3, |options| slow_down(options, &DELAYS)).await;
+    let leader = cluster.leader().await;
+    let node = cluster.node(leader);
+    open_sale(&node, 10).await;
+    for follower in [(leader + 1) % 3, (leader + 2) % 3] {
+        DELAYS[follower].store(8000, Ordering::Relaxed);
+    }
+    assert!(node.propose(order(1)).await.is_err());
+    eventually("every node says why it is not ready", || async {
+        let says_so = |node: &Node| node.not_ready() == ["the leader cannot commit"];
+        cluster.running().iter().all(says_so).then_some(())
+    })
+    .await;
+    for delay in &DELAYS {
+        delay.store(0, Ordering::Relaxed);
+    }
+    assert!(is_order(&Ok(insist(&node, order(1)).await)));
+    assert!(node.is_leader(), "another leader would have had the same disks");
 }
 
 /// Story: a snapshot that took longer to check than the leader waited was thrown away, and sent again.

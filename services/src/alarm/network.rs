@@ -40,16 +40,14 @@ pub(super) fn link_mtu(cluster: &ClusterStatus, member: &Member) -> Option<Strin
 }
 
 pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<String> {
-    // While the leader is not ready, nobody is.
-    let mut others = cluster.members.iter();
-    let leader =
-        others.find(|it| Some(it.id) == cluster.leader_id).and_then(|it| it.vitals.as_ref());
-    let is_left_out = member.is_unready() && leader.is_some_and(|it| it.is_ready);
-    let lag = member.lag.unwrap_or(0).max(match (leader, &member.vitals) {
-        (Some(leader), Some(own)) => leader.committed.saturating_sub(own.applied),
-        _ => 0,
-    });
-    (member.is_behind() || (is_left_out && lag > 0)).then(|| format!("{lag} entries behind"))
+    let leader = cluster.members.iter().find(|it| Some(it.id) == cluster.leader_id);
+    let committed = leader.and_then(|it| it.vitals.as_ref()).map_or(0, |it| it.committed);
+    let missing = member.vitals.as_ref().map_or(0, |own| committed.saturating_sub(own.applied));
+    let lag = member.lag.unwrap_or(0).max(missing);
+    if cluster.is_left_out(member) {
+        return Some(format!("it is not ready, and {lag} entries behind"));
+    }
+    member.is_behind().then(|| format!("{lag} entries behind"))
 }
 
 pub(super) fn leader_changes(cluster: &ClusterStatus, now: Millis) -> Option<String> {
@@ -151,7 +149,7 @@ mod tests {
             vitals(cluster, 2).committed = 6000;
             vitals(cluster, 3).is_ready = false;
         });
-        assert_eq!(catching_up, ["member_behind n3: 6000 entries behind"]);
+        assert_eq!(catching_up, ["member_behind n3: it is not ready, and 6000 entries behind"]);
     }
 
     #[test]

@@ -78,6 +78,7 @@ impl Server {
             dial: [].into(),
             addresses: Addresses::default(),
             connect_timeout: DEADLINE,
+            silence_max: DEADLINE,
             keys,
             fatal: FatalErrorSlot::default(),
             incompatible_peers: IncompatiblePeers::default(),
