@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Three hosts on a bridge, without addresses. Runs the function $1 in private namespaces: see hosts.rs.
 set -eE
 trap 'echo "failed: $BASH_COMMAND"; tail -n 5 n?.log' ERR
@@ -48,7 +49,7 @@ late_addresses() {
 foreign_address() {
   init --hosts 10.77.0.1,10.77.0.2,10.77.0.3
   serve 1 && code=0 || code=$?
-  test $code = 75
+  test "$code" = 75
   tail -n 1 n1.log | grep 'NAT, set node.listen.api = .*0.0.0.0:7400.*node.listen.peer = .*0.0.0.0:7410'
 }
 
