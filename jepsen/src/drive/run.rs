@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use crate::drive::admin_client::AdminClient;
 use crate::drive::binary;
 use crate::drive::client_loop::{CLIENT_DEADLINE, ClientLoop, LiveRun, client_loops};
+use crate::drive::cluster::network::Backend;
 use crate::drive::cluster::process::Cluster;
 use crate::drive::crowd;
 use crate::drive::final_phase;
@@ -97,6 +98,10 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         .transpose()?;
     if let Some(provider) = &provider {
         options.set.extend(provider.settings(&dir)?);
+        // The provider listens on loopback, which nodes in namespaces cannot reach.
+        if options.network == Backend::Netns {
+            options.network = Backend::Proxy;
+        }
     }
     if plan.workload == Kind::Draw || plan.nemesis.is_wan() {
         options.set.push("beacon.relays=".to_owned());
